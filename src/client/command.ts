@@ -187,6 +187,18 @@ export function ifSilent<const T>(value: T): (error: unknown) => T {
   return ifExpected((error) => error instanceof TribError && error.code !== 'auth', value);
 }
 
+/** For `catch`: the error, if a server fails or refuses. Any other is thrown. */
+export function asFailure(error: unknown): TribError {
+  if (error instanceof TribError) return error;
+  throw error;
+}
+
+/** For `catch` in a wait: a clause that says why this attempt has failed. Throws errors that do not pass. */
+export function reasonToWait(error: unknown): string {
+  if (!isTemporary(error)) throw error;
+  return error.message.replace(/\.$/, '');
+}
+
 /** The server denies the command, or does not have it. */
 export function isBarred(reply: Reply): boolean {
   return reply instanceof ReplyError && (isAccessDenied(reply.message) || isUnknownCommand(reply.message));

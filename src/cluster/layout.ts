@@ -3,7 +3,7 @@
  * layout leaves open: which nodes become masters, and which master each replica gets: on another host and in another
  * zone if possible, and its present master if nothing speaks against it. Pure.
  */
-import { minBy } from '../core/collections.ts';
+import { minBy, sumOf } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
@@ -134,10 +134,7 @@ function chooseMasters(
 
 /** Higher for a node that shares its zone or host with more of the others. */
 function crowding(node: LayoutNode, others: readonly LayoutNode[]): number {
-  return others.reduce(
-    (sum, other) => sum + (sharesZone(node, other) ? 100 : 0) + (sharesHost(node, other) ? 10 : 0),
-    0,
-  );
+  return sumOf(others, (other) => (sharesZone(node, other) ? 100 : 0) + (sharesHost(node, other) ? 10 : 0));
 }
 
 export function sharesZone(a: LayoutNode, b: LayoutNode): boolean {

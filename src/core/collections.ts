@@ -47,3 +47,9 @@ export async function filterAsync<T>(items: readonly T[], test: (item: T) => Pro
   const results = await Promise.all(items.map(test));
   return items.filter((_, index) => results[index]);
 }
+
+export function sumOf<T>(items: Iterable<T>, numberOf: (item: T) => number = Number): number {
+  let sum = 0;
+  for (const item of items) sum += numberOf(item);
+  return sum;
+}

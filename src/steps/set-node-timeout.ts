@@ -2,10 +2,9 @@
  * Sets the node timeout of one node, both at runtime and in its configuration file, if it has one. A failed node is
  * reported and does not prevent the change on others. Source: redis-cli.c clusterManagerCommandSetTimeout.
  */
-import { ReplyError } from '../client/command.ts';
+import { asFailure, ReplyError } from '../client/command.ts';
 import type { StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
-import { TribError } from '../core/errors.ts';
 import type { SetNodeTimeout } from '../plan/steps/set-node-timeout.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { whyNoRewrite } from '../protocol/text/server-bugs.ts';
@@ -36,8 +35,7 @@ export async function setNodeTimeout(
       reply: kept instanceof ReplyError ? notSaved : 'OK',
     });
   } catch (error) {
-    if (!(error instanceof TribError)) throw error;
-    emit({ type: 'replied', node: node.address, ok: false, reply: error.message });
+    emit({ type: 'replied', node: node.address, ok: false, reply: asFailure(error).message });
   }
   return 'done';
 }

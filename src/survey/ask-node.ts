@@ -1,6 +1,6 @@
 /** Queries the view and the state of one node. Only reads. */
 
-import { type Command, isTemporary, NotNow, type Reply, ReplyError, refusal } from '../client/command.ts';
+import { type Command, NotNow, type Reply, ReplyError, reasonToWait, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
@@ -8,7 +8,7 @@ import { isWaitedFor } from '../client/waiting.ts';
 import { isFailing } from '../cluster/merge.ts';
 import { syncingReplicas } from '../cluster/refused-writes.ts';
 import type { NodeView, Replication } from '../cluster/topology.ts';
-import { messageOf, TribError } from '../core/errors.ts';
+import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import {
   type InfoFields,
@@ -80,12 +80,7 @@ export async function tryAskNodes(
   nodes: readonly Peer[],
   parser = new NodesParser(),
 ): Promise<readonly NodeView[] | string> {
-  try {
-    return await Promise.all(nodes.map((node) => askNode(pool, node, { parser, waitMs: 0 })));
-  } catch (error) {
-    if (!isTemporary(error)) throw error;
-    return messageOf(error).replace(/\.$/, '');
-  }
+  return Promise.all(nodes.map((node) => askNode(pool, node, { parser, waitMs: 0 }))).catch(reasonToWait);
 }
 
 /** Throws a TribError. */

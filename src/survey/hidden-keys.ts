@@ -3,11 +3,11 @@
  * only a snapshot shows their slots. Opening each slot to look would disturb moves by others. Only reads.
  */
 
-import type { Reply } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { readSnapshot } from '../client/snapshot.ts';
 import { type ClusterNode, nameOfNode } from '../cluster/topology.ts';
+import { sumOf } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { RdbError } from '../protocol/rdb/errors.ts';
@@ -59,10 +59,6 @@ async function askHiddenTotal(client: NodeClient): Promise<number> {
   const isMigrating = (info: InfoFields): boolean =>
     (infoNumber(info, 'cluster_slot_migration_active_tasks') ?? 0) > 0 || keysToTrim(info) !== undefined;
   return infos.some(isMigrating) ? 0 : Math.min(...infos.map(infoKeyCount)) - sumOf(answers.slice(2, -2));
-}
-
-function sumOf(counts: readonly Reply[]): number {
-  return counts.reduce<number>((sum, count) => sum + Number(count), 0);
 }
 
 async function countInSnapshot(pool: ClientPool, node: ClusterNode): Promise<Map<number, number>> {

@@ -6,7 +6,7 @@
  * move, and checks this again at the end.
  */
 
-import { ConnectionLost, NotNow } from '../../client/command.ts';
+import { asFailure, ConnectionLost, NotNow } from '../../client/command.ts';
 import { readSnapshot } from '../../client/snapshot.ts';
 import type { Finding } from '../../cluster/finding.ts';
 import { findProblems } from '../../cluster/health.ts';
@@ -205,14 +205,10 @@ function refuseMoved(before: Topology, after: Topology): void {
 
 /** A partial backup is kept also if the cluster has changed or failed meanwhile. */
 async function* warnIfMoved(before: Topology, after: Promise<Topology>): AsyncGenerator<TribEvent, void> {
-  let message = ownersChanged;
-  try {
-    if (ownership(await after) === ownership(before)) return;
-  } catch (error) {
-    if (!(error instanceof TribError)) throw error;
-    message = `It is unknown whether slots changed owners during the backup. ${error.message}`;
-  }
-  yield warning(message);
+  const now = await after.catch(asFailure);
+  if (now instanceof TribError)
+    yield warning(`It is unknown whether slots changed owners during the backup. ${now.message}`);
+  else if (ownership(now) !== ownership(before)) yield warning(ownersChanged);
 }
 
 function ownership(topology: Topology): string {

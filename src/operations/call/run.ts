@@ -1,7 +1,7 @@
 /** Sends one command to every node and reports each reply. */
 
 import { isUtf8 } from 'node:buffer';
-import { type Command, NotNow, type Reply, ReplyError } from '../../client/command.ts';
+import { asFailure, type Command, NotNow, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
@@ -9,7 +9,7 @@ import { hasAddress } from '../../cluster/topology.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { within } from '../../core/clock.ts';
-import { messageOf, TribError } from '../../core/errors.ts';
+import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { withContext, withoutWaiting } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
@@ -124,8 +124,7 @@ async function ask(pool: ClientPool, callee: Callee, { command, timeoutMs }: Cal
       reply = await send(pool.whoeverIsAt(address));
     return { type: 'replied', node: address, ok: !(reply instanceof ReplyError), reply: plain(reply) };
   } catch (error) {
-    if (!(error instanceof TribError)) throw error;
-    return failed(address, messageOf(error));
+    return failed(address, asFailure(error).message);
   }
 }
 

@@ -4,6 +4,7 @@ import type { Colour, Paint } from '../../cli/style.ts';
 import { cpuText, trafficText } from '../../cli/views/load-text.ts';
 import { mapCells, mapRows, mastersInMap } from '../../cli/views/slot-map.ts';
 import { nameOfNode, slotOwners } from '../../cluster/topology.ts';
+import { sumOf } from '../../core/collections.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { SlotLoad } from '../../survey/slot-load.ts';
@@ -81,10 +82,6 @@ function loadIn(slots: readonly number[], { cpu, network }: SlotLoad): Load {
 function described({ cpu, network }: Load, all: number): string {
   const share = all === 0 ? '' : `, ${((100 * cpu) / all).toFixed(0)}% of all load`;
   return `${cpuText(cpu)}${share}, ${trafficText(network)}`;
-}
-
-function sumOf(loads: Float64Array): number {
-  return loads.reduce((sum, load) => sum + load, 0);
 }
 
 function colourOf(level: number): Colour {

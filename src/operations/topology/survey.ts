@@ -11,7 +11,7 @@ import { connectedGroups } from '../../cluster/separation.ts';
 import type { NodeView, Silence } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
-import { messageOf, TribError } from '../../core/errors.ts';
+import { TribError } from '../../core/errors.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { refuseSameIds } from '../../plan/same-ids.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
@@ -59,12 +59,10 @@ export async function surveyLayout(context: Context, { nodes }: Layout): Promise
 
 async function ask(pool: ClientPool, { host, port }: Address): Promise<NodeView | Silence> {
   const address = { host, port };
-  try {
-    return await findNodeAt(pool, address);
-  } catch (error) {
+  return findNodeAt(pool, address).catch((error: unknown) => {
     if (!isTemporary(error)) throw error;
-    return { address, reason: messageOf(error) };
-  }
+    return { address, reason: error.message };
+  });
 }
 
 /** True if the node or a master that it knows has slots. */

@@ -3,7 +3,7 @@
  * nothing. Each round queries every node once, with increasing pauses.
  */
 
-import { isTemporary } from '../../client/command.ts';
+import { reasonToWait } from '../../client/command.ts';
 import type { ClientOptions } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { type Condition, type Goals, goalsOf, missingFor } from '../../cluster/readiness.ts';
@@ -94,7 +94,6 @@ async function findMissing(
     addGoals(goalsOf(topology));
     return { missing: missingIn((condition) => missingFor(condition, topology, goals)), topology };
   } catch (error) {
-    if (!isTemporary(error)) throw error;
-    return { missing: missingIn(() => [error.message.replace(/\.$/, '')]) };
+    return { missing: missingIn(() => [reasonToWait(error)]) };
   }
 }

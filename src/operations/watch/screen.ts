@@ -4,8 +4,8 @@
  */
 
 import type { ReadStream, WriteStream } from 'node:tty';
+import stringWidth from 'fast-string-width';
 import { printable } from '../../cli/style.ts';
-import { widthOf } from './text.ts';
 
 const enter = '\x1b[?1049h\x1b[?25l\x1b[?7l\x1b[H\x1b[2J';
 const leave = '\x1b[?7h\x1b[?25h\x1b[?1049l';
@@ -66,7 +66,7 @@ export class Screen {
   show(given: readonly string[]): void {
     if (!this.#isOpen) return;
     const lines = given.map(printable);
-    const isWide = (line: string): boolean => widthOf(line) > this.width;
+    const isWide = (line: string): boolean => stringWidth(line) > this.width;
     const before = this.#shown;
     this.#shown = lines;
     if (lines.some(isWide) || before?.some(isWide)) {

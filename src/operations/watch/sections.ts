@@ -1,5 +1,6 @@
 /** Draws the sections around the table of nodes: summary, slot map, moves, hot slots, problems and events. */
 
+import stringWidth from 'fast-string-width';
 import { adviceOf, rootFindings } from '../../cli/views/advice.ts';
 import { cpuText, trafficText } from '../../cli/views/load-text.ts';
 import { markColours } from '../../cli/views/marks.ts';
@@ -9,21 +10,12 @@ import { nameOfId, nodeById, slotOwners } from '../../cluster/topology.ts';
 import type { RunningJob } from '../../context/jobs/messages.ts';
 import { advicePattern } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
+import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { type Group, namesOf } from '../../sentinel/group.ts';
 import type { MoveState } from './sampling/moves.ts';
 import type { WatchState } from './sampling/state.ts';
-import {
-  duration,
-  type Line,
-  type Piece,
-  padEnd,
-  padStart,
-  short,
-  timeOfDay,
-  widthOf,
-  wrap,
-} from './text.ts';
+import { duration, type Line, type Piece, padEnd, padStart, short, timeOfDay, wrap } from './text.ts';
 
 const labelWidth = 9;
 const widthForNames = 110;
@@ -36,20 +28,18 @@ export function headLine(state: WatchState, width: number): Line {
   // Just after a failover, the promoted replica and its master both answer as masters.
   const replaced = new Set(listed.map(({ id }) => nodeById(state.topology, id)?.masterId));
   const masters = listed.filter(({ id }) => !replaced.has(id));
-  const sum = (values: readonly (number | undefined)[]): number =>
-    values.reduce<number>((total, value) => total + (value ?? 0), 0);
   const errors = rootFindings(state.findings).filter(({ severity }) => severity === 'error').length;
   const mark: Piece = errors === 0 ? ['green', 'ok'] : ['red', counted(errors, 'error')];
   const text = [
     '',
     counted(state.nodes.length, 'node'),
     counted(masters.length, 'master'),
-    `${short(sum(masters.map(({ size }) => size?.keys)))} keys`,
-    byteCount(sum(masters.map(({ size }) => size?.memoryBytes))),
-    `${short(sum(masters.map(({ opsPerSecond }) => opsPerSecond)))} ops/s`,
+    `${short(sumOf(masters, ({ size }) => size?.keys ?? 0))} keys`,
+    byteCount(sumOf(masters, ({ size }) => size?.memoryBytes ?? 0)),
+    `${short(sumOf(masters, ({ opsPerSecond }) => opsPerSecond ?? 0))} ops/s`,
   ].join('  ');
   const time = timeOfDay(state.unixMs);
-  const used = widthOf(mark[1]) + widthOf(text) + widthOf(time);
+  const used = stringWidth(mark[1]) + stringWidth(text) + widthOf(time);
   return [mark, ['bold', text], ' '.repeat(Math.max(2, width - used)), ['dim', time]];
 }
 

@@ -14,21 +14,17 @@ const graphemes = new Intl.Segmenter('en');
 export function rowsOf(line: Line, width: number): number {
   if (!line.some((piece) => piece[0] === 'whole')) return 1;
   return Math.ceil(
-    widthOf(line.map((piece) => (typeof piece === 'string' ? piece : piece[1])).join('')) / width,
+    stringWidth(line.map((piece) => (typeof piece === 'string' ? piece : piece[1])).join('')) / width,
   );
-}
-
-export function widthOf(text: string): number {
-  return stringWidth(text);
 }
 
 /** Cuts the text to `width` columns; wide characters take two. */
 export function cut(text: string, width: number): string {
-  if (widthOf(text) <= width) return text;
+  if (stringWidth(text) <= width) return text;
   if (width < 1) return '';
   let [shown, left] = ['', width - 1];
   for (const { segment } of graphemes.segment(text)) {
-    left -= widthOf(segment);
+    left -= stringWidth(segment);
     if (left < 0) break;
     shown += segment;
   }
@@ -44,7 +40,7 @@ export function render(line: Line, width: number, paint: Paint): string {
     if (colour === 'whole') return rendered + paint('cyan', text);
     const shown = cut(text.replace(/\p{Cc}/gu, ' '), left);
     rendered += colour === undefined ? shown : paint(colour, shown);
-    left -= widthOf(shown);
+    left -= stringWidth(shown);
     if (left <= 0) break;
   }
   return rendered;
@@ -56,7 +52,7 @@ export function wrap(text: string, width: number, most: number): string[] {
   for (const word of text.split(' ')) {
     const last = lines.at(-1);
     const longer = `${last} ${word}`;
-    if (last === undefined || (widthOf(longer) > width && lines.length < most)) lines.push(word);
+    if (last === undefined || (stringWidth(longer) > width && lines.length < most)) lines.push(word);
     else lines[lines.length - 1] = longer;
   }
   return lines;
@@ -64,17 +60,17 @@ export function wrap(text: string, width: number, most: number): string[] {
 
 export function padEnd(text: string, width: number): string {
   const shown = cut(text, width);
-  return shown + ' '.repeat(Math.max(0, width - widthOf(shown)));
+  return shown + ' '.repeat(Math.max(0, width - stringWidth(shown)));
 }
 
 export function padStart(text: string, width: number): string {
   const shown = cut(text, width);
-  return ' '.repeat(Math.max(0, width - widthOf(shown))) + shown;
+  return ' '.repeat(Math.max(0, width - stringWidth(shown))) + shown;
 }
 
 /** Cuts an address to `width` columns but keeps the port. */
 export function shortAddress(address: string, width: number): string {
-  if (widthOf(address) <= width) return address;
+  if (stringWidth(address) <= width) return address;
   const port = address.slice(address.lastIndexOf(':'));
   return `${cut(address.slice(0, -port.length), width - port.length)}${port}`;
 }

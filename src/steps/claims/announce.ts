@@ -1,8 +1,8 @@
 /** Waits until nodes know the owner of slots, and notifies those that the cluster bus does not reach. */
 
+import { asFailure } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
-import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import type { AnnounceSlots, NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -33,8 +33,7 @@ export async function announceSlots(step: AnnounceSlots, context: StepContext): 
       try {
         return await announceTo(node, { owner, slots: announced, epoch: own.configEpoch }, context);
       } catch (error) {
-        if (!(error instanceof TribError)) throw error;
-        context.emit({ type: 'retrying', node: node.address, reason: error.message });
+        context.emit({ type: 'retrying', node: node.address, reason: asFailure(error).message });
         return 'done';
       }
     }),

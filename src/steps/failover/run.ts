@@ -7,8 +7,8 @@ import {
   ConnectionBroke,
   ifFailed,
   ifThrown,
-  isTemporary,
   ReplyError,
+  reasonToWait,
   refusal,
 } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
@@ -190,9 +190,7 @@ async function untilPromoted(
     willPass ? (repeatedAtMs ?? secondMs) + attemptMs : Math.min(context.joinTimeoutMs, 2 * attemptMs);
   const whyNot = async (attempt: Attempt): Promise<string | undefined> => {
     willPass = false;
-    const view = await askNode(context.pool, replica).catch((error: unknown) =>
-      isTemporary(error) ? error.message.replace(/\.$/, '') : Promise.reject(error),
-    );
+    const view = await askNode(context.pool, replica).catch(reasonToWait);
     if (typeof view === 'string') return view;
     if (hasWon(view, master)) return undefined;
     const wasMistaken = isMistaken;

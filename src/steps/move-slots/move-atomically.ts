@@ -9,6 +9,7 @@ import { isFailing } from '../../cluster/merge.ts';
 import type { StepContext } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
+import { sumOf } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { retry } from '../../core/poll.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
@@ -68,11 +69,11 @@ export async function moveAtomically(
   const { source, target } = ends;
   const throttle = context.pace?.throttle;
   const [keys] = await Promise.all([countSlots(ends, slots, context), throttle?.measure([source, target])]);
-  const mover = new AtomicMover(dialect, ends, context, sum(keys.values()));
+  const mover = new AtomicMover(dialect, ends, context, sumOf(keys.values()));
   const left = new SlotSet(slots);
   const finish = async (migration: SlotMigration): Promise<void> => {
     const moving = [...SlotSet.fromRanges(migration.slots)].filter((slot) => left.has(slot));
-    const isMoved = await mover.finish(migration, sum(moving.map((slot) => keys.get(slot) ?? 0)));
+    const isMoved = await mover.finish(migration, sumOf(moving.map((slot) => keys.get(slot) ?? 0)));
     if (!isMoved) return;
     for (const slot of moving) {
       left.delete(slot);
@@ -94,7 +95,7 @@ export async function moveAtomically(
   const maxRanges = serverHasBug(ends.sourceInfo, 'overflows-slot-ranges')
     ? safeRanges
     : Number.POSITIVE_INFINITY;
-  const guard = sum(keys.values()) > 0 ? context.guards.of(target) : undefined;
+  const guard = sumOf(keys.values()) > 0 ? context.guards.of(target) : undefined;
   const caller = { ...context, lost: ends.lost };
   await guard?.settle(caller);
   while (left.size > 0) {
@@ -110,7 +111,7 @@ export async function moveAtomically(
         }),
       );
     // A small migration mostly waits for timers of the servers.
-    const weight = Math.min(1, sum(portion.map(bytesOf)) / leastBytesAtOnce);
+    const weight = Math.min(1, sumOf(portion.map(bytesOf)) / leastBytesAtOnce);
     const migrate = (): Promise<void> => throttle?.duringMigration([source, target], weight, run) ?? run();
     await (guard?.send({ database: 0, keys: undefined }, caller, migrate) ?? migrate());
     await guard?.settle(caller);
@@ -192,10 +193,4 @@ async function endMigrationElsewhere(
     `${from} is migrating slots ${formatRanges(migration.slots, ',')} to ${line.ip}:${line.port} (${migration.state}).`,
     { hint: `Wait until it ends, or cancel it with CLUSTER CANCELSLOTMIGRATIONS on ${from}.` },
   );
-}
-
-function sum(numbers: Iterable<number>): number {
-  let total = 0;
-  for (const number of numbers) total += number;
-  return total;
 }

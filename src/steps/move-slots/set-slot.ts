@@ -13,6 +13,7 @@
  */
 
 import {
+  asFailure,
   type Command,
   ConnectionLost,
   ifFailed,
@@ -25,7 +26,6 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { StepContext } from '../../context/context.ts';
 import { within } from '../../core/clock.ts';
-import { TribError } from '../../core/errors.ts';
 import { growing, poll } from '../../core/poll.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
@@ -225,8 +225,7 @@ export async function notifyOthers(
         if (await learnsOwner(other, ends, slots, context)) return;
         refuseAny(other, commands, await other.pipeline(commands, { timeoutMs: othersTimeoutMs }));
       } catch (error) {
-        if (!(error instanceof TribError)) throw error;
-        context.emit({ type: 'retrying', node: other.address, reason: error.message });
+        context.emit({ type: 'retrying', node: other.address, reason: asFailure(error).message });
       }
     }),
   );

@@ -1,5 +1,6 @@
 /** Surveys a cluster repeatedly while one of its nodes restarts. Follows nodes to new addresses by their IDs. */
 
+import { asFailure } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { whyBehind } from '../../cluster/readiness.ts';
 import {
@@ -128,8 +129,7 @@ export class Observer {
       if (node?.view !== undefined) this.#address = node.address;
       return undefined;
     } catch (error) {
-      if (!(error instanceof TribError)) throw error;
-      return error.message.replace(/\.$/, '');
+      return asFailure(error).message.replace(/\.$/, '');
     }
   }
 }

@@ -1,5 +1,6 @@
 /** Hands the slots of a master to a replica before its restart, and back at the end. */
 
+import { asFailure } from '../../client/command.ts';
 import { whyUnsteady } from '../../cluster/restart-risks.ts';
 import { isElectable } from '../../cluster/spread.ts';
 import { type ClusterNode, nameOfId, nameOfNode, nodeById, replicasOf } from '../../cluster/topology.ts';
@@ -61,13 +62,10 @@ async function promote(replica: ClusterNode, master: ClusterNode, observer: Obse
   for (const warning of await observer.restarts.vet(step, observer.topology)) observer.warn(warning);
   if (observer.context.signal.aborted) throw new Interrupted();
   observer.ignoreInterrupts();
-  try {
-    await failover(step, observer.context);
-  } catch (error) {
-    if (!(error instanceof TribError)) throw error;
-    // Its advice to force the failover would lose writes for the sake of maintenance.
+  const error = await failover(step, observer.context).catch(asFailure);
+  // Its advice to force the failover would lose writes for the sake of maintenance.
+  if (error instanceof TribError)
     throw new TribError(error.code, error.message, { hint: `See ${observer.checkCommand}.`, cause: error });
-  }
 }
 
 /** The cluster gives spare replicas to a master whose own are away (cluster-migration-barrier). */

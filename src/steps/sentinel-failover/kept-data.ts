@@ -1,5 +1,6 @@
 /** Keeps a master that has lost its data from overwriting the replica that is to replace it, and proves the result. */
 
+import { asFailure } from '../../client/command.ts';
 import type { Context } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
@@ -34,14 +35,11 @@ export class KeptData {
     for (const [replica, copy] of this.#replicas()) {
       if (replica.view?.replicationId !== copy.replicationId) continue;
       const { host, port } = replica.address;
-      try {
-        await pool.at(replica).callOrFail(['REPLICAOF', host, port], { repeatable: true });
-        this.#detached.push(replica);
-      } catch (error) {
-        if (!(error instanceof TribError)) throw error;
-        const message = `trib could not stop ${nameOf(replica)} from copying its master: ${error.message}`;
-        emit(warning(message));
-      }
+      const detaching = pool.at(replica).callOrFail(['REPLICAOF', host, port], { repeatable: true });
+      const failure = await detaching.then(() => undefined, asFailure);
+      if (failure === undefined) this.#detached.push(replica);
+      else
+        emit(warning(`trib could not stop ${nameOf(replica)} from copying its master: ${failure.message}`));
     }
     await this.refuseOverwritten();
   }

@@ -1,6 +1,6 @@
 /** Orders a Sentinel to fail over, and follows that until a replica is promoted or none can be any more. */
 
-import { ifFailed, isTemporary, ReplyError } from '../../client/command.ts';
+import { asFailure, ifFailed, isTemporary, ReplyError } from '../../client/command.ts';
 import { isRefused } from '../../client/dial.ts';
 import type { Peer } from '../../client/peer.ts';
 import { OtherServer } from '../../client/proof.ts';
@@ -195,12 +195,7 @@ export class FailoverOrder {
   /** Returns the failure, if any. */
   async #setFailoverTimeout(value: string): Promise<TribError | undefined> {
     const command = ['SENTINEL', 'SET', this.#watched.name, 'failover-timeout', value];
-    try {
-      await this.#context.pool.at(this.#sentinels.leader).callOrFail(command, { repeatable: true });
-      return undefined;
-    } catch (error) {
-      if (error instanceof TribError) return error;
-      throw error;
-    }
+    const leader = this.#context.pool.at(this.#sentinels.leader);
+    return leader.callOrFail(command, { repeatable: true }).then(() => undefined, asFailure);
   }
 }

@@ -1,6 +1,6 @@
 /** Promotes a replica that Sentinels watch, and waits until all of them know the new master. */
 
-import { isTemporary } from '../../client/command.ts';
+import { reasonToWait } from '../../client/command.ts';
 import { type StepContext, stillWaiting } from '../../context/context.ts';
 import { note, warning } from '../../context/events.ts';
 import { Conflict } from '../../context/jobs/conflict.ts';
@@ -133,7 +133,6 @@ async function settledMaster(
     emit(warning(message));
     return watched.master;
   } catch (error) {
-    if (isTemporary(error)) return error.message.replace(/\.$/, '');
-    throw error;
+    return reasonToWait(error);
   }
 }

@@ -1,5 +1,5 @@
 /** Changes settings or users on several nodes, undoes all changes if one fails, and saves them otherwise. */
-import { type Command, ReplyError, refusal } from '../../client/command.ts';
+import { asFailure, type Command, ReplyError, refusal } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { Context } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
@@ -79,7 +79,6 @@ async function send(node: Peer, commands: readonly Command[], { pool, secretValu
       reason: refusal(node.address, commands[replies.indexOf(error)] ?? [], masked).message,
     };
   } catch (error) {
-    if (!(error instanceof TribError)) throw error;
-    return { isRefusal: false, reason: error.message };
+    return { isRefusal: false, reason: asFailure(error).message };
   }
 }

@@ -6,6 +6,7 @@
 import type { StepContext } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { within } from '../../core/clock.ts';
+import { sumOf } from '../../core/collections.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -68,10 +69,7 @@ export async function cutOver(
     syncer.obstacles.refuse();
     await retry(() => refuseEarlyExpiry(syncer.ends, [...copiedSince.values()]));
     const difference = (await countDifference(syncer)) ?? 0;
-    const volatile = [...source.shards, ...target.shards].reduce(
-      (sum, { info }) => sum + infoVolatileKeys(info),
-      0,
-    );
+    const volatile = sumOf([...source.shards, ...target.shards], ({ info }) => infoVolatileKeys(info));
     if (difference > volatile) await audit();
   };
   try {

@@ -2,6 +2,7 @@
 
 import type { Command, EncodedCommands } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
+import { sumOf } from '../../core/collections.ts';
 import { requestBoundBytes, writeRequest } from '../../protocol/resp/write-request.ts';
 import type { KeyName } from '../write/entries.ts';
 
@@ -35,15 +36,10 @@ export function pipelineWithKeys(
   commands: readonly KeyCommand[],
 ): EncodedCommands {
   const templates = commands.map((command) => [...command, '']);
-  const bytesEach = templates.reduce(
-    (sum, words) => sum + requestBoundBytes(asking) + requestBoundBytes(words),
-    0,
-  );
+  const bytesEach = sumOf(templates, (words) => requestBoundBytes(asking) + requestBoundBytes(words));
   const into = Buffer.allocUnsafe(
-    requests.reduce(
-      (sum, { key }) => sum + bytesEach + commands.length * key.length,
+    sumOf(requests, ({ key }) => bytesEach + commands.length * key.length) +
       2 * requestBoundBytes(replication),
-    ),
   );
   let at = writeRequest(into, 0, replication);
   let length = 2;

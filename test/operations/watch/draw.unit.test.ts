@@ -1,10 +1,11 @@
+import stringWidth from 'fast-string-width';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { plainPaint } from '../../../src/cli/style.ts';
 import { findProblems } from '../../../src/cluster/health.ts';
 import { draw, type Frame } from '../../../src/operations/watch/draw.ts';
 import type { Sample } from '../../../src/operations/watch/sampling/sample.ts';
 import { nextState, type WatchState } from '../../../src/operations/watch/sampling/state.ts';
-import { cut, short, widthOf } from '../../../src/operations/watch/text.ts';
+import { cut, short } from '../../../src/operations/watch/text.ts';
 import {
   clusterOf,
   idOf,
@@ -111,7 +112,7 @@ describe('the view of trib watch', () => {
   ])('matches the saved screen at %i x %i', async (width, height) => {
     const { lines } = draw(busyDay(), frame(width, height), plainPaint);
     expect(lines).toHaveLength(height);
-    expect(lines.filter((line) => widthOf(line) > width)).toEqual([]);
+    expect(lines.filter((line) => stringWidth(line) > width)).toEqual([]);
     const text = `${lines.map((line) => line.trimEnd()).join('\n')}\n`;
     await expect(text).toMatchFileSnapshot(`screens/busy-${width}x${height}.txt`);
   });
@@ -139,7 +140,7 @@ describe('the view of trib watch', () => {
   ])('fits into %i x %i', (width, height) => {
     const { lines } = draw(busyDay(), frame(width, height), plainPaint);
     expect(lines).toHaveLength(height);
-    expect(lines.filter((line) => widthOf(line) > width)).toEqual([]);
+    expect(lines.filter((line) => stringWidth(line) > width)).toEqual([]);
   });
 
   it('replaces control characters in texts of nodes', () => {
@@ -184,5 +185,5 @@ it('keeps an advised command whole on a narrow terminal, and leaves it the rows 
   const frame = { width: 40, height: 40, scroll: 0, isLive: true };
   const { lines } = draw({ ...busyDay(), findings } as WatchState, frame, plainPaint);
   expect(lines.map((line) => line.trim())).toContain(command);
-  expect(lines.reduce((rows, line) => rows + Math.max(1, Math.ceil(widthOf(line) / 40)), 0)).toBe(40);
+  expect(lines.reduce((rows, line) => rows + Math.max(1, Math.ceil(stringWidth(line) / 40)), 0)).toBe(40);
 });
