@@ -83,8 +83,8 @@ function countAll(pool: ClientPool, nodes: readonly Peer[], clock: Clock): Promi
 
 /** 0 if the node does not answer. */
 async function countListeners(pool: ClientPool, node: Peer, clock: Clock): Promise<number> {
-  const asking = pool.at(node).call(['PUBSUB', 'NUMSUB', jobsChannel], { timeoutMs: answerTimeoutMs });
-  // Connecting to an unreachable node can take longer than the timeout of the command.
+  const asking = pool.at(node).call(['PUBSUB', 'NUMSUB', jobsChannel], { waitMs: answerTimeoutMs });
+  // A reply timeout would close the connection, and fail the other commands on it.
   const reply = await within(clock, answerTimeoutMs, asking.catch(ifFailed(null)));
   return Array.isArray(reply) ? Number(reply[1]) || 0 : 0;
 }
@@ -117,8 +117,8 @@ async function exchange(
   const timer = clock.after(answerTimeoutMs, complete);
   try {
     const question = encodeQuestion({ answerTo, ...(change === undefined ? {} : { change }) });
-    await pool.at(node).callOrFail(['PUBLISH', jobsChannel, question], { timeoutMs: answerTimeoutMs });
-    await all;
+    const asking = pool.at(node).callOrFail(['PUBLISH', jobsChannel, question], { waitMs: answerTimeoutMs });
+    await Promise.race([all, asking.then(() => all)]);
   } finally {
     timer.cancel();
     subscription.close();

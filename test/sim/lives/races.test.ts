@@ -63,6 +63,11 @@ it('counts the keys of a target whose connection is reset during the count', asy
   expect([code, text]).toEqual([0, expect.not.stringMatching(/WARNING|no longer answers/)]);
 });
 
+it('outlasts a master that freezes while trib looks for other jobs', async () => {
+  const { target, move } = await start();
+  expect((await runUnder(move, /\nPUBSUB\r/, () => freeze(target, 1200))).code).toBe(0);
+});
+
 it('removes a node that greets the cluster again, as Valkey does, while a frozen node delays its removal', async () => {
   const { cluster, source, target } = await start();
   const [old, frozen] = [source, target].flatMap((master) => cluster.replicasOf(master)) as [
