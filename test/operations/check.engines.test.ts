@@ -1,10 +1,11 @@
+import { stripVTControlCharacters } from 'node:util';
 import { expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { expectDone, redisCli, trib } from '../helpers/programs/run.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
-import { live, plain, seed, useSetUp } from './check.shared.ts';
+import { live, seed, useSetUp } from './check.shared.ts';
 
 simulated();
 
@@ -15,7 +16,9 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
     const ours = await expectDone('check', seed);
     if (redis7.engine === 'redis-server') {
       const theirs = await redisCli(['--cluster', 'check', seed]);
-      expect(ours.trim().split('\n').sort()).toEqual(plain(theirs.stdout).trim().split('\n').sort());
+      expect(ours.trim().split('\n').sort()).toEqual(
+        stripVTControlCharacters(theirs.stdout).trim().split('\n').sort(),
+      );
     }
     await expect(live.normalise(ours)).toMatchFileSnapshot('../transcripts/check.txt');
   });

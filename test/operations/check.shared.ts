@@ -4,12 +4,6 @@ import { expectDone } from '../helpers/programs/run.ts';
 import { countKeys, type LiveCluster, startAlone } from '../helpers/servers/clusters.ts';
 import type { Redis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
-
-/** Removes the colours of redis-cli. */
-export function plain(text: string): string {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: matches colour codes
-  return text.replace(/\x1b\[[0-9;]*m/g, '');
-}
 export let live: LiveCluster;
 export let seed: string;
 

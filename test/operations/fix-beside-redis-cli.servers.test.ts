@@ -4,13 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import {
-  allStates,
-  BrokenCluster,
-  type BrokenState,
-  isConflict,
-  type Outcome,
-} from '../helpers/faults/broken-states.ts';
+import { BrokenCluster, isConflict, type Outcome, sampleOfStates } from '../helpers/faults/broken-states.ts';
 import { faultsOf, repairWithRedisCli, repairWithTrib, tableOf, tallyOf } from '../helpers/faults/repairs.ts';
 import { needs } from '../helpers/servers/engines.ts';
 
@@ -18,23 +12,13 @@ const all = process.env['TRIB_STATES'] === 'all';
 const sampleSize = all ? Number(process.env['TRIB_STATES_SAMPLE'] ?? 320) : 4;
 const slot = 100;
 
-/** An even sample of all states, with another stride than the test on bundled nodes. */
-function sample(): BrokenState[] {
-  const states = allStates();
-  const step = states.length / sampleSize;
-  return Array.from(
-    { length: sampleSize },
-    (_, index) => states[Math.floor((index + 0.37) * step)] as BrokenState,
-  );
-}
-
 describe('Broken states on redis-server', needs('redis-server'), () => {
   it(
     'are repaired by trib without losing a key or overwriting a value, compared with redis-cli',
     async () => {
       const [byTrib, byRedisCli]: [Outcome[], Outcome[]] = [[], []];
       await using cluster = await BrokenCluster.start('redis-server');
-      for (const state of sample()) {
+      for (const state of sampleOfStates(sampleSize, 0.37)) {
         const states = new Map([[slot, state]]);
         await cluster.break(states);
         const repaired = await repairWithTrib(cluster, states, false);

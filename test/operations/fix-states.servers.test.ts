@@ -4,7 +4,13 @@
  */
 
 import { expect, it } from 'vitest';
-import { allStates, BrokenCluster, type BrokenState, isConflict } from '../helpers/faults/broken-states.ts';
+import {
+  allStates,
+  BrokenCluster,
+  type BrokenState,
+  isConflict,
+  sampleOfStates,
+} from '../helpers/faults/broken-states.ts';
 import {
   faultsOf,
   type Repaired,
@@ -25,11 +31,7 @@ function sampleSizeOn(engine: TestEngine): number {
 }
 
 function chosenStates(engine: TestEngine): BrokenState[] {
-  const states = allStates();
-  if (all) return states;
-  const sampleSize = sampleSizeOn(engine);
-  const step = states.length / sampleSize;
-  return Array.from({ length: sampleSize }, (_, index) => states[Math.floor(index * step)] as BrokenState);
+  return all ? allStates() : sampleOfStates(sampleSizeOn(engine));
 }
 
 function batches(engine: TestEngine): Map<number, BrokenState>[] {

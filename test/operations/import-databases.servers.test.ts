@@ -1,4 +1,5 @@
 /** Tests imports into a cluster with several databases. */
+
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import type { TribEvent } from '../../src/context/events.ts';
 import { apply } from '../../src/operations/apply/run.ts';
@@ -6,6 +7,7 @@ import { type ImportOptions, importKeys } from '../../src/operations/import/run.
 import { defaultMoveOptions, type Plan } from '../../src/plan/plan.ts';
 import { parsePlan, serialisePlan } from '../../src/plan/plan-file.ts';
 import type { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { eventsOf } from '../helpers/programs/events-of.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 import { oneMaster } from '../helpers/servers/one-master.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
@@ -39,13 +41,11 @@ describeOn(['valkey-9'], (engine) => {
     await inDatabase(client, 3, 'DBSIZE'),
   ];
   const run = async (options: Partial<ImportOptions> = {}): Promise<TribEvent[]> => {
-    const events: TribEvent[] = [];
     const ends = {
       seeds: [{ host: '127.0.0.1', port: target.nodes[0]?.port ?? 0 }],
       source: { host: '127.0.0.1', port: source.port },
     };
-    for await (const event of importKeys({ ...ends, ...options })) events.push(event);
-    return events;
+    return eventsOf(importKeys({ ...ends, ...options }));
   };
 
   it('An import writes every key to its original database', async () => {

@@ -1,12 +1,7 @@
 import { expect, it } from 'vitest';
-import { check, type TribEvent } from '../../src/index.ts';
+import { check } from '../../src/index.ts';
 import { startCluster } from '../../src/testing/index.ts';
-
-async function eventsOf(options: Parameters<typeof check>[0]): Promise<TribEvent[]> {
-  const events: TribEvent[] = [];
-  for await (const event of check(options)) events.push(event);
-  return events;
-}
+import { eventsOf } from '../helpers/programs/events-of.ts';
 
 it('accepts seeds as objects, strings, lists and URLs', async () => {
   await using cluster = await startCluster({ config: { requirepass: 'secret' } });
@@ -19,12 +14,12 @@ it('accepts seeds as objects, strings, lists and URLs', async () => {
     { seeds: [`redis://:secret@${names[0]}`] },
     { seeds: [`redis://:wrong@${names[0]}`], credentials },
   ]) {
-    const events = await eventsOf(options);
+    const events = await eventsOf(check(options));
     expect(events.at(-1)).toMatchObject({ type: 'finished', ok: true });
     expect(JSON.stringify(events)).not.toContain('secret');
   }
 });
 
 it('refuses a seed that is no address', async () => {
-  await expect(eventsOf({ seeds: ['127.0.0.1:port'] })).rejects.toMatchObject({ code: 'usage' });
+  await expect(eventsOf(check({ seeds: ['127.0.0.1:port'] }))).rejects.toMatchObject({ code: 'usage' });
 });

@@ -16,9 +16,9 @@ import { type Clock, systemClock } from '../../src/core/clock.ts';
 import { backup } from '../../src/operations/backup/run.ts';
 import { type RestoreOptions, restore } from '../../src/operations/restore/run.ts';
 import { type VerifyOptions, verify } from '../../src/operations/verify/run.ts';
-import { Crc64 } from '../../src/protocol/rdb/crc64.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
+import { withChecksum } from '../helpers/data/rdb-file.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { eventsOf } from '../helpers/programs/events-of.ts';
 import { trib } from '../helpers/programs/run.ts';
@@ -287,11 +287,7 @@ describe('Files without a description', () => {
 describe('A file with bytes after its checksum', () => {
   function summed(...items: string[]): string {
     const body = `REDIS0009${items.join('')}\xff`;
-    const { low, high } = new Crc64().update(Buffer.from(body, 'latin1'));
-    const sum = Buffer.alloc(8);
-    sum.writeUInt32LE(low, 0);
-    sum.writeUInt32LE(high, 4);
-    return body + sum.toString('latin1');
+    return withChecksum(Buffer.from(body, 'latin1')).latin1Slice();
   }
   const newer = summed(string('a', 'new'));
   const rest = summed(string('a', 'old'), string('b', 'old'), string('c', 'old')).slice(newer.length);

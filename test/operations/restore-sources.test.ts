@@ -1,11 +1,12 @@
 /** Backups and restores of what is not a plain RDB file of a known version: future formats and append only files. */
+
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { systemClock } from '../../src/core/clock.ts';
-import { Crc64 } from '../../src/protocol/rdb/crc64.ts';
 import { BackupFolder } from '../../src/transfer/backup/folder.ts';
+import { withChecksum } from '../helpers/data/rdb-file.ts';
 import {
   dataFoldersOf,
   newFolder,
@@ -20,14 +21,8 @@ useSetUp();
 describe.each(['REDIS0015', 'REDIS0080', 'REDIS0099', 'VALKEY081'])('A file that begins with %s', (magic) => {
   /** Two strings; `type` is the byte before the second. */
   function fileWith(type: number): Buffer {
-    const bytes = Buffer.from(
-      `${magic}\xfe\0\xfb\x02\0\0\x01a\x011${String.fromCharCode(type)}\x01b\x012\xff${'\0'.repeat(8)}`,
-      'latin1',
-    );
-    const crc = new Crc64().update(bytes, 0, bytes.length - 8);
-    bytes.writeUInt32LE(crc.low, bytes.length - 8);
-    bytes.writeUInt32LE(crc.high, bytes.length - 4);
-    return bytes;
+    const body = `${magic}\xfe\0\xfb\x02\0\0\x01a\x011${String.fromCharCode(type)}\x01b\x012\xff`;
+    return withChecksum(Buffer.from(body, 'latin1'));
   }
 
   async function save(bytes: Buffer) {

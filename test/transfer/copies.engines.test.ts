@@ -5,6 +5,7 @@ import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../src/plan/plan.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { RawConnection, type RawReply } from '../helpers/clients/raw-connection.ts';
+import { eventsOf } from '../helpers/programs/events-of.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -32,7 +33,6 @@ describeOnRedis7('Keys on both ends of a move', (redis7) => {
   });
 
   async function move(from: number, to: number, options: Partial<MoveOptions> = {}): Promise<TribEvent[]> {
-    const events: TribEvent[] = [];
     const operation = reshard({
       seeds: [{ host: '127.0.0.1', port: live.ports[0] ?? 0 }],
       request: () => ({
@@ -42,8 +42,7 @@ describeOnRedis7('Keys on both ends of a move', (redis7) => {
         options: { ...defaultMoveOptions, ...options },
       }),
     });
-    for await (const event of operation) events.push(event);
-    return events;
+    return eventsOf(operation);
   }
 
   /** The state after a MIGRATE whose reply was lost: both nodes have the key. */

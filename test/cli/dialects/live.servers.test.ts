@@ -1,6 +1,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterCommands, weightOption } from '../../../src/cli/dialects/redis-cli-table.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
@@ -72,9 +73,7 @@ class Bench {
 
 /** Removes the colours of redis-cli and sorts the lines. */
 function sortedLines(text: string): string[] {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: matches colour codes
-  const plain = text.replace(/\x1b\[[0-9;]*m/g, '');
-  return plain.trim().split('\n').sort();
+  return stripVTControlCharacters(text).trim().split('\n').sort();
 }
 
 describe('commands of redis-cli --cluster', needs('redis-server'), () => {

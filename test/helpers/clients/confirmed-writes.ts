@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as pause } from 'node:timers/promises';
+import { systemClock, within } from '../../../src/core/clock.ts';
 import { messageOf } from '../../../src/core/errors.ts';
 import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
 import { RawConnection } from './raw-connection.ts';
@@ -83,12 +84,9 @@ class Client {
   }
 }
 
-/** Needed because a command on a connection that has closed while idle never gets a reply. */
-function withTimeout<T>(answer: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error('no reply')), 2000);
-    answer.then(resolve, reject).finally(() => clearTimeout(timer));
-  });
+/** A node that is paused or cut off does not reply. */
+async function withTimeout<T>(answer: Promise<T>): Promise<T> {
+  return (await within(systemClock, 2000, answer)) ?? Promise.reject(new Error('no reply'));
 }
 
 export interface Writers {

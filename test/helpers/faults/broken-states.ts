@@ -81,6 +81,16 @@ export function allStates(): BrokenState[] {
   return states;
 }
 
+/** An even sample. Another `offset`, from 0 to 1, gives other states. */
+export function sampleOfStates(size: number, offset = 0): BrokenState[] {
+  const states = allStates();
+  const step = states.length / size;
+  return Array.from(
+    { length: size },
+    (_, index) => states[Math.floor((index + offset) * step)] as BrokenState,
+  );
+}
+
 /** Describes a state: "A owns migrating B; B importing A; C - | A AB!". "!" marks a key with different values. */
 export function describeState({ parts, keys }: BrokenState): string {
   const name = (place: number): string => 'ABC'[place] ?? '?';

@@ -3,6 +3,7 @@
  * process, or in their own process (the built trib-node) if a test kills them. Each node has its own folder and free
  * port.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,6 +13,7 @@ import { systemRandom } from '../../../src/core/random.ts';
 import { NodeStartError, type RunningNode, startNode } from '../../../src/node/node.ts';
 import { SLOT_COUNT } from '../../../src/protocol/slots/key-slot.ts';
 import { RawConnection, type RawReply } from '../clients/raw-connection.ts';
+import { plainOf } from '../data/readable-data.ts';
 import { allowDebug, programOf, type TestEngine } from './engines.ts';
 import { killChild, runNode } from './node-process.ts';
 import { until } from './servers.ts';
@@ -230,14 +232,9 @@ export async function slotsText(member: ClusterMember): Promise<string> {
   const reply = await member.call('CLUSTER', 'SLOTS');
   if (!Array.isArray(reply)) throw new Error(String(reply));
   const ranges = reply.map((range) => {
-    const [first, last, master, ...replicas] = (range as RawReply[]).map(plain);
+    const [first, last, master, ...replicas] = (range as RawReply[]).map(plainOf);
     return [first, last, master, replicas.map((replica) => JSON.stringify(replica)).sort()];
   });
   ranges.sort((one, other) => Number(one[0]) - Number(other[0]));
   return ranges.map((range) => JSON.stringify(range)).join('\n');
-}
-
-function plain(reply: RawReply): unknown {
-  if (Array.isArray(reply)) return reply.map(plain);
-  return Buffer.isBuffer(reply) ? reply.toString('latin1') : reply;
 }

@@ -1,24 +1,15 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
-import { Crc64 } from '../../../src/protocol/rdb/crc64.ts';
 import { bounded } from '../../helpers/clients/bounded.ts';
 import type { RawConnection, RawReply } from '../../helpers/clients/raw-connection.ts';
 import { allTypeCommands } from '../../helpers/data/all-types.ts';
+import { withChecksum } from '../../helpers/data/rdb-file.ts';
 import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const seed = Number(process.env['TRIB_SEED'] ?? 11);
 const KEYS = 48;
 /** Corrupted copies per payload. */
 const DAMAGES = 20;
-
-/** Corrects the checksum, so that only parsing can detect the corruption. */
-function sealed(payload: Buffer): Buffer {
-  const at = payload.length - 8;
-  const crc = new Crc64().update(payload, 0, at);
-  payload.writeUInt32LE(crc.low, at);
-  payload.writeUInt32LE(crc.high, at + 4);
-  return payload;
-}
 
 /** Commands that read or change a whole value. */
 const uses: readonly string[] = [
@@ -89,7 +80,7 @@ describe(`corrupt DUMP payloads (seed ${seed})`, () => {
         );
         const replies: RawReply[] = await client.pipeline(
           damaged.flatMap((bytes) => [
-            ['RESTORE', 'k', 0, sealed(bytes), 'REPLACE'],
+            ['RESTORE', 'k', 0, withChecksum(bytes.subarray(0, -8)), 'REPLACE'],
             ...uses.map((line) => line.split(' ')),
           ]),
         );
@@ -111,7 +102,7 @@ describe(`corrupt DUMP payloads (seed ${seed})`, () => {
     for (let at = 0; at < dump.length - 10; at++) {
       const damaged = Buffer.from(dump);
       damaged[at] = (damaged[at] ?? 0) ^ (1 << random.below(8));
-      const reply = await client.call('FUNCTION', 'RESTORE', sealed(damaged), 'FLUSH');
+      const reply = await client.call('FUNCTION', 'RESTORE', withChecksum(damaged.subarray(0, -8)), 'FLUSH');
       if (reply instanceof Error) expect(await client.text('FUNCTION', 'LIST', 'WITHCODE')).toBe(list);
       else await client.text('FUNCTION', 'RESTORE', dump, 'FLUSH');
     }

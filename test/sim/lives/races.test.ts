@@ -1,6 +1,12 @@
 /** Races that lives have found. A seed changes its meaning with the code, so each is staged here. */
 import { expect, it, onTestFinished } from 'vitest';
-import { startCluster, type TestNode } from '../../../src/testing/index.ts';
+import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
+import type { InProcessNode } from '../../../src/testing/in-process/node.ts';
+import type { TestNode } from '../../../src/testing/index.ts';
+import { expectDone } from '../../helpers/programs/run.ts';
+import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { keepBusy } from '../world/dispatch.ts';
 import type { SimSocket } from '../world/socket.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
@@ -8,15 +14,16 @@ import { currentWorld, type World } from '../world/world.ts';
 
 simulated();
 
+const engine = 'bundled';
+
 /** The first master has the key "b", which is in slot 3300. */
 async function start() {
-  const config = { 'cluster-node-timeout': '2000' };
-  const cluster = await startCluster({ masters: 3, replicas: 1, version: 'redis-7.0', config });
-  onTestFinished(() => cluster.stop());
-  const [source, target] = cluster.nodes as [TestNode, TestNode];
+  const live = await startCluster(6, { engine, replicas: 1, version: 'redis-7.0', nodeTimeoutMs: 2000 });
+  onTestFinished(() => live.stop());
+  const [source, target] = live.nodes as [TestNode, TestNode];
   await source.call('SET', 'b', 'value');
   const move = ['reshard', source.address, '--range', '3300', '--to', target.address, '--engine', 'migrate'];
-  return { cluster, source, target, move };
+  return { live, source, target, move };
 }
 
 /** Runs trib, and calls `fault` before a node reads the packet with which all that trib has sent matches `pattern`. */
@@ -44,7 +51,7 @@ async function freeze(node: TestNode, ms: number): Promise<void> {
   node.resume();
 }
 
-it('names a key that the source deleted because a frozen target acknowledged it after its failover', async () => {
+it('A move names a key that the source deleted because a frozen target acknowledged it after its failover', async () => {
   const { target, move } = await start();
   const { code, text } = await runUnder(move, /\nMIGRATE\r/, () => freeze(target, 6000));
   expect([code, text]).toEqual([
@@ -53,27 +60,21 @@ it('names a key that the source deleted because a frozen target acknowledged it 
   ]);
 });
 
-it('counts the keys of a target whose connection is reset during the count', async () => {
+it('A move counts the keys of a target whose connection is reset during the count', async () => {
   const { move } = await start();
-  const { code, text } = await runUnder(
-    move,
-    /\nNODE\r.*\nINFO\r\n\*2\r\n\$4\r\nINFO\r\n\$12\r\ncommandstats/s,
-    (to) => to.reset(),
-  );
+  const count = /\nNODE\r.*\nINFO\r\n\*2\r\n\$4\r\nINFO\r\n\$12\r\ncommandstats/s;
+  const { code, text } = await runUnder(move, count, (to) => to.reset());
   expect([code, text]).toEqual([0, expect.not.stringMatching(/WARNING|no longer answers/)]);
 });
 
-it('outlasts a master that freezes while trib looks for other jobs', async () => {
+it('A move outlasts a master that freezes while trib looks for other jobs', async () => {
   const { target, move } = await start();
   expect((await runUnder(move, /\nPUBSUB\r/, () => freeze(target, 1200))).code).toBe(0);
 });
 
-it('removes a node that greets the cluster again, as Valkey does, while a frozen node delays its removal', async () => {
-  const { cluster, source, target } = await start();
-  const [old, frozen] = [source, target].flatMap((master) => cluster.replicasOf(master)) as [
-    TestNode,
-    TestNode,
-  ];
+it('A node is removed although it greets the cluster again, as Valkey does, while a frozen one delays that', async () => {
+  const { live, source } = await start();
+  const [old, frozen] = live.nodes.slice(3) as [TestNode, TestNode];
   const { id } = old;
   const greet = () => old.call('CLUSTER', 'MEET', source.host, source.port);
   const { code } = await runUnder(['del-node', source.address, old.address], /\nFORGET\r.*\nNODES\r/s, () =>
@@ -81,4 +82,87 @@ it('removes a node that greets the cluster again, as Valkey does, while a frozen
   );
   await sleep(1000);
   expect([code, await source.call('CLUSTER', 'NODES')]).toEqual([0, expect.not.stringContaining(id)]);
+});
+
+/** Calls `act` before the node executes this command for the first time. */
+function before(live: LiveCluster, index: number, command: string, act: () => void): void {
+  const { dispatch } = (live.nodes[index] as InProcessNode).parts;
+  const { execute } = dispatch;
+  dispatch.execute = (session, argv) => {
+    if (argv.join(' ').startsWith(command)) {
+      dispatch.execute = execute;
+      act();
+    }
+    return execute(session, argv);
+  };
+}
+
+function busyFor(live: LiveCluster, index: number, ms: number): void {
+  setTimeout(keepBusy(live.nodes[index] as InProcessNode), ms);
+}
+
+function moveSlot(live: LiveCluster, from: number): Promise<string> {
+  const ends = ['--from', live.idOf(from), '--to', live.idOf(2)];
+  return expectDone('reshard', live.seed, ...ends, '--slots=1', '--engine=atomic', '--yes');
+}
+
+async function replicaOf(live: LiveCluster, index: number): Promise<number> {
+  return live.ports.indexOf(replicasOf(await live.topology(), live.idOf(index))[0]?.address.port ?? 0);
+}
+
+it('An atomic migration succeeds right after its source has taken a new config epoch', async () => {
+  await using live = await startCluster(3, { engine, nodeTimeoutMs: 60_000 });
+  for (const from of [0, 1, 0]) {
+    await live.call(from, 'CLUSTER', 'BUMPEPOCH');
+    expect(await moveSlot(live, from)).toContain('Moving slot');
+  }
+});
+
+it('An atomic migration starts again after its target was busy', async () => {
+  await using live = await startCluster(3, { engine });
+  before(live, 0, 'CLUSTER MIGRATESLOTS', () => busyFor(live, 2, 2000));
+  expect(await moveSlot(live, 0)).toMatch(/busy with a script.*Moving slot/s);
+});
+
+it('A failover ends soon if its reply is lost, and names a busy master that it waits for', async () => {
+  await using live = await startCluster(6, { engine, replicas: 1, nodeTimeoutMs: 15_000 });
+  const replica = await replicaOf(live, 0);
+  before(live, replica, 'CLUSTER FAILOVER', () => {
+    for (const socket of currentWorld()?.network.sockets ?? [])
+      if (socket.remotePort === live.ports[replica]) {
+        socket.pause();
+        setTimeout(() => socket.reset(), 500);
+      }
+    busyFor(live, 1, 2000);
+  });
+  const startMs = Date.now();
+  expect(await expectDone('failover', live.seed, live.idOf(replica))).toContain('busy with a script');
+  expect(Date.now() - startMs).toBeLessThan(4000);
+});
+
+it('A master that was replaced while a client waited for its replicas can take over again', async () => {
+  await using live = await startCluster(6, { engine, replicas: 1 });
+  const replica = await replicaOf(live, 0);
+  await live.call(0, 'CLIENT', 'PAUSE', 1000, 'WRITE');
+  await live.call(0, 'WAIT', 2, 1);
+  await expectDone('failover', live.seed, live.idOf(replica));
+  await live.call(0, 'CLIENT', 'UNPAUSE');
+  await live.call(replica, 'SET', 'b', 1);
+  await expectDone('failover', live.seed, live.idOf(0));
+});
+
+it('A node that replaces a replica does not move to a master without replicas', async () => {
+  await using live = await startCluster(6, { engine, replicas: 1 });
+  const [old, lost] = [await replicaOf(live, 0), await replicaOf(live, 1)];
+  await expectDone('del-node', live.seed, live.idOf(lost), '--yes');
+  await live.call(0, 'CONFIG', 'SET', 'repl-diskless-sync-delay', 7);
+  // Of two replicas, the one with the smaller ID moves.
+  await until(async () => {
+    await live.call(lost, 'CLUSTER', 'RESET', 'HARD');
+    return String(await live.call(lost, 'CLUSTER', 'MYID')) < live.idOf(old);
+  }, 'a small ID');
+  await expectDone('replace-node', live.seed, live.idOf(old), live.addresses[lost] ?? '', '--yes');
+  const id = String(await live.call(lost, 'CLUSTER', 'MYID'));
+  expect(nodeById(await live.topology(), id)?.masterId).toBe(live.idOf(0));
+  expect(String(await live.call(lost, 'CONFIG', 'GET', 'cluster-allow-replica-migration'))).toContain('yes');
 });

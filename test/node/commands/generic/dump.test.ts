@@ -1,8 +1,7 @@
 /** Compares DUMP and RESTORE byte by byte with redis-server. */
 
 import { describe, expect, it } from 'vitest';
-import { ByteWriter } from '../../../../src/core/bytes.ts';
-import { Crc64 } from '../../../../src/protocol/rdb/crc64.ts';
+import { withChecksum } from '../../../helpers/data/rdb-file.ts';
 
 describe('RESTORE of an unsupported type', () => {
   it('is rejected and keeps the existing key', async () => {
@@ -10,9 +9,7 @@ describe('RESTORE of an unsupported type', () => {
     await using server = await startStandalone('bundled');
     await server.client.text('SET', 'a', 'old');
     // A hash with field expiry and a valid checksum.
-    const content = Buffer.from([24, 1, 1, 97, 10, 0]);
-    const crc = new Crc64().update(content);
-    const payload = new ByteWriter().raw(content).u32le(crc.low).u32le(crc.high).bytes();
+    const payload = withChecksum(Buffer.from([24, 1, 1, 97, 10, 0]));
     await expect(server.client.text('RESTORE', 'a', 0, payload, 'REPLACE')).rejects.toThrow(
       'ERR Bad data format',
     );

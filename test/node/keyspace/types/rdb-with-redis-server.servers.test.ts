@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/core/random.ts';
 import { typeRows } from '../../../../src/node/keyspace/types/types.ts';
-import { Crc64 } from '../../../../src/protocol/rdb/crc64.ts';
 import { type Command, usePair } from '../../../helpers/compat/compat.ts';
+import { withChecksum } from '../../../helpers/data/rdb-file.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 import { payloads } from '../../../protocol/rdb/payloads.ts';
 
@@ -12,14 +12,6 @@ const kept = new Set<string>(typeRows.map(({ name }) => name));
 const recorded = payloads.filter(({ typeName }) => kept.has(typeName));
 const latin1 = (bytes: Buffer): string => bytes.latin1Slice();
 const CHECKSUM_BYTES = 8;
-
-function sealed(payload: Buffer): Buffer {
-  const end = payload.length - CHECKSUM_BYTES;
-  const crc = new Crc64().update(payload, 0, end);
-  payload.writeUInt32LE(crc.low, end);
-  payload.writeUInt32LE(crc.high, end + 4);
-  return payload;
-}
 
 describe('RDB values exchanged with redis-server', needs('redis-server'), () => {
   const pair = usePair({ directives: ['--sanitize-dump-payload', 'yes'] });
@@ -56,7 +48,7 @@ describe('RDB values exchanged with redis-server', needs('redis-server'), () => 
       const bytes = Buffer.from(payload);
       const at = 1 + random.below(bytes.length - CHECKSUM_BYTES - 3);
       bytes[at] = (bytes[at] as number) ^ (1 << random.below(8));
-      return { name, at, bytes: sealed(bytes) };
+      return { name, at, bytes: withChecksum(bytes.subarray(0, -8)) };
     });
     const replies = await pair().run(
       damaged.flatMap(({ bytes }): Command[] => [
