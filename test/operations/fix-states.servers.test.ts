@@ -30,12 +30,8 @@ function sampleSizeOn(engine: TestEngine): number {
   return engine === 'bundled' ? 200 : 60;
 }
 
-function chosenStates(engine: TestEngine): BrokenState[] {
-  return all ? allStates() : sampleOfStates(sampleSizeOn(engine));
-}
-
 function batches(engine: TestEngine): Map<number, BrokenState>[] {
-  const states = chosenStates(engine);
+  const states = all ? allStates() : sampleOfStates(sampleSizeOn(engine));
   const count = Math.ceil(states.length / batchSize);
   return Array.from(
     { length: count },

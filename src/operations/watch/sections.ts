@@ -39,7 +39,7 @@ export function headLine(state: WatchState, width: number): Line {
     `${short(sumOf(masters, ({ opsPerSecond }) => opsPerSecond ?? 0))} ops/s`,
   ].join('  ');
   const time = timeOfDay(state.unixMs);
-  const used = stringWidth(mark[1]) + stringWidth(text) + widthOf(time);
+  const used = stringWidth(mark[1]) + stringWidth(text) + stringWidth(time);
   return [mark, ['bold', text], ' '.repeat(Math.max(2, width - used)), ['dim', time]];
 }
 

@@ -1,4 +1,5 @@
 /** Races that lives have found. A seed changes its meaning with the code, so each is staged here. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import type { InProcessNode } from '../../../src/testing/in-process/node.ts';
@@ -43,8 +44,6 @@ async function runUnder(args: readonly string[], pattern: RegExp, fault: (to: Si
   return { code, text: stdout + stderr };
 }
 
-const sleep = (ms: number): Promise<void> => (currentWorld() as World).sleep(ms);
-
 async function freeze(node: TestNode, ms: number): Promise<void> {
   node.pause();
   await sleep(ms);
@@ -54,10 +53,8 @@ async function freeze(node: TestNode, ms: number): Promise<void> {
 it('A move names a key that the source deleted because a frozen target acknowledged it after its failover', async () => {
   const { target, move } = await start();
   const { code, text } = await runUnder(move, /\nMIGRATE\r/, () => freeze(target, 6000));
-  expect([code, text]).toEqual([
-    1,
-    expect.stringMatching(/in flight when \S+ failed are missing.*\n.*\bb\b/),
-  ]);
+  expect(text).toMatch(/in flight when \S+ failed are missing.*\n.*\bb\b/);
+  expect(code).toBe(1);
 });
 
 it('A move counts the keys of a target whose connection is reset during the count', async () => {
