@@ -51,7 +51,7 @@ export async function forget(step: Forget, context: StepContext): Promise<'done'
     // Valkey greets the nodes that have stopped connecting to it, if this step takes longer than the node timeout.
     if (example === undefined)
       return more.length === 0 && !areOld ? handshakeWith(step.name, answers) : 'not all nodes were queried';
-    const obstacle = outdatedNodeIn(step, knowing) ?? (await pendingHandshake(step, answers, context));
+    const obstacle = outdatedNodeIn(step, knowing) ?? (await whyNotYet(step, answers, context));
     const reason = obstacle ?? `${formatAddress(example.node.address)} still knows it`;
     stillWaiting(context, reason, knowing.length);
     if (obstacle !== undefined) return reason;
@@ -92,10 +92,10 @@ function reportUnreachable(
 }
 
 /**
- * Why FORGET has to wait: a handshake between the node and another is in progress. A MEET that arrives after FORGET
- * adds the node again, and moves of slots end with some (see redis70-stale-claims.ts). Undefined if there is none.
+ * Why FORGET has to wait: the node still claims slots, or it is in a handshake with another. A MEET that arrives after
+ * FORGET adds the node again, and moves of slots end with some (see redis70-stale-claims.ts).
  */
-async function pendingHandshake(
+async function whyNotYet(
   step: Forget,
   answers: readonly Answer[],
   context: StepContext,
@@ -106,9 +106,10 @@ async function pendingHandshake(
   if (seen === undefined || all.some((line) => line.id === step.id && isFailing(line))) return undefined;
   const address = { host: seen.ip, port: seen.port };
   const own = await ask({ id: step.id, address, busPort: seen.busPort }, context);
-  const isItself = own.lines?.some(({ id, flags }) => id === step.id && flags.includes('myself')) === true;
+  const itself = own.lines?.find(({ id, flags }) => id === step.id && flags.includes('myself'));
   const name = formatAddress(address);
-  return isItself && own.lines?.some((line) => !isSettled(line))
+  if (itself?.slots.length) return `${name} does not know yet that it has been replaced`;
+  return itself && own.lines?.some((line) => !isSettled(line))
     ? inHandshake(name)
     : handshakeWith(name, answers);
 }

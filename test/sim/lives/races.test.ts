@@ -4,6 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import type { InProcessNode } from '../../../src/testing/in-process/node.ts';
 import type { TestNode } from '../../../src/testing/index.ts';
+import * as testing from '../../../src/testing/index.ts';
 import { expectDone } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -162,4 +163,22 @@ it('A node that replaces a replica does not move to a master without replicas', 
   const id = String(await live.call(lost, 'CLUSTER', 'MYID'));
   expect(nodeById(await live.topology(), id)?.masterId).toBe(live.idOf(0));
   expect(String(await live.call(lost, 'CONFIG', 'GET', 'cluster-allow-replica-migration'))).toContain('yes');
+});
+
+it('A replaced master is not forgotten before it has heard of its successor', async () => {
+  await using cluster = await testing.startCluster({ masters: 3, spares: 1 });
+  const [old, other] = cluster.nodes as [TestNode, InProcessNode];
+  const [fresh] = cluster.spares as [TestNode];
+  let knownCount = 0;
+  const unwatch = (currentWorld() as World).network.watch(() => {
+    if (other.core.state.lastVoteEpoch === 0) return;
+    unwatch();
+    for (const node of [...cluster.nodes.slice(1), fresh]) cluster.disconnect(old, node);
+    setTimeout(() => {
+      knownCount = other.core.state.nodeCount;
+      cluster.heal();
+    }, 500);
+  });
+  await expectDone('replace-node', other.address, old.address, fresh.address, '--yes');
+  expect(knownCount).toBe(4);
 });
