@@ -154,17 +154,8 @@ function replaceDisk({ scheduler, diskMs }: System, replace: Replace): void {
   replace(fs.promises, all('access mkdir mkdtemp readFile readdir rename rm rmdir stat writeFile', promised));
   async function open(this: Call, ...args: never[]): Promise<object> {
     const file = (await promised.apply(this, args)) as fs.promises.FileHandle;
-    for (const name of [
-      'read',
-      'write',
-      'writev',
-      'writeFile',
-      'appendFile',
-      'stat',
-      'truncate',
-      'close',
-    ] as const)
-      Reflect.set(file, name, promised.bind(file[name].bind(file)));
+    for (const name of 'read write writev writeFile appendFile stat truncate close'.split(' '))
+      Reflect.set(file, name, promised.bind(Reflect.get(file, name).bind(file)));
     return Object.assign(file, { sync: pause, datasync: pause });
   }
   // The machine never crashes, so nothing has to reach the disk.
