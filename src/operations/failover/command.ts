@@ -75,6 +75,7 @@ export class Failover extends TribCommand {
     await runner.run(
       failover({
         ...runner.options,
+        waitsForSeed: !flags.force && !flags.takeover,
         ofGroup: () => {
           if (isPlacement)
             throw new TribError(

@@ -1,5 +1,6 @@
 /** Promotes a replica, or those that a placement of the masters needs. */
 
+import { NotNow } from '../../client/command.ts';
 import { isPutOff } from '../../cluster/node-state.ts';
 import { copiesUnderWay } from '../../cluster/readiness.ts';
 import { nameOfId, type Topology } from '../../cluster/topology.ts';
@@ -22,6 +23,8 @@ export interface FailoverOptions extends SeededOptions {
   ) => FailoverRequest | PlacementRequest | Promise<FailoverRequest | PlacementRequest>;
   /** What to do if the seed is a Sentinel. By default the Sentinels choose a replica of their only master. */
   readonly ofGroup?: () => GroupFailover;
+  /** Wait for a seed that loads or is busy up to the join timeout. By default it gets 2 s, as in an outage. */
+  readonly waitsForSeed?: boolean;
 }
 
 /**
@@ -31,7 +34,12 @@ export interface FailoverOptions extends SeededOptions {
 export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
     // A master that is loading or busy may be the one to replace.
-    const first = await unlessSentinel(surveySettled(context, options.seeds, { loadingMs: outageWaitMs }));
+    const surveying = surveySettled(context, options.seeds, { loadingMs: outageWaitMs }).catch((error) =>
+      options.waitsForSeed && error instanceof NotNow
+        ? surveySettled(context, options.seeds)
+        : Promise.reject(error),
+    );
+    const first = await unlessSentinel(surveying);
     if (first === undefined) {
       yield* failoverGroup(options.ofGroup?.() ?? { force: false }, options.seeds, context);
       return;

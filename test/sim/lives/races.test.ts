@@ -138,6 +138,13 @@ it('A failover ends soon if its reply is lost, and names a busy master that it w
   expect(Date.now() - startMs).toBeLessThan(4000);
 });
 
+it('A manual failover waits for a seed that is busy', async () => {
+  await using live = await startCluster(6, { engine, replicas: 1, nodeTimeoutMs: 15_000 });
+  const replica = await replicaOf(live, 0);
+  busyFor(live, 0, 3000);
+  expect(await expectDone('failover', live.seed, live.idOf(replica))).toContain('is now the master');
+});
+
 it('A master that was replaced while a client waited for its replicas can take over again', async () => {
   await using live = await startCluster(6, { engine, replicas: 1 });
   const replica = await replicaOf(live, 0);
