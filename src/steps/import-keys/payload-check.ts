@@ -3,31 +3,41 @@
  * those of older versions. Tests the masters, since version numbers alone do not tell.
  */
 
+import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { slotOwners, type Topology } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type DatabaseKeys, parseInfo } from '../../protocol/text/info.ts';
-import { brandedVersion } from '../../protocol/text/server-replies.ts';
-import { askReadsFormat } from '../../transfer/migrate/payload-version.ts';
+import { brandedVersion, isBundledNode, isUnreadableVersion } from '../../protocol/text/server-replies.ts';
+import { sampleDatabase } from '../../survey/key-samples.ts';
+import { possiblePayloads, versionQuestion } from '../../transfer/migrate/payload-version.ts';
 
-/** `found`: the databases to import. Throws a TribError ("unsafe") for a master that cannot read the payloads. */
+/** Number of sampled keys, of which the smallest is used to keep the transfer short. */
+const drawnKeys = 20;
+
+/** `source` has database 0 selected. Throws a TribError ("unsafe") for a master that cannot read the payload. */
 export async function refuseNewerSource(
   source: NodeClient,
   found: readonly DatabaseKeys[],
   topology: Topology,
   pool: ClientPool,
 ): Promise<void> {
-  if (found.length === 0) return;
-  const info = await source.info('server');
-  const masters = [...new Set(slotOwners(topology))].filter((owner) => owner !== undefined);
+  const [first] = found;
+  const payload = first === undefined ? undefined : await smallPayload(source, first);
+  if (payload === undefined) return;
+  const [info] = await source.pipeline([['INFO', 'server']], { repeatable: true });
+  const payloads = possiblePayloads(payload, isBundledNode(parseInfo(String(info))));
   await Promise.all(
-    masters.map(async (master) => {
-      const target = pool.at(master);
-      // If the format is unknown, the first MIGRATE will show.
-      if ((await askReadsFormat(source, info, target, await target.info('server'))) === false)
+    [...keyOfEachMaster(topology)].map(async ([node, key]) => {
+      const target = pool.at(node);
+      const questions = payloads.map((each) => versionQuestion(Buffer.from(key), each));
+      const replies = await target.pipeline(questions, { repeatable: true });
+      // Other replies are inconclusive; the first MIGRATE will show.
+      if (replies.every((reply) => reply instanceof ReplyError && isUnreadableVersion(reply.message)))
         throw await newerSource(source, target);
     }),
   );
@@ -44,4 +54,34 @@ export async function newerSource(source: NodeClient, target: NodeClient): Promi
 async function nameAndAddress(client: NodeClient): Promise<string> {
   const [reply] = await client.pipeline([['INFO', 'server']], { repeatable: true });
   return `${brandedVersion(parseInfo(String(reply)))} (${formatAddress(client.address)})`;
+}
+
+/** DUMP of a small key; undefined if there is none or the server refuses. */
+async function smallPayload(server: NodeClient, counted: DatabaseKeys): Promise<Buffer | undefined> {
+  const { keys } = await sampleDatabase(server, counted, drawnKeys);
+  const source = server.in(counted.database);
+  const sizes = await source.pipeline(
+    keys.map((key) => ['MEMORY', 'USAGE', key]),
+    { repeatable: true },
+  );
+  const bytesOf = (index: number): number => (typeof sizes[index] === 'number' ? sizes[index] : 0);
+  const [smallest] = keys
+    .map((key, index) => ({ key, bytes: bytesOf(index) }))
+    .sort((a, b) => a.bytes - b.bytes);
+  if (smallest === undefined) return undefined;
+  const [payload] = await source.pipeline([['DUMP', smallest.key]], { repeatable: true });
+  return Buffer.isBuffer(payload) ? payload : undefined;
+}
+
+/** For each master with slots, the name of a key in one of them. */
+function keyOfEachMaster(topology: Topology): ReadonlyMap<Topology['nodes'][number], string> {
+  const owners = slotOwners(topology);
+  const masters = new Set(owners.filter((owner) => owner !== undefined));
+  const keys = new Map<Topology['nodes'][number], string>();
+  for (let number = 0; keys.size < masters.size; number++) {
+    const key = `trib:payload-check:${number}`;
+    const owner = owners[keySlot(key)];
+    if (owner !== undefined && !keys.has(owner)) keys.set(owner, key);
+  }
+  return keys;
 }

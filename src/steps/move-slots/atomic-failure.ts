@@ -19,7 +19,7 @@ import {
 } from '../../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import { databasesOf } from '../../survey/databases.ts';
-import { askReadsFormat } from '../../transfer/migrate/payload-version.ts';
+import { askReadsVersion, askWrittenVersion } from '../../transfer/migrate/payload-version.ts';
 import type { Ends } from './ends.ts';
 
 interface Failure {
@@ -116,8 +116,10 @@ export async function refuseOtherDatabases(ends: Ends, slots: readonly SlotRange
  * them, and a failover may have replaced an end since.
  */
 export async function refuseOtherFormat(ends: Ends, slots: readonly SlotRange[]): Promise<void> {
-  if (await askReadsFormat(ends.source, ends.sourceInfo, ends.target, ends.targetInfo)) return;
   const [from, to] = [ends.sourceInfo, ends.targetInfo].map(brandedVersion);
+  if (from === to) return;
+  const version = await askWrittenVersion(ends.source, ends.sourceInfo);
+  if (version !== undefined && (await askReadsVersion(ends.target, ends.targetInfo, version))) return;
   throw migrationFailure(ends, slots, `${to} would drop keys of ${from} that it cannot read`, {
     code: 'unsafe',
     advice: `Upgrade ${formatAddress(ends.target.address)} first.`,

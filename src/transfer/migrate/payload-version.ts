@@ -17,7 +17,6 @@ import {
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { isNewerThanKnown, rdbVersionOf } from '../../protocol/text/releases.ts';
 import {
-  brandedVersion,
   isBundledNode,
   isNoFunction,
   isUnreadablePayload,
@@ -68,18 +67,6 @@ export async function askReadsVersion(
   // Valkey accepts other versions with "rdb-version-check relaxed".
   const [reply] = await client.pipeline([['FUNCTION', 'RESTORE', probeOf(version)]], { repeatable: true });
   return reply instanceof ReplyError && isNoFunction(reply.message);
-}
-
-/** Whether `target` reads what `source` writes; undefined if the version of that is unknown. Throws a TribError. */
-export async function askReadsFormat(
-  source: NodeClient,
-  sourceInfo: InfoFields,
-  target: NodeClient,
-  targetInfo: InfoFields,
-): Promise<boolean | undefined> {
-  if (brandedVersion(sourceInfo) === brandedVersion(targetInfo)) return true;
-  const version = await askWrittenVersion(source, sourceInfo);
-  return version === undefined ? undefined : askReadsVersion(target, targetInfo, version);
 }
 
 /**
