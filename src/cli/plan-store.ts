@@ -3,7 +3,6 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { ifFailed } from '../client/command.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { expectSystemError, ifSystemError } from '../core/expected-errors.ts';
 import { startIdOf } from '../core/platform.ts';
@@ -60,6 +59,11 @@ async function refuseOtherFile(file: string): Promise<void> {
 }
 
 async function holdsPlan(file: string): Promise<boolean> {
-  const reading = readNamedFile(resolve(file), { mayBePlan: true }).then(parsePlan);
-  return reading.then(() => true, ifFailed(false));
+  try {
+    parsePlan(await readNamedFile(resolve(file), { mayBePlan: true }));
+    return true;
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    return false;
+  }
 }

@@ -48,7 +48,7 @@ export async function forget(step: Forget, context: StepContext): Promise<'done'
     for (const node of more) remaining.set(node.id, node);
     const knowing = answers.filter(({ lines }) => lines?.some(({ id }) => id === step.id));
     const [example] = knowing;
-    // Valkey greets the nodes that have stopped connecting to it, if this step takes longer than the node timeout.
+    // The node may send MEET to nodes that have not connected to it for a node timeout, which adds it again.
     if (example === undefined)
       return more.length === 0 && !areOld ? handshakeWith(step.name, answers) : 'not all nodes were queried';
     const obstacle = outdatedNodeIn(step, knowing) ?? (await whyNotYet(step, answers, context));

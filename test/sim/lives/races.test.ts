@@ -70,7 +70,7 @@ it('A move outlasts a master that freezes while trib looks for other jobs', asyn
   expect((await runUnder(move, /\nPUBSUB\r/, () => freeze(target, 1200))).code).toBe(0);
 });
 
-it('A node is removed although it greets the cluster again, as Valkey does, while a frozen one delays that', async () => {
+it('A node is removed although it sends MEET again, as Valkey does, while a frozen one delays that', async () => {
   const { live, source } = await start();
   const [old, frozen] = live.nodes.slice(3) as [TestNode, TestNode];
   const { id } = old;
