@@ -38,7 +38,10 @@ export async function activateMasters(
   for (const master of waiting) await takeSlots(master, context);
   await Promise.all(masters.map((master) => untilHandedOver(master, context)));
   const owners = masters.map(({ node }) => node);
-  await Promise.all(owners.map((owner) => untilKnowsOwners(owner, owners, context)));
+  // A former owner is about to become a replica. A node that still took it for the owner would then refuse clients.
+  const untilServes = (node: NodeRef) =>
+    untilSo(node, context, (view, isNudged) => whyNotServing(view, node, owners, isNudged, context));
+  await Promise.all(owners.map(untilServes));
   return waiting.length === 0 ? 'already' : 'done';
 }
 
@@ -103,18 +106,6 @@ async function untilHandedOver({ node, through }: Activation, context: StepConte
     if (isNudged) await introduce([[node, through]], context);
     return `it does not know yet that ${nameOfRef(node)} owns its slots`;
   });
-}
-
-/**
- * Waits until the node serves clients and knows the new owners. A former owner is about to become a replica: if the
- * node still took its slots for assigned to it, they would be unassigned then, and the node would refuse clients.
- */
-async function untilKnowsOwners(
-  node: NodeRef,
-  owners: readonly NodeRef[],
-  context: StepContext,
-): Promise<void> {
-  await untilSo(node, context, (view, isNudged) => whyNotServing(view, node, owners, isNudged, context));
 }
 
 /** Polls the node until `whyNot` returns undefined; in a "nudged" round other nodes should send it their state. */

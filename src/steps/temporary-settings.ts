@@ -1,5 +1,6 @@
 /** Manages directives that a plan changes temporarily, and restores them however the plan ends. */
 
+import { asFailure } from '../client/command.ts';
 import { isRefused } from '../client/dial.ts';
 import type { Peer } from '../client/peer.ts';
 import { OtherServer } from '../client/proof.ts';
@@ -69,15 +70,11 @@ export type Presence = 'there' | 'silent' | 'gone';
 /** Checks a node without waiting for one that is gone. */
 export async function presenceOf(node: NodeRef, { pool }: Pick<Context, 'pool'>): Promise<Presence> {
   const client = pool.at(node);
-  const ask = (): Promise<Presence> =>
-    client.pipeline([['PING']]).then(
-      () => 'there',
-      (error: unknown) => {
-        if (error instanceof TribError)
-          return isRefused(error) || error instanceof OtherServer ? 'gone' : 'silent';
-        throw error;
-      },
-    );
+  const ask = async (): Promise<Presence> => {
+    const answer = await client.pipeline([['PING']]).catch(asFailure);
+    if (Array.isArray(answer)) return 'there';
+    return isRefused(answer) || answer instanceof OtherServer ? 'gone' : 'silent';
+  };
   const first = await ask();
   // The connection may have broken long ago.
   return first === 'silent' ? ask() : first;
@@ -88,10 +85,7 @@ export async function displacementOf(
   node: NodeRef,
   { pool }: Pick<Context, 'pool'>,
 ): Promise<OtherServer | undefined> {
-  const error: unknown = await pool
-    .at(node)
-    .connect()
-    .catch((cause: unknown) => (cause instanceof TribError ? cause : Promise.reject(cause)));
+  const error = await pool.at(node).connect().catch(asFailure);
   return error instanceof OtherServer ? error : undefined;
 }
 

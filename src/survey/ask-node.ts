@@ -75,11 +75,8 @@ const questionsWithSettings: readonly Command[] = [...questions.slice(0, 2), ['I
  * The views of all nodes in order, or the reason for a temporary failure: a node loads its data, or its connection
  * broke. Throws a TribError for permanent errors.
  */
-export async function tryAskNodes(
-  pool: ClientPool,
-  nodes: readonly Peer[],
-  parser = new NodesParser(),
-): Promise<readonly NodeView[] | string> {
+export function tryAskNodes(pool: ClientPool, nodes: readonly Peer[]): Promise<NodeView[] | string> {
+  const parser = new NodesParser();
   return Promise.all(nodes.map((node) => askNode(pool, node, { parser, waitMs: 0 }))).catch(reasonToWait);
 }
 

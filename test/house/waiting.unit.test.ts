@@ -22,6 +22,9 @@ it('has one definition of a temporary failure', () => {
   expect(matching(/\b(?:function|const) is(?:Temporary|Transient|Passing)\w*\b/)).toEqual([
     'client/command.ts',
   ]);
+  // The first repeats a job of the servers and not a request; the second stops early after a failover.
+  const narrowing = ['steps/move-slots/move-atomically.ts', 'transfer/migrate/slot-drainer.ts'];
+  expect(matching(/\bisTemporary:/, 'client', 'core').sort()).toEqual(narrowing);
 });
 
 it('makes up no lost connection to get another attempt', () => {

@@ -3,7 +3,7 @@
 import type { Access } from '../../cli/connection.ts';
 import type { Unfinished } from '../../cli/journal.ts';
 import { type Left, leftOf, unmovedSlots } from '../../cli/left-of-plan.ts';
-import { ifFailed } from '../../client/command.ts';
+import { asFailure, ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { RunningJob } from '../../context/jobs/messages.ts';
 import { TribError } from '../../core/errors.ts';
@@ -77,7 +77,7 @@ export async function besideTheirClusters(
       const nodes = nodesInPlan(entry.plan);
       const topology = await accessFor(entry.plan)
         .then((access) => topologyOf(access.cluster.profile?.addresses ?? addressesIn(entry.plan), access))
-        .catch((error: unknown) => (error instanceof TribError ? error.message : Promise.reject(error)));
+        .catch((error: unknown) => asFailure(error).message);
       const isSame =
         typeof topology === 'object' && topology.nodes.some(({ id }) => nodes.some((node) => node.id === id));
       if (isSame) return beside(entry, topology);

@@ -6,15 +6,15 @@
 import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
-import { slotOwners, type Topology } from '../../cluster/topology.ts';
+import { slotHolders, type Topology } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type DatabaseKeys, parseInfo } from '../../protocol/text/info.ts';
 import { brandedVersion, isBundledNode, isUnreadableVersion } from '../../protocol/text/server-replies.ts';
 import { sampleDatabase } from '../../survey/key-samples.ts';
 import { possiblePayloads, versionQuestion } from '../../transfer/migrate/payload-version.ts';
+import { probeKeyIn } from '../../transfer/module-probe.ts';
 
 /** Number of sampled keys, of which the smallest is used to keep the transfer short. */
 const drawnKeys = 20;
@@ -32,9 +32,9 @@ export async function refuseNewerSource(
   const [info] = await source.pipeline([['INFO', 'server']], { repeatable: true });
   const payloads = possiblePayloads(payload, isBundledNode(parseInfo(String(info))));
   await Promise.all(
-    [...keyOfEachMaster(topology)].map(async ([node, key]) => {
+    slotHolders(topology).map(async (node) => {
       const target = pool.at(node);
-      const questions = payloads.map((each) => versionQuestion(Buffer.from(key), each));
+      const questions = payloads.map((each) => versionQuestion(Buffer.from(probeKeyIn(node.slots)), each));
       const replies = await target.pipeline(questions, { repeatable: true });
       // Other replies are inconclusive; the first MIGRATE will show.
       if (replies.every((reply) => reply instanceof ReplyError && isUnreadableVersion(reply.message)))
@@ -71,17 +71,4 @@ async function smallPayload(server: NodeClient, counted: DatabaseKeys): Promise<
   if (smallest === undefined) return undefined;
   const [payload] = await source.pipeline([['DUMP', smallest.key]], { repeatable: true });
   return Buffer.isBuffer(payload) ? payload : undefined;
-}
-
-/** For each master with slots, the name of a key in one of them. */
-function keyOfEachMaster(topology: Topology): ReadonlyMap<Topology['nodes'][number], string> {
-  const owners = slotOwners(topology);
-  const masters = new Set(owners.filter((owner) => owner !== undefined));
-  const keys = new Map<Topology['nodes'][number], string>();
-  for (let number = 0; keys.size < masters.size; number++) {
-    const key = `trib:payload-check:${number}`;
-    const owner = owners[keySlot(key)];
-    if (owner !== undefined && !keys.has(owner)) keys.set(owner, key);
-  }
-  return keys;
 }

@@ -2,6 +2,8 @@
  * The source of an import sends its keys to the addresses that the masters announce. If a tunnel separates trib from
  * either side, these may lead from the source to other servers.
  */
+
+import { asFailure } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { ClientPool } from '../../client/pool.ts';
 import { OtherServer } from '../../client/proof.ts';
@@ -39,12 +41,7 @@ export async function isInDoubt({ source, sources, masters, router, pool }: Rout
     (master) => ours !== theirs || !sameAddress(master.address, pool.addressOf(master)),
   );
   const own = new ClientPool({ ...pool.options, proxy, connectTimeoutMs: strangerTimeoutMs }, pool.clock);
-  const answers = unproven.map((master) =>
-    own
-      .at(master)
-      .connect(strangerTimeoutMs)
-      .catch((error: unknown) => (error instanceof TribError ? error : Promise.reject(error))),
-  );
+  const answers = unproven.map((master) => own.at(master).connect(strangerTimeoutMs).catch(asFailure));
   const other = (await Promise.all(answers).finally(() => own.close())).find(
     (answer) => answer instanceof OtherServer,
   );

@@ -8,6 +8,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
 import { keyProgress } from '../../context/events.ts';
 import { allOrStop } from '../../core/all-ended.ts';
+import { sumOf } from '../../core/collections.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { databasesOfStep, fromDbOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
@@ -39,7 +40,7 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
     const inspect = async (): Promise<DatabaseKeys[]> =>
       (await inspectSource(sources, source)).filter(({ database }) => planned.includes(database));
     const databases = await inspect();
-    const keys = sumOf(databases);
+    const keys = sumOf(databases, (counted) => counted.keys);
     if (keys === 0) return 'already';
     await refuseReplica(sources, source);
     const router = await openRouter(context.pool, step.masters);
@@ -87,7 +88,8 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
     settle(migrator.result, context);
     if (context.signal.aborted) throw new Interrupted();
     refuseLeftovers(migrator.result, step);
-    refuseNewKeys(sumOf(await inspect()), migrator.result, step);
+    const keysNow = sumOf(await inspect(), (counted) => counted.keys);
+    refuseNewKeys(keysNow, migrator.result, step);
     return migrator.result.written + migrator.result.already > 0 ? 'done' : 'already';
   } finally {
     sources.close();
@@ -174,8 +176,4 @@ function refuseNewKeys(keys: number, { written, already }: KeysMigrated, { sourc
   throw new TribError('failed', `*** ${count} ${formatAddress(source)}, because clients still write there.`, {
     hint: 'Do not shut the source down. Stop its clients, then continue.',
   });
-}
-
-function sumOf(databases: readonly DatabaseKeys[]): number {
-  return databases.reduce((sum, { keys }) => sum + keys, 0);
 }

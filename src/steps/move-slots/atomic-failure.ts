@@ -12,6 +12,7 @@ import { infoNumber } from '../../protocol/text/info.ts';
 import {
   brandedVersion,
   cannotReachSource,
+  disagreesAboutOwner,
   hidesCause,
   isAccessDenied,
   isOutOfMemory,
@@ -32,8 +33,8 @@ interface Failure {
   readonly advice: string;
   /** True if the slots are closed, the source has all keys, and the cause does not affect MIGRATE. */
   readonly allowsMigrate: boolean;
-  /** An end ran a long script meanwhile, and Valkey gives up at the first BUSY. */
-  readonly wasBusy?: boolean;
+  /** Set if the cause passes. Valkey gives up at the first BUSY, or if gossip has not told an end the owner yet. */
+  readonly passesWith?: 'script' | 'gossip';
 }
 
 export class AtomicMigrationFailed extends TribError {
@@ -80,7 +81,7 @@ function judge(said: string, source = '', target = ''): Partial<Failure> {
     };
   if (isAccessDenied(said))
     return { advice: `${source} authenticates to ${target} with its primaryuser and primaryauth. Set both.` };
-  return {};
+  return disagreesAboutOwner(said) ? { passesWith: 'gossip' } : {};
 }
 
 /** The error if the operator's user may not run the migration commands. */
@@ -155,7 +156,7 @@ export function explainFailure(
   after: Mishaps,
 ): AtomicMigrationFailed {
   const failure = (said: string) =>
-    migrationFailure(ends, slots, said, { wasBusy: after.busy !== before.busy });
+    migrationFailure(ends, slots, said, after.busy === before.busy ? {} : { passesWith: 'script' });
   if (!hidesCause(message)) return failure(message === '' ? state : message);
   if (other !== undefined && other.message !== '' && !hidesCause(other.message))
     return failure(`${formatAddress(ends.target.address)} reports: ${other.message}`);

@@ -17,7 +17,6 @@ import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.t
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoKeyCount, infoNumber } from '../../protocol/text/info.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
-import { disagreesAboutOwner } from '../../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { type Dialect, dialects } from './atomic-dialects.ts';
@@ -160,22 +159,15 @@ function firstPortion(
   return portion;
 }
 
-/** Retries while the target does not know of an earlier change of owners yet, and after an end was busy. */
-function whenBothAreReady(
-  { clock, joinTimeoutMs }: StepContext,
-  migrate: () => Promise<void>,
-): Promise<void> {
-  const isEarly = (error: unknown): error is AtomicMigrationFailed =>
-    error instanceof AtomicMigrationFailed &&
-    error.failure.allowsMigrate &&
-    (error.failure.wasBusy === true || disagreesAboutOwner(error.failure.reason));
-  const timeoutMs = ({ failure }: AtomicMigrationFailed) => (failure.wasBusy ? joinTimeoutMs : gossipMs);
+/** The client cannot resend a migration: the servers accept it, and report its failure later. */
+function whenBothAreReady(context: StepContext, migrate: () => Promise<void>): Promise<void> {
   return retry(migrate, {
-    clock,
-    timeoutMs,
+    clock: context.clock,
+    isTemporary: (error): error is AtomicMigrationFailed =>
+      error instanceof AtomicMigrationFailed && error.failure.allowsMigrate && 'passesWith' in error.failure,
+    timeoutMs: ({ failure }) => (failure.passesWith === 'script' ? context.joinTimeoutMs : gossipMs),
     triesAfterTimeout: true,
     pauseMs: gossipPauseMs,
-    isTemporary: isEarly,
   });
 }
 

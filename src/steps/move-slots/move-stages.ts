@@ -6,6 +6,7 @@
 
 import { type StepContext, uninterruptible } from '../../context/context.ts';
 import { allEnded } from '../../core/all-ended.ts';
+import { minBy } from '../../core/collections.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { databasesOf } from '../../survey/databases.ts';
@@ -75,7 +76,8 @@ export async function moveStages(
     context.guards.of(ends.target).settle({ ...context, lost: ends.lost });
   // A replica that is behind already stops the move before a slot is open.
   if (counted.some(({ keys }) => keys > 0)) await untilReplicated();
-  const last = lastToMove(counted);
+  // The source learns the owner of the last slot from gossip (see set-slot.ts), so it stays open longest.
+  const last = minBy(counted, ({ keys }) => keys);
   const others = counted.filter((entry) => entry !== last);
   const empty = others.filter(({ keys }) => keys === 0).map(({ slot }) => slot);
   const unmoved = await moveEmptySlots(parts, empty, context);
@@ -97,17 +99,6 @@ export async function moveStages(
   if ([...done.values()].some((keys) => keys > 0)) await untilReplicated();
   if (stuck.length > 0) throw whyStuck(ends, stuck);
   return left.size === 0 ? 'done' : { ...step, slots: left.ranges() };
-}
-
-/**
- * The slot whose new owner the source learns from gossip (see set-slot.ts). This takes longer, so use the slot with
- * the fewest keys.
- */
-function lastToMove(counted: readonly CountedSlot[]): CountedSlot | undefined {
-  return counted.reduce<CountedSlot | undefined>(
-    (best, entry) => (best === undefined || entry.keys < best.keys ? entry : best),
-    undefined,
-  );
 }
 
 /** Throws a TribError ("unsafe") if a key is too large for the allowed pause. */

@@ -6,6 +6,7 @@
  * a connection; there a node that takes slots announces them itself.
  */
 
+import { ifThrown, reasonToWait } from '../../client/command.ts';
 import { describeLink, missingAmong } from '../../cluster/links.ts';
 import { allAgreeAboutSlots, lineIn, type NodeView, slotSignature } from '../../cluster/topology.ts';
 import { type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
@@ -14,7 +15,7 @@ import { TribError } from '../../core/errors.ts';
 import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
-import { tryAskNodes } from '../../survey/ask-node.ts';
+import { askNode } from '../../survey/ask-node.ts';
 import { introduce } from '../meet/run.ts';
 
 /** Time before the first MEET, and between further ones. */
@@ -29,10 +30,8 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
       hint: `To see the differences, use ${advice`trib check`}.`,
     });
   return waitFor(context, giveUp, async ({ elapsedMs }) => {
-    const { nodes, answers } = await queryRelevant(step.nodes, context);
-    const views = answers.flatMap((answer) => (typeof answer === 'string' ? [] : answer));
-    const unanswered = answers.find((answer) => typeof answer === 'string');
-    if (unanswered !== undefined) return unanswered;
+    const { nodes, views } = await queryRelevant(step.nodes, context);
+    if (typeof views === 'string') return views;
     const outdated = outdatedPairs(views, { ...step, nodes });
     const [example] = outdated;
     if (example === undefined) {
@@ -54,33 +53,21 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
   });
 }
 
-/** Queries all nodes, but ignores failed ones without slots: their successors count. */
+/** Queries all nodes, but ignores failed ones without slots: their successors count. A string is a reason to wait. */
 async function queryRelevant(
-  nodes: readonly NodeRef[],
+  all: readonly NodeRef[],
   { pool }: StepContext,
-): Promise<{
-  readonly nodes: readonly NodeRef[];
-  readonly answers: readonly (readonly NodeView[] | string)[];
-}> {
+): Promise<{ readonly nodes: NodeRef[]; readonly views: NodeView[] | string }> {
   const parser = new NodesParser();
-  const asked = nodes.map((node) => ({ node, answer: tryAskNodes(pool, [node], parser) }));
+  const asked = all.map((node) => ({ node, view: askNode(pool, node, { parser, waitMs: 0 }) }));
   // A node that does not answer may take long to time out; the first that answers already knows which have failed.
-  const first = await Promise.any(
-    asked.map(async ({ answer }) => {
-      const views = await answer;
-      return typeof views === 'string' ? Promise.reject(new Error(views)) : views;
-    }),
-  ).catch((error: unknown) => (error instanceof AggregateError ? [] : Promise.reject(error)));
-  const failed = new Set(
-    first.flatMap(({ lines }) =>
-      lines.filter(({ flags, slots }) => flags.includes('fail') && slots.length === 0).map(({ id }) => id),
-    ),
-  );
-  const counting = asked.filter(({ node }) => !failed.has(node.id));
-  return {
-    nodes: counting.map(({ node }) => node),
-    answers: await Promise.all(counting.map(({ answer }) => answer)),
-  };
+  const first = await Promise.any(asked.map(({ view }) => view)).catch(ifThrown(AggregateError, undefined));
+  const counting = asked.filter(({ node }) => {
+    const line = first && lineIn(first, node.id);
+    return !(line?.flags.includes('fail') && line.slots.length === 0);
+  });
+  const views = await Promise.all(counting.map(({ view }) => view)).catch(reasonToWait);
+  return { nodes: counting.map(({ node }) => node), views };
 }
 
 /**
