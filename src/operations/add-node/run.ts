@@ -1,20 +1,25 @@
 /** Adds a new, empty node to a cluster. */
 
+import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { isUp } from '../../cluster/node-state.ts';
 import { loads, missingFor } from '../../cluster/readiness.ts';
 import { mastersOf, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { type TribEvent, unchanged } from '../../context/events.ts';
+import { type TribEvent, unchanged, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { inTurn } from '../../engine/take-turns.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { withContext } from '../../engine/with-context.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { librariesOf } from '../../steps/copy-functions.ts';
+import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { masterNamed, nodeNamed } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
 import { surveyNewcomer } from './newcomer.ts';
@@ -67,7 +72,7 @@ async function* add(
   const master = masterId === undefined ? undefined : await masterNamed(context.pool, topology, masterId);
   const newcomer = await surveyNewcomer(context.pool, context.newNode);
   const plan = planAddNode(topology, newcomer, { as, masterId: master?.id });
-  yield yield* runPlan(plan, topology, context);
+  yield* join(plan, topology, context);
 }
 
 async function* addIfMissing(
@@ -81,11 +86,25 @@ async function* addIfMissing(
   const newcomer = await withoutCopiedLibraries(pool, topology, await surveyNewcomer(pool, context.newNode));
   const plan = planRestOfAddNode(topology, newcomer, { as, masterId: master?.id });
   if (plan !== undefined) {
-    yield yield* runPlan(plan, topology, context);
+    yield* join(plan, topology, context);
     return;
   }
   const state = `${nameOfNode(newcomer.node)} is in the cluster already, as ${roleOf(topology, newcomer.node)}.`;
   yield* unchanged('add-node', state, context.elapsedMs());
+}
+
+/** The cluster can give a replica another master while it gets its first copy. */
+async function* join(plan: Plan, topology: Topology, context: Context): AsyncGenerator<TribEvent, void> {
+  const finished = yield* runPlan(plan, topology, context);
+  for (const { node, master } of finished.outcome === 'done' ? stepsOf(plan.steps, 'replicate') : []) {
+    const { masterId } = (await fetchOwnNode(context.pool.at(node)).catch(ifFailed(undefined))) ?? {};
+    const other = mastersOf(topology).find(({ id }) => id === masterId && id !== master.id);
+    if (other === undefined) continue;
+    yield warning(
+      `${nameOfRef(node)} follows ${nameOfNode(other)} instead of ${nameOfRef(master)}: the cluster moves spare replicas to masters that have none. To give ${nameOfRef(master)} one more, add another node.`,
+    );
+  }
+  yield finished;
 }
 
 /** An interrupted run may have given the node the functions of the cluster. */

@@ -177,7 +177,7 @@ async function untilPromoted(
 ): Promise<void> {
   const name = formatAddress(replica.address);
   let [isMistaken, wasUnlinked, willPass] = [false, false, false];
-  let repeatedAtMs: number | undefined;
+  let [attempts, maxAttempts, attemptAtMs] = [1, 2, 0];
   const giveUp = (reason: string | undefined) =>
     new TribError('timeout', `${name} was not promoted: ${reason}.`, {
       hint: `The slots keep their owner. See ${advice`trib check`}.${strongerWays[way]}`,
@@ -186,8 +186,12 @@ async function untilPromoted(
   const retryMs = 4 * (await askNodeTimeoutMs(context.pool.at(replica))) + 1000;
   const standsAgain = retryMs - 1000 <= context.joinTimeoutMs;
   const secondMs = standsAgain ? Math.max(attemptMs, retryMs) : attemptMs;
+  // Each attempt makes the clients of the master wait, so there are two, and a third if a lost link has spoilt one.
+  const mayRepeat = (): boolean => attempts < maxAttempts;
   const timeoutMs = (): number =>
-    willPass ? (repeatedAtMs ?? secondMs) + attemptMs : Math.min(context.joinTimeoutMs, 2 * attemptMs);
+    willPass
+      ? attemptAtMs + (mayRepeat() ? secondMs : 0) + attemptMs
+      : Math.min(context.joinTimeoutMs, 2 * attemptMs);
   const whyNot = async (attempt: Attempt): Promise<string | undefined> => {
     willPass = false;
     const view = await askNode(context.pool, replica).catch(reasonToWait);
@@ -196,16 +200,13 @@ async function untilPromoted(
     const wasMistaken = isMistaken;
     isMistaken = isServing(view);
     const isUnlinked = way === 'manual' && view.masterLinkUp === false;
-    wasUnlinked ||= isUnlinked;
-    // Each attempt makes the clients of the master wait, so there are only two.
-    const isOver = attempt.elapsedMs > (wasUnlinked ? attemptMs : secondMs) && !isUnlinked;
-    const isDue = isOver && repeatedAtMs === undefined;
-    if (isDue) repeatedAtMs = attempt.elapsedMs;
+    if (isUnlinked) [wasUnlinked, maxAttempts] = [true, 3];
+    const isOver = attempt.elapsedMs - attemptAtMs > (wasUnlinked ? attemptMs : secondMs) && !isUnlinked;
+    const isDue = isOver && mayRepeat();
+    if (isDue) [attempts, attemptAtMs, wasUnlinked] = [attempts + 1, attempt.elapsedMs, false];
     // After the correction by other nodes, start the failover again.
     if (isDue || (wasMistaken && !isMistaken)) await sendFailover(replica, way, context);
-    const reason = isMistaken
-      ? 'it counts the votes of an earlier election, and the other nodes do not accept it'
-      : whyNotYet(view, master);
+    const reason = whyNotYet(view, master);
     const hasMaster = view.lines.some((line) => line.id === master.id && line.linkState === 'connected');
     willPass = standsAgain && (reason === noVotes || (isUnlinked && hasMaster));
     stillWaiting(context, `${name} is not a master yet: ${reason}`);
@@ -226,6 +227,8 @@ const noVotes = 'its master has not handed over, or the other masters have not v
 
 /** The most likely reason, from the replica's own view. */
 function whyNotYet(view: NodeView, master: NodeRef): string {
+  if (isServing(view))
+    return 'it counts the votes of an earlier election, and the other nodes do not accept it';
   const voters = view.lines.filter(({ flags, slots }) => flags.includes('master') && slots.length > 0);
   const able = voters.filter((line) => line.linkState === 'connected' && !isFailing(line));
   if (able.length <= voters.length / 2) {

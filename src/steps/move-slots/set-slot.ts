@@ -35,7 +35,7 @@ import {
   replicatesSetSlot,
   versionOf,
 } from '../../protocol/text/server-replies.ts';
-import { fetchNodes, isMaster, ownsAll } from '../../survey/cluster-nodes.ts';
+import { fetchNodes, fetchOwnNode, isMaster, ownsAll } from '../../survey/cluster-nodes.ts';
 import {
   lacksReplicas,
   refuseAny,
@@ -198,10 +198,12 @@ export async function notifySource(
   // The target owns the slots and announces them, so a source that was unreachable learns from gossip.
   const replies = await sendSetSlots(source, sourceInfo, commands).catch(ifThrown(ConnectionLost, undefined));
   if (replies === undefined) return [];
-  return slots.filter((_, index) => {
+  // A source with unreachable replicas refuses the command, but gossip may have closed the slot.
+  const own = replies.some(lacksReplicas) ? await fetchOwnNode(source) : undefined;
+  return slots.filter((slot, index) => {
     const reply = replies[index];
-    // A source with unreachable replicas learns from gossip.
-    if (!(reply instanceof ReplyError) || isReplicaNow(reply) || lacksReplicas(reply)) return false;
+    if (!(reply instanceof ReplyError) || isReplicaNow(reply)) return false;
+    if (lacksReplicas(reply) && !own?.migrating.some((open) => open.slot === slot)) return false;
     if (holdsKeys(reply.message)) return true;
     throw refusal(source.address, commands[index] as Command, reply);
   });

@@ -92,6 +92,13 @@ export class Application {
     for (const write of writes) write.isSafe &&= write.timeMs >= sinceMs && write.node === last.node;
   }
 
+  /** A key that is deleted on the successor of a source returns if the target has it already. */
+  excuseDeletions(slots: readonly number[], shard: readonly Node[], sinceMs: number): void {
+    for (const write of slots.flatMap(keysOf).flatMap((key) => this.#writes.get(key) ?? []))
+      if (write.value === null && write.timeMs >= sinceMs && shard.includes(write.node as Node))
+        write.isSafe = false;
+  }
+
   /** For slots of which trib has reported a loss. */
   excuseSlots(slots: readonly number[]): void {
     for (const key of slots.flatMap(keysOf))

@@ -133,9 +133,11 @@ const addReplica: Choice = ({ world, cluster, seed }) => {
   return (
     node && {
       args: ['add-node', node.address, seed, '--replica', '--master-id', master.id],
-      whyNotDone: (hadFailover) =>
-        whyNotMember(cluster, node) ??
-        unless(hadFailover || cluster.masterOf(node) === master, 'the node is no replica of that master'),
+      whyNotDone: (hadFailover, output) => {
+        const told = /follows (\S+) instead/.exec(output)?.[1] ?? master.address;
+        const follows = hadFailover || cluster.masterOf(node).address === told;
+        return whyNotMember(cluster, node) ?? unless(follows, `the node is no replica of ${told}`);
+      },
     }
   );
 };

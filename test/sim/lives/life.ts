@@ -163,12 +163,16 @@ class Life {
     let packetsLeft = Object.keys(faults).length === 0 ? -1 : random.below(among);
     let fault: Promise<void> | undefined;
     const [startMs, keysInFlight] = [world.scheduler.timeMs, [] as string[]];
+    let excuse = (): void => {};
     const strike = (port: number): void => {
       const [name, cause] = world.pick(Object.entries(faults));
       const addressee = cluster.all.find((node) => node.port === port) as Node;
       const node = world.pick([addressee, addressee, world.pick(cluster.all)]);
       world.log(`FAULT: ${name}, ${node.role} ${node.address}`);
       this.#counts[faults === passingFaults ? 'passingFaults' : 'otherFaults']++;
+      const own = command.slots?.filter((slot) => cluster.ownersOf(slot).includes(node)) ?? [];
+      const successors = cluster.replicasOf(node);
+      excuse = () => application.excuseDeletions(own, successors, startMs);
       fault = cause({ world, cluster, application, trib, node });
     };
     const unwatch = network.watch((to, packet) => {
@@ -183,6 +187,7 @@ class Life {
     });
     const exit = await trib.exited;
     unwatch();
+    excuse();
     await world.sleep(network.quality.latencyMs);
     await fault;
     for (const key of keysInFlight) application.excuseRewritten(key, startMs);

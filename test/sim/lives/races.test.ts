@@ -156,8 +156,8 @@ it('A master that was replaced while a client waited for its replicas can take o
   await expectDone('failover', live.seed, live.idOf(0));
 });
 
-it('A node that replaces a replica does not move to a master without replicas', async () => {
-  await using live = await startCluster(6, { engine, replicas: 1 });
+/** The second master has lost its replica, which is a spare now. */
+async function orphan(live: LiveCluster) {
   const [old, lost] = [await replicaOf(live, 0), await replicaOf(live, 1)];
   await expectDone('del-node', live.seed, live.idOf(lost), '--yes');
   await live.call(0, 'CONFIG', 'SET', 'repl-diskless-sync-delay', 7);
@@ -166,6 +166,48 @@ it('A node that replaces a replica does not move to a master without replicas', 
     await live.call(lost, 'CLUSTER', 'RESET', 'HARD');
     return String(await live.call(lost, 'CLUSTER', 'MYID')) < live.idOf(old);
   }, 'a small ID');
+  return { old, lost };
+}
+
+it('add-node says so if its replica has moved to a master without replicas', async () => {
+  await using live = await startCluster(6, { engine, replicas: 1, version: 'redis-7.0' });
+  await live.call(1, 'SET', 'c', 1);
+  const { lost } = await orphan(live);
+  const args = ['add-node', `${live.addresses[lost]}`, live.seed, '--replica', '--master-id', live.idOf(0)];
+  expect(await expectDone(...args)).toContain(`follows ${live.addresses[1]} instead of ${live.seed}`);
+});
+
+it('A move does not succeed while its source cannot close a slot for lack of its replica', async () => {
+  await using live = await startCluster(6, { engine, replicas: 1, version: 'valkey-8.1' });
+  const replica = live.nodes[await replicaOf(live, 0)] as TestNode;
+  const move = ['reshard', live.seed, '--range', '1', '--to', live.idOf(1)];
+  const { code, text } = await runUnder(move, /\nNODE\r/, () => freeze(replica, 12_000));
+  expect([code, text]).toEqual([1, expect.stringContaining('NOREPLICAS')]);
+});
+
+it('A failover has a third attempt if its replica loses the link in the second', async () => {
+  await using live = await startCluster(6, { engine, replicas: 1, nodeTimeoutMs: 15_000 });
+  const replica = await replicaOf(live, 0);
+  (live.nodes[replica] as TestNode).failNext(
+    'CLUSTER FAILOVER',
+    'ERR You should send CLUSTER FAILOVER to a replica',
+  );
+  await live.call(0, 'CONFIG', 'SET', 'repl-diskless-sync-delay', 6, 'repl-backlog-size', '16kb');
+  const { clients, propagation } = (live.nodes[0] as InProcessNode).parts;
+  const { code } = await runUnder(
+    ['failover', live.seed, live.idOf(replica)],
+    /\nFAILOVER\r.*\nFAILOVER\r/s,
+    () => {
+      for (const client of [...clients.all()]) if (client.kind === 'replica') client.destroy();
+      propagation.feed(0, ['PING', '.'.repeat(40_000)]);
+    },
+  );
+  expect(code).toBe(0);
+});
+
+it('A node that replaces a replica does not move to a master without replicas', async () => {
+  await using live = await startCluster(6, { engine, replicas: 1 });
+  const { old, lost } = await orphan(live);
   await expectDone('replace-node', live.seed, live.idOf(old), live.addresses[lost] ?? '', '--yes');
   const id = String(await live.call(lost, 'CLUSTER', 'MYID'));
   expect(nodeById(await live.topology(), id)?.masterId).toBe(live.idOf(0));
