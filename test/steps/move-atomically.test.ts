@@ -105,26 +105,24 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
     );
   });
 
-  it('is cancelled if the operator interrupts, and returns the remaining slots', async () => {
+  async function interrupt(state: 'endless' | 'late') {
     await start();
-    peers.fate = { state: 'endless', message: '' };
+    peers.fate = { state, message: '' };
     const controller = new AbortController();
     const moving = moveSlots(stepOf(0, 9), running({}, controller.signal).context);
     await peers.untilStarted();
     controller.abort();
-    expect(await moving).toMatchObject({ slots: [{ first: 0, last: 9 }] });
+    return moving;
+  }
+
+  it('is cancelled if the operator interrupts, and returns the remaining slots', async () => {
+    expect(await interrupt('endless')).toMatchObject({ slots: [{ first: 0, last: 9 }] });
     expect(peers.cancelled).toBe(1);
     expect([...peers.ownedBy('target')]).toEqual([]);
   });
 
   it('counts a migration that ended before it could be cancelled', async () => {
-    await start();
-    peers.fate = { state: 'late', message: '' };
-    const controller = new AbortController();
-    const moving = moveSlots(stepOf(0, 9), running({}, controller.signal).context);
-    await peers.untilStarted();
-    controller.abort();
-    expect(await moving).toBe('done');
+    expect(await interrupt('late')).toBe('done');
     expect(peers.ownedBy('target').has(9)).toBe(true);
   });
 

@@ -51,3 +51,8 @@ export async function crash(cluster: TestCluster, master: TestNode): Promise<voi
     'the old master to follow',
   );
 }
+
+export function otherMaster({ masters }: TestCluster, master: TestNode, random: Random): TestNode {
+  const others = masters.filter((other) => other !== master);
+  return pick(others, random);
+}

@@ -9,7 +9,7 @@ import { trib } from '../helpers/programs/run.ts';
 import { type RunningProgram, startTrib } from '../helpers/programs/running-program.ts';
 import { until } from '../helpers/servers/servers.ts';
 import type { Counts, Scenario } from '../sim/world/seeds.ts';
-import { crash, pick, qualities, quickFailovers, untilHealthy } from './faults.ts';
+import { crash, otherMaster, pick, qualities, quickFailovers, untilHealthy } from './faults.ts';
 import { type Engines, fromCluster, handOver, moveSlots } from './scene.ts';
 import { Writers } from './writers.ts';
 
@@ -31,25 +31,9 @@ const onEitherSide: Readonly<Record<string, Fault>> = {
   },
   'restart of a replica': (cluster, master) => (cluster.replicasOf(master)[0] as TestNode).restart(),
   'reshard with MIGRATE': (cluster, master, random) =>
-    moveSlots(
-      master,
-      pick(
-        cluster.masters.filter((other) => other !== master),
-        random,
-      ),
-      400,
-      'migrate',
-    ),
+    moveSlots(master, otherMaster(cluster, master, random), 400, 'migrate'),
   'atomic reshard': (cluster, master, random) =>
-    moveSlots(
-      master,
-      pick(
-        cluster.masters.filter((other) => other !== master),
-        random,
-      ),
-      700,
-      'auto',
-    ),
+    moveSlots(master, otherMaster(cluster, master, random), 700, 'auto'),
   'dropped links': async (cluster) => {
     for (const node of cluster.nodes)
       for (const type of ['replica', 'normal']) await node.call('CLIENT', 'KILL', 'TYPE', type);

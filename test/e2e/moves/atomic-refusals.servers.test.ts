@@ -8,6 +8,7 @@ import { slotTags } from '../../helpers/data/slot-tags.ts';
 import { cleanly, type Ran, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 const password = 'of-the-operator';
 const tags = slotTags();
@@ -77,17 +78,7 @@ describeOn(['valkey-9'], (engine) => {
 
   it('A migration denied by ACL falls back to MIGRATE', async () => {
     for (const node of connections)
-      await node.text(
-        'ACL',
-        'SETUSER',
-        'mover',
-        'on',
-        `>${password}`,
-        '~*',
-        '&*',
-        '+@all',
-        '-cluster|migrateslots',
-      );
+      await node.text(...`ACL SETUSER mover on >${password} ~* &* +@all -cluster|migrateslots`.split(' '));
     const before = await slotsOfTarget();
     expect((await reshard(5, 'atomic', ['--user', 'mover'])).code).toBe(4);
     await cleanly(reshard(5, 'auto', ['--user', 'mover']));
@@ -114,14 +105,13 @@ describeOn(['valkey-9'], (engine) => {
     // The migration is held until clients have written more than the limit.
     await source.text('DEBUG', 'SLOTMIGRATION', 'PREVENT-PAUSE', 1);
     const key = `{${tags[fullSlots - 1]}}a`;
-    let writing = true;
-    const writes = (async () => {
-      while (writing) await source.pipeline(Array(64).fill(['SET', key, 'y'.repeat(2000)]));
-    })();
     const before = await slotsOfTarget();
-    const moved = await reshard(290, 'auto');
-    writing = false;
-    await writes;
+    const moving = reshard(290, 'auto');
+    const isHeld = async () => /waiting-to-pause/.test(await source.text('CLUSTER', 'GETSLOTMIGRATIONS'));
+    await until(isHeld, 'the end of the snapshot');
+    // Small writes would leave the buffer as fast as they enter it.
+    await source.text('SET', key, 'y'.repeat(200_000));
+    const moved = await moving;
     await source.text('DEBUG', 'SLOTMIGRATION', 'PREVENT-PAUSE', 0);
     expect([moved.code, moved.stderr]).toEqual([0, '']);
     expect(moved.stdout).toMatch(/its output buffer for the target exceeded the limit.* Using MIGRATE/);

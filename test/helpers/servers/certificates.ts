@@ -27,18 +27,7 @@ export class Authority {
   sign(name: string, endedDaysAgo?: number): CertificateFiles {
     const files = this.#files(name);
     const request = join(this.dir, `${name}.csr`);
-    openssl(
-      'req',
-      '-newkey',
-      'rsa:2048',
-      '-nodes',
-      '-keyout',
-      files.key,
-      '-out',
-      request,
-      '-subj',
-      `/CN=${name}`,
-    );
+    openssl('req', ...newKey(name, files), '-out', request);
     const day = 24 * 3600 * 1000;
     // Only `openssl ca` accepts dates in the past.
     const index = join(this.dir, `${name}.index`);
@@ -51,37 +40,14 @@ export class Authority {
     const end = Date.now() + (endedDaysAgo === undefined ? 10 : -endedDaysAgo) * day;
     const dates = ['-startdate', asn1Time(Date.now() - 100 * day), '-enddate', asn1Time(end)];
     const signer = ['-cert', this.#own.cert, '-keyfile', this.#own.key, '-md', 'sha256'];
-    openssl(
-      'ca',
-      '-batch',
-      '-config',
-      config,
-      ...signer,
-      ...dates,
-      '-in',
-      request,
-      '-out',
-      files.cert,
-      '-notext',
-    );
+    const paths = ['-config', config, '-in', request, '-out', files.cert];
+    openssl('ca', '-batch', '-notext', ...paths, ...signer, ...dates);
     return files;
   }
 
   selfSigned(name: string): CertificateFiles {
     const files = this.#files(name);
-    const subject = ['-subj', `/CN=${name}`, '-days', '10'];
-    openssl(
-      'req',
-      '-x509',
-      '-newkey',
-      'rsa:2048',
-      '-nodes',
-      '-keyout',
-      files.key,
-      '-out',
-      files.cert,
-      ...subject,
-    );
+    openssl('req', '-x509', ...newKey(name, files), '-days', '10', '-out', files.cert);
     return files;
   }
 
@@ -92,6 +58,10 @@ export class Authority {
   #files(name: string): CertificateFiles {
     return { cert: join(this.dir, `${name}.crt`), key: join(this.dir, `${name}.key`) };
   }
+}
+
+function newKey(name: string, { key }: CertificateFiles): string[] {
+  return ['-newkey', 'rsa:2048', '-nodes', '-keyout', key, '-subj', `/CN=${name}`];
 }
 
 /** "20260131120000Z" */

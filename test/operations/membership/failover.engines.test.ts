@@ -55,22 +55,18 @@ describeOnRedis7('trib failover', (redis7) => {
     expect((await refusal(live.seed, live.idOf(0), '--dry-run'))[0]).toBe(0);
   });
 
+  const directives = [['cluster-replica-no-failover', 'yes']] as const;
+  const withoutElections = () => startCluster(6, { ...redis7, replicas: 1, nodeTimeoutMs: 500, directives });
+  const untilState = (state: string) =>
+    until(async () => String(await live.call(1, 'CLUSTER', 'INFO')).includes(state), state);
+
   if (runsSlowTests(redis7.engine))
     it('--takeover works without a majority, and the error of --force explains why it cannot', async () => {
-      live = await startCluster(6, {
-        ...redis7,
-        replicas: 1,
-        nodeTimeoutMs: 500,
-        // Prevent automatic failovers.
-        directives: [['cluster-replica-no-failover', 'yes']],
-      });
+      live = await withoutElections();
       const [one, two] = [await replicaOf(0), await replicaOf(2)];
       const seed = live.addresses[1] ?? '';
       await Promise.all([live.kill(0), live.kill(2)]);
-      await until(
-        async () => (await live.call(1, 'CLUSTER', 'INFO'))?.toString().includes('state:fail') === true,
-        'the end',
-      );
+      await untilState('state:fail');
       const manual = await trib(['failover', seed, live.idOf(one)]);
       expect([manual.code, manual.stderr]).toEqual([5, expect.stringContaining('--takeover')]);
       const forced = await trib(['failover', seed, live.idOf(one), '--force', '--join-timeout', '1500']);
@@ -82,22 +78,14 @@ describeOnRedis7('trib failover', (redis7) => {
       expect([one, two].map((index) => nodeById(topology, live.idOf(index))?.slotCount)).toEqual([
         5461, 5461,
       ]);
-      await until(
-        async () => (await live.call(1, 'CLUSTER', 'INFO'))?.toString().includes('state:ok') === true,
-        'service',
-      );
+      await untilState('state:ok');
       // The dead node can be removed now.
       const removed = await expectDone('del-node', seed, live.idOf(0), '--yes');
       expect(removed).toContain('is unreachable. When it returns');
     });
 
   it('--force promotes the replica of a dead master', async () => {
-    live = await startCluster(6, {
-      ...redis7,
-      replicas: 1,
-      nodeTimeoutMs: 500,
-      directives: [['cluster-replica-no-failover', 'yes']],
-    });
+    live = await withoutElections();
     const replica = await replicaOf(0);
     await live.kill(0);
     await until(() => failing(0, 1), 'the master to count as failed');

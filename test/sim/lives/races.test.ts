@@ -188,20 +188,15 @@ it('A move does not succeed while its source cannot close a slot for lack of its
 it('A failover has a third attempt if its replica loses the link in the second', async () => {
   await using live = await startCluster(6, { engine, replicas: 1, nodeTimeoutMs: 15_000 });
   const replica = await replicaOf(live, 0);
-  (live.nodes[replica] as TestNode).failNext(
-    'CLUSTER FAILOVER',
-    'ERR You should send CLUSTER FAILOVER to a replica',
-  );
+  // trib takes this for a failover that has begun, so the first attempt has no effect.
+  live.nodes[replica]?.failNext('CLUSTER FAILOVER', 'ERR You should send CLUSTER FAILOVER to a replica');
   await live.call(0, 'CONFIG', 'SET', 'repl-diskless-sync-delay', 6, 'repl-backlog-size', '16kb');
   const { clients, propagation } = (live.nodes[0] as InProcessNode).parts;
-  const { code } = await runUnder(
-    ['failover', live.seed, live.idOf(replica)],
-    /\nFAILOVER\r.*\nFAILOVER\r/s,
-    () => {
-      for (const client of [...clients.all()]) if (client.kind === 'replica') client.destroy();
-      propagation.feed(0, ['PING', '.'.repeat(40_000)]);
-    },
-  );
+  const args = ['failover', live.seed, live.idOf(replica)];
+  const { code } = await runUnder(args, /\nFAILOVER\r.*\nFAILOVER\r/s, () => {
+    for (const client of [...clients.all()]) if (client.kind === 'replica') client.destroy();
+    propagation.feed(0, ['PING', '.'.repeat(40_000)]);
+  });
   expect(code).toBe(0);
 });
 

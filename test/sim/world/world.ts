@@ -131,7 +131,8 @@ export class World {
   spawn(main: () => Promise<void>, args: readonly string[], { input = '', env }: SpawnOptions = {}): Child {
     const { scheduler, network } = this;
     const parent = scheduler.owner as Owner;
-    const { promise: exited, resolve } = withResolver<Exit>();
+    let resolve: (exit: Exit) => void;
+    const exited = new Promise<Exit>((given) => (resolve = given));
     const owner = this.#newProcess(args, { ...parent.process.env, ...env }, input, (code) => {
       network.release(owner);
       scheduler.after(0, () => resolve({ code, stdout: owner.stdout, stderr: owner.stderr }), parent);
@@ -202,14 +203,6 @@ export class World {
       else env['TMPDIR'] = former;
     });
   }
-}
-
-function withResolver<Value>(): { promise: Promise<Value>; resolve: (value: Value) => void } {
-  let resolve: (value: Value) => void = () => {};
-  const promise = new Promise<Value>((given) => {
-    resolve = given;
-  });
-  return { promise, resolve };
 }
 
 /** The words of RESP without their lengths; the type and the size of a packet of the cluster bus. */

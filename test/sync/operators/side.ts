@@ -2,7 +2,7 @@
 import type { Random } from '../../../src/core/random.ts';
 import { startServer, type TestCluster, type TestNode } from '../../../src/testing/index.ts';
 import { contentsOf } from '../contents.ts';
-import { crash, pick, quickFailovers, untilHealthy } from '../faults.ts';
+import { crash, otherMaster, pick, quickFailovers, untilHealthy } from '../faults.ts';
 import { clusterOn, handOver, moveSlots } from '../scene.ts';
 
 /** The text of each key. */
@@ -94,22 +94,17 @@ function failovers(cluster: TestCluster): Fault[] {
 }
 
 function reshards(cluster: TestCluster, keys: readonly string[]): Fault[] {
-  const besides = (master: TestNode, random: Random): TestNode =>
-    pick(
-      cluster.masters.filter((other) => other !== master),
-      random,
-    );
   const sizeOf = ({ slots }: TestNode): number =>
     slots.reduce((sum, { first, last }) => sum + last - first, 0);
   const migrate = async (random: Random): Promise<void> => {
     for (let moves = 0; moves < 5; moves++) {
       const key = pick(keys, random);
-      await cluster.moveSlot(key, besides(cluster.masterOf(key), random));
+      await cluster.moveSlot(key, otherMaster(cluster, cluster.masterOf(key), random));
     }
   };
   const atomic = (random: Random): Promise<void> => {
     const [largest] = cluster.masters.sort((a, b) => sizeOf(b) - sizeOf(a)) as [TestNode];
-    return moveSlots(largest, besides(largest, random), 2000, 'auto');
+    return moveSlots(largest, otherMaster(cluster, largest, random), 2000, 'auto');
   };
   return [
     { name: 'reshard with MIGRATE', harms: 'expiries', cause: migrate },

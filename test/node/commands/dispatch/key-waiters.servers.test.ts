@@ -38,12 +38,9 @@ class Scene {
 
   /** Sends a command that blocks, and waits until the server counts the client as blocked. */
   async waits(name: string, command: string): Promise<void> {
-    const before = Number(await this.#server.info('blocked_clients'));
+    const before = Number(await this.blockedCount());
     await this.begins(name, command);
-    await until(
-      async () => Number(await this.#server.info('blocked_clients')) === before + 1,
-      `${name} to wait`,
-    );
+    await until(async () => Number(await this.blockedCount()) === before + 1, `${name} to wait`);
   }
 
   async told(name: string): Promise<string> {
@@ -60,14 +57,11 @@ class Scene {
 
   /** Closes a client's connection, and waits until the server has noticed. */
   async leaves(name: string): Promise<void> {
-    const before = Number(await this.#server.info('blocked_clients'));
+    const before = Number(await this.blockedCount());
     this.#waiting.get(name)?.catch(() => {});
     this.#clients.get(name)?.close();
     this.#clients.delete(name);
-    await until(
-      async () => Number(await this.#server.info('blocked_clients')) === before - 1,
-      `${name} to be gone`,
-    );
+    await until(async () => Number(await this.blockedCount()) === before - 1, `${name} to be gone`);
   }
 
   close(): void {
