@@ -39,6 +39,15 @@ const searches = {
     env: { TRIB_HAZARDS: 'all', TRIB_SEEDS: '50' },
     vitest: ['test/engine/hazards.', 'test/engine/healthy.'],
   },
+  healthy: {
+    does: 'takes 1000 simulated clusters through commands beside an ordinary application, and looks for false alarms',
+    args: '[RUNS [SEED]]',
+  },
+  quiet: {
+    does: 'does the same with five clusters of each of three real servers',
+    env: { TRIB_QUIET: '15' },
+    vitest: ['--project', 'servers', 'test/e2e/clusters/back-to-back', '-t', 'no alarm'],
+  },
   installs: {
     does: 'installs trib in a new project, from npm pack and from git, and runs test runners and TypeScript there',
     env: { TRIB_INSTALLS: 'all' },

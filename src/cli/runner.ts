@@ -156,9 +156,9 @@ export class Runner {
       if (event.doubt !== undefined) this.#doubts.push(event.doubt);
       return accountNotes(event, this.#session.isTerminal);
     }
-    if (event.type !== 'giving-way' || event.nodes.length === 0 || this.#hasGivenWay) return [event];
+    if (this.#hasGivenWay || this.#pace.throttle.slowedOn.length === 0) return [event];
     this.#hasGivenWay = true;
-    return [note(givingWay(event)), event];
+    return [note(givingWay(this.#pace)), event];
   }
 
   /** Once, above the first plan. */
@@ -211,8 +211,8 @@ async function* unlessNothingToDo(events: AsyncIterable<TribEvent>): AsyncGenera
   }
 }
 
-function givingWay({ nodes, maxLoadPercent }: TribEvent & { type: 'giving-way' }): string {
-  return `Giving way to the clients of ${nodes.map(formatAddress).join(', ')}: trib takes at most ${maxLoadPercent}% of a busy master's time (--max-load).`;
+function givingWay({ throttle, limits }: Pace): string {
+  return `Giving way to the clients of ${throttle.slowedOn.map(formatAddress).join(', ')}: trib takes at most ${limits.maxLoadPercent}% of a busy master's time (--max-load).`;
 }
 
 function cannotKeep(dir: string | undefined, reason: string): string {

@@ -42,6 +42,8 @@ export interface Account {
   readonly missing: readonly string[];
   /** Present if trib cannot tell whether keys were lost: the reason. */
   readonly doubt?: string;
+  /** Present if the operation has not failed and trib has found no loss: says so, and why the counts differ. */
+  readonly verdict?: string;
 }
 
 export type DifferenceKind =

@@ -48,6 +48,7 @@ describe('Beside clients', () => {
     await untilGivingWayOn();
     const stop = await load(source);
     await untilGivingWayOn(source);
+    await until(() => running.stdout.includes('Giving way'), 'the note');
     expect((await trib(['pace', seed, '--max-load', '50%'])).stdout).toContain(
       `at most 50% of a busy master's time.\n  It gives way to the clients of ${seed}.`,
     );

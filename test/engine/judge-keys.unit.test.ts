@@ -51,7 +51,8 @@ describe('the verdict on the keys of a plan', () => {
       { shortfall: 900, removals: busy, staying: of(2) },
       { later: of(90) },
     ],
-    ['in doubt', 'many vanish on their way', { removals: busy }, { arrivals: of(300), control: of(280) }],
+    ['complete', 'as many vanish later', { removals: busy }, { arrivals: of(300), control: of(280) }],
+    ['in doubt', 'far fewer vanish later', { removals: busy }, { arrivals: of(300), control: of(160) }],
     [
       'in doubt',
       'the user may not take a sample',

@@ -51,7 +51,7 @@ it('chooses the keys of sync, verify and restore on the command line', async () 
   expect(JSON.parse(again.stdout)).toMatchObject({ ok: true, written: 0 });
   expect(readdirSync(scene.dir).filter((name) => name.endsWith('.json'))).toHaveLength(1);
   expect(await trib(['verify', ...scene.words, ...choice.split(' ')])).toMatchObject({ code: 0 });
-  await expect(scene.sync({ fromDb: 2 })).rejects.toMatchObject({ code: 'unsafe' });
+  await expect(scene.sync({ onlyDb0: true })).rejects.toMatchObject({ code: 'unsafe' });
 
   await scene.from.call('SAVE');
   const [, folder] = (await scene.from.call('CONFIG', 'GET', 'dir')) as unknown[];

@@ -43,11 +43,11 @@ function memoryText({ node, usedBytes, estimatedBytes, limitBytes }: MemoryEstim
 
 /** Nothing if no key was involved. A terminal also leaves out an account that adds up; a log keeps it as evidence. */
 export function accountNotes(
-  { sent, found, evicted, leftOnSource, onSource }: Account,
+  { sent, found, evicted, leftOnSource, onSource, verdict }: Account,
   isTerminal: boolean,
 ): TribEvent[] {
-  if (isTerminal && found === sent && evicted + (leftOnSource ?? 0) === 0 && (onSource ?? sent) === sent)
-    return [];
+  const addsUp = verdict !== undefined || (found === sent && (onSource ?? sent) === sent);
+  if (isTerminal && addsUp && evicted + (leftOnSource ?? 0) === 0) return [];
   if (sent + evicted + (leftOnSource ?? onSource ?? 0) === 0) return [];
   const parts = [
     `${sent} sent`,
@@ -56,5 +56,5 @@ export function accountNotes(
     `${evicted} evicted`,
     ...(leftOnSource === null ? [] : [`${leftOnSource} left on the source`]),
   ];
-  return [(evicted > 0 ? warning : note)(`Keys: ${parts.join(', ')}.`)];
+  return [(evicted > 0 ? warning : note)(`Keys: ${parts.join(', ')}. ${verdict ?? ''}`.trim())];
 }

@@ -31,6 +31,11 @@ export class Throttle {
     return this.#givesWayOn.filter(({ share }) => share < 1).map(({ client }) => client.address);
   }
 
+  /** Those of them that cost the job enough time to tell the operator. */
+  get slowedOn(): Address[] {
+    return this.#givesWayOn.filter(({ slowsDown }) => slowsDown).map(({ client }) => client.address);
+  }
+
   /** The lowest share of their time that trib takes on these masters, from 0 to 1. */
   shareOn(masters: readonly NodeClient[]): number {
     return Math.min(...masters.map(({ occupancy }) => this.#masters.get(occupancy)?.share ?? 1));

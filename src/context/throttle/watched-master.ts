@@ -27,6 +27,7 @@ const forgetAfterMs = 2500;
 const ownForMs = 5000;
 /** A master counts as used for this long after the last request of an application. */
 const trafficLastsMs = 5000;
+const noticeableMs = 1000;
 
 /** Ends a rest, when it is read next. */
 export type Stop = Pick<AbortSignal, 'aborted'> | undefined;
@@ -42,6 +43,8 @@ export class WatchedMaster {
   readonly client: NodeClient;
   /** Applications read from its replicas, where an open slot hurts as much as commands with several keys. */
   hasReaders = false;
+  /** False under a light load, and after a single slow command. */
+  slowsDown = false;
   readonly #watcher: Watcher;
   /** Commands that trib has sent and that applications use too, with the last time. */
   readonly #own = new Map<string, number>();
@@ -56,6 +59,7 @@ export class WatchedMaster {
   #nextSampleMs = 0;
   #measuredMs = Number.NEGATIVE_INFINITY;
   #usedMs = 0;
+  #busySinceMs: number | undefined;
   /** Atomic migrations in progress. The statistics of a target count their commands like those of clients. */
   #migrations = 0;
   /** The last of the batches that wait; they go in their order. */
@@ -189,6 +193,9 @@ export class WatchedMaster {
       this.#control = withClientLoad(control, atMs, othersMs / periodMs);
       occupancy.weight = weightOf(control);
       this.#measuredMs = atMs;
+      const isBusy = this.share < (1 + this.#watcher.maxLoad()) / 2;
+      this.#busySinceMs = isBusy ? (this.#busySinceMs ?? atMs) : undefined;
+      this.slowsDown = atMs - (this.#busySinceMs ?? atMs) >= noticeableMs;
       for (const [command, sentMs] of this.#own) if (sentMs < atMs - ownForMs) this.#own.delete(command);
     }
     if (before === undefined || this.share < share) this.#nextSampleMs = atMs + sampleSoonMs;

@@ -58,11 +58,22 @@ export async function* accountForKeys(
         ? { losses: [], missing: [] }
         : await findLosses({ flows, counts, evicted }, facts, records, recount);
     const { shortfall: _, ...numbers } = counts;
-    yield { type: 'accounted', ...numbers, evicted, ...found };
+    const isSound = tally.failure === undefined && losses.length + evicted === 0 && !('doubt' in found);
+    const verdict = isSound ? { verdict: verdictOn(counts, facts) } : {};
+    yield { type: 'accounted', ...numbers, evicted, ...found, ...verdict };
     return [...evictions.flatMap(({ loss }) => loss ?? []), ...losses];
   } finally {
     recount.pool.close();
   }
+}
+
+function verdictOn({ sent, found }: Counts, { plan }: Facts): string {
+  if (plan.operation === 'sync')
+    return 'A sync sends only what has changed, as often as it changes, and counts all keys of the target.';
+  if (found === null || found === sent) return 'No sign of a loss.';
+  return found < sent
+    ? 'No sign of a loss: expiries and deletions by clients explain the difference.'
+    : 'No sign of a loss: the other keys were there before, or clients have added them.';
 }
 
 interface Counted {

@@ -7,8 +7,9 @@ import type { Removals } from './removals.ts';
 
 /** A difference with a lower chance is worth a warning. */
 const doubtChance = 1e-3;
-/** If more of a sample vanish on their way, a loss could hide among them. */
-const mostExplained = 0.05;
+/** If more of a sample vanish on their way, clients must be their likely cause, and not only a possible one. */
+const manyShare = 0.05;
+const likelyChance = 0.05;
 
 /** The sample of one target. */
 export interface TargetSample {
@@ -52,8 +53,7 @@ export function judgeKeys(observed: Observations): Verdict {
     return { is: 'lost', why: beyondRemovals(observed) };
 
   for (const { name, arrivals, control } of samples) {
-    const isMany = arrivals.missing > arrivals.asked * mostExplained;
-    if (isMany || chanceOf(arrivals, control) < doubtChance)
+    if (!areArrivalsExplained(arrivals, control, removals))
       return doubt(
         `${arrivals.missing} of ${arrivals.asked} sampled keys were not on ${name} right after their arrival, and ${control.missing} of ${control.asked} vanished in as much time afterwards`,
       );
@@ -75,6 +75,14 @@ export function judgeKeys(observed: Observations): Verdict {
     staying.asked === 0 ? '' : `, but only ${staying.missing} of ${staying.asked} keys that stayed in place`;
   const why = `${later.missing} of ${later.asked} sampled keys have vanished from the target since their arrival${others}`;
   return { ...doubt(why), is: 'vanishing' };
+}
+
+function areArrivalsExplained(arrivals: Share, control: Share, removals: Removals): boolean {
+  if (arrivals.missing <= arrivals.asked * manyShare) return chanceOf(arrivals, control) >= doubtChance;
+  if (control.missing > 0) return chanceOf(arrivals, control) >= likelyChance;
+  // The few keys of a small sample can vanish by chance, if the statistics have a removal for each.
+  const quiet = { asked: Math.max(arrivals.asked, control.asked), missing: 0 };
+  return arrivals.missing <= removals.counted && chanceOf(arrivals, quiet) >= likelyChance;
 }
 
 function doubt(reason: string): { readonly is: 'in doubt'; readonly why: string } {

@@ -1,12 +1,17 @@
 /** Collects what decides whether the keys of a plan are complete: samples, counts and statistics. Only reads. */
+
+import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
-import { shareOf } from '../../context/guards/spot-check.ts';
+import { sampleSize, shareOf } from '../../context/guards/spot-check.ts';
 import type { TargetGuard } from '../../context/guards/target-guard.ts';
 import { delay } from '../../core/clock.ts';
+import { sumOf } from '../../core/collections.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoVolatileKeys } from '../../protocol/text/info.ts';
 import { keyName } from '../../steps/import-keys/migrator.ts';
-import { askPresence, type Presence, type SeenKey } from '../../survey/key-presence.ts';
+import { askPresence, type Presence, type SeenKey, unseen } from '../../survey/key-presence.ts';
+import { sampleSlots } from '../../survey/key-samples.ts';
 import { type Flow, type Server, serversOf } from '../preflight/facts.ts';
 import { judgeKeys, type TargetSample, type Verdict } from './judge.ts';
 import { askInfo, type Counts, type Recount } from './recount.ts';
@@ -58,12 +63,21 @@ export async function examineKeys(
 
   // Applications may use the keys of these slots differently from the others, as for a queue.
   const watchMs = Math.min(tookMs, longestWatchMs);
-  await delay(recount.pool.clock, watchMs);
-  const next = await Promise.all(checks.map(({ guard, later }) => checkOn(guard, later.present)));
-  const [since, before] = [next, checks.map(({ later }) => later)].map(
-    (all) => all.flatMap((one) => one.missing).length,
-  );
-  const continues = ((since ?? 0) * slowerBy * tookMs) / watchMs >= (before ?? 0);
+  const watch = async ({ guard, later }: (typeof checks)[number]): Promise<number> => {
+    // The jobs of the sample are done by now, so only newer keys of their slots can show a queue.
+    const slots = [...new Set(later.missing.map(({ key }) => keySlot(key.latin1Slice())))];
+    const database = later.missing[0]?.database ?? 0;
+    const drawing = sampleSlots(recount.pool.at(guard), database, slots, sampleSize);
+    const { keys, count } = await drawing.catch(ifFailed({ keys: [], count: 0 }));
+    const { present } = await checkOn(guard, unseen(keys, database));
+    await delay(recount.pool.clock, watchMs);
+    const [old, fresh] = await Promise.all([checkOn(guard, later.present), checkOn(guard, present)]);
+    const weight = (guard.spotCheck.rate * count) / Math.max(1, keys.length);
+    return Math.max(old.missing.length, fresh.missing.length * weight);
+  };
+  const since = sumOf(await Promise.all(checks.map(watch)));
+  const continues =
+    (since * slowerBy * tookMs) / watchMs >= sumOf(checks, ({ later }) => later.missing.length);
   return { verdict: continues ? { is: 'complete' } : verdict, missing };
 }
 

@@ -57,7 +57,7 @@ export async function admit(request: SyncKeys, ends: Ends, checkpoint: Checkpoin
   }
   const found = request.startOver ? undefined : resumable(checkpoint.found);
   const isUnwritten = found !== undefined && (await isUnwrittenSince(found.writes ?? [], target));
-  const libraries = request.functions ? await librariesToGiveUp(ends, checkpoint.found) : [];
+  const libraries = request.functions ? await librariesToGiveUp(ends, checkpoint) : [];
   if (!request.replaceTarget) refuseLibraries(libraries);
   if (isUnwritten) return { start: 'continued', saved: found, final, libraries };
   // An operator flushes a target to start again. An application can empty it too, by working off its only queue.
@@ -131,9 +131,9 @@ async function hasKeys(data: DataSet, scope: Scope): Promise<boolean> {
   return false;
 }
 
-async function librariesToGiveUp(ends: Ends, saved: Progress | undefined): Promise<string[]> {
+async function librariesToGiveUp(ends: Ends, { found, libraries }: Checkpoint): Promise<string[]> {
   // Earlier versions did not record their libraries.
-  if (saved !== undefined && saved.libraries === undefined) return [];
+  if (found !== undefined && found.libraries === undefined) return [];
   const differences = await compareLibraries(merged(await librariesOn(ends.source)), ends);
-  return foreignLibraries(differences, new Set(saved?.libraries));
+  return foreignLibraries(differences, new Set(libraries));
 }

@@ -32,6 +32,10 @@ export class Changes {
     return [...this.#keys.values()].reduce((sum, { size }) => sum + size, 0);
   }
 
+  has({ db, key }: KeyName): boolean {
+    return [db, UNKNOWN_DB].some((each) => this.#keys.get(each)?.has(key));
+  }
+
   /** `sinceMs`: a time before the change. */
   addKey(db: number, key: string, sinceMs = this.heardMs): void {
     const keys = this.#keys.get(db) ?? new Set();

@@ -29,6 +29,9 @@ export interface FeedState {
   readonly read: Position;
   readonly slots: readonly SlotRange[];
   readonly keys: number;
+  /** Its master. Files of earlier versions lack these. */
+  readonly runId?: string | undefined;
+  readonly master?: string | undefined;
 }
 
 /** A master of the target when it had all that was copied. */
@@ -58,6 +61,14 @@ export interface Progress {
   readonly libraries?: readonly string[] | undefined;
 }
 
+/** A run whose ledger can show that a key of the target has no write which the source has never had. */
+export interface EarlierRun {
+  /** "other": with other patterns, or from an earlier process at the source's address. "opposite": a cutover to the source. */
+  readonly kind: 'own' | 'other' | 'opposite';
+  readonly scope: Scope;
+  readonly progress: Progress | undefined;
+}
+
 /** A complete cutover to the target, from any source. */
 export interface Cutover {
   readonly scope: Scope;
@@ -74,12 +85,13 @@ function schemaOfFile() {
   const slots = v.array(v.object({ first: integer(0, SLOT_COUNT - 1), last: integer(0, SLOT_COUNT - 1) }));
   const position = { id: v.string(), offset: integer() };
   const copied = v.object({ ...position, db: integer(-1) });
+  const master = { runId: v.optional(v.string()), master: v.optional(v.string()) };
   return v.object({
     version: v.literal(CHECKPOINT_VERSION),
     source: v.array(v.string()),
     target: v.array(v.string()),
     ...savedSelectionFields(),
-    feeds: v.array(v.object({ copied, read: v.object(position), slots, keys: integer() })),
+    feeds: v.array(v.object({ copied, read: v.object(position), slots, keys: integer(), ...master })),
     marks: v.array(v.object({ ...position, runId: v.string(), slots })),
     usage: v.optional(schemaOfUsage()),
     left: v.object({
@@ -128,6 +140,8 @@ export class Checkpoint {
   #text = '';
   /** What an earlier run for the same source, target and keys has saved. */
   readonly found: Progress | undefined;
+  /** The runs since that one, the latest first. */
+  readonly since: readonly EarlierRun[];
   readonly cutovers: readonly Cutover[];
   /** A cutover from this source or its address was killed when the source may have been locked already. */
   readonly hasKilledCutover: boolean;
@@ -144,6 +158,7 @@ export class Checkpoint {
     this.#startedMs = source.pool.clock.nowMs();
     this.#addresses = addressesOf(place, source);
     const { all, unreadable } = readAll(dir);
+    all.sort((a, b) => (b.startedMs ?? 0) - (a.startedMs ?? 0));
     const ofTarget = all.filter((saved) => saved.target.some((name) => target.layout.names.includes(name)));
     const relation = (saved: Saved) => relationTo(saved, source.layout.names, this.#addresses);
     const own = ofTarget.find((saved) => scope.isSameAs(saved) && relation(saved) === 'same');
@@ -153,10 +168,26 @@ export class Checkpoint {
     this.hasKilledCutover = ofTarget.some(
       (saved) => saved.cutover === 'begun' && saved.released !== true && relation(saved) !== 'other',
     );
-    const [last] = all
+    const opposites = all
       .filter((saved) => saved.target.some((name) => source.layout.names.includes(name)))
-      .filter((saved) => relationTo(saved, target.layout.names, []) === 'same')
-      .sort((a, b) => (b.startedMs ?? 0) - (a.startedMs ?? 0));
+      .filter((saved) => relationTo(saved, target.layout.names, []) === 'same');
+    const knowsKeys = (saved: Saved): boolean => {
+      if (saved.ledger === undefined || saved.fromDb !== scope.selection.fromDb) return false;
+      // Without a cutover, this run more likely has the wrong direction.
+      if (opposites.includes(saved)) return saved.cutover === 'done' && saved.fromDb === undefined;
+      // A cluster keeps its node IDs in a restart.
+      const mayHaveRestarted = relation(saved) === 'address' && source.layout.lines.length === 0;
+      return ofTarget.includes(saved) && (relation(saved) === 'same' || mayHaveRestarted);
+    };
+    this.since = all
+      .slice(0, own && all.indexOf(own))
+      .filter(knowsKeys)
+      .map((progress) => ({
+        kind: opposites.includes(progress) ? 'opposite' : 'other',
+        scope: new Scope(progress),
+        progress,
+      }));
+    const [last] = opposites;
     this.opposite = last && {
       scope: new Scope(last),
       isCopied: last.cutover === 'done' || last.left.copy.length === 0,
@@ -168,6 +199,11 @@ export class Checkpoint {
         isReleased: saved.released === true,
         release: () => markReleased(dir as string, saved),
       }));
+  }
+
+  /** Digests of the function libraries that earlier runs have copied. */
+  get libraries(): string[] {
+    return [this.found, ...this.since.map(({ progress }) => progress)].flatMap((run) => run?.libraries ?? []);
   }
 
   /** Throws the system's error. */

@@ -6,6 +6,7 @@ import type { StepContext } from '../../context/context.ts';
 import { outOfMemory } from '../../context/guards/stops.ts';
 import { BytesError } from '../../core/bytes.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
+import { fingerprintOf } from '../../protocol/rdb/fingerprint.ts';
 import { isExpiringHash } from '../../protocol/rdb/objects.ts';
 import { UnsupportedType } from '../../protocol/rdb/older-formats.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
@@ -54,6 +55,7 @@ export interface CopierParts {
 interface Commands extends KeyName {
   readonly commands: readonly Command[];
   readonly mayExpire: boolean;
+  readonly hasExpiringFields: boolean;
 }
 
 interface Repeated extends Commands {
@@ -248,11 +250,12 @@ export class Copier {
     await this.finish();
     for (const { db, key, moment, expireAtMs, object } of entries) {
       const hasExpiringFields = object !== undefined && isExpiringHash(object.type);
+      const changesAtMs = hasExpiringFields ? fingerprintOf(object).changesAtMs : undefined;
       // The effect of a write on an unknown type is unknown too.
       const copy =
         obstacles.has({ db, key }) || object?.version !== undefined
           ? undefined
-          : { moment, expireAtMs, hasExpiringFields };
+          : { moment, expireAtMs, hasExpiringFields, changesAtMs };
       large.end({ db, key }, copy, clock.monotonicMs());
     }
     for (const key of oversized) await this.#copyLarge([key], true);
@@ -263,11 +266,14 @@ export class Copier {
     const { pace, signal, emit } = this.#context;
     let type: Queue['type'] | undefined;
     let length = 0;
+    let hasExpiringFields = false;
     const write = async (commands: readonly Command[]): Promise<void> => {
       await pace?.untilContinued(signal);
       if (commands.flat().some((arg) => Buffer.isBuffer(arg) && arg.length > target.maxPayloadBytes))
         throw new TribError('unsafe', tooLarge);
-      const [answer] = (await this.#execute([{ ...name, commands, mayExpire: true }])) as [Answer];
+      hasExpiringFields ||= commands.some(([command]) => command === 'HPEXPIREAT');
+      const edit = { ...name, commands, mayExpire: true, hasExpiringFields };
+      const [answer] = (await this.#execute([edit])) as [Answer];
       const { message = '' } = answer.replies.find((reply) => reply instanceof ReplyError) ?? {};
       if (isOutOfMemory(message))
         throw outOfMemory(answer.moment.address, `it refused the key ${nameOfKey(name)}.`);
@@ -305,8 +311,9 @@ export class Copier {
       const writes = large.takeWrites(name, isOnlyDatabase, nowMs);
       if (writes?.every(fits)) {
         for (const write of writes.slice(-1)) source.onRead(write);
-        const mayExpire = large.lastCopy(name)?.copy?.expireAtMs !== -1;
-        repeated.push({ ...name, mayExpire, ...commandsToRepeat(name.key, writes) });
+        const { expireAtMs, hasExpiringFields = false } = large.lastCopy(name)?.copy ?? {};
+        const mayExpire = expireAtMs !== -1;
+        repeated.push({ ...name, mayExpire, hasExpiringFields, ...commandsToRepeat(name.key, writes) });
       } else left.push(name);
     }
     for (const [, group] of groupByPlace(repeated, (name) => this.#ownerOf(name)))

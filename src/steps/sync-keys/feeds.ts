@@ -3,10 +3,11 @@
 import { NotNow } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { createBacklog } from '../../client/replication-link.ts';
+import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, growing, poll } from '../../core/poll.ts';
-import type { SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
@@ -18,14 +19,18 @@ import {
   slotsInDoubt,
 } from '../../transfer/live/shard.ts';
 import { UNKNOWN_DB } from './changes.ts';
-import type { FeedState } from './checkpoint.ts';
+import type { FeedState, TargetMark } from './checkpoint.ts';
 import type { Effect, Write } from './effects.ts';
 import { Feed } from './feed.ts';
+import { doubtedHeirs, markOfFeed } from './proof/source-loss.ts';
+import { hasWrites } from './target.ts';
 
 export interface FeedListener {
   onWrite(write: Write, effect: Effect): void;
   /** Any key in these slots may differ. `reason` is undefined for the first copy. */
   onGap(slots: SlotSet, reason: string | undefined): void;
+  /** No master is known to have the writes up to `mark`, because one has restarted. Throws to stop the sync. */
+  onRestart?(mark: TargetMark): Promise<void>;
 }
 
 /** A replica that is further behind its master is left for the master. */
@@ -67,6 +72,7 @@ export class Feeds {
       await Promise.all(idle.map((shard) => createBacklog(pool.at(shard), pool.clock)));
       await this.#source.survey();
     }
+    if (!this.#followsLosses) await this.#refuseLosses();
     let behind = this.#assign();
     for (const [feed] of behind) feed.triesReplicas = !this.isHurried;
     const isOver = ({ elapsedMs }: Attempt): boolean => {
@@ -113,22 +119,33 @@ export class Feeds {
     for (const feed of this.#feeds) feed.close();
   }
 
+  /** A failover loses only the latest writes, unless its replica was empty. A restart can lose any. */
+  async #refuseLosses(): Promise<void> {
+    const streams = () => String(this.#source.shards.map(({ position }) => position.id));
+    const before = streams();
+    for (const { state } of this.#feeds.filter(({ shard }) => shard === undefined)) {
+      const heirs = doubtedHeirs(markOfFeed(state), this.#source.shards);
+      refuseEmptied(state.keys, heirs, this.#keysOn);
+      const isRestarted = ({ master, runId }: Master) => master === state.master && runId !== state.runId;
+      if (heirs.map(masterOf).some(isRestarted)) await this.#listener.onRestart?.(markOfFeed(state));
+    }
+    if (streams() !== before) throw new NotNow('The source has a new master.');
+  }
+
   #assign(): (readonly [Feed, Shard])[] {
     const { shards } = this.#source;
     const kept = new Map(
       this.#feeds.flatMap((feed) => (feed.shard && !feed.isLost ? [[feed.shard, feed]] : [])),
     );
     const ended = this.#feeds.filter((feed) => ![...kept.values()].includes(feed));
-    for (const feed of ended)
-      if (feed.shard === undefined && !this.#followsLosses) refuseEmptied(feed.state, shards, this.#keysOn);
     if (ended.length > 0 || kept.size < shards.length) {
       const slots = slotsInDoubt([...kept].map(([shard, { state }]) => [shard, state.slots]));
-      this.#listener.onGap(slots, this.#feeds.length === 0 ? undefined : reasonOf(ended));
+      this.#listener.onGap(slots, this.#feeds.length === 0 ? undefined : reasonOf(ended, shards));
     }
     for (const feed of ended) feed.close();
     const pairs = shards.map((shard) => {
       const { position } = shard;
-      const present = { slots: closedSlots(shard), keys: this.#keysOn(shard) };
+      const present = { slots: closedSlots(shard), keys: this.#keysOn(shard), ...masterOf(shard) };
       const first = { ...present, copied: { ...position, db: UNKNOWN_DB }, read: position };
       const feed = kept.get(shard) ?? new Feed(this.#source, first, this.#listener.onWrite);
       feed.state = { ...feed.state, ...present, read: { ...feed.state.read, id: position.id } };
@@ -139,12 +156,25 @@ export class Feeds {
   }
 }
 
+type Master = Pick<FeedState, 'master' | 'runId'>;
+
+/** Outside a cluster, the ID is the run ID, and only the address outlasts a restart. */
+function masterOf({ id, address, info }: Shard): Master {
+  const runId = info.get('run_id');
+  return { master: id === runId ? formatAddress(address) : id, runId };
+}
+
 function hasReached({ node, position }: Feed, shard: Shard): boolean {
   return node !== undefined && position.id === shard.position.id && position.offset >= shard.position.offset;
 }
 
-function reasonOf(ended: readonly Feed[]): string {
+function reasonOf(ended: readonly Feed[], shards: readonly Shard[]): string {
   if (ended.length === 0) return 'The source has another shard';
+  const idle = shards.find((one) =>
+    ended.some((feed) => !feed.shard && hasWrites(one, markOfFeed(feed.state))),
+  );
+  if (idle?.info.get('second_repl_offset') === '-1')
+    return `${formatAddress(idle.address)} has freed its unused backlog (repl-backlog-ttl)`;
   const shard = ended.find(({ isLost }) => isLost)?.shard;
   if (shard === undefined)
     return 'No master of the source continues the replication stream that trib followed';
@@ -152,14 +182,8 @@ function reasonOf(ended: readonly Feed[]): string {
 }
 
 /** After a master has restarted without its data, the target may have the only copy. */
-function refuseEmptied(
-  { slots, keys }: FeedState,
-  shards: readonly Shard[],
-  keysOn: (shard: Shard) => number,
-): void {
-  const overlaps = (a: SlotRange): boolean => slots.some((b) => a.first <= b.last && b.first <= a.last);
-  const heirs = shards.filter((shard) => shard.slots.some(overlaps));
-  const left = heirs.reduce((sum, shard) => sum + keysOn(shard), 0);
+function refuseEmptied(keys: number, heirs: readonly Shard[], keysOn: (shard: Shard) => number): void {
+  const left = sumOf(heirs, keysOn);
   if (heirs.length === 0 || left * 2 >= keys) return;
   const names = heirs.map(({ address }) => formatAddress(address)).join(', ');
   throw new TribError(

@@ -2,22 +2,18 @@
 
 import type { Context } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
+import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
-import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
-import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
-import { idOfKey } from '../../transfer/live/scope.ts';
+import { retryOn } from '../../transfer/live/retry-unavailable.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 import { type Admission, cutoverIsFinal, refuseUnrecordedCutover } from './admit.ts';
-import type { Checkpoint, Progress } from './checkpoint.ts';
+import type { Checkpoint, EarlierRun, Progress } from './checkpoint.ts';
 import type { Ends } from './ends.ts';
 import { type Compared, Comparison } from './proof/comparison.ts';
-import { type Excuses, Judge } from './proof/judge.ts';
-import { Ledger } from './proof/ledger.ts';
-import { type Losses, replaceHint } from './proof/losses.ts';
-import { areEditsOwn, mayHaveMigrated } from './proof/write-counts.ts';
-import { lossesSince } from './target.ts';
+import { Losses, replaceHint } from './proof/losses.ts';
+import { findSourceLoss, sourceLossHint } from './proof/source-loss.ts';
+import { Witness } from './proof/witness.ts';
 
 export interface Inspection {
   readonly request: SyncKeys;
@@ -35,25 +31,32 @@ interface KeyCounts {
   deleted: number;
   /** Those of them that the last sync in the other direction has left out, or not reached. */
   neverCopied: number;
+  /** Those of them that a cutover with other patterns has given to the target. */
+  cutOver: number;
+  /** Keys of the target that no earlier run covers. */
+  unknown: number;
 }
 
 /** A source with so few keys for each one of the target has probably lost its data. */
 const nearlyEmpty = 0.1;
 
 /**
- * True if the earlier sync can continue; false if `replaceTarget` gives up keys of the target, which a warning has
- * named. Changes nothing. Throws a TribError ("unsafe"), or Interrupted.
+ * True if the earlier sync can continue; false if all keys must be copied: they are the copies of other runs, or
+ * `replaceTarget` gives them up, and a warning has named them. Changes nothing. Throws a TribError ("unsafe"), or Interrupted.
  */
 export async function inspect(inspection: Inspection, context: Context): Promise<boolean> {
   const { request, checkpoint, admission } = inspection;
-  const { losses, keys, hasLedger } = await compare(inspection, context);
+  const { losses, keys, witnesses } = await compare(inspection, context);
   if (admission.start === 'continued') return true;
-  const isContinued = losses.isEmpty && admission.saved !== undefined;
+  const hasOnlyCopies = losses.isEmpty && keys.unknown === 0;
+  const isContinued =
+    hasOnlyCopies && admission.saved !== undefined && witnesses.every(({ run }) => run.kind === 'own');
+  const hasLedger = keys.unknown === 0 && witnesses.some(({ ledger }) => !ledger.isEmpty);
   const objection = context.allowDataLoss ? undefined : objectionTo(keys, isContinued, checkpoint);
-  if (!isContinued && !request.replaceTarget) {
+  if (!hasOnlyCopies && !request.replaceTarget) {
     const hint = `Nothing was changed. ${hintOf(admission.saved, checkpoint.cutovers.length > 0)}`;
     throw losses.refusal(
-      hasLedger ? losses.cause : headingOf(losses, keys.onTarget, inspection),
+      hasLedger ? losses.cause : headingOf(losses, keys.unknown, inspection),
       objection === undefined ? hint : `${hint.replace(/\.$/, ' and --allow-data-loss.')}\n${objection}`,
     );
   }
@@ -64,8 +67,30 @@ export async function inspect(inspection: Inspection, context: Context): Promise
       objection,
       'Nothing was changed. Check the direction, the patterns, and that the source still has its data. To delete these keys, add --allow-data-loss.',
     );
+  // The feeds of a sync that continues do this themselves.
+  if (!isContinued) await checkSource(witnesses, inspection, context);
   if (!losses.isEmpty) context.emit(warning(losses.warning));
   return isContinued;
+}
+
+/** A copy may be overwritten only by a source that has not lost it. */
+async function checkSource(
+  witnesses: readonly Witness[],
+  { ends, request }: Inspection,
+  context: Context,
+): Promise<void> {
+  for (const witness of witnesses) {
+    const isOfOthers = (key: KeyName) => witnesses.find(({ run }) => run.scope.has(key)) !== witness;
+    for (const mark of witness.sourceMarks) {
+      const lost = await retryOn([ends.source, ends.target], context, () =>
+        findSourceLoss(ends, mark, isOfOthers, context.signal),
+      );
+      if (lost === undefined) continue;
+      if (!request.replaceTarget && !context.allowDataLoss)
+        throw lost.losses.refusal(lost.cause, `Nothing was changed. ${sourceLossHint}`);
+      context.emit(warning(`${lost.cause} ${lost.losses.warning}`));
+    }
+  }
 }
 
 /** Why the deletions need `allowDataLoss`, if they do. */
@@ -73,6 +98,8 @@ function objectionTo(keys: KeyCounts, isContinued: boolean, checkpoint: Checkpoi
   const { onSource, onTarget, deleted, neverCopied } = keys;
   if (neverCopied > 0 && !isContinued)
     return `The last sync in the other direction has not copied ${counted(neverCopied, 'key')} that this one would delete.`;
+  if (keys.cutOver > 0)
+    return `Applications were cut over to this target, and ${counted(keys.cutOver, 'key')} of theirs would be deleted.`;
   if (deleted * 2 <= onTarget) return undefined;
   const most = `${deleted} of the ${counted(onTarget, 'key')} of the target would be deleted`;
   if (isContinued ? checkpoint.found?.cutover === 'done' : checkpoint.cutovers.length > 0)
@@ -88,32 +115,39 @@ function isNeverCopied(key: KeyName, { opposite }: Checkpoint): boolean {
   return !isCopied || scope.selection.fromDb !== undefined || !scope.has(key);
 }
 
+/** Each key is judged by the latest run that covers it. Returns the runs that have judged any. */
 async function compare({ request, ends, checkpoint, admission, onKeys }: Inspection, context: Context) {
-  const { target } = ends;
+  const { source, target, scope } = ends;
   const { saved, final } = admission;
-  const node = target.shards[0]?.address as Address;
-  const ledger = new Ledger(checkpoint.dir, saved?.ledger);
-  const refused = new Set(saved?.left.keys.map(idOfKey));
-  const statistics = { areEditsOwn: true, mayBeShifted: saved?.left.copy.length !== 0 };
-  const count = async (): Promise<void> => {
-    statistics.areEditsOwn &&= await areEditsOwn(saved?.edits, target);
-    statistics.mayBeShifted ||= await mayHaveMigrated(saved?.marks.map(({ runId }) => runId) ?? [], target);
-  };
-  const excuses = (): Excuses => {
-    const { older, gone } = lossesSince(saved?.marks ?? [], target.shards);
-    for (const slots of [older, gone]) slots.addAll(SlotSet.fromRanges(saved?.lost ?? []));
-    return { older, gone, isRefused: (name) => refused.has(idOfKey(name)), ...statistics };
-  };
-  const judge = new Judge(ledger, target, excuses);
-  const keys: KeyCounts = { onSource: 0, onTarget: 0, deleted: 0, neverCopied: 0 };
-  const use = async (compared: readonly Compared[]): Promise<void> => {
-    const taken = !request.startOver && final.find(({ scope }) => compared.some((key) => scope.has(key)));
-    if (taken) throw cutoverIsFinal(taken.scope);
+  const losses = new Losses();
+  const runs: EarlierRun[] = [
+    ...(request.startOver ? [] : checkpoint.since),
+    { kind: 'own', scope, progress: saved },
+  ];
+  const witnesses = runs.map((run) => new Witness(run, checkpoint.dir, target, losses));
+  const used = new Set<Witness>();
+  const keys: KeyCounts = { onSource: 0, onTarget: 0, deleted: 0, neverCopied: 0, cutOver: 0, unknown: 0 };
+  const judge = async ({ run, ledger, judge }: Witness, compared: readonly Compared[]): Promise<void> => {
     await judge.add(compared);
-    // Without a ledger, any key that the target lacks may be one that applications have deleted since the cutover.
-    for (const key of ledger.isEmpty ? compared : [])
-      if (key.change === 'return' && checkpoint.cutovers.some(({ scope }) => scope.has(key)))
-        judge.losses.add('return', key, false);
+    if (run.progress === undefined)
+      keys.unknown += compared.filter(({ change }) => change !== 'return').length;
+    const isCutOver = !request.replaceTarget && run.kind === 'other' && run.progress?.cutover === 'done';
+    for (const key of compared) {
+      // Without a ledger, any key that the target lacks may be one that applications have deleted since the cutover.
+      if (key.change === 'return' && ledger.isEmpty && checkpoint.cutovers.some((one) => one.scope.has(key)))
+        losses.add('return', key, false);
+      // An operator deletes keys on the source to make room, once their applications use the target.
+      if (key.change === 'delete' && isCutOver) keys.cutOver++;
+    }
+  };
+  const use = async (compared: readonly Compared[]): Promise<void> => {
+    const taken = !request.startOver && final.find((one) => compared.some((key) => one.scope.has(key)));
+    if (taken) throw cutoverIsFinal(taken.scope);
+    const witnessOf = (key: KeyName) => witnesses.find(({ run }) => run.scope.has(key)) as Witness;
+    for (const [witness, its] of groupBy(compared, witnessOf)) {
+      used.add(witness);
+      await judge(witness, its);
+    }
     keys.onSource += compared.filter(({ change }) => change !== 'delete').length;
     keys.onTarget += compared.filter(({ change }) => change !== 'return').length;
     const deleted = compared.filter(({ change }) => change === 'delete');
@@ -121,20 +155,18 @@ async function compare({ request, ends, checkpoint, admission, onKeys }: Inspect
     keys.neverCopied += deleted.filter((key) => isNeverCopied(key, checkpoint)).length;
     onKeys?.(compared);
   };
-  const comparison = new Comparison(ends);
-  const resurvey = (): Promise<unknown> => Promise.all([ends.source.survey(), target.survey()]);
-  const advance = async (isRepeated: boolean): Promise<boolean> => {
-    if (isRepeated) await resurvey();
-    return comparison.advance(use);
+  const readStatistics = async (): Promise<void> => {
+    await Promise.all([source.survey(), target.survey()]);
+    for (const witness of witnesses) await witness.readStatistics();
   };
-  await retryUnavailable(context, node, () => resurvey().then(count));
-  while (await retryUnavailable(context, node, advance));
-  await retryUnavailable(context, node, async () => {
-    await resurvey();
-    await count();
-    await judge.finish();
+  const comparison = new Comparison(ends);
+  await retryOn([target], context, readStatistics);
+  while (await retryOn([target, source], context, () => comparison.advance(use)));
+  await retryOn([target], context, async () => {
+    await readStatistics();
+    for (const witness of used) await witness.judge.finish();
   });
-  return { losses: judge.losses, keys, hasLedger: !ledger.isEmpty };
+  return { losses, keys, witnesses: witnesses.filter((witness) => used.has(witness)) };
 }
 
 function headingOf(losses: Losses, count: number, { checkpoint }: Inspection): string {

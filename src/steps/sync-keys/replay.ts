@@ -21,6 +21,8 @@ export interface Copy {
   readonly expireAtMs: number;
   /** It is a hash in which fields expire. */
   readonly hasExpiringFields?: boolean;
+  /** When the first of them expires. Undefined for a hash that is too large for a fingerprint. */
+  readonly changesAtMs?: number | undefined;
   /** Writes during `moment` that can be repeated whether or not the copy has seen them. */
   readonly tolerates?: (args: readonly string[]) => boolean;
 }
@@ -97,6 +99,8 @@ export class KeyReplay {
     const recorded = this.#take(tracked);
     tracked.copy = undefined;
     if (copy === undefined || recorded === undefined) return undefined;
+    // A whole copy has a fingerprint, which tells an expired field from the write of another client.
+    if (copy.changesAtMs !== undefined && copy.changesAtMs < nowMs + minLifeMs) return undefined;
     const { from, to } = copy.moment;
     let { expireAtMs } = copy;
     const writes: Write[] = [];

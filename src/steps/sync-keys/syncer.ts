@@ -6,6 +6,7 @@
  * stream. The checkpoint satisfies it too.
  */
 
+import { ifThrown } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
 import { note, warning } from '../../context/events.ts';
 import { within } from '../../core/clock.ts';
@@ -18,10 +19,10 @@ import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
-import { allSlots } from '../../transfer/live/shard.ts';
+import { allSlots, continues } from '../../transfer/live/shard.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 import { Changes, inDatabases, type Rescan, UNKNOWN_DB } from './changes.ts';
-import type { Checkpoint, Progress } from './checkpoint.ts';
+import type { Checkpoint, FeedState, Progress, TargetMark } from './checkpoint.ts';
 import { Copier } from './copier.ts';
 import type { Effect, Write } from './effects.ts';
 import type { Ends } from './ends.ts';
@@ -29,7 +30,9 @@ import { Feeds } from './feeds.ts';
 import { copyLibraries } from './functions.ts';
 import { Obstacles } from './obstacles.ts';
 import { Pass } from './pass.ts';
+import { OthersWrote } from './proof/losses.ts';
 import { OwnCopies } from './proof/own-copies.ts';
+import { findSourceLoss, sourceLossHint } from './proof/source-loss.ts';
 import type { Watch } from './proof/watch.ts';
 import { countWrites, type WriteCount } from './proof/write-counts.ts';
 import { KeyReplay } from './replay.ts';
@@ -64,6 +67,8 @@ export class Syncer {
   readonly #saved: Progress | undefined;
   #copies: OwnCopies | undefined;
   #libraries = new Set<string>();
+  /** Streams that had ended when the inspection compared the source. */
+  #inspectedFeeds: readonly FeedState[] = [];
   #pass: Pass | undefined;
   #leftKeys: readonly KeyName[];
   #cutover: Progress['cutover'];
@@ -100,7 +105,11 @@ export class Syncer {
       sinceMs: never,
     });
     this.usage = step.readsStream ? followUsage(ends, saved?.usage, context.emit) : undefined;
-    const listener = { onWrite: this.#onWrite.bind(this), onGap: this.#onGap.bind(this) };
+    const listener = {
+      onWrite: this.#onWrite.bind(this),
+      onGap: this.#onGap.bind(this),
+      onRestart: this.#onRestart.bind(this),
+    };
     if (step.readsStream)
       this.#feeds = new Feeds(ends.source, saved?.feeds ?? [], listener, context.allowDataLoss === true);
     else this.#onGap(SlotSet.fromRanges(allSlots), undefined);
@@ -116,7 +125,11 @@ export class Syncer {
     this.#copies.lost.addAll(SlotSet.fromRanges(this.#saved?.lost ?? []));
     this.#libraries = new Set(libraries);
     ends.source.onRead = (position) => this.#feeds?.noteRead(position);
-    if (!isContinued && this.#saved !== undefined) this.#onGap(SlotSet.fromRanges(allSlots), undefined);
+    if (isContinued || this.#saved === undefined) return;
+    this.#inspectedFeeds = this.#saved.feeds.filter(
+      ({ read }) => !ends.source.shards.some(({ info }) => continues(info, read)),
+    );
+    this.#onGap(SlotSet.fromRanges(allSlots), undefined);
   }
 
   get copies(): OwnCopies {
@@ -210,9 +223,11 @@ export class Syncer {
     copies.edited.end();
     for (;;) {
       const writes = await countWrites(this.ends.target);
-      await this.#checkTarget(false);
-      if (!copies.isWatched) return undefined;
-      if (copies.edited.isEmpty || this.#context.clock.monotonicMs() > deadlineMs) return writes;
+      const isUntouched = await this.#checkTarget(false).then(() => true, ifThrown(OthersWrote, false));
+      if (!isUntouched) await copies.fingerprintUntouched();
+      if (!copies.isWatched || copies.hasGaps) return undefined;
+      if (copies.edited.isEmpty || this.#context.clock.monotonicMs() > deadlineMs)
+        return isUntouched ? writes : undefined;
     }
   }
 
@@ -360,6 +375,18 @@ export class Syncer {
     if (!scope.hasKey(key) || (db !== UNKNOWN_DB && !scope.hasDatabase(db))) return;
     this.changes.addKey(db, key);
     this.#large.record(db, key, write);
+  }
+
+  async #onRestart(mark: TargetMark): Promise<void> {
+    if (this.#inspectedFeeds.some(({ read }) => read.id === mark.id)) return;
+    await this.ends.target.survey();
+    const lost = await findSourceLoss(
+      this.ends,
+      mark,
+      (name) => this.changes.has(name),
+      this.#context.signal,
+    );
+    if (lost !== undefined) throw lost.losses.refusal(lost.cause, sourceLossHint);
   }
 
   #onNewTarget(lost: SlotSet | undefined): void {

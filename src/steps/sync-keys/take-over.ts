@@ -29,7 +29,7 @@ export async function takeOver(inspection: Inspection, context: StepContext): Pr
   const fresh = new Ledger(dir);
   // After a cutover and the way back, keys can be equal to the source without being in the ledger.
   const kept = found?.cutover === 'done' ? undefined : saved?.ledger;
-  const keepsAll = request.replaceTarget || kept === undefined;
+  const keepsAll = request.replaceTarget || kept === undefined || checkpoint.since.length > 0;
   const adopt = (keys: readonly Compared[]): void => {
     for (const key of keys)
       if (key.change !== 'return') fresh.record(key, key.copy ? stateOf(key.copy) : editedState(true));
@@ -46,7 +46,7 @@ export async function takeOver(inspection: Inspection, context: StepContext): Pr
   }
   const adoptsLibraries = request.replaceTarget || (saved !== undefined && saved.libraries === undefined);
   const present = request.functions && adoptsLibraries ? digestsOf(await librariesOn(ends.target)) : [];
-  const libraries = [...(found?.libraries ?? []), ...present];
+  const libraries = [...checkpoint.libraries, ...present];
   if (request.startOver)
     for (const cutover of admission.final)
       if (ends.scope.isSameAs(cutover.scope.selection)) unlessSystemError(cutover.release);

@@ -151,7 +151,7 @@ function markOf(shard: Shard): TargetMark {
   return { ...shard.position, runId: shard.info.get('run_id') ?? '', slots: closedSlots(shard) };
 }
 
-function hasWrites({ info }: Shard, mark: TargetMark): boolean {
+export function hasWrites({ info }: Shard, mark: TargetMark): boolean {
   // A master takes a new replication ID for its first replica.
   const wasAlwaysMaster = info.get('run_id') === mark.runId && info.get('second_repl_offset') === '-1';
   // At offset 0 it had no backlog, so the offset in its RDB file says nothing.

@@ -4,7 +4,9 @@
  */
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../src/core/random.ts';
 import { type NodeLine, parseNodes } from '../../../src/protocol/text/nodes.ts';
+import { alarmsIn, startOrdinaryLoad } from '../../helpers/clients/ordinary.ts';
 import { inspectDataset, loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startAlone } from '../../helpers/servers/clusters.ts';
@@ -73,9 +75,10 @@ const commands: Record<string, (script: Script) => string | Promise<string>> = {
   check: ({ seed }) => `check ${seed}`,
 };
 
-async function succeed(line: string): Promise<void> {
+async function succeed(line: string): Promise<string> {
   const { code, stdout, stderr } = await trib(line.split(' '));
   expect(code, `trib ${line}\n${stdout.slice(-2000)}${stderr}`).toBe(0);
+  return stdout + stderr;
 }
 
 async function runPair(engine: TestEngine, first: string, second: string): Promise<void> {
@@ -95,6 +98,33 @@ async function runPair(engine: TestEngine, first: string, second: string): Promi
   expect(await inspectDataset(live.ports[0] ?? 0, dataset)).toMatchObject({ lost: 0, wrong: 0 });
 }
 
+const life = [
+  'add-node',
+  'add-node --replica',
+  'reshard',
+  'failover',
+  'replace-node',
+  'drain',
+  'del-node',
+  'backup',
+];
+
+async function liveQuietly(engine: TestEngine, run: number): Promise<void> {
+  await using live = await withDefaults(members + 3, engine);
+  const script: Script = { live, seed: live.seed, spares: live.addresses.slice(members), last: undefined };
+  const alarms: string[] = [];
+  const give = async (name: string): Promise<void> => {
+    for (const line of [(await commands[name]?.(script)) ?? name, `check ${live.seed}`])
+      alarms.push(...alarmsIn(await succeed(line)).map((alarm) => `${name}: ${alarm}`));
+  };
+  await give('create');
+  await loadDataset(live.ports[0] ?? 0, makeDataset(3000, run, Date.now()));
+  const slots = Array.from({ length: 50 }, (_, index) => index * 40);
+  await using _ = startOrdinaryLoad(live.nodes.slice(0, 1), slots, seededRandom(run), 30);
+  for (const name of life) await give(name);
+  expect(alarms).toEqual([]);
+}
+
 const names = Object.keys(commands);
 const pairs =
   process.env['TRIB_PAIRS'] === 'all'
@@ -109,6 +139,11 @@ describe.concurrent('With no pause', () => {
   for (const [index, [first, second]] of pairs.entries()) {
     const engine = allServers[index % allServers.length] ?? 'redis-server';
     it(`${second} follows ${first} on ${engine}`, needs(engine), () => runPair(engine, first, second));
+  }
+
+  for (let run = 0; run < Number(process.env['TRIB_QUIET'] ?? 0); run++) {
+    const engine = allServers[run % allServers.length] ?? 'redis-server';
+    it(`a life raises no alarm on ${engine}, seed ${run}`, needs(engine), () => liveQuietly(engine, run));
   }
 
   for (let run = 0; run < Number(process.env['TRIB_CREATES'] ?? 0); run++) {

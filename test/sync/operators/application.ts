@@ -86,6 +86,11 @@ export class Application {
     return lost;
   }
 
+  handOver(prefix: string): void {
+    this.forget(({ key }) => key.startsWith(prefix));
+    for (const key of this.touched) if (key.startsWith(prefix)) this.touched.delete(key);
+  }
+
   forget(isMeant: (write: Write) => boolean): void {
     this.kept = this.kept.filter((write) => !isMeant(write));
   }

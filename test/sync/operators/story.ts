@@ -178,9 +178,13 @@ class Story {
     await this.#untilEnd(run);
     const { violations, races, isQuestionNeedless } = await oracle.judge(run, signal);
     refuse(violations);
+    // The target has all that the source had, so on the way back its values are the successors.
+    if (run.code === 0 && mode === '--cutover' && !run.output.includes('complete already'))
+      this.#other(target).handOver(request.prefix);
     this.#count('races', races);
     if (isQuestionNeedless) {
       this.#count('askedAboutUntouched');
+      this.counts['seedsAskedAboutUntouched'] = 1;
       this.#world.log('(nobody had touched the target)');
     }
     return run;

@@ -4,16 +4,17 @@
  */
 import { isStream } from '../../../protocol/rdb/fingerprint.ts';
 import type { DataSet } from '../../../transfer/live/data-set.ts';
-import { maxDumpBytes, portionsOf, readKeys, sizesOf } from '../../../transfer/live/read-keys.ts';
+import { absentFrom, maxDumpBytes, portionsOf, readKeys, sizesOf } from '../../../transfer/live/read-keys.ts';
 import { idOfKey } from '../../../transfer/live/scope.ts';
 import type { Entry, KeyName } from '../../../transfer/write/entries.ts';
 import type { Ledger } from './ledger.ts';
 import { editedState, stateOf } from './verdict.ts';
-import { countEdits, type EditCounts } from './write-counts.ts';
+import { areEditsOwn, countEdits, type EditCounts } from './write-counts.ts';
 
 export interface Edit extends KeyName {
   readonly commands: number;
   readonly mayExpire: boolean;
+  readonly hasExpiringFields: boolean;
 }
 
 const quietMs = 300;
@@ -47,11 +48,25 @@ export class EditedKeys {
   record(edits: readonly Edit[]): void {
     const editedMs = this.#target.pool.clock.monotonicMs();
     for (const edit of edits) {
-      if (this.#keys.get(idOfKey(edit))?.mayExpire !== edit.mayExpire)
-        this.#ledger.record(edit, editedState(edit.mayExpire));
+      const { mayExpire, hasExpiringFields } = edit;
+      const last = this.#keys.get(idOfKey(edit));
+      if (last?.mayExpire !== mayExpire || last.hasExpiringFields !== hasExpiringFields)
+        this.#ledger.record(edit, {
+          ...editedState(mayExpire),
+          ...(hasExpiringFields && { changesAtMs: 0 }),
+        });
       this.#keys.set(idOfKey(edit), { ...edit, editedMs });
       if (this.counts !== undefined) this.counts = { ...this.counts, own: this.counts.own + edit.commands };
     }
+  }
+
+  /** A master reports a hash when one of its fields expires. That is the cause if no other client has edited any key. */
+  async changedByExpiry(reported: readonly KeyName[]): Promise<KeyName[]> {
+    const latest = this.#ledger.historyOf(reported, 'state').map(([entry]) => entry);
+    const hashes = reported.filter((_, at) => latest[at]?.kind === 'edited' && latest[at].changesAtMs === 0);
+    if (hashes.length === 0 || !(await areEditsOwn(this.counts, this.#target))) return [];
+    const deleted = new Set(await absentFrom(this.#target, hashes));
+    return hashes.filter((name) => !deleted.has(name));
   }
 
   /** These keys get whole values. */
@@ -66,17 +81,19 @@ export class EditedKeys {
 
   /**
    * Returns a function that keeps the evidence. Call it at the start of a round, once it is known that nobody else had
-   * written by now; `exceptStreams` if that is not known of consumer groups. Throws a TribError.
+   * written by now; `exceptStreams` if that is not known of consumer groups. Or else `isTouched` names the keys that
+   * others have written. Throws a TribError.
    */
-  async collectEvidence(): Promise<(exceptStreams: boolean) => void> {
+  async collectEvidence(): Promise<(exceptStreams: boolean, isTouched?: (name: KeyName) => boolean) => void> {
     const { clock } = this.#target.pool;
     const startMs = clock.monotonicMs();
     const [read, skipped] = this.#isEnding || startMs >= this.#readsAtMs ? await this.#readQuiet() : [[], []];
     if (read.length > 0) this.#readsAtMs = startMs + restPerRead * (clock.monotonicMs() - startMs);
     const counts = this.#isEnding || startMs >= this.#countsAtMs ? await countEdits(this.#target) : undefined;
-    return (exceptStreams) => {
-      if (counts !== undefined) [this.counts, this.#countsAtMs] = [counts, startMs + countEveryMs];
-      for (const entry of read)
+    return (exceptStreams, isTouched) => {
+      if (counts !== undefined && isTouched === undefined)
+        [this.counts, this.#countsAtMs] = [counts, startMs + countEveryMs];
+      for (const entry of read.filter((name) => !isTouched?.(name)))
         if (!exceptStreams || !entry.object || !isStream(entry.object))
           this.#ledger.record(entry, stateOf(entry));
       this.forget([...read, ...skipped]);

@@ -27,14 +27,15 @@ const maxWaitingBytes = 64_000_000;
 const bytesPerKey = 300;
 
 export class Judge {
-  readonly losses = new Losses();
+  readonly losses: Losses;
   readonly #ledger: Ledger;
   readonly #target: DataSet;
   readonly #excuses: () => Excuses;
   #waiting: Compared[] = [];
   #waitingBytes = 0;
 
-  constructor(ledger: Ledger, target: DataSet, excuses: () => Excuses) {
+  constructor(ledger: Ledger, target: DataSet, excuses: () => Excuses, losses = new Losses()) {
+    this.losses = losses;
     this.#ledger = ledger;
     this.#target = target;
     this.#excuses = excuses;

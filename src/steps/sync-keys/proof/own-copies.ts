@@ -124,6 +124,18 @@ export class OwnCopies {
     this.#surveys = [this.#surveys[1], surveys];
   }
 
+  /** After a stop for the writes of others: lets the next run recognise the large keys that they have left alone. */
+  async fingerprintUntouched(): Promise<void> {
+    const keepEvidence = await this.edited.collectEvidence();
+    await this.#watch.catchUp();
+    if (this.hasGaps || !this.isWatched) return;
+    this.ledger.nextRound();
+    keepEvidence(
+      this.#watch.groupUses > 0,
+      (name) => this.#watch.changed.has(name.key) || this.#taken.has(idOfKey(name)),
+    );
+  }
+
   /** Call this, and save the ledger, before values are written. Returns the queues among them. Throws like `check`. */
   async beforeWriting(entries: readonly Entry[]): Promise<Queue[]> {
     const streams = entries.filter(({ object }) => !object || isStream(object));
@@ -253,6 +265,7 @@ export class OwnCopies {
     const names = databases
       .filter((db) => scope.hasDatabase(db))
       .flatMap((db) => Array.from(changed.keys(), (key) => ({ db, key })));
+    for (const { key } of await this.edited.changedByExpiry(names)) reported.delete(key);
     await this.judge(names, ({ key }) => reported.has(key));
     if ((await this.#racedAmong(reported)).length > 0) throw new OthersWrote(othersWrote, raceHint);
   }

@@ -49,8 +49,8 @@ const options = { timeoutMs: 1000 };
 const replicaTimeoutMs = 300;
 
 /** Leaves out masters that do not tell. */
-export async function countWrites(data: DataSet): Promise<WriteCount[]> {
-  const counts = data.shards.map(async (shard) => {
+export async function countWrites(data: DataSet, shards = data.shards): Promise<WriteCount[]> {
+  const counts = shards.map(async (shard) => {
     const calls = await callsOn(data, shard);
     const master = `${calls?.runId} ${shard.position.id} ${formatRanges(shard.slots)}`;
     return calls === undefined ? [] : [{ master, calls: calls.writes, unpauses: calls.unpauses }];

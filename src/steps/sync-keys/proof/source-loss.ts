@@ -1,0 +1,72 @@
+/**
+ * Keeps a sync from passing on what its source has lost in a restart, since the target may have the only copy. Where the
+ * replication history does not show that a master has kept its data, its keys have to.
+ */
+import { sumOf } from '../../../core/collections.ts';
+import { Interrupted } from '../../../core/errors.ts';
+import { SlotSet } from '../../../protocol/slots/slot-set.ts';
+import { formatAddress } from '../../../protocol/text/addresses.ts';
+import type { Shard } from '../../../transfer/live/shard.ts';
+import type { KeyName } from '../../../transfer/write/entries.ts';
+import type { FeedState, TargetMark } from '../checkpoint.ts';
+import type { Ends } from '../ends.ts';
+import { hasWrites } from '../target.ts';
+import { type Compared, Comparison } from './comparison.ts';
+import { Losses } from './losses.ts';
+import { countWrites } from './write-counts.ts';
+
+export const sourceLossHint =
+  'The target may have the only copy of these keys. To give them up there too, add --allow-data-loss.';
+
+export function markOfFeed({ read, runId = '', slots }: FeedState): TargetMark {
+  return { ...read, runId, slots };
+}
+
+/** The masters that have the slots of `mark` now, unless one is known to have all its writes. */
+export function doubtedHeirs(mark: TargetMark, shards: readonly Shard[]): Shard[] {
+  if (shards.some((shard) => hasWrites(shard, mark))) return [];
+  return shards.filter(({ slots }) =>
+    slots.some((a) => mark.slots.some((b) => a.first <= b.last && b.first <= a.last)),
+  );
+}
+
+/**
+ * What a sync would destroy in the slots of `mark`, unless the writes of clients since the restart can explain it.
+ * `isExplained`: the key is known to have changed. Throws a TribError, or Interrupted.
+ */
+export async function findSourceLoss(
+  ends: Ends,
+  mark: TargetMark,
+  isExplained: (name: KeyName) => boolean,
+  signal: AbortSignal,
+): Promise<{ readonly losses: Losses; readonly cause: string } | undefined> {
+  const heirs = doubtedHeirs(mark, ends.source.shards);
+  if (heirs.length === 0) return undefined;
+  const losses = new Losses();
+  const keys = { none: 0, delete: 0, overwrite: 0, return: 0 };
+  const count = async (compared: readonly Compared[]): Promise<void> => {
+    if (signal.aborted) throw new Interrupted();
+    for (const key of compared.filter((name) => !isExplained(name))) {
+      keys[key.change]++;
+      if (key.change === 'delete' || key.change === 'overwrite') losses.add(key.change, key, false);
+    }
+  };
+  const comparison = new Comparison(ends, SlotSet.fromRanges(mark.slots));
+  while (await comparison.advance(count));
+  if (losses.isEmpty) return undefined;
+  const names = heirs.map(({ address }) => formatAddress(address)).join(', ');
+  if (mark.offset > 0 && heirs.some(({ info }) => info.get('master_replid2') === mark.id))
+    return {
+      losses,
+      cause: `The source has lost data: ${names} went back to a state from before the last copy.`,
+    };
+  const writes = sumOf(await countWrites(ends.source, heirs), ({ calls }) => calls);
+  // A snapshot can be of any age, so a key that is gone counts as deleted only with an append only file.
+  const mayHaveDeleted = heirs.every(({ info }) => info.get('aof_enabled') === '1');
+  const isPlausible = keys.delete + keys.overwrite <= Math.min(writes, keys.none);
+  if (isPlausible && (mayHaveDeleted || keys.delete === 0)) return undefined;
+  return {
+    losses,
+    cause: `${names} has restarted or was replaced, and trib cannot show that it has kept its data.`,
+  };
+}

@@ -1,0 +1,32 @@
+/** A life without faults beside an ordinary application, with `check` after each command. trib must raise no alarm. */
+import { alarmsIn, startOrdinaryLoad } from '../../helpers/clients/ordinary.ts';
+import type { Scenario } from '../world/seeds.ts';
+import { startTrib } from '../world/trib.ts';
+import { Application, usedSlots } from './application.ts';
+import { Cluster } from './cluster.ts';
+import { create, nextCommand } from './commands.ts';
+
+const commandCount = 5;
+
+export const healthy: Scenario = {
+  name: 'healthy',
+  async run(world) {
+    world.network.quality = { latencyMs: world.pick([0.02, 0.3, 2]), late: 0, split: 0 };
+    const cluster = await Cluster.start(world);
+    const application = new Application(world, cluster);
+    const seed = (): string => world.pick(cluster.members).address;
+    const run = async (args: readonly string[]): Promise<void> => {
+      const { code, stdout, stderr } = await startTrib(world, args).exited;
+      const [alarm] = alarmsIn(stdout + stderr);
+      if (code !== 0 || alarm !== undefined)
+        throw new Error(`trib ${args[0]} exited with ${code}: ${alarm ?? stderr}`);
+      if (args[0] !== 'check') await run(['check', seed()]);
+    };
+    await run(create(cluster).args);
+    await application.start();
+    await using _ = startOrdinaryLoad(cluster.members, usedSlots, world.random, 40);
+    for (let count = 0; count < commandCount; count++)
+      await run(nextCommand({ world, cluster, application, seed: seed() }).args);
+    return {};
+  },
+};

@@ -1,0 +1,111 @@
+/** What a sync still knows as its copies, and when it must not follow its source although it knows them. */
+import { describe, expect, it } from 'vitest';
+import { releaseSource } from '../../src/operations/sync/run.ts';
+import { startServer, type TestNode } from '../../src/testing/index.ts';
+import { until } from '../helpers/servers/servers.ts';
+import { simulated } from '../sim/world/vitest.ts';
+import { clusterOn, fromCluster, infoOf, Scene } from './scene.ts';
+
+simulated();
+
+async function filled() {
+  const scene = await fromCluster(['bundled', 'bundled'], { masters: 1 }, { masters: 1 });
+  await scene.fill(20);
+  const release = async (): Promise<void> => {
+    for await (const _ of releaseSource({ source: scene.source.addresses, stateDir: scene.dir }));
+  };
+  return Object.assign(scene, { release });
+}
+
+const many = Array.from({ length: 4000 }, (_, index) => `element number ${index}`);
+
+it('knows its copies under other patterns, and still finds the writes of others', async () => {
+  await using scene = await filled();
+  await scene.to.call('SET', 'probe', 1);
+  for (const choice of [{ match: 'key:1*' }, { exclude: 'probe' }, { match: 'key:1*' }]) {
+    await scene.fill(20, JSON.stringify(choice));
+    await scene.sync(choice);
+  }
+  await scene.to.call('DEL', 'key:2');
+  await expect(scene.sync()).rejects.toThrow(/delete 1 key:\n.*probe\n.*bring back 1 key.*\n.*key:2$/);
+});
+
+it('keeps keys that were cut over and then deleted on the source', async () => {
+  await using scene = await filled();
+  await scene.sync({ match: 'key:1', until: 'cutover' });
+  await scene.release();
+  await scene.from.call('DEL', 'key:1');
+  await expect(scene.sync()).rejects.toThrow('1 key of theirs would be deleted');
+});
+
+it('goes back after a cutover, but not before one, and not over a write to the old side', async () => {
+  await using scene = await filled();
+  const back = { seeds: scene.source.addresses, source: scene.target.addresses };
+  await scene.sync();
+  await expect(scene.sync(back)).rejects.toThrow('cannot show that they are its copies');
+  await scene.sync({ until: 'cutover' });
+  await scene.release();
+  await scene.to.call('SET', 'key:1', 'newer');
+  await scene.from.call('SET', 'key:2', 'stray');
+  await expect(scene.sync(back)).rejects.toThrow(/overwrite 1 key:\n.*key:2$/);
+  await scene.sync({ ...back, exclude: 'key:2' });
+  expect(String(await scene.from.call('GET', 'key:1'))).toBe('newer');
+});
+
+it('knows a large key after a stop, unless the other client has written to it', async () => {
+  await using scene = await filled();
+  await scene.follow();
+  for (const elements of [many, ['a'], ['b']]) {
+    for (const key of ['one', 'two']) await scene.from.call('RPUSH', key, ...elements);
+    await scene.caughtUp();
+  }
+  await scene.to.call('RPUSH', 'two', 'own');
+  await expect(scene.caughtUp()).rejects.toThrow('- two');
+  await scene.from.call('RPUSH', 'one', 'c');
+  await expect(scene.sync()).rejects.toThrow(/overwrite 1 key.*\n.*two$/);
+});
+
+it.each([
+  ['whole', 0],
+  ['in parts', 600],
+])('tells an expired field from a write in a hash that it copies %s', async (_, bytes) => {
+  await using scene = await filled();
+  await scene.source.masters[0]?.call('CONFIG', 'SET', 'rdbcompression', 'no');
+  await scene.target.masters[0]?.call('CONFIG', 'SET', 'proto-max-bulk-len', '1mb');
+  await scene.follow();
+  await scene.from.call('HSET', 'hash', 'brief', 1, ...many.map((text, at) => text.padEnd((at % 2) * bytes)));
+  await scene.from.call('HPEXPIRE', 'hash', 1500, 'FIELDS', 1, 'brief');
+  for (const endMs = Date.now() + 2500; Date.now() < endMs; await scene.caughtUp())
+    await scene.from.call('HSET', 'hash', 'time', Date.now());
+  await scene.to.call('HSET', 'hash', 'own', 1);
+  await expect(scene.caughtUp()).rejects.toThrow('- hash');
+});
+
+it('takes a freed backlog for no restart', async () => {
+  await using scene = await filled();
+  const [master] = scene.source.masters as [TestNode];
+  await scene.sync();
+  await master.call('CONFIG', 'SET', 'repl-backlog-ttl', 1);
+  await until(async () => (await infoOf(master, 'repl_backlog_active')) === '0', 'a freed backlog');
+  for (let index = 0; index < 15; index++) await scene.from.call('DEL', `key:${index}`);
+  expect(await scene.sync()).toMatchObject({ deleted: 15 });
+  expect(scene.notes.join()).toContain('repl-backlog-ttl');
+});
+
+describe.each(['server', 'cluster'])('a %s that has restarted', (kind) => {
+  it.each([20, 15])('with %i of its 20 keys is followed only if it has all', async (kept) => {
+    const source = kind === 'server' ? await startServer() : await clusterOn('bundled', { masters: 1 });
+    const node = 'masters' in source ? (source.masters[0] as TestNode) : source;
+    await using scene = new Scene(source, [node], await clusterOn('bundled', { masters: 1 }));
+    await scene.fill(20);
+    await scene.sync();
+    await node.restart({ data: false });
+    await until(async () => (await scene.from.send('a', [['GET', 'a']])) === null, 'the source');
+    await scene.fill(kept);
+    await scene.fill(1, 'second');
+    for (let runs = 0; kept < 20 && runs < 2; runs++)
+      await expect(scene.sync()).rejects.toThrow(/cannot show that it has kept its data.*delete 5 keys/s);
+    await scene.sync({ allowDataLoss: kept < 20 });
+    expect(await scene.differences()).toEqual([]);
+  });
+});
