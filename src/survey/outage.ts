@@ -64,7 +64,7 @@ export async function notClustered(client: NodeClient): Promise<NotClustered> {
       hint:
         hosts.length === 0
           ? 'Restart it with --cluster-enabled yes.'
-          : `Sentinels on ${hosts.join(', ')} watch it. Give trib one of them, usually on port 26379: ${advice`trib check ${hosts[0] ?? 'HOST'}:PORT`}`,
+          : `Sentinels on ${hosts.join(', ')} watch it. Only check, nodes, watch, wait, failover and call work on such a group, through a Sentinel, usually on port 26379: ${advice`trib check ${hosts[0] ?? 'HOST'}:PORT`}`,
     },
   );
 }

@@ -59,6 +59,7 @@ describeOnRedis7('trib fix', (redis7) => {
 
       const fixed = await trib(['fix', seed, '--yes']);
       expect([fixed.code, fixed.stderr]).toEqual([1, '']);
+      expect(fixed.stdout.split('What to do')[1]).not.toContain('trib fix');
       for (const line of [
         `>>> Fixing open slot ${halfMoved}`,
         `>>> Fixing open slot ${differing}`,

@@ -32,6 +32,8 @@ import {
   slotsText,
 } from '../../plan/backup-manifest.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { IsSentinel } from '../../survey/ask-node.ts';
+import { NotClustered } from '../../survey/outage.ts';
 import { BackupFolder, type SavedFile } from '../../transfer/backup/folder.ts';
 import { chooseSources, type ShardSource } from '../../transfer/backup/sources.ts';
 
@@ -57,7 +59,7 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
   return withContext(options, async function* (context) {
     const { pool, clock, signal: interruption } = context;
     const createdAt = new Date(clock.nowMs()).toISOString();
-    const topology = await surveySettled(context, options.seeds);
+    const topology = await surveySettled(context, options.seeds).catch(refuseNonCluster);
     const findings = findProblems(topology);
     yield { type: 'checked', topology, findings };
     const losses = findings.filter(({ kind }) => kind === 'master-lost-data');
@@ -108,6 +110,12 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
       if (!isSettled) await folder.abandon();
     }
   });
+}
+
+function refuseNonCluster(error: unknown): never {
+  if (!(error instanceof NotClustered || error instanceof IsSentinel)) throw error;
+  const hint = `trib saves only clusters. To save a single master: ${advice`redis-cli -h HOST -p PORT --rdb FILE`}`;
+  throw new TribError(error.code, error.message, { hint });
 }
 
 /** Reasons why the files of all masters would not contain all data. */

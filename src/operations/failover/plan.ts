@@ -1,11 +1,13 @@
 /** Plans the promotion of a replica. Pure. */
 
+import { hasSynced } from '../../cluster/copies.ts';
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { describeState, isPutOff, isUp } from '../../cluster/node-state.ts';
 import { copiesUnderWay } from '../../cluster/readiness.ts';
-import { seedsOf } from '../../cluster/remedy.ts';
+import { describeRemedies, seedsOf } from '../../cluster/remedy.ts';
 import { findSides, peersOf } from '../../cluster/sides.ts';
+import { syncRemedies } from '../../cluster/sync-failure.ts';
 import {
   allAgreeAboutSlots,
   answeringNodes,
@@ -113,7 +115,9 @@ function refuseWithoutMaster(topology: Topology, replica: ClusterNode, master: C
       'unsafe',
       `${nameOfNode(replica)} is not connected to its master ${nameOfNode(master)}.`,
       {
-        hint,
+        hint: hasSynced(replica)
+          ? hint
+          : `It has no copy yet. ${describeRemedies(syncRemedies(topology, replica))}`,
       },
     );
   }

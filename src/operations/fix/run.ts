@@ -9,6 +9,7 @@ import { findProblems, hasErrors } from '../../cluster/health.ts';
 import type { Judge } from '../../cluster/judge.ts';
 import { isUp } from '../../cluster/node-state.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
+import { describeRemedies, describeRemedy, type Remedy, seedsOf } from '../../cluster/remedy.ts';
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';
@@ -90,7 +91,7 @@ class Repair {
     for (let round = 1; ; round++) {
       const diagnosis = await this.#diagnose();
       const { topology, findings, facts, moving } = diagnosis;
-      yield { type: 'checked', topology, findings };
+      yield { type: 'checked', topology, findings: findings.map((one) => this.#advised(one, diagnosis)) };
       const plan = besideMoves(planFix(topology, facts, this.#request(diagnosis)), moving.slots);
       const steps = JSON.stringify(plan.steps);
       if (plan.steps.length === 0 || steps === before || round > maxRounds) {
@@ -108,6 +109,22 @@ class Repair {
       }
       if (isRecovering(topology)) await untilRecovered(() => this.#survey(), this.#context);
     }
+  }
+
+  /** A finding that this run leaves must not advise the same run. */
+  #advised(finding: Finding, { topology, moving }: Diagnosis): Finding {
+    const isMoving = isOfMoves(finding, moving.slots);
+    if (this.#approved === undefined && !isMoving) return finding;
+    const flags = this.#context.withUnreachable ? ['--fix-with-unreachable-masters'] : [];
+    const same = [[], flags].map((words) => advice`trib fix ${seedsOf(topology)} ${words}`);
+    const isSame = (cure = ''): boolean => same.some((command) => cure.includes(command));
+    if (!isSame(finding.cure)) return finding;
+    const text = this.#left.size > 0 ? 'Resolve the keys that differ' : 'See the logs of these nodes';
+    const remedy: Remedy = isMoving
+      ? { action: 'wait', text: 'Let the move end' }
+      : { action: 'inspect', text };
+    const remedies = finding.remedies?.map((one) => (isSame(describeRemedy(one)) ? remedy : one));
+    return { ...finding, cure: describeRemedies(remedies ?? [remedy]), ...(remedies && { remedies }) };
   }
 
   #request({ moving }: Diagnosis): FixRequest {

@@ -12,6 +12,10 @@ export function isAccessDenied(text: string): boolean {
   return /\b(NOAUTH|WRONGPASS|NOPERM)\b|called without any password|invalid password/.test(text);
 }
 
+export function lacksPermission(text: string): boolean {
+  return /\bNOPERM\b/.test(text);
+}
+
 export function isWrongPassword(text: string): boolean {
   return /\bWRONGPASS\b|invalid password/.test(text);
 }

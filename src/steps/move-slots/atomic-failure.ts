@@ -16,6 +16,8 @@ import {
   hidesCause,
   isAccessDenied,
   isOutOfMemory,
+  isWrongPassword,
+  lacksPermission,
   mayHaveLostWrites,
 } from '../../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
@@ -79,8 +81,16 @@ function judge(said: string, source = '', target = ''): Partial<Failure> {
     return {
       advice: `${target} connects to ${source} as a replica does. With TLS, set tls-replication yes on all nodes.`,
     };
-  if (isAccessDenied(said))
-    return { advice: `${source} authenticates to ${target} with its primaryuser and primaryauth. Set both.` };
+  if (lacksPermission(said))
+    return {
+      advice: `On ${source} and ${target}, grant the user for replication what the server has refused.`,
+    };
+  if (isAccessDenied(said)) {
+    const remedy = isWrongPassword(said) ? 'Correct them' : 'Set both';
+    return {
+      advice: `${source} authenticates to ${target} with its primaryuser and primaryauth. ${remedy}.`,
+    };
+  }
   return disagreesAboutOwner(said) ? { passesWith: 'gossip' } : {};
 }
 
