@@ -23,7 +23,6 @@ import { askIndexesLeft } from './preflight/ask-modules.ts';
 import { atomicOf } from './preflight/choose-engine.ts';
 import { unsettledRules } from './preflight/compactions.ts';
 import { Inspector } from './preflight/inspector.ts';
-import { askWeakenings } from './preflight/resilience.ts';
 import { mayEvict } from './preflight/room.ts';
 import { preflight } from './preflight/rules.ts';
 import { mayCrashAtExpiry } from './preflight/server-bugs.ts';
@@ -105,7 +104,6 @@ export async function* runPlan(
       yield* accountForKeys(present, { tally, guards, staying }, context.pool),
     );
     if (failure !== undefined) throw failure;
-    if (tally.isComplete) yield* (await askWeakenings(present, context.pool)).map(warning);
     for (const message of await askIndexesLeft(present, context.pool)) yield warning(message);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {

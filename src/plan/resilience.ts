@@ -15,48 +15,43 @@ export function losingReplicas(before: Roles, after: Roles): string[] {
     .map(([id]) => id);
 }
 
-/**
- * A sentence for each way in which the cluster is weaker afterwards. A failover within a shard is none. `minReplicas`:
- * min-replicas-to-write of the masters that lose replicas.
- */
-export function weakenings(
-  before: Roles,
-  after: Roles,
-  when: 'planned' | 'done',
-  minReplicas: ReadonlyMap<string, number> = new Map(),
-): string[] {
-  const [becomes, has, have] =
-    when === 'planned' ? ['will become', 'will have', 'will have'] : ['is now', 'now has', 'now have'];
-  const holdersOf = (roles: Roles): string[] =>
-    [...roles].filter(([, { slots }]) => slots > 0).map(([id]) => id);
-  const hasReplica = (roles: Roles, id: string): boolean => countReplicas(roles, id) > 0;
-  const [former, holders] = [holdersOf(before), holdersOf(after)];
-  const nameOf = (id: string): string => after.get(id)?.name ?? id;
+function holdersOf(roles: Roles): string[] {
+  return [...roles].filter(([, { slots }]) => slots > 0).map(([id]) => id);
+}
 
-  const demoted = former.flatMap((id) => {
-    const masterId = after.get(id)?.masterId;
-    if (masterId === undefined || before.get(masterId)?.masterId === id || !before.has(masterId)) return [];
-    return `${nameOf(id)} ${becomes} a replica of ${nameOf(masterId)}, which ${when === 'planned' ? 'takes' : 'took'} its last slot.`;
+/** A sentence for each master that becomes a replica in another shard. */
+export function demotions(before: Roles, after: Roles): string[] {
+  return holdersOf(before).flatMap((id) => {
+    const { name, masterId } = after.get(id) ?? {};
+    const master = before.get(masterId ?? '');
+    if (master === undefined || master.masterId === id) return [];
+    return `${name} will become a replica of ${master.name}, which takes its last slot.`;
   });
-  const voters =
-    holders.length < Math.min(former.length, fewestMasters)
-      ? [
-          `Only ${counted(holders.length, 'master')} ${holders.length === 1 ? has : have} slots. Automatic failover needs at least ${fewestMasters}.`,
-        ]
-      : [];
-  // A new shard counts if all others have replicas.
-  const hadReplica = (id: string): boolean =>
-    former.includes(id)
-      ? hasReplica(before, id)
-      : former.length > 0 && former.every((other) => hasReplica(before, other));
-  const unprotected = holders
-    .filter((id) => !hasReplica(after, id) && hadReplica(id))
-    .map((id) => `${nameOf(id)} ${has} slots but no live replica.`);
+}
+
+/** IDs of the masters that the plan leaves without a replica. A new shard counts if all others have replicas. */
+export function leftUnprotected(before: Roles, after: Roles): string[] {
+  const former = holdersOf(before);
+  const hadReplica = (id: string): boolean => countReplicas(before, id) > 0;
+  return holdersOf(after)
+    .filter((id) => countReplicas(after, id) === 0)
+    .filter((id) => (former.includes(id) ? hadReplica(id) : former.length > 0 && former.every(hadReplica)));
+}
+
+/** A sentence for each lack of voters or replicas. `minReplicas`: min-replicas-to-write of the masters that lose replicas. */
+export function weakenings(before: Roles, after: Roles, minReplicas: ReadonlyMap<string, number>): string[] {
+  const holders = holdersOf(after);
+  const nameOf = (id: string): string => after.get(id)?.name ?? id;
+  const tooFew = `Only ${counted(holders.length, 'master')} will have slots. Automatic failover needs at least ${fewestMasters}.`;
   const unwritable = [...minReplicas]
     .filter(([id, wanted]) => holders.includes(id) && countReplicas(after, id) < wanted)
     .map(
       ([id]) =>
-        `${nameOf(id)} ${when === 'planned' ? 'will refuse' : 'now refuses'} every write (NOREPLICAS) until you add a replica or lower its min-replicas-to-write.`,
+        `${nameOf(id)} will refuse every write (NOREPLICAS) until you add a replica or lower its min-replicas-to-write.`,
     );
-  return [...demoted, ...voters, ...unprotected, ...unwritable];
+  return [
+    ...(holders.length < Math.min(holdersOf(before).length, fewestMasters) ? [tooFew] : []),
+    ...leftUnprotected(before, after).map((id) => `${nameOf(id)} will have slots but no live replica.`),
+    ...unwritable,
+  ];
 }

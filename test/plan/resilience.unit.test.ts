@@ -5,19 +5,17 @@ import { planDelNode } from '../../src/operations/del-node/plan.ts';
 import { planReshard } from '../../src/operations/reshard/plan.ts';
 import { defaultMoveOptions as options, type Plan } from '../../src/plan/plan.ts';
 import { predictRoles, rolesOf } from '../../src/plan/predict-roles.ts';
-import { weakenings } from '../../src/plan/resilience.ts';
+import { demotions, weakenings } from '../../src/plan/resilience.ts';
 import { clusterOf, idOf, threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
 const cluster = clusterOf(threeAndThree);
 const withEmptyMaster = clusterOf([...threeAndThree, { number: 7 }]);
 const fewMasters = 'Only 2 masters will have slots. Automatic failover needs at least 3.';
 
-const warningsOf = (plan: Plan, topology: Topology, staysMaster = false): string[] =>
-  weakenings(
-    rolesOf(topology),
-    predictRoles(plan, topology, new Map(staysMaster ? [[idOf(3), 'no']] : [])).roles,
-    'planned',
-  );
+function warningsOf(plan: Plan, topology: Topology, staysMaster = false): string[] {
+  const { roles } = predictRoles(plan, topology, new Map(staysMaster ? [[idOf(3), 'no']] : []));
+  return [...demotions(rolesOf(topology), roles), ...weakenings(rolesOf(topology), roles, new Map())];
+}
 const reshard = (topology: Topology, target: number, slots: number): Plan =>
   planReshard(topology, { sourceIds: [idOf(3)], targetId: idOf(target), slots, options });
 

@@ -1,20 +1,22 @@
-/** Warns of a plan that leaves the cluster less able to survive a failure, before it runs and afterwards. */
+/** Warns of a plan that leaves the cluster less able to survive a failure. */
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { emptiedShards } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { predictRoles, rolesOf } from '../../plan/predict-roles.ts';
-import { losingReplicas, weakenings } from '../../plan/resilience.ts';
+import { demotions, losingReplicas, weakenings } from '../../plan/resilience.ts';
 import { askMigration } from '../../steps/replica-migration.ts';
 import { askReplicaQuota } from '../../survey/replica-quota.ts';
-import { surveyNow } from '../../survey/survey.ts';
-import type { Facts, Outlook, Rule } from './facts.ts';
+import type { Outlook, Rule } from './facts.ts';
 
 export const resilienceRule: Rule = {
   name: 'resilience',
   holds: 'The cluster keeps its masters and replicas.',
-  judge({ topology, outlook: { roles, minReplicas } }) {
-    const messages = weakenings(rolesOf(topology), roles, 'planned', minReplicas);
+  judge({ plan, topology, outlook: { roles, minReplicas } }) {
+    const before = rolesOf(topology);
+    // A drain is meant to take the last slot, and reports the new roles itself.
+    const demoted = plan.operation === 'drain' ? [] : demotions(before, roles);
+    const messages = [...demoted, ...weakenings(before, roles, minReplicas)];
     return messages.length === 0 ? undefined : messages.map((message) => ({ outcome: 'warning', message }));
   },
 };
@@ -35,12 +37,4 @@ export async function askOutlook(plan: Plan, topology: Topology, pool: ClientPoo
     .flatMap((id) => nodeById(topology, id)?.view ?? [])
     .map(async (node) => [node.id, (await askReplicaQuota(pool.at(node))).wanted] as const);
   return { roles, fullSyncs, minReplicas: new Map(await Promise.all(quotas)) };
-}
-
-/** The warnings of the rule, as far as they have come true. Throws a TribError if no node answers. */
-export async function askWeakenings(facts: Facts, pool: ClientPool): Promise<string[]> {
-  if (resilienceRule.judge(facts) === undefined) return [];
-  const { topology, outlook } = facts;
-  const now = await surveyNow(topology, { pool });
-  return weakenings(rolesOf(topology), rolesOf(now), 'done', outlook.minReplicas);
 }

@@ -3,6 +3,8 @@
 import { writeRefusalsOf } from '../../cluster/refused-writes.ts';
 import { describeRemedy, seedsOf } from '../../cluster/remedy.ts';
 import { nodeById, replicasOf } from '../../cluster/topology.ts';
+import { rolesOf } from '../../plan/predict-roles.ts';
+import { leftUnprotected } from '../../plan/resilience.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
 import { brandedVersion, needsReplicasToWrite, versionOf } from '../../protocol/text/server-replies.ts';
@@ -93,22 +95,23 @@ function hasOnlineReplica(info: InfoFields): boolean {
 export const replicasRule: Rule = {
   name: 'replicas',
   holds: 'Each node that receives keys has a live replica.',
-  judge({ flows, topology }) {
+  judge({ flows, topology, outlook }) {
     const targets = new Set(
       flows.filter((flow) => isWritten(flow) && flow.keys > 0).map(({ target }) => target),
     );
     if (targets.size === 0) return undefined;
-    const names = [...targets]
+    const lacking = [...targets]
       .filter(({ id }) => nodeById(topology, id)?.role === 'master')
       .filter(({ id }) => !replicasOf(topology, id).some(({ view }) => view?.masterLinkUp === true))
       // The guard follows a replica that trib cannot reach by its acknowledgements.
       .filter(
         ({ id, info }) =>
           !(hasOnlineReplica(info) && replicasOf(topology, id).some(({ view }) => view === undefined)),
-      )
-      .map(({ name }) => name)
-      .sort();
-    if (names.length === 0) return [];
+      );
+    if (lacking.length === 0) return [];
+    const warnedOf = leftUnprotected(rolesOf(topology), outlook.roles);
+    const names = lacking.flatMap(({ id, name }) => (warnedOf.includes(id) ? [] : name)).sort();
+    if (names.length === 0) return undefined;
     const message = `${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} no live replica.`;
     return [{ outcome: 'note', message }];
   },

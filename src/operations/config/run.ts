@@ -2,7 +2,7 @@
 
 import { diffSettings } from '../../cluster/setup-diff.ts';
 import type { ClusterNode, Topology } from '../../cluster/topology.ts';
-import { finishedWithoutMoves, note, type TribEvent, unchanged } from '../../context/events.ts';
+import { finishedWithoutMoves, type TribEvent, unchanged } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
@@ -22,8 +22,6 @@ export function configDiff(options: ConfigDiffOptions): AsyncGenerator<TribEvent
     const nodes = chosen(await survey(pool, options.seeds), options);
     const { setups, unknown } = await surveySetups(pool, nodes, { settings: ['*'] });
     const differences = diffSettings(setups);
-    if (new Set(setups.map(({ settings }) => settings.size)).size > 1)
-      yield note('Some settings exist only on some nodes, and were compared among those.');
     yield { type: 'settings-compared', compared: setups.length, differences, unknown };
     yield finishedWithoutMoves('config-diff', differences.length + unknown.length === 0, elapsedMs());
   });

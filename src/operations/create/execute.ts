@@ -28,7 +28,7 @@ export async function* runCreatePlan(
   context: Context,
 ): AsyncGenerator<TribEvent, void> {
   const unwritable = await tooFewReplicas(context.pool, plan);
-  if (unwritable.length > 0) yield unwritableNote(unwritable, 'will refuse');
+  if (unwritable.length > 0) yield unwritableNote(unwritable);
   const finished = yield* runPlan(plan, topology, context);
   if (finished.outcome !== 'done') {
     yield finished;
@@ -43,7 +43,6 @@ export async function* runCreatePlan(
   yield { type: 'checked', topology: made, findings };
   const unreachable = await unreachableAnnounced(context, made);
   if (unreachable.length > 0) yield announcedNote(unreachable);
-  if (unwritable.length > 0) yield unwritableNote(unwritable, 'refuse');
   yield { ...finished, ok: !hasErrors(findings) };
 }
 
@@ -112,7 +111,7 @@ async function tooFewReplicas(pool: ClientPool, { steps }: CreatePlan): Promise<
   return (await Promise.all(names)).flat();
 }
 
-function unwritableNote(names: readonly string[], verb: string): TribEvent {
-  const message = `Masters with fewer replicas than min-replicas-to-write ${verb} every write (NOREPLICAS): ${names.join(', ')}. Add replicas with trib add-node --replica, or lower that setting.`;
+function unwritableNote(names: readonly string[]): TribEvent {
+  const message = `Masters with fewer replicas than min-replicas-to-write will refuse every write (NOREPLICAS): ${names.join(', ')}. Add replicas with trib add-node --replica, or lower that setting.`;
   return warning(message);
 }

@@ -17,11 +17,11 @@ describe('create', () => {
     expect(await slotCountsOf(live)).toEqual([5461, 5462, 5461, 0, 0, 0]);
   });
 
-  it('names min-replicas-to-write before and after, if there are too few replicas', async () => {
+  it('names min-replicas-to-write before, if there are too few replicas', async () => {
     const directives = [['min-replicas-to-write', '1']] as const;
     const live = await ending(startAlone(3, { engine: 'bundled', nodeTimeoutMs: 500, directives }));
     expect(await succeed(`create ${live.addresses.join(' ')}`)).toMatch(
-      /min-replicas-to-write will refuse every write.*Performing hash slots.*min-replicas-to-write refuse every write/s,
+      /min-replicas-to-write will refuse every write.*Performing hash slots/s,
     );
   });
 
@@ -64,11 +64,11 @@ describe('a move', () => {
     expect(account?.evicted).toBeGreaterThan(0);
   });
 
-  it('says before and after that it takes away a master', async () => {
+  it('says beforehand that it takes away a master', async () => {
     const live = await ending(startCluster(3, { engine: 'bundled' }));
     const [a, b, c] = live.addresses;
     expect(await succeed(`reshard ${a} --from ${c} --to ${b} --slots 10000`)).toMatch(
-      /will become a replica.*Only 2 masters will have slots.*Moving slot \d+ from [\d.]+:.*Only 2 masters now have slots/s,
+      /will become a replica.*Only 2 masters will have slots.*Moving slot \d+ from [\d.]+:/s,
     );
   });
 });
@@ -81,10 +81,10 @@ it('warns of a new replica without masterauth', async () => {
   expect(said).toContain(`Set masterauth on ${added.address}.`);
 });
 
-it('warns before and after del-node leaves a master below min-replicas-to-write', async () => {
+it('warns before del-node leaves a master below min-replicas-to-write', async () => {
   const live = await ending(startCluster(3, { engine: 'bundled', replicas: 2 }));
   await live.call(0, 'CONFIG', 'SET', 'min-replicas-to-write', 2);
   expect(await succeed(`del-node ${live.addresses[0]} ${live.addresses[1]}`)).toMatch(
-    /will refuse every write.*CLUSTER FORGET.*now refuses every write/s,
+    /will refuse every write.*CLUSTER FORGET/s,
   );
 });
