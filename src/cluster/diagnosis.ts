@@ -35,7 +35,7 @@ export function diagnose(topology: Topology, observed: readonly Finding[]): Find
 
 /** The finding that explains this one. */
 function causeOf(
-  { kind, nodes, slots }: Finding,
+  { kind, nodes, slots, remedies = [] }: Finding,
   all: readonly Finding[],
   topology: Topology,
 ): Finding | undefined {
@@ -80,13 +80,16 @@ function causeOf(
       return absence();
     case 'replica-without-link':
       return (
-        all.find((other) => outages.includes(other.kind) && other.nodes.includes(id)) ??
+        all.find((other) => outages.includes(other.kind) && other.nodes.some((one) => nodes.includes(one))) ??
         about(masterId, 'unreachable') ??
         about(id, 'replica-without-master') ??
         any(['partition', 'split-brain'])
       );
     case 'no-automatic-failover':
-      return about(id, ...outages, 'unreachable');
+      return (
+        about(id, ...outages, 'unreachable') ??
+        (remedies.length === 0 ? about(nodes[1], 'replica-without-link') : undefined)
+      );
     case 'no-failover-majority':
       return about(undefined, 'uncovered-slots');
     case 'not-serving':

@@ -1,12 +1,8 @@
-/**
- * Finds masters none of whose replicas would start an election. Pure.
- * Source: Redis 7.0 cluster.c clusterHandleSlaveFailover.
- */
-import { commandLine } from '../core/advice.ts';
 import { hasSynced } from './copies.ts';
 import { type Finding, finding } from './finding.ts';
 import { isUp } from './node-state.ts';
-import { type Remedy, redisCli, seedsOf } from './remedy.ts';
+import { type Remedy, redisCli } from './remedy.ts';
+import { isGettingCopy } from './sync-failure.ts';
 import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from './topology.ts';
 
 const noFailover = 'cluster-replica-no-failover';
@@ -19,12 +15,13 @@ export const failoverSettings = [noFailover, pingPeriod] as const;
 export function findIneligibleReplicas(topology: Topology): Finding[] {
   return slotHolders(topology).flatMap((master): Finding[] => {
     const replicas = replicasOf(topology, master.id).filter(isUp);
-    const reasons = replicas.map(whyIneligible);
+    const reasons = replicas.map((replica) => whyIneligible(topology, replica));
     if (replicas.length === 0 || reasons.includes(undefined)) return [];
     const list = replicas.map((replica, index) => `${nameOfNode(replica)} ${reasons[index]}`).join('; ');
     const message = `No replica replaces master ${nameOfNode(master)} automatically: ${list}.`;
+    const barred = replicas.find(isBarred);
     // A replica that is allowed to replace a failed master does so at once, whatever its data.
-    const remedies = isUp(master) ? [remedyFor(topology, replicas)] : [];
+    const remedies = barred !== undefined && isUp(master) ? [allowRemedy(barred)] : [];
     return [{ ...finding('no-automatic-failover', 'warning', message, [master, ...replicas]), remedies }];
   });
 }
@@ -34,13 +31,13 @@ function isBarred({ flags, view }: ClusterNode): boolean {
   return setting === undefined ? flags.includes('nofailover') : setting === 'yes';
 }
 
-function whyIneligible(replica: ClusterNode): string | undefined {
+function whyIneligible(topology: Topology, replica: ClusterNode): string | undefined {
   const { info, settings, replication, masterLinkUp } = replica.view ?? {};
   if (info === undefined) return undefined;
   if (isBarred(replica)) return `has ${noFailover} set`;
   const setting = (name: string): number => Number(settings?.get(name));
   const factor = setting('cluster-replica-validity-factor');
-  if (masterLinkUp === true || factor === 0) return undefined;
+  if (masterLinkUp === true || factor === 0 || isGettingCopy(topology, replica)) return undefined;
   if (!hasSynced(replica))
     return `has not been connected to it since it started${settings === undefined ? ', which counts unless cluster-replica-validity-factor is 0' : ''}`;
   const limitSeconds = setting(pingPeriod) + ((factor + 1) * setting('cluster-node-timeout')) / 1000;
@@ -50,17 +47,7 @@ function whyIneligible(replica: ClusterNode): string | undefined {
     : undefined;
 }
 
-function remedyFor(topology: Topology, replicas: readonly ClusterNode[]): Remedy {
-  const barred = replicas.find(isBarred);
-  return barred === undefined
-    ? {
-        action: 'wait',
-        text: 'Let a replica synchronize',
-        command: commandLine`trib wait ${seedsOf(topology)} --for replicas`,
-      }
-    : {
-        action: 'inspect',
-        text: 'If that is not intended, allow it',
-        command: redisCli(barred, 'config', 'set', noFailover, 'no'),
-      };
+function allowRemedy(barred: ClusterNode): Remedy {
+  const command = redisCli(barred, 'config', 'set', noFailover, 'no');
+  return { action: 'inspect', text: 'If that is not intended, allow it', command };
 }

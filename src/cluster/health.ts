@@ -1,8 +1,8 @@
 /**
  * Finds problems and risks in a cluster. Pure: reads a topology.
  *
- * An error keeps slots from being served or moved safely; a warning may resolve itself or needs attention; a note is
- * for information.
+ * An error keeps slots from being served or moved safely; a warning needs the operator; a note is for information, or
+ * passes by itself.
  */
 
 import { getOrAdd, groupBy } from '../core/collections.ts';
@@ -23,9 +23,11 @@ import {
 } from './migrations.ts';
 import { badMixtureOf } from './mixture.ts';
 import { coversSlots, describeAbsence } from './node-state.ts';
+import { isNewMaster } from './readiness.ts';
 import { findRefusedWrites } from './refused-writes.ts';
 import { slotsLeftOnReplicas } from './replica-slots.ts';
 import { findRisks } from './resilience.ts';
+import { isGettingCopy } from './sync-failure.ts';
 import {
   type ClusterNode,
   distinctViews,
@@ -229,22 +231,26 @@ function epochCollisions(topology: Topology): Finding[] {
   return [...byEpoch].flatMap(([epoch, nodes]) => {
     if (nodes.length < 2) return [];
     const names = nodes.map(nameOfNode).join(' and ');
-    return [
-      finding('epoch-collision', 'warning', `Masters ${names} have the same config epoch ${epoch}.`, nodes),
-    ];
+    const message = `Masters ${names} have the same config epoch ${epoch}.`;
+    return [finding('epoch-collision', 'note', message, nodes)];
   });
 }
 
 function replicasWithoutLink(topology: Topology): Finding[] {
-  return topology.nodes
-    .filter(({ role, view }) => role === 'replica' && view?.masterLinkUp === false)
+  const unlinked = topology.nodes.filter(
+    ({ role, view }) => role === 'replica' && view?.masterLinkUp === false,
+  );
+  const copying = unlinked.filter((node) => isGettingCopy(topology, node));
+  const warnings = unlinked
+    .filter((node) => !copying.includes(node))
     .map((node) => {
-      const master = nameOfId(topology, node.masterId ?? '');
-      const message = node.view?.replication.syncing
-        ? `Replica ${nameOfNode(node)} is loading the data of its master ${master}.`
-        : `Replica ${nameOfNode(node)} is not connected to its master ${master} yet.`;
+      const state = node.view?.replication.syncing ? 'is loading the data of' : 'is not connected to';
+      const message = `Replica ${nameOfNode(node)} ${state} its master ${nameOfId(topology, node.masterId ?? '')}.`;
       return finding('replica-without-link', 'warning', message, [node]);
     });
+  if (copying.length === 0) return warnings;
+  const message = `Replicas that are still getting their copy: ${namesOf(copying)}.`;
+  return [...warnings, finding('replica-without-link', 'note', message, copying)];
 }
 
 /** If some masters have replicas, one without is probably an oversight; if none has, it is probably intended. */
@@ -265,6 +271,8 @@ function notServing(topology: Topology): Finding[] {
   const down = topology.nodes.filter(({ view }) => view?.state === 'fail');
   if (down.length === 0) return [];
   const names = namesOf(down);
+  if (down.every(({ view }) => isNewMaster(view)))
+    return [finding('not-serving', 'note', `New masters accept clients within 5 s: ${names}.`, down)];
   const message = `These nodes refuse clients (cluster_state:fail): ${names}.`;
   return [finding('not-serving', 'warning', message, down)];
 }

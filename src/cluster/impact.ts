@@ -18,12 +18,12 @@ export function countServedSlots(topology: Topology): number {
 /** Undefined if every slot is served, or there is no cluster yet. */
 export function describeImpact(
   topology: Topology,
-  findings: readonly { readonly kind: string }[],
+  findings: readonly { readonly kind: string; readonly severity: string }[],
 ): string | undefined {
   const { nodes } = topology;
   // A slot that moves during a survey seems unassigned; a check drops that finding.
-  if (!findings.some(({ kind }) => ['uncovered-slots', 'not-serving', 'master-unavailable'].includes(kind)))
-    return undefined;
+  const outages = ['uncovered-slots', 'not-serving', 'master-unavailable'];
+  if (!findings.some(({ kind, severity }) => severity !== 'note' && outages.includes(kind))) return undefined;
   if (nodes.every((node) => isAlone(node) && node.slotCount === 0)) return undefined;
   const up = nodes.filter(isUp);
   const refusing = up.filter(({ view }) => view?.state === 'fail').length;

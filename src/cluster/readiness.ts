@@ -3,7 +3,7 @@
 import { counted } from '../core/counted.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { findDisagreements, isPropagating } from './disagreement.ts';
-import { isSettled } from './merge.ts';
+import { isFailing, isSettled } from './merge.ts';
 import { findSides } from './sides.ts';
 import {
   type ClusterNode,
@@ -13,6 +13,7 @@ import {
   nameOfId,
   nameOfNode,
   nodeById,
+  ownersSeenBy,
   slotOwners,
   type Topology,
   viewsOf,
@@ -113,7 +114,18 @@ function silentOwners(topology: Topology): string[] {
 
 /** The nodes that answer CLUSTERDOWN. */
 export function refusals(views: readonly NodeView[]): string[] {
-  return views.filter(({ state }) => state === 'fail').map((view) => `${nameOfNode(view)} refuses clients`);
+  return views
+    .filter(({ state }) => state === 'fail')
+    .map(
+      (view) =>
+        `${nameOfNode(view)} ${isNewMaster(view) ? 'is a new master and not ready yet' : 'refuses clients'}`,
+    );
+}
+
+/** True for an empty master that answers CLUSTERDOWN although it sees no reason: its delay of at most 5 s is running. */
+export function isNewMaster(view: NodeView | undefined): boolean {
+  if (view?.state !== 'fail' || view.keyCount > 0 || view.masterLinkUp !== undefined) return false;
+  return !view.lines.some(isFailing) && !ownersSeenBy(view).includes(undefined);
 }
 
 function uncovered(topology: Topology): string[] {

@@ -4,7 +4,7 @@ import { formatAddress } from '../protocol/text/addresses.ts';
 import { secondsGone } from './copy-age.ts';
 import type { Finding } from './finding.ts';
 import { isUp, stateOf } from './node-state.ts';
-import { argumentFor, type Remedy, redisCli, seedsOf } from './remedy.ts';
+import { argumentFor, type Remedy, redisCli, seedsOf, waitRemedy } from './remedy.ts';
 import { peersOf } from './sides.ts';
 import { syncRemedies } from './sync-failure.ts';
 import {
@@ -28,11 +28,6 @@ export function remediesFor(
   if (finding.remedies !== undefined) return finding.remedies;
   const seed = seedsOf(topology);
   const node = nodeById(topology, finding.nodes[0] ?? '');
-  const wait = (text: string, ...flags: string[]): Remedy => ({
-    action: 'wait',
-    text,
-    command: commandLine`trib wait ${seed} ${flags}`,
-  });
   const inspect = (text: string, command: string): Remedy => ({ action: 'inspect', text, command });
   if (node === undefined)
     return finding.kind === 'uncovered-slots'
@@ -80,7 +75,7 @@ export function remediesFor(
       return syncRemedies(topology, node);
     case 'replica-behind':
       return [
-        wait('Wait for it', '--for', 'replicas'),
+        waitRemedy(topology, 'Wait for it', '--for', 'replicas'),
         {
           action: 'inspect',
           text: 'If it does not catch up, check the load and the network of its host',
@@ -97,7 +92,12 @@ export function remediesFor(
           ]
         : [];
     case 'not-serving':
-      return [wait('New masters serve after their node timeout, at most 5 s')];
+      return [
+        waitRemedy(
+          topology,
+          'Masters that have joined or returned serve after their node timeout, at most 5 s',
+        ),
+      ];
     case 'replica-beside-master':
       return [
         inspect(

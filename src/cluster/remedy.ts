@@ -41,6 +41,10 @@ export function seedsOf(
   );
 }
 
+export function waitRemedy(topology: Topology, text: string, ...flags: string[]): Remedy {
+  return { action: 'wait', text, command: commandLine`trib wait ${seedsOf(topology)} ${flags}` };
+}
+
 /** Names a node on a command line: by its ID if it announces something that is no address, such as $(POD_IP). */
 export function argumentFor(node: ClusterNode): string {
   return hasAddress(node) && /^[\w:][\w.:%-]*$/.test(node.address.host) ? nameOfNode(node) : node.id;

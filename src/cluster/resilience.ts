@@ -20,8 +20,8 @@ import {
   type Topology,
 } from './topology.ts';
 
-/** A master sends a ping every ten seconds by default (repl-ping-replica-period). */
-const tolerableSilenceSeconds = 30;
+/** An idle master sends only pings, every ten seconds by default. */
+const tolerableMissedPings = 3;
 
 export function findRisks(topology: Topology): Finding[] {
   return [
@@ -45,7 +45,8 @@ function replicasBehind(topology: Topology): Finding[] {
       const message = `${name} is ${(lagBytes / 1e6).toFixed(1)} MB behind its master ${nameOfNode(master)}.`;
       return [finding('replica-behind', 'warning', message, [node])];
     }
-    if (silentSeconds === undefined || silentSeconds <= tolerableSilenceSeconds) return [];
+    const pingSeconds = Math.max(10, Number(master?.view?.settings?.get('repl-ping-replica-period') ?? 0));
+    if (silentSeconds === undefined || silentSeconds <= tolerableMissedPings * pingSeconds) return [];
     const message = `${name} has received nothing from its master for ${silentSeconds} s.`;
     return [finding('replica-behind', 'warning', message, [node])];
   });

@@ -1,22 +1,30 @@
-/** Tells why a replica does not finish its synchronization, from the settings and counters of both servers. Pure. */
-import { commandLine } from '../core/advice.ts';
 import { infoNumber } from '../protocol/text/info.ts';
-import { type Remedy, redisCli, seedsOf } from './remedy.ts';
+import { type Remedy, redisCli, waitRemedy } from './remedy.ts';
 import { type ClusterNode, nodeById, replicasOf, type Topology } from './topology.ts';
 
 /** Counters run since the start of a server, so a few attempts prove nothing. */
 const minAttempts = 3;
+
+/** The default of repl-timeout. */
+const usualSyncSeconds = 60;
+
+/** True if the replica awaits or receives a full synchronization, and nothing suggests that earlier ones have failed. */
+export function isGettingCopy(topology: Topology, replica: ClusterNode): boolean {
+  const master = nodeById(topology, replica.masterId ?? '');
+  if (master?.view === undefined || replica.view?.masterLinkUp !== false) return false;
+  const { syncing, downSeconds = 0 } = replica.view.replication;
+  const unlinked = replicasOf(topology, master.id).filter(({ view }) => view?.masterLinkUp === false);
+  // The copy that the master prepares may be for another replica.
+  const isUnderWay = syncing || (master.view.replication.copies ?? 0) >= unlinked.length;
+  return isUnderWay && downSeconds <= usualSyncSeconds && !knownReason(topology, replica, master);
+}
 
 export function syncRemedies(topology: Topology, replica: ClusterNode): Remedy[] {
   const master = nodeById(topology, replica.masterId ?? '');
   const reason = master && knownReason(topology, replica, master);
   if (reason !== undefined) return [{ action: 'inspect', ...reason }];
   return [
-    {
-      action: 'wait',
-      text: 'Wait for it',
-      command: commandLine`trib wait ${seedsOf(topology)} --for replicas`,
-    },
+    waitRemedy(topology, 'Wait for it', '--for', 'replicas'),
     { action: 'inspect', text: 'If this persists, see the log of the replica', alternative: true },
   ];
 }
@@ -61,6 +69,7 @@ function knownReason(
   }
   const isRefused =
     replica.view?.replication.syncing === false &&
+    !master.view?.replication.isCopying &&
     info.has('errorstat_WRONGPASS') &&
     settings?.get('masterauth') !== '';
   return isRefused

@@ -84,6 +84,8 @@ export interface Replication {
   readonly syncing: boolean;
   /** True while a replica of this master awaits or receives one. */
   readonly isCopying?: boolean;
+  /** How many replicas do. */
+  readonly copies?: number;
   /** Seconds since a replica last received data from its master. */
   readonly silentSeconds: number | undefined;
   /** Replication ID: names the history to which the offset belongs. */

@@ -170,7 +170,7 @@ export function replicationIn(info: InfoFields): Replication {
   return {
     offset: infoNumber(info, info.has('master_link_status') ? 'slave_repl_offset' : 'master_repl_offset'),
     syncing: info.get('master_sync_in_progress') === '1',
-    ...(syncingReplicas(info) > 0 && { isCopying: true }),
+    ...(syncingReplicas(info) > 0 && { isCopying: true, copies: syncingReplicas(info) }),
     silentSeconds: infoNumber(info, 'master_last_io_seconds_ago'),
     id: info.get('master_replid'),
     former: formerId === undefined || fork < 0 ? undefined : { id: formerId, offset: fork - 1 },

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { remedyLines } from '../../src/cli/views/check-lines.ts';
 import type { Finding } from '../../src/cluster/finding.ts';
 import { findProblems, hasErrors } from '../../src/cluster/health.ts';
 import type { Topology } from '../../src/cluster/topology.ts';
@@ -9,6 +10,7 @@ import {
   threeAndThree,
   threeMasters,
   topologyOf,
+  type ViewOptions,
   viewOf,
 } from '../helpers/fakes/views.ts';
 
@@ -99,12 +101,57 @@ describe('findProblems', () => {
     expect(only(topologyOf(views), 'broken-link').message).toBe(
       'The bus port 17002 of 127.0.0.1:7002 is not connected to 127.0.0.1:7004.',
     );
-    expect(only(clusterOf(changed(2, { epoch: 1 })), 'epoch-collision').severity).toBe('warning');
+    expect(only(clusterOf(changed(2, { epoch: 1 })), 'epoch-collision').severity).toBe('note');
     expect(only(clusterOf(threeAndThree, { state: 'fail' }), 'not-serving').severity).toBe('warning');
   });
 
   it('lists errors first', () => {
     const found = findProblems(clusterOf(changed(2, { slots: '5461-10000', epoch: 1 })));
-    expect(found.map(({ severity }) => severity)).toEqual(['error', 'warning']);
+    expect(found.map(({ severity }) => severity)).toEqual(['error', 'note']);
   });
+});
+
+describe('a state that passes by itself', () => {
+  const causes = (members: readonly Member[], options: ViewOptions): string[] =>
+    findProblems(clusterOf(members, options)).flatMap(({ kind, severity, causedBy }) =>
+      causedBy ? [] : `${severity} ${kind}`,
+    );
+  const awaiting = { masterLinkUp: false, replication: { copies: 1 }, info: new Map() };
+
+  it('is one note for all replicas that await their copy', () => {
+    expect(causes(threeAndThree, awaiting)).toEqual(['note replica-without-link']);
+  });
+
+  it.each([
+    ['keeps failing', { info: new Map([['sync_full', '5']]) }],
+    ['has not begun', { replication: {} }],
+    ['follows a long absence', { replication: { copies: 1, downSeconds: 100 } }],
+  ])('is not a synchronization that %s', (_, options) => {
+    expect(causes(threeAndThree, { ...awaiting, ...options })).toEqual(
+      Array(3).fill('warning replica-without-link'),
+    );
+  });
+
+  it('is not the copy of another replica', () => {
+    expect(causes([...threeAndThree, { number: 7, replicaOf: 1 }], awaiting)).toContain(
+      'warning replica-without-link',
+    );
+  });
+
+  it('is a master that refuses clients only if it is empty', () => {
+    expect(causes(threeMasters, { state: 'fail' })).toContain('note not-serving');
+    expect(causes(threeMasters, { state: 'fail', keyCount: 1 })).toContain('warning not-serving');
+  });
+});
+
+it('prints a shared remedy once', () => {
+  const lines = remedyLines(findProblems(clusterOf(threeAndThree, { masterLinkUp: false, info: new Map() })));
+  expect(lines.filter((line) => line.includes('trib wait'))).toHaveLength(1);
+});
+
+it('accepts the silence of a master that pings rarely', () => {
+  const settings = new Map([['repl-ping-replica-period', '50']]);
+  expect(findProblems(clusterOf(threeAndThree, { settings, replication: { silentSeconds: 45 } }))).toEqual(
+    [],
+  );
 });

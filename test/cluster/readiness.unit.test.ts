@@ -29,7 +29,7 @@ describe('missingFor', () => {
     [
       'a node that refuses clients',
       'ok',
-      clusterOf(threeMasters, { state: 'fail' }),
+      clusterOf(threeMasters, { state: 'fail', keyCount: 1 }),
       '127.0.0.1:7001 refuses clients',
     ],
     ['unassigned slots', 'ok', clusterOf(threeMasters.slice(1)), '5461 slots have no master'],

@@ -82,7 +82,7 @@ describe('findRisks', () => {
       ),
     );
     expect(messages(topologyOf(views))).toEqual([
-      'Replica 127.0.0.1:7004 is loading the data of its master 127.0.0.1:7001.',
+      'Replicas that are still getting their copy: 127.0.0.1:7004.',
     ]);
   });
 });

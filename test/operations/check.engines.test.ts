@@ -1,5 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { expect, it } from 'vitest';
+import { withContext } from '../../src/engine/with-context.ts';
+import { checkTopology } from '../../src/operations/check/run.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { expectDone, redisCli, trib } from '../helpers/programs/run.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
@@ -21,6 +23,17 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
       );
     }
     await expect(live.normalise(ours)).toMatchFileSnapshot('../transcripts/check.txt');
+  });
+
+  it('check does not report a slot that has closed since the survey', async () => {
+    await live.call(0, 'CLUSTER', 'SETSLOT', 7, 'MIGRATING', live.idOf(1));
+    const topology = await live.topology();
+    await live.call(0, 'CLUSTER', 'SETSLOT', 7, 'STABLE');
+    const options = { seeds: [topology.seed] };
+    const events = [];
+    for await (const event of withContext(options, (context) => checkTopology(context, topology, options)))
+      events.push(event);
+    expect(events).toMatchObject([{ findings: [] }, { ok: true }]);
   });
 
   it('nodes and slots print a table and a map', async () => {

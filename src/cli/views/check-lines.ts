@@ -9,7 +9,7 @@ import { inOrder, nameOfNode, namesOf, slotHolders, type Topology } from '../../
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { OpenSlot } from '../../protocol/text/nodes.ts';
-import { rootFindings } from './advice.ts';
+import { byProblem } from './advice.ts';
 import { labelled } from './marks.ts';
 import { nodeLines } from './node-lines.ts';
 
@@ -26,9 +26,9 @@ export function checkLines(topology: Topology, findings: readonly Finding[], sho
     ...openSlotLines(topology),
     '>>> Check slots coverage...',
     coverageLine(topology, has('uncovered-slots')),
-    // Open slots have lines of their own.
+    // Open slots have lines of their own. A warning about a symptom adds nothing to its cause.
     ...findings
-      .filter(({ kind }) => kind !== 'open-slots')
+      .filter(({ kind, severity, causedBy }) => kind !== 'open-slots' && (severity === 'error' || !causedBy))
       .map(({ severity, message }) => labelled(severity, message)),
   ];
 }
@@ -43,17 +43,16 @@ function coverageLine(topology: Topology, hasUncovered: boolean): string {
 
 /** The remedies of errors and warnings, in the order in which to act. Each command has a line of its own. */
 export function remedyLines(findings: readonly Finding[]): string[] {
-  const lines = rootFindings(findings)
-    .filter(
-      ({ kind, severity, cure }) => cure !== undefined && (severity !== 'note' || kind === 'not-in-cluster'),
-    )
-    .flatMap(({ message, remedies = [] }) => [
-      message,
-      ...remedies.flatMap(({ command, ...remedy }) => [
-        `  - ${describeRemedy(remedy)}`,
-        ...(command === undefined ? [] : [`      ${command}`]),
-      ]),
-    ]);
+  const advised = findings.filter(
+    ({ kind, severity, cure }) => cure !== undefined && (severity !== 'note' || kind === 'not-in-cluster'),
+  );
+  const lines = byProblem(advised).flatMap((group) => [
+    ...group.map(({ message }) => message),
+    ...(group[0].remedies ?? []).flatMap(({ command, ...remedy }) => [
+      `  - ${describeRemedy(remedy)}`,
+      ...(command === undefined ? [] : [`      ${command}`]),
+    ]),
+  ]);
   return lines.length === 0 ? [] : ['>>> What to do, in this order', ...lines];
 }
 

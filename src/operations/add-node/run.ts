@@ -4,7 +4,7 @@ import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { isUp } from '../../cluster/node-state.ts';
-import { loads, missingFor } from '../../cluster/readiness.ts';
+import { isNewMaster, loads, missingFor } from '../../cluster/readiness.ts';
 import { mastersOf, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { type TribEvent, unchanged, warning } from '../../context/events.ts';
@@ -60,7 +60,10 @@ export function addNode(options: AddNodeOptions): AsyncGenerator<TribEvent, void
 /** The script that creates the cluster may still be running. */
 async function whyUnavailable(pool: ClientPool, { seeds }: AddNodeOptions): Promise<string[]> {
   const topology = await survey(pool, seeds);
-  return [...loads(mastersOf(topology)), ...missingFor('ok', topology)].map((reason) => `${reason}.`);
+  const nodes = topology.nodes.filter(({ slotCount, view }) => slotCount > 0 || !isNewMaster(view));
+  return [...loads(mastersOf(topology)), ...missingFor('ok', { ...topology, nodes })].map(
+    (reason) => `${reason}.`,
+  );
 }
 
 async function* add(

@@ -49,6 +49,7 @@ function mayPass({ kind }: Finding): boolean {
     kind === 'multiple-owners' ||
     kind === 'disagreement' ||
     kind === 'stranded-keys' ||
+    kind === 'open-on-replica' ||
     kind === 'broken-link'
   );
 }

@@ -3,7 +3,8 @@
 import type { Finding } from '../../cluster/finding.ts';
 import { hasErrors } from '../../cluster/health.ts';
 import type { Judge } from '../../cluster/judge.ts';
-import { isPutOff } from '../../cluster/node-state.ts';
+import { isPutOff, isUp } from '../../cluster/node-state.ts';
+import { openSlotsIn } from '../../cluster/open-slots.ts';
 import { misplacedKeys, type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
@@ -43,10 +44,13 @@ export const checkedParts: SurveyOptions = { settings: true, migrations: true, r
 /** Reports the problems of a cluster that was surveyed with `checkedParts`. */
 export async function* checkTopology(
   context: Context,
-  topology: Topology,
+  surveyed: Topology,
   options: CheckOptions,
 ): AsyncGenerator<TribEvent, void> {
   const { pool } = context;
+  // A slot may have closed since its master was asked. A silent node would delay a second survey too.
+  const asksAgain = openSlotsIn(surveyed).length > 0 && surveyed.nodes.every(isUp);
+  const topology = asksAgain ? await survey(pool, options.seeds, checkedParts) : surveyed;
   const found = await confirmedFindings(context, topology, options.seeds);
   const searched = options.searchOwners ?? false;
   // Every slot in doubt causes an error among the findings.

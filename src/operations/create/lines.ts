@@ -16,16 +16,8 @@ import {
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 
-const notServingYet =
-  'The new masters will accept clients after their node timeout, at most 5 s. To wait for that, use --wait.';
-
 export const output: Output<CreatePlan> = {
-  pipe: {
-    planned,
-    stepStarted,
-    finished: (_, { findings }) =>
-      findings.some(({ kind }) => kind === 'not-serving') ? [notServingYet] : [],
-  },
+  pipe: { planned, stepStarted },
   terminal: { preview, ending: () => 'Created the cluster in', showsRemaining: true },
 };
 

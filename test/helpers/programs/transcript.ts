@@ -20,7 +20,7 @@ export function normalise(text: string, ports: readonly number[], ids: ReadonlyM
     .split('\n')
     .filter(
       (line) =>
-        !/^\[WARNING\] (Replica|Clients|The bus port)|^\[NOTE\] Giving way|^The new masters will accept clients/.test(
+        !/^\[WARNING\] (Replica|Clients|The bus port)|^\[NOTE\] (Giving way|Replicas that are still|New masters accept)/.test(
           line,
         ),
     )

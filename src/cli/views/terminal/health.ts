@@ -25,7 +25,7 @@ export function checkLines(checked: Checked, session: Session): string[] {
 
 /** Errors and warnings, except those that resolve themselves right after a change. */
 export function remainingLines(checked: Checked, session: Session, withRemedies: boolean): string[] {
-  const passing: readonly Finding['kind'][] = ['replica-without-link', 'broken-link', 'epoch-collision'];
+  const passing: readonly Finding['kind'][] = ['replica-without-link', 'broken-link'];
   const lasting = checked.findings.filter(
     ({ kind, severity }) => severity !== 'note' && !passing.includes(kind),
   );

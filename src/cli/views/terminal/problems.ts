@@ -15,12 +15,11 @@ import {
 } from '../../../cluster/topology.ts';
 import type { RunningJob } from '../../../context/jobs/messages.ts';
 import type { MovingSlots } from '../../../context/jobs/moving-slots.ts';
-import { groupBy } from '../../../core/collections.ts';
 import { counted } from '../../../core/counted.ts';
-import type { Severity } from '../../../core/severity.ts';
+import { type Severity, severities } from '../../../core/severity.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress, sameAddress } from '../../../protocol/text/addresses.ts';
-import { adviceOf, rootFindings } from '../advice.ts';
+import { adviceOf, byProblem } from '../advice.ts';
 import { notice, paragraph, type Style, shortRanges } from './text.ts';
 
 export interface Problem {
@@ -54,19 +53,16 @@ export function problemsOf(checked: Checked): Problem[] {
       ),
     disagreement: () => moving.size > 0,
   };
-  const shown = rootFindings(findings).filter((finding) => isOfMoves[finding.kind]?.(finding) !== true);
-  // Findings of the same kind with the same remedies are one problem.
-  const groups = groupBy(shown, ({ kind, cure, message }) => `${kind} ${cure ?? message}`);
+  const shown = findings.filter((finding) => isOfMoves[finding.kind]?.(finding) !== true);
   const problems = [
     ...movingProblems(moves),
-    ...[...groups.values()].flatMap((group) =>
+    ...byProblem(shown).flatMap((group) =>
       group[0].kind === 'open-slots'
         ? openProblems(open, checked, adviceOf(group[0]))
         : problemOf(group, topology),
     ),
   ];
-  const order: readonly Severity[] = ['error', 'warning', 'note'];
-  return order.flatMap((severity) => problems.filter((problem) => problem.severity === severity));
+  return severities.flatMap((severity) => problems.filter((problem) => problem.severity === severity));
 }
 
 /** `withRemedies`: false if the repairs are about to run. */
