@@ -22,3 +22,14 @@ it('does not send a backup to a Sentinel, which it would refuse', async () => {
   const { stderr } = await trib(['backup', group.master.address, 'never-made']);
   expect(stderr).toContain('trib saves only clusters');
 });
+
+it('does not offer --force for a replica that has no copy', async () => {
+  await using live = await startCluster(3, { engine: 'bundled', spares: 1 });
+  const replica = `${live.addresses[3]}`;
+  await live.call(3, 'CONFIG', 'SET', 'masteruser', 'unknown', 'masterauth', 'wrong');
+  await trib(['add-node', replica, live.seed, '--replica']);
+  expect((await trib(['failover', live.seed, replica, '--yes'])).stderr).toContain('It has no copy yet.');
+  expect((await trib(['check', live.seed])).stdout).toContain(
+    `[WARNING] Replica ${replica} is not connected`,
+  );
+});

@@ -31,7 +31,7 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
     await live.call(0, 'CLUSTER', 'SETSLOT', 7, 'STABLE');
     const options = { seeds: [topology.seed] };
     const events = [];
-    for await (const event of withContext(options, (context) => checkTopology(context, topology, options)))
+    for await (const event of withContext({}, (context) => checkTopology(context, topology, options)))
       events.push(event);
     expect(events).toMatchObject([{ findings: [] }, { ok: true }]);
   });

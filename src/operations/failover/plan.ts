@@ -115,9 +115,10 @@ function refuseWithoutMaster(topology: Topology, replica: ClusterNode, master: C
       'unsafe',
       `${nameOfNode(replica)} is not connected to its master ${nameOfNode(master)}.`,
       {
-        hint: hasSynced(replica)
-          ? hint
-          : `It has no copy yet. ${describeRemedies(syncRemedies(topology, replica))}`,
+        hint:
+          hasSynced(replica) || replica.view.keyCount > 0
+            ? hint
+            : `It has no copy yet. ${describeRemedies(syncRemedies(topology, replica))}`,
       },
     );
   }
