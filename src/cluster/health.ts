@@ -9,6 +9,7 @@ import { getOrAdd, groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import type { Severity } from '../core/severity.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { isStuck } from '../protocol/text/slot-migrations.ts';
 import { diagnose } from './diagnosis.ts';
 import { findDisagreements } from './disagreement.ts';
 import { findDrift } from './drift.ts';
@@ -71,8 +72,7 @@ export function findProblems(given: Topology): Finding[] {
     ...findIneligibleReplicas(topology),
     ...findDrift(topology),
     ...findUntestedVersions(topology),
-    ...migratingSlots(topology),
-    ...failedMigrations(topology),
+    ...atomicMigrations(topology),
     ...notInCluster(topology),
   ]);
 }
@@ -90,19 +90,13 @@ function notInCluster({ nodes }: Topology): Finding[] {
 }
 
 /** Atomic slot migrations by the servers. Every key stays available meanwhile. */
-function migratingSlots(topology: Topology): Finding[] {
-  return (migrationsIn(topology) ?? []).map((migration) => {
-    const ends = topology.nodes.filter(({ id }) => id === migration.sourceId || id === migration.targetId);
-    const message = describeMigration(topology, migration);
-    return finding('migrating-slots', 'note', message, ends, migration.slots);
-  });
-}
-
-function failedMigrations(topology: Topology): Finding[] {
-  return failedMigrationsIn(topology).map((migration) => {
-    const ends = topology.nodes.filter(({ id }) => id === migration.sourceId || id === migration.targetId);
-    const message = describeFailedMigration(topology, migration);
-    return finding('failed-migration', 'warning', message, ends, migration.slots);
+function atomicMigrations(topology: Topology): Finding[] {
+  return [...(migrationsIn(topology) ?? []), ...failedMigrationsIn(topology)].map((migration) => {
+    const { sourceId, targetId, slots } = migration;
+    const ends = topology.nodes.filter(({ id }) => id === sourceId || id === targetId);
+    return isStuck(migration)
+      ? finding('failed-migration', 'warning', describeFailedMigration(topology, migration), ends, slots)
+      : finding('migrating-slots', 'note', describeMigration(topology, migration), ends, slots);
   });
 }
 

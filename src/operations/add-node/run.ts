@@ -51,8 +51,7 @@ export function addNode(options: AddNodeOptions): AsyncGenerator<TribEvent, void
     }
     yield* inTurn('add-node', slotHolders(first), context, async function* () {
       const topology = await surveySettled(context, options.seeds);
-      if (options.ifNotExists === true) yield* addIfMissing(topology, request, context);
-      else yield* add(topology, request, context);
+      yield* add(topology, request, context);
     });
   });
 }
@@ -71,23 +70,15 @@ async function* add(
   { as, masterId }: AddNodeRequest,
   context: Context & AddNodeOptions,
 ): AsyncGenerator<TribEvent, void> {
+  const { pool, ifNotExists } = context;
   yield { type: 'checked', topology, findings: findProblems(topology) };
-  const master = masterId === undefined ? undefined : await masterNamed(context.pool, topology, masterId);
-  const newcomer = await surveyNewcomer(context.pool, context.newNode);
-  const plan = planAddNode(topology, newcomer, { as, masterId: master?.id });
-  yield* join(plan, topology, context);
-}
-
-async function* addIfMissing(
-  topology: Topology,
-  { as, masterId }: AddNodeRequest,
-  context: Context & AddNodeOptions,
-): AsyncGenerator<TribEvent, void> {
-  const { pool } = context;
-  yield { type: 'checked', topology, findings: findProblems(topology) };
-  const master = masterId === undefined ? undefined : await nodeNamed(pool, topology, masterId);
-  const newcomer = await withoutCopiedLibraries(pool, topology, await surveyNewcomer(pool, context.newNode));
-  const plan = planRestOfAddNode(topology, newcomer, { as, masterId: master?.id });
+  const named = ifNotExists ? nodeNamed : masterNamed;
+  const master = masterId === undefined ? undefined : await named(pool, topology, masterId);
+  const newcomer = await surveyNewcomer(pool, context.newNode);
+  const request = { as, masterId: master?.id };
+  const plan = ifNotExists
+    ? planRestOfAddNode(topology, await withoutCopiedLibraries(pool, topology, newcomer), request)
+    : planAddNode(topology, newcomer, request);
   if (plan !== undefined) {
     yield* join(plan, topology, context);
     return;

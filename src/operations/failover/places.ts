@@ -2,7 +2,7 @@
 
 import type { ClientPool } from '../../client/pool.ts';
 import { type PlaceKind, placeOf } from '../../cluster/spread.ts';
-import { type ClusterNode, namesOf, type Topology } from '../../cluster/topology.ts';
+import type { ClusterNode, Topology } from '../../cluster/topology.ts';
 import { note, type TribEvent } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -24,9 +24,7 @@ export async function* planPlacement(
   const place = request.awayFrom.trim();
   const there = await nodesIn(pool, topology, place);
   const plan = planAwayFrom(topology, place, there);
-  const idle = there.filter(({ role, slotCount }) => role === 'master' && slotCount === 0);
   if (plan.steps.length === 0) yield note(`${place} has no master with slots.`);
-  if (idle.length > 0) yield note(`Masters without slots keep their role: ${namesOf(idle)}.`);
   return plan;
 }
 

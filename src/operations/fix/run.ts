@@ -152,11 +152,11 @@ class Repair {
       this.#context.includeMoving === true
         ? { topology: await this.#survey(), moving: noMoves }
         : await findExternalMigrations(this.#context, () => this.#survey());
-    if (isRecovering(topology))
-      return { topology, findings: findProblems(topology), facts: { keys: new Map() }, moving };
+    const findings = findProblems(topology);
+    if (isRecovering(topology)) return { topology, findings, facts: { keys: new Map() }, moving };
     const counted = await askSlotFacts(this.#context.pool, topology, true);
     const unreadable = await askUnreadable(this.#context.pool, topology, counted);
-    return { topology, findings: findProblems(topology), facts: { ...counted, unreadable }, moving };
+    return { topology, findings, facts: { ...counted, unreadable }, moving };
   }
 
   /**

@@ -8,7 +8,7 @@ import { onlyWord } from '../../cli/words.ts';
 import { parseDuration } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
 import { output } from './lines.ts';
-import { shortestNodeTimeoutMs } from './plan.ts';
+import { refuseShortTimeout } from './plan.ts';
 import { setTimeoutOfNodes } from './run.ts';
 
 /** Redis stores the timeout in signed 32-bit integers in places. */
@@ -42,9 +42,6 @@ function timeoutOf(word: string): number {
       `The timeout must be a whole number of milliseconds or a duration such as 15s, not "${word}".`,
     );
   }
-  if (timeoutMs >= shortestNodeTimeoutMs) return timeoutMs;
-  throw new TribError(
-    'usage',
-    `Setting a node timeout of less than ${shortestNodeTimeoutMs} milliseconds is a bad idea.`,
-  );
+  refuseShortTimeout(timeoutMs);
+  return timeoutMs;
 }

@@ -3,19 +3,20 @@ import { hasAddress, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 
-export const shortestNodeTimeoutMs = 100;
+const shortestMs = 100;
+
+export function refuseShortTimeout(timeoutMs: number): void {
+  if (Number.isSafeInteger(timeoutMs) && timeoutMs >= shortestMs) return;
+  const message = `Setting a node timeout of less than ${shortestMs} milliseconds is a bad idea.`;
+  throw new TribError('usage', message);
+}
 
 /**
  * Throws a TribError ("usage") if the timeout is too short. The plan includes nodes that do not answer; they count as
  * failed.
  */
 export function planSetTimeout(topology: Topology, timeoutMs: number): PlainPlan {
-  if (!Number.isSafeInteger(timeoutMs) || timeoutMs < shortestNodeTimeoutMs) {
-    throw new TribError(
-      'usage',
-      `Setting a node timeout of less than ${shortestNodeTimeoutMs} milliseconds is a bad idea.`,
-    );
-  }
+  refuseShortTimeout(timeoutMs);
   const addressed = topology.nodes.filter(hasAddress);
   const steps: Step[] = addressed.map((node) => ({ kind: 'set-node-timeout', node: refTo(node), timeoutMs }));
   return plainPlan('set-timeout', topology.seed, steps);
