@@ -11,6 +11,7 @@ import { type Ran, trib } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
 import { countKeys } from '../helpers/servers/clusters.ts';
 import { describeOn, needs } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
 import { startUndelayed } from '../helpers/servers/standalone.ts';
 import { simulated } from '../sim/world/vitest.ts';
 import { load, moveWords, start } from './busy-masters.shared.ts';

@@ -63,7 +63,7 @@ export interface Progress {
 
 /** A run whose ledger can show that a key of the target has no write which the source has never had. */
 export interface EarlierRun {
-  /** "other": with other patterns, or from an earlier process at the source's address. "opposite": a cutover to the source. */
+  /** "other": not continued, as with other patterns or after a restart of the source. "opposite": a cutover to the source. */
   readonly kind: 'own' | 'other' | 'opposite';
   readonly scope: Scope;
   readonly progress: Progress | undefined;

@@ -31,7 +31,7 @@ interface KeyCounts {
   deleted: number;
   /** Those of them that the last sync in the other direction has left out, or not reached. */
   neverCopied: number;
-  /** Those of them that a cutover with other patterns has given to the target. */
+  /** Those of them that the cutover of another sync has given to the target. */
   cutOver: number;
   /** Keys of the target that no earlier run covers. */
   unknown: number;
@@ -115,16 +115,27 @@ function isNeverCopied(key: KeyName, { opposite }: Checkpoint): boolean {
   return !isCopied || scope.selection.fromDb !== undefined || !scope.has(key);
 }
 
-/** Each key is judged by the latest run that covers it. Returns the runs that have judged any. */
-async function compare({ request, ends, checkpoint, admission, onKeys }: Inspection, context: Context) {
-  const { source, target, scope } = ends;
-  const { saved, final } = admission;
-  const losses = new Losses();
-  const runs: EarlierRun[] = [
-    ...(request.startOver ? [] : checkpoint.since),
-    { kind: 'own', scope, progress: saved },
+/** The latest first. A new start drops the progress of its last run, but still knows the copies. */
+function runsOf({
+  request,
+  ends: { scope },
+  checkpoint: { since, found },
+  admission,
+}: Inspection): EarlierRun[] {
+  const isDropped = request.startOver === true && found?.ledger !== undefined;
+  return [
+    ...since,
+    { kind: isDropped ? 'other' : 'own', scope, progress: isDropped ? found : admission.saved },
   ];
-  const witnesses = runs.map((run) => new Witness(run, checkpoint.dir, target, losses));
+}
+
+/** Each key is judged by the latest run that covers it. Returns the runs that have judged any. */
+async function compare(inspection: Inspection, context: Context) {
+  const { request, ends, checkpoint, admission, onKeys } = inspection;
+  const { source, target } = ends;
+  const { final } = admission;
+  const losses = new Losses();
+  const witnesses = runsOf(inspection).map((run) => new Witness(run, checkpoint.dir, target, losses));
   const used = new Set<Witness>();
   const keys: KeyCounts = { onSource: 0, onTarget: 0, deleted: 0, neverCopied: 0, cutOver: 0, unknown: 0 };
   const judge = async ({ run, ledger, judge }: Witness, compared: readonly Compared[]): Promise<void> => {

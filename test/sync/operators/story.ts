@@ -184,7 +184,7 @@ class Story {
     this.#count('races', races);
     if (isQuestionNeedless) {
       this.#count('askedAboutUntouched');
-      this.counts['seedsAskedAboutUntouched'] = 1;
+      if (!request.flags.includes('--replace-target')) this.counts['seedsThatDemandTheFlag'] = 1;
       this.#world.log('(nobody had touched the target)');
     }
     return run;
