@@ -1,3 +1,7 @@
+/**
+ * Finds masters none of whose replicas would start an election. Pure.
+ * Source: Redis 7.0 cluster.c clusterHandleSlaveFailover.
+ */
 import { hasSynced } from './copies.ts';
 import { type Finding, finding } from './finding.ts';
 import { isUp } from './node-state.ts';

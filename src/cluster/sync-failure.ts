@@ -1,3 +1,4 @@
+/** Tells why a replica does not finish its synchronization, from the settings and counters of both servers. Pure. */
 import { infoNumber } from '../protocol/text/info.ts';
 import { type Remedy, redisCli, waitRemedy } from './remedy.ts';
 import { type ClusterNode, nodeById, replicasOf, type Topology } from './topology.ts';
@@ -13,9 +14,11 @@ export function isGettingCopy(topology: Topology, replica: ClusterNode): boolean
   const master = nodeById(topology, replica.masterId ?? '');
   if (master?.view === undefined || replica.view?.masterLinkUp !== false) return false;
   const { syncing, downSeconds = 0 } = replica.view.replication;
-  const unlinked = replicasOf(topology, master.id).filter(({ view }) => view?.masterLinkUp === false);
+  const waiting = replicasOf(topology, master.id).filter(
+    ({ view }) => view?.masterLinkUp === false && !view.replication.syncing,
+  );
   // The copy that the master prepares may be for another replica.
-  const isUnderWay = syncing || (master.view.replication.copies ?? 0) >= unlinked.length;
+  const isUnderWay = syncing || (master.view.replication.copies ?? 0) >= waiting.length;
   return isUnderWay && downSeconds <= usualSyncSeconds && !knownReason(topology, replica, master);
 }
 

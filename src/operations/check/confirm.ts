@@ -3,7 +3,10 @@
 import { isOfTemporarySetting } from '../../cluster/drift.ts';
 import type { Finding } from '../../cluster/finding.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
+import { isPutOff, isUp } from '../../cluster/node-state.ts';
+import { openSlotsIn } from '../../cluster/open-slots.ts';
 import { answeringMasters, misplacedKeys } from '../../cluster/slot-facts.ts';
+import { isGettingCopy } from '../../cluster/sync-failure.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { runningJobs } from '../../context/jobs/running-jobs.ts';
@@ -18,13 +21,26 @@ import { indexFindings } from './indexes.ts';
 /** A node opens a lost link again within 100 ms. */
 const reconnectMs = 300;
 
+/** A slot may have closed since its master was asked, and a new replica takes a moment to greet its master. */
+export async function mayBeOutdated(topology: Topology, { clock }: Context): Promise<boolean> {
+  // A silent node would delay a second survey too.
+  if (!topology.nodes.every((node) => isUp(node) || isPutOff(node))) return false;
+  const isConnecting = topology.nodes.some(
+    (node) => node.view?.masterLinkUp === false && !isGettingCopy(topology, node),
+  );
+  if (isConnecting) await delay(clock, reconnectMs);
+  return isConnecting || openSlotsIn(topology).length > 0;
+}
+
 /** `topology`: surveyed with `checkedParts`. Throws a TribError if no seed answers any more. */
 export async function confirmedFindings(
   { pool, clock }: Pick<Context, 'pool' | 'clock'>,
   topology: Topology,
   seeds: readonly Address[],
 ): Promise<Finding[]> {
-  let findings = findProblems(await withPauses(pool, topology));
+  let findings = findProblems(await withPauses(pool, topology)).flatMap((one) =>
+    withCopyExcused(one, topology),
+  );
   // While slots move, nodes that are queried a moment apart seem to disagree.
   const doubtful = findings.filter((finding) => mayPass(finding) && !isAboutSilent(finding, topology));
   if (doubtful.some(({ kind }) => kind === 'broken-link')) await delay(clock, reconnectMs);
@@ -41,6 +57,16 @@ export async function confirmedFindings(
     ...findings,
   ];
   return all.sort((a, b) => Number(a.severity === 'note') - Number(b.severity === 'note'));
+}
+
+/** A replica that loads its copy holds up a change, but is no fault of the cluster. */
+function withCopyExcused(finding: Finding, topology: Topology): Finding[] {
+  const node = finding.kind === 'unreachable' ? nodeById(topology, finding.nodes[0] ?? '') : undefined;
+  const master = nodeById(topology, node?.masterId ?? '');
+  if (node?.refusal !== 'loading' || master === undefined || !isUp(master)) return [finding];
+  // Servers before 7.0 tell nothing else while they load.
+  if (node.view === undefined) return [{ ...finding, severity: 'note' }];
+  return isGettingCopy(topology, node) ? [] : [finding];
 }
 
 function mayPass({ kind }: Finding): boolean {

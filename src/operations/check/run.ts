@@ -3,8 +3,7 @@
 import type { Finding } from '../../cluster/finding.ts';
 import { hasErrors } from '../../cluster/health.ts';
 import type { Judge } from '../../cluster/judge.ts';
-import { isPutOff, isUp } from '../../cluster/node-state.ts';
-import { openSlotsIn } from '../../cluster/open-slots.ts';
+import { isPutOff } from '../../cluster/node-state.ts';
 import { misplacedKeys, type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
@@ -17,7 +16,7 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { type SurveyOptions, survey, unlessSentinel } from '../../survey/survey.ts';
-import { confirmedFindings } from './confirm.ts';
+import { confirmedFindings, mayBeOutdated } from './confirm.ts';
 import { checkGroup } from './group.ts';
 
 export type SurveyClusterOptions = SeededOptions;
@@ -48,9 +47,9 @@ export async function* checkTopology(
   options: CheckOptions,
 ): AsyncGenerator<TribEvent, void> {
   const { pool } = context;
-  // A slot may have closed since its master was asked. A silent node would delay a second survey too.
-  const asksAgain = openSlotsIn(surveyed).length > 0 && surveyed.nodes.every(isUp);
-  const topology = asksAgain ? await survey(pool, options.seeds, checkedParts) : surveyed;
+  const topology = (await mayBeOutdated(surveyed, context))
+    ? await survey(pool, options.seeds, checkedParts)
+    : surveyed;
   const found = await confirmedFindings(context, topology, options.seeds);
   const searched = options.searchOwners ?? false;
   // Every slot in doubt causes an error among the findings.

@@ -100,8 +100,8 @@ async function runPair(engine: TestEngine, first: string, second: string): Promi
 
 const life = [
   'add-node',
-  'add-node --replica',
   'reshard',
+  'add-node --replica',
   'failover',
   'replace-node',
   'drain',

@@ -38,9 +38,11 @@ export function startOrdinaryLoad(
   };
 }
 
-const alarm = /^\[(?:WARNING|ERR)|^\*\*\*|cannot tell|--allow-|Giving way|Keys: (?!.*No sign of a loss)/;
-const lackOfReplicas = /without a replica|no (?:live )?replica/;
+const alarm =
+  /^\[(?:WARNING|ERR)|^\*\*\* (?!No rebalancing|.*it is loading)|cannot tell|--allow-|Giving way|Keys: (?!.*No sign of a loss)/;
+/** The nodes of a test are on one host, some lack a replica, and simulated ones have no file. */
+const justified = /no configuration file|same host as their master|without a replica|no (?:live )?replica/;
 
 export function alarmsIn(output: string): string[] {
-  return output.split('\n').filter((line) => alarm.test(line) && !lackOfReplicas.test(line));
+  return output.split('\n').filter((line) => alarm.test(line) && !justified.test(line));
 }

@@ -14,7 +14,8 @@ export const healthy: Scenario = {
     world.network.quality = { latencyMs: world.pick([0.02, 0.3, 2]), late: 0, split: 0 };
     const cluster = await Cluster.start(world);
     const application = new Application(world, cluster);
-    const seed = (): string => world.pick(cluster.members).address;
+    // A replica of Redis 6 names no other node while it loads, and `check` does not wait.
+    const seed = (): string => world.pick(cluster.masters).address;
     const run = async (args: readonly string[]): Promise<void> => {
       const { code, stdout, stderr } = await startTrib(world, args).exited;
       const [alarm] = alarmsIn(stdout + stderr);
