@@ -93,19 +93,53 @@ it('takes a freed backlog for no restart', async () => {
 });
 
 describe.each(['server', 'cluster'])('a %s that has restarted', (kind) => {
-  it.each([20, 15])('with %i of its 20 keys is followed only if it has all', async (kept) => {
-    const source = kind === 'server' ? await startServer() : await clusterOn('bundled', { masters: 1 });
+  async function restarted(appendonly: string, data: boolean, follows = false) {
+    const config = { appendonly };
+    const source =
+      kind === 'server' ? await startServer({ config }) : await clusterOn('bundled', { masters: 1, config });
     const node = 'masters' in source ? (source.masters[0] as TestNode) : source;
-    await using scene = new Scene(source, [node], await clusterOn('bundled', { masters: 1 }));
+    const scene = new Scene(source, [node], await clusterOn('bundled', { masters: 1 }));
     await scene.fill(20);
-    await scene.sync();
-    await node.restart({ data: false });
+    await (follows ? scene.follow() : scene.sync());
+    await node.restart({ data });
     await until(async () => (await scene.from.send('a', [['GET', 'a']])) === null, 'the source');
-    await scene.fill(kept);
-    await scene.fill(1, 'second');
-    for (let runs = 0; kept < 20 && runs < 2; runs++)
-      await expect(scene.sync()).rejects.toThrow(/cannot show that it has kept its data.*delete 5 keys/s);
-    await scene.sync({ allowDataLoss: kept < 20 });
+    return scene;
+  }
+
+  it.each([
+    ['yes', true],
+    ['yes', false],
+    ['no', false],
+  ])('with its data is followed (appendonly %s, running: %s)', async (appendonly, follows) => {
+    await using scene = await restarted(appendonly, true, follows);
+    await scene.from.run('SET key:1 second; DEL key:2');
+    if (!follows) await scene.sync();
     expect(await scene.differences()).toEqual([]);
   });
+
+  it.each(['yes', 'no'])(
+    'empty is not followed after clients have filled it again (appendonly %s)',
+    async (appendonly) => {
+      await using scene = await restarted(appendonly, false);
+      for (const dryRun of [true, false, false]) {
+        await scene.fill(15);
+        await expect(scene.sync({ dryRun })).rejects.toThrow(/cannot show that it has kept.*delete 5 keys/s);
+      }
+      await scene.to.call('SET', 'probe', 1);
+      await expect(scene.sync()).rejects.toThrow(/delete 5 keys.*Another client.*probe/s);
+      await scene.to.call('DEL', 'probe');
+      expect(await scene.sync({ allowDataLoss: true })).toMatchObject({ deleted: 5 });
+    },
+  );
+});
+
+it('goes back after a cutover in phases', async () => {
+  await using scene = await filled();
+  for (const choice of [{ match: 'key:1*' }, { exclude: 'key:1*' }]) {
+    await scene.sync({ ...choice, until: 'cutover' });
+    await scene.release();
+  }
+  await scene.to.call('DEL', 'key:1');
+  const back = { seeds: scene.source.addresses, source: scene.target.addresses };
+  expect(await scene.sync(back)).toMatchObject({ deleted: 1 });
 });

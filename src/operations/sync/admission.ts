@@ -7,6 +7,12 @@ import { type Admission, admit, continuing } from '../../steps/sync-keys/admit.t
 import { Checkpoint } from '../../steps/sync-keys/checkpoint.ts';
 import type { Ends } from '../../steps/sync-keys/ends.ts';
 import { inspect } from '../../steps/sync-keys/inspect.ts';
+import {
+  findSourceLoss,
+  hasRestarted,
+  markOfFeed,
+  sourceLossHint,
+} from '../../steps/sync-keys/proof/source-loss.ts';
 
 /** Throws a TribError ("unsafe"). */
 export async function admitPlanned(step: SyncKeys, ends: Ends, context: Context): Promise<Admission> {
@@ -24,6 +30,11 @@ export async function admitPlanned(step: SyncKeys, ends: Ends, context: Context)
   const inspection = { request: step, ends, checkpoint, admission };
   const isContinued =
     start === 'doubtful' && isNeeded ? await inspect(inspection, context) : start === 'continued';
-  if (dryRun && isContinued && step.readsStream) context.emit(note(continuing));
+  if (!dryRun || !isContinued || !step.readsStream) return admission;
+  for (const feed of saved?.feeds.filter((state) => hasRestarted(state, ends.source.shards)) ?? []) {
+    const lost = await findSourceLoss(ends, markOfFeed(feed), () => false, context.signal);
+    if (lost !== undefined && !context.allowDataLoss) throw lost.losses.refusal(lost.cause, sourceLossHint);
+  }
+  context.emit(note(continuing));
   return admission;
 }

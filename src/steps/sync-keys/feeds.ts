@@ -22,7 +22,7 @@ import { UNKNOWN_DB } from './changes.ts';
 import type { FeedState, TargetMark } from './checkpoint.ts';
 import type { Effect, Write } from './effects.ts';
 import { Feed } from './feed.ts';
-import { doubtedHeirs, markOfFeed } from './proof/source-loss.ts';
+import { doubtedHeirs, hasRestarted, identityOf, markOfFeed } from './proof/source-loss.ts';
 import { hasWrites } from './target.ts';
 
 export interface FeedListener {
@@ -44,6 +44,8 @@ export class Feeds {
   readonly #listener: FeedListener;
   readonly #followsLosses: boolean;
   #feeds: Feed[];
+  /** What is read meanwhile is not copied. */
+  #isComparing = false;
   /** The keys of other databases must not hide that the chosen one was lost. */
   readonly #keysOn = ({ info }: Shard): number =>
     this.#source.fromDb === 0
@@ -105,6 +107,7 @@ export class Feeds {
    * Throws a NotNow for a stream that no feed follows.
    */
   noteRead({ id, offset }: Position): void {
+    if (this.#isComparing) return;
     const feed = this.#feeds.find(({ state }) => state.read.id === id);
     if (feed === undefined) throw new NotNow('The source has a new master.');
     if (offset > feed.state.read.offset) feed.state = { ...feed.state, read: { id, offset } };
@@ -126,8 +129,13 @@ export class Feeds {
     for (const { state } of this.#feeds.filter(({ shard }) => shard === undefined)) {
       const heirs = doubtedHeirs(markOfFeed(state), this.#source.shards);
       refuseEmptied(state.keys, heirs, this.#keysOn);
-      const isRestarted = ({ master, runId }: Master) => master === state.master && runId !== state.runId;
-      if (heirs.map(masterOf).some(isRestarted)) await this.#listener.onRestart?.(markOfFeed(state));
+      if (!hasRestarted(state, heirs)) continue;
+      this.#isComparing = true;
+      try {
+        await this.#listener.onRestart?.(markOfFeed(state));
+      } finally {
+        this.#isComparing = false;
+      }
     }
     if (streams() !== before) throw new NotNow('The source has a new master.');
   }
@@ -145,7 +153,7 @@ export class Feeds {
     for (const feed of ended) feed.close();
     const pairs = shards.map((shard) => {
       const { position } = shard;
-      const present = { slots: closedSlots(shard), keys: this.#keysOn(shard), ...masterOf(shard) };
+      const present = { slots: closedSlots(shard), keys: this.#keysOn(shard), ...identityOf(shard) };
       const first = { ...present, copied: { ...position, db: UNKNOWN_DB }, read: position };
       const feed = kept.get(shard) ?? new Feed(this.#source, first, this.#listener.onWrite);
       feed.state = { ...feed.state, ...present, read: { ...feed.state.read, id: position.id } };
@@ -154,14 +162,6 @@ export class Feeds {
     this.#feeds = pairs.map(([feed]) => feed);
     return pairs;
   }
-}
-
-type Master = Pick<FeedState, 'master' | 'runId'>;
-
-/** Outside a cluster, the ID is the run ID, and only the address outlasts a restart. */
-function masterOf({ id, address, info }: Shard): Master {
-  const runId = info.get('run_id');
-  return { master: id === runId ? formatAddress(address) : id, runId };
 }
 
 function hasReached({ node, position }: Feed, shard: Shard): boolean {

@@ -4,15 +4,16 @@ import type { Context } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
 import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { retryOn } from '../../transfer/live/retry-unavailable.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 import { type Admission, cutoverIsFinal, refuseUnrecordedCutover } from './admit.ts';
-import type { Checkpoint, EarlierRun, Progress } from './checkpoint.ts';
+import type { Checkpoint, EarlierRun } from './checkpoint.ts';
 import type { Ends } from './ends.ts';
 import { type Compared, Comparison } from './proof/comparison.ts';
 import { Losses, replaceHint } from './proof/losses.ts';
-import { findSourceLoss, sourceLossHint } from './proof/source-loss.ts';
+import { findSourceLoss, type SourceLoss, sourceLossHint } from './proof/source-loss.ts';
 import { Witness } from './proof/witness.ts';
 
 export interface Inspection {
@@ -53,12 +54,12 @@ export async function inspect(inspection: Inspection, context: Context): Promise
     hasOnlyCopies && admission.saved !== undefined && witnesses.every(({ run }) => run.kind === 'own');
   const hasLedger = keys.unknown === 0 && witnesses.some(({ ledger }) => !ledger.isEmpty);
   const objection = context.allowDataLoss ? undefined : objectionTo(keys, isContinued, checkpoint);
+  // The feeds of a sync that continues look for these themselves.
+  const ofSource = isContinued ? [] : await sourceLosses(witnesses, losses, inspection, context);
+  const lost = ofSource.map(({ losses: its, cause }) => its.refusal(cause, '').message);
   if (!hasOnlyCopies && !request.replaceTarget) {
-    const hint = `Nothing was changed. ${hintOf(admission.saved, checkpoint.cutovers.length > 0)}`;
-    throw losses.refusal(
-      hasLedger ? losses.cause : headingOf(losses, keys.unknown, inspection),
-      objection === undefined ? hint : `${hint.replace(/\.$/, ' and --allow-data-loss.')}\n${objection}`,
-    );
+    const heading = hasLedger ? losses.cause : headingOf(losses, keys.unknown, inspection);
+    throw losses.refusal([...lost, heading].join('\n'), hintOf(inspection, objection, lost.length > 0));
   }
   if (!isContinued && !request.startOver)
     await refuseUnrecordedCutover(inspection.ends, admission, checkpoint);
@@ -67,30 +68,30 @@ export async function inspect(inspection: Inspection, context: Context): Promise
       objection,
       'Nothing was changed. Check the direction, the patterns, and that the source still has its data. To delete these keys, add --allow-data-loss.',
     );
-  // The feeds of a sync that continues do this themselves.
-  if (!isContinued) await checkSource(witnesses, inspection, context);
+  if (lost.length > 0 && !request.replaceTarget && !context.allowDataLoss)
+    throw new TribError('unsafe', lost.join('\n'), { hint: `Nothing was changed. ${sourceLossHint}` });
+  for (const { losses: its, cause } of ofSource) context.emit(warning(`${cause} ${its.warning}`));
   if (!losses.isEmpty) context.emit(warning(losses.warning));
   return isContinued;
 }
 
 /** A copy may be overwritten only by a source that has not lost it. */
-async function checkSource(
+async function sourceLosses(
   witnesses: readonly Witness[],
-  { ends, request }: Inspection,
+  foreign: Losses,
+  { ends }: Inspection,
   context: Context,
-): Promise<void> {
+): Promise<SourceLoss[]> {
+  const found: (SourceLoss | undefined)[] = [];
   for (const witness of witnesses) {
-    const isOfOthers = (key: KeyName) => witnesses.find(({ run }) => run.scope.has(key)) !== witness;
+    const isOfOthers = (key: KeyName) =>
+      foreign.isExample(key) || witnesses.find(({ run }) => run.scope.has(key)) !== witness;
     for (const mark of witness.sourceMarks) {
-      const lost = await retryOn([ends.source, ends.target], context, () =>
-        findSourceLoss(ends, mark, isOfOthers, context.signal),
-      );
-      if (lost === undefined) continue;
-      if (!request.replaceTarget && !context.allowDataLoss)
-        throw lost.losses.refusal(lost.cause, `Nothing was changed. ${sourceLossHint}`);
-      context.emit(warning(`${lost.cause} ${lost.losses.warning}`));
+      const find = () => findSourceLoss(ends, mark, isOfOthers, context.signal);
+      found.push(await retryOn([ends.source, ends.target], context, find));
     }
   }
+  return found.filter((loss) => loss !== undefined);
 }
 
 /** Why the deletions need `allowDataLoss`, if they do. */
@@ -100,7 +101,8 @@ function objectionTo(keys: KeyCounts, isContinued: boolean, checkpoint: Checkpoi
     return `The last sync in the other direction has not copied ${counted(neverCopied, 'key')} that this one would delete.`;
   if (keys.cutOver > 0)
     return `Applications were cut over to this target, and ${counted(keys.cutOver, 'key')} of theirs would be deleted.`;
-  if (deleted * 2 <= onTarget) return undefined;
+  // A source that has as many new keys is at work, as with a queue, and has not been cleared.
+  if (deleted * 2 <= onTarget || (isContinued && onSource * 2 > onTarget)) return undefined;
   const most = `${deleted} of the ${counted(onTarget, 'key')} of the target would be deleted`;
   if (isContinued ? checkpoint.found?.cutover === 'done' : checkpoint.cutovers.length > 0)
     return `Applications were cut over to this target, and ${most}.`;
@@ -163,7 +165,9 @@ async function compare(inspection: Inspection, context: Context) {
     keys.onTarget += compared.filter(({ change }) => change !== 'return').length;
     const deleted = compared.filter(({ change }) => change === 'delete');
     keys.deleted += deleted.length;
-    keys.neverCopied += deleted.filter((key) => isNeverCopied(key, checkpoint)).length;
+    keys.neverCopied += deleted.filter(
+      (key) => witnessOf(key).run.kind !== 'opposite' && isNeverCopied(key, checkpoint),
+    ).length;
     onKeys?.(compared);
   };
   const readStatistics = async (): Promise<void> => {
@@ -189,7 +193,16 @@ function headingOf(losses: Losses, count: number, { checkpoint }: Inspection): s
   return `${heading} Its ${counted(count, 'key')} would be overwritten or deleted as the source changes; none differs now.`;
 }
 
-function hintOf(saved: Progress | undefined, wasCutOver: boolean): string {
-  if (saved !== undefined || wasCutOver) return replaceHint;
-  return 'To keep these keys, leave them out with --match or --exclude. To give up the data of the target, add --replace-target.';
+function hintOf(
+  { admission, checkpoint }: Inspection,
+  objection: string | undefined,
+  hasSourceLost: boolean,
+): string {
+  const remedy =
+    admission.saved !== undefined || checkpoint.cutovers.length > 0
+      ? replaceHint
+      : 'To keep these keys, leave them out with --match or --exclude. To give up the data of the target, add --replace-target.';
+  const flags =
+    objection === undefined ? remedy : `${remedy.replace(/\.$/, ' and --allow-data-loss.')}\n${objection}`;
+  return `Nothing was changed. ${flags}${hasSourceLost ? '\nThat also gives up the copies of what the source may have lost.' : ''}`;
 }

@@ -45,6 +45,10 @@ export class Losses {
     if (example !== undefined) found.examples.push(example);
   }
 
+  isExample(name: KeyName): boolean {
+    return [...this.#found.values()].some(({ examples }) => examples.includes(nameOfKey(name)));
+  }
+
   get isEmpty(): boolean {
     return this.#found.size === 0;
   }

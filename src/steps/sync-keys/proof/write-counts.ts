@@ -36,6 +36,8 @@ interface Calls {
   readonly writes: number;
   readonly edits: number;
   readonly flushes: number;
+  /** Calls that can remove a key. */
+  readonly removals: number;
   readonly unpauses: number | undefined;
 }
 
@@ -49,8 +51,8 @@ const options = { timeoutMs: 1000 };
 const replicaTimeoutMs = 300;
 
 /** Leaves out masters that do not tell. */
-export async function countWrites(data: DataSet, shards = data.shards): Promise<WriteCount[]> {
-  const counts = shards.map(async (shard) => {
+export async function countWrites(data: DataSet): Promise<WriteCount[]> {
+  const counts = data.shards.map(async (shard) => {
     const calls = await callsOn(data, shard);
     const master = `${calls?.runId} ${shard.position.id} ${formatRanges(shard.slots)}`;
     return calls === undefined ? [] : [{ master, calls: calls.writes, unpauses: calls.unpauses }];
@@ -150,7 +152,7 @@ export async function hasEvicted({ pool, shards }: DataSet): Promise<boolean> {
 }
 
 /** Undefined if the node does not tell. */
-function callsOn({ pool }: DataSet, node: Peer): Promise<Calls | undefined> {
+export function callsOn({ pool }: DataSet, node: Peer): Promise<Calls | undefined> {
   const client = pool.at(node);
   const ask = async (): Promise<Calls | undefined> => {
     const sections = ['server', 'commandstats'].map((section) => ['INFO', section]);
@@ -164,11 +166,14 @@ function callsOn({ pool }: DataSet, node: Peer): Promise<Calls | undefined> {
     });
     const edits = sumOf(writes.filter(([name]) => !ofWholeKeys.test(name)));
     const flushes = sumOf(writes.filter(([name]) => /^flush(all|db)$/.test(name)));
+    const removals = sumOf(
+      writes.filter(([name]) => /del|unlink|pop|rem|trim|expire|move|rename/.test(name)),
+    );
     const unpauses = infoCalls(info).get('client|unpause');
     const runId = info.get('run_id');
     return runId === undefined || calls.length === 0
       ? undefined
-      : { runId, writes: sumOf(writes), edits, flushes, unpauses };
+      : { runId, writes: sumOf(writes), edits, flushes, removals, unpauses };
   };
   return ask().catch(ifFailed(undefined));
 }
