@@ -60,7 +60,9 @@ function knownReason(
       text: `${started} and closed ${drops} connections at the output buffer limit. Raise it`,
       command: raise,
     };
-  if (syncs >= minAttempts * replicasOf(topology, master.id).length) {
+  // A replica that has received nothing yet is at its first attempt, and the others were those of backups or other nodes.
+  const isFirst = drops !== undefined && replica.view?.info?.get('total_net_repl_input_bytes') === '0';
+  if (!isFirst && syncs >= minAttempts * replicasOf(topology, master.id).length) {
     return drops === undefined
       ? {
           text: `${started}. If that number grows, see its log, and raise repl-timeout or the output buffer limit`,

@@ -56,5 +56,6 @@ export function accountNotes(
     `${evicted} evicted`,
     ...(leftOnSource === null ? [] : [`${leftOnSource} left on the source`]),
   ];
-  return [(evicted > 0 ? warning : note)(`Keys: ${parts.join(', ')}. ${verdict ?? ''}`.trim())];
+  const words = isTerminal && found === sent ? '' : (verdict ?? '');
+  return [(evicted > 0 ? warning : note)(`Keys: ${parts.join(', ')}. ${words}`.trim())];
 }
