@@ -60,8 +60,9 @@ function knownReason(
       text: `${started} and closed ${drops} connections at the output buffer limit. Raise it`,
       command: raise,
     };
-  // A replica that has received nothing yet is at its first attempt, and the others were those of backups or other nodes.
-  const isFirst = drops !== undefined && replica.view?.info?.get('total_net_repl_input_bytes') === '0';
+  // A replica that has received only the newline of each second is at its first attempt. Backups count as others.
+  const isFirst =
+    drops !== undefined && Number(replica.view?.info?.get('total_net_repl_input_bytes')) < usualSyncSeconds;
   if (!isFirst && syncs >= minAttempts * replicasOf(topology, master.id).length) {
     return drops === undefined
       ? {
