@@ -137,6 +137,28 @@ export const dataLossFlags = {
   }),
 };
 
+export const copySetupFlags = {
+  'copy-setup': boolean({
+    summary:
+      'Give a new node the users that it lacks, and the settings for persistence, memory and replication.',
+  }),
+};
+
+/** For commands that can make a new node a master. */
+export const downtimeFlags = {
+  'allow-downtime': boolean({
+    summary: 'Proceed although a new master lacks a user with which clients are logged in.',
+    helpGroup: 'SAFETY',
+  }),
+};
+
+export const skipFlags = {
+  'skip-unreachable': boolean({
+    summary: 'Change the other nodes if some are down or refuse the login.',
+    helpGroup: 'SAFETY',
+  }),
+};
+
 /** For commands that start-up scripts run while the nodes are starting. */
 export const waitForNodesFlags = {
   'wait-for-nodes': seconds({
@@ -148,7 +170,8 @@ export const waitForNodesFlags = {
 
 /** A command has those of these flags that affect it. */
 export type ChangeFlags = Partial<
-  FlagsOf<typeof planFlags & typeof guardFlags & typeof dataLossFlags & typeof waitForNodesFlags>
+  FlagsOf<typeof planFlags & typeof guardFlags & typeof dataLossFlags & typeof waitForNodesFlags> &
+    FlagsOf<typeof copySetupFlags & typeof downtimeFlags>
 >;
 
 export function changeOptionsOf(flags: ChangeFlags) {
@@ -159,6 +182,7 @@ export function changeOptionsOf(flags: ChangeFlags) {
     allowEviction: flags['allow-eviction'],
     replicaTimeoutMs: flags['replica-timeout'],
     ignoreLaggingReplicas: flags['ignore-lagging-replicas'],
+    allowDowntime: flags['allow-downtime'],
     allowDataLoss: flags['allow-data-loss'],
     waitForNodesMs: flags['wait-for-nodes'] && Math.round(flags['wait-for-nodes'] * 1000),
   };

@@ -88,9 +88,17 @@ export class Runner {
       howToContinue: () => this.#record.howToContinue(this.#record.left),
     });
     const asks = question !== undefined && !flags.yes && (output.alwaysAsks || !approvesAll(process.env));
+    const offers =
+      session.canAsk &&
+      session.dialect === undefined &&
+      !flags.yes &&
+      !flags['dry-run'] &&
+      !approvesAll(process.env);
+    const offer = (copies: readonly string[]) => this.#confirm(`Do you want to ${copies.join(', and ')}?`);
     this.options = {
       ...session.connection,
       ...changeOptionsOf(flags),
+      copySetup: flags['copy-setup'] || (offers && offer),
       signal: this.#interrupts.signal,
       pace: this.#pace,
       savePlan: (plan) => this.#save(this.#withProfiles(plan)),

@@ -18,6 +18,8 @@ export interface LoginOptions {
   readonly credentials: Credentials | undefined;
   /** While the password is being changed: the new one, for nodes that refuse that of `credentials`. */
   readonly nextPassword?: string | undefined;
+  /** For operations that create users: go on as the open default user of a server that has no other. */
+  readonly createsUsers?: boolean | undefined;
 }
 
 /** The database does not exist on the node. */
@@ -54,6 +56,16 @@ export async function authenticate(
     throw new TribError('auth', `${formatAddress(address)} has no users: it is older than Redis 6.0.`, {
       hint: 'Leave out --user: before Redis 6.0, the password is enough.',
     });
+  }
+  if (Buffer.isBuffer(info) && String(await connection.send([['ACL', 'USERS']], timeoutMs)) === 'default') {
+    if (options.createsUsers) return false;
+    throw new TribError(
+      'auth',
+      `${formatAddress(address)} refused the password (${reply.code}): it lacks that user, and has only the open default user.`,
+      {
+        hint: 'Check --user. A member that has lost its users gets them with trib acl sync, and a new node with --copy-setup.',
+      },
+    );
   }
   const { nextPassword = password } = options;
   if (nextPassword !== password)

@@ -72,7 +72,17 @@ function differingPasswords(nodes: readonly ClusterNode[], seeds: string): Findi
   ];
   const found: Finding[] = [];
   const passwords = grouped(nodes, ({ view }) => view?.settings?.get('requirepass'));
-  if (passwords.size > 1) {
+  // ACL rules change the password without that setting.
+  const inEffect = groupBy(
+    nodes,
+    ({ id, view }) =>
+      view?.users
+        ?.get('default')
+        ?.filter((rule) => /^#|^nopass$/.test(rule))
+        .sort()
+        .join() ?? id,
+  );
+  if (passwords.size > 1 && inEffect.size > 1) {
     const [first = []] = passwords.values();
     const others = nodes.filter((node) => !first.includes(node));
     const names = namesOf(others);

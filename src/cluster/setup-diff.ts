@@ -1,7 +1,9 @@
 /** Finds the settings and users that differ between nodes. The results contain no secrets. Pure. */
 import { groupBy } from '../core/collections.ts';
 import type { UserPart } from '../protocol/text/acl-rules.ts';
+import { rulesAbout } from '../protocol/text/acl-rules.ts';
 import { belongsToOneNode, canonicalValue, isSecretSetting } from '../protocol/text/directives.ts';
+import { brandedVersion } from '../protocol/text/server-replies.ts';
 import { type Setup, settingOf, userDifference } from './setup.ts';
 import { nameOfNode } from './topology.ts';
 
@@ -27,7 +29,9 @@ export interface SetupComparison<Difference> {
 
 /** Compares each setting among the nodes whose version has it. */
 export function diffSettings(setups: readonly Setup[]): SettingDifference[] {
-  const names = namesIn(setups, 'settings').filter((name) => !belongsToOneNode(name));
+  const names = namesIn(setups, 'settings').filter(
+    (name) => !belongsToOneNode(name) && hasEffect(name, setups),
+  );
   return names.flatMap((name) => {
     const alike = groupBy(
       setups.filter(({ settings }) => settings.has(name)),
@@ -45,17 +49,38 @@ export function diffUsers(setups: readonly Setup[]): UserDifference[] {
   return namesIn(setups, 'users').flatMap((name) => {
     const alike: [Setup, ...Setup[]][] = [];
     for (const setup of setups.filter(({ users }) => users.has(name))) {
-      const group = alike.find(([first]) => userDifference(name, first, setup).length === 0);
+      const group = alike.find((all) =>
+        distinct(all).every((one) => userDifference(name, one, setup).length === 0),
+      );
       if (group === undefined) alike.push([setup]);
       else group.push(setup);
     }
     const groups = alike.sort(largestFirst).map((group, _, [largest = group]) => ({
-      differsIn: userDifference(name, largest[0], group[0]).filter((part) => part !== 'missing'),
+      differsIn: [...new Set(distinct(largest).flatMap((one) => userDifference(name, one, group[0])))].filter(
+        (part) => part !== 'missing',
+      ),
       nodes: nodesOf(group),
     }));
     const missingOn = nodesOf(setups.filter(({ users }) => !users.has(name)));
     return groups.length > 1 || missingOn.length > 0 ? [{ name, groups, missingOn }] : [];
   });
+}
+
+/** One for each release: two users that both equal one of an older release can differ in newer commands. */
+function distinct(setups: readonly Setup[]): Setup[] {
+  return Array.from(groupBy(setups, ({ info }) => brandedVersion(info)).values(), ([first]) => first);
+}
+
+/** requirepass only sets the password of the default user, and ACL rules change that without it. */
+function hasEffect(name: string, setups: readonly Setup[]): boolean {
+  if (name !== 'requirepass' || setups.some(({ users }) => !users.has('default'))) return true;
+  return (
+    groupBy(setups, ({ users }) =>
+      rulesAbout('passwords', users.get('default') ?? [])
+        .sort()
+        .join(),
+    ).size > 1
+  );
 }
 
 export function namesIn(setups: readonly Setup[], part: 'settings' | 'users'): string[] {

@@ -1,7 +1,19 @@
 /** Models all settings and users of a node. They include secrets, so they are never part of an event or a plan. Pure. */
-import { type Categories, differingParts, type Rules, type UserPart } from '../protocol/text/acl-rules.ts';
+import {
+  allowSameSharedCommands,
+  type Categories,
+  differingParts,
+  type Rules,
+  rulesAbout,
+  type UserPart,
+  userParts,
+  withoutLacking,
+} from '../protocol/text/acl-rules.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
+import { brandedVersion } from '../protocol/text/server-replies.ts';
 import type { ClusterNode } from './topology.ts';
+
+export type SetupPart = 'settings' | 'users' | 'categories';
 
 export interface Setup {
   readonly node: Pick<ClusterNode, 'id' | 'address' | 'busPort'>;
@@ -10,6 +22,8 @@ export interface Setup {
   readonly settings: ReadonlyMap<string, { readonly name: string; readonly value: Buffer }>;
   readonly users: ReadonlyMap<string, Rules>;
   readonly categories: Categories;
+  /** The optional parts that it has refused, which are empty too. */
+  readonly denied: readonly SetupPart[];
   /** How it logs in to a master. */
   readonly login: Login;
 }
@@ -37,10 +51,31 @@ export function acceptsReplica(users: Setup['users'], login: Login): boolean {
   return rules.includes('on') && (isOpen || rules.includes(login.password));
 }
 
-/** Servers before 7.2 reword rules by their own categories, so users are the same if they are on either server. */
+/** Servers before 7.2 reword rules by their own categories, so users are the same if they are on either server, or in the commands that both have. */
 export function userDifference(name: string, a: Setup, b: Setup): (UserPart | 'missing')[] {
   const [left, right] = [a.users.get(name), b.users.get(name)];
   if (left === undefined || right === undefined) return left === right ? [] : ['missing'];
   const onSecond = differingParts(left, right, b.categories);
-  return differingParts(left, right, a.categories).filter((part) => onSecond.includes(part));
+  const parts = differingParts(left, right, a.categories).filter((part) => onSecond.includes(part));
+  const areAlike = () =>
+    isOtherRelease(a, b) && allowSameSharedCommands([left, a.categories], [right, b.categories]);
+  return parts.filter((part) => part !== 'commands' || !areAlike());
+}
+
+export function isOtherRelease(a: Setup, b: Setup): boolean {
+  return brandedVersion(a.info) !== brandedVersion(b.info);
+}
+
+export function isOpen({ users }: Setup, user: string): boolean {
+  return ['on', 'nopass'].every((rule) => users.get(user)?.includes(rule));
+}
+
+/** The rules that a user of `source` gets on `target`. Parts that do not differ keep their wording, and so their effect. */
+export function copiedRules(name: string, source: Setup, target: Setup): Rules {
+  const differing = userDifference(name, source, target);
+  const wanted = withoutLacking(source.users.get(name) ?? [], source.categories, target.categories);
+  const own = target.users.get(name);
+  return own === undefined
+    ? wanted
+    : userParts.flatMap((part) => rulesAbout(part, differing.includes(part) ? wanted : own));
 }

@@ -6,12 +6,20 @@ import type { OperationOptions } from './options.ts';
 
 /** `defaults` apply unless the options override them. The caller closes the pool. */
 export function openPool(
-  { credentials, tls, client, clock = systemClock }: OperationOptions,
+  { credentials, tls, client, copySetup, clock = systemClock }: OperationOptions,
   defaults: Partial<ClientOptions> = {},
 ): ClientPool {
   const renamed = client?.patienceMs === undefined ? {} : { retryTimeoutMs: client.patienceMs };
   return new ClientPool(
-    { ...defaultClientOptions, ...defaults, ...renamed, ...client, credentials, tls },
+    {
+      ...defaultClientOptions,
+      createsUsers: copySetup === true,
+      ...defaults,
+      ...renamed,
+      ...client,
+      credentials,
+      tls,
+    },
     clock,
   );
 }

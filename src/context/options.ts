@@ -28,6 +28,10 @@ export interface OperationOptions extends SafetyOptions, RestartMeans {
   readonly signal?: AbortSignal | undefined;
   /** Run a plan that discards keys which no remaining node would have. A saved plan does not keep this. */
   readonly allowDataLoss?: boolean | undefined;
+  /** Proceed although nodes will refuse clients, as a new master without their user does. */
+  readonly allowDowntime?: boolean | undefined;
+  /** Give nodes that join the users and settings of the cluster. A function is asked with a description of each copy. */
+  readonly copySetup?: boolean | ((copies: readonly string[]) => Promise<boolean>) | undefined;
   /** For a plan that changes a secret setting: the new value, which no plan contains. */
   readonly secretValue?: string | undefined;
   /** Stop after the plan. */

@@ -122,6 +122,8 @@ export class Claim {
 
 /** Only runs of one family conflict. A sync follows every change of its target but another sync of the same keys. */
 function familyOf({ steps: [step] }: Plan): string {
+  // A running move may need a larger maxmemory or buffer.
+  if (step?.kind === 'set-config' || step?.kind === 'copy-users') return 'trib-setup';
   if (step?.kind !== 'sync-keys') return 'trib';
   // Syncs that differ only in their exclusions or their database still write the same keys.
   const { match = [] } = normalSelection({ match: step.match });

@@ -16,7 +16,7 @@ import { stepsOf } from '../plan/steps/kinds.ts';
 import { accountForKeys, withLosses } from './account/account.ts';
 import { sampleStayingKeys } from './account/staying-keys.ts';
 import { Claim } from './claim.ts';
-import { completePlan } from './complete-plan.ts';
+import { completePlan, withSetups } from './complete-plan.ts';
 import { execute } from './executor.ts';
 import { untilReplicasSync } from './new-replicas.ts';
 import { askIndexesLeft } from './preflight/ask-modules.ts';
@@ -53,7 +53,8 @@ export async function* runPlan(
   const inspector = new Inspector(context);
   const early = await completePlan(given, topology, inspector, context);
   const synced = await untilReplicasSync(early, context);
-  const facts = synced === undefined ? early : await completePlan(given, synced, inspector, context);
+  const ready = synced === undefined ? early : await completePlan(given, synced, inspector, context);
+  const facts = await withSetups(ready, inspector, context);
   const { plan } = facts;
   yield { type: 'planned', plan, topology };
   if (plan.steps.length === 0) return tally.finished('done');

@@ -9,14 +9,16 @@ import type { SetNodeTimeout } from '../plan/steps/set-node-timeout.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { whyNoRewrite } from '../protocol/text/server-bugs.ts';
 import { hasNoConfigFile } from '../protocol/text/server-replies.ts';
+import { untilAppendOnlyFile } from './append-only-file.ts';
 
 /** The reply of a node that has the timeout but no configuration file to save it. */
 export const notSaved = 'OK until the next restart: it has no configuration file';
 
 export async function setNodeTimeout(
   { node, timeoutMs }: SetNodeTimeout,
-  { pool, emit }: StepContext,
+  context: StepContext,
 ): Promise<'done'> {
+  const { pool, emit } = context;
   const set = ['CONFIG', 'SET', 'cluster-node-timeout', timeoutMs];
   try {
     const client = pool.at(node);
@@ -27,6 +29,7 @@ export async function setNodeTimeout(
       emit(warning(`${formatAddress(node.address)} loses the new timeout at the next restart: ${harm}.`));
       return 'done';
     }
+    await untilAppendOnlyFile(node, context);
     const kept = await client.callUnless(['CONFIG', 'REWRITE'], hasNoConfigFile);
     emit({
       type: 'replied',

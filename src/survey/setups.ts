@@ -1,13 +1,14 @@
 /** Queries all settings and ACL users of nodes. */
+
 import { createHash } from 'node:crypto';
 import type { Command, Reply } from '../client/command.ts';
-import type { NodeClient } from '../client/node-client.ts';
+import { isBarred, ReplyError, refusal } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
-import type { Setup } from '../cluster/setup.ts';
+import type { Setup, SetupPart } from '../cluster/setup.ts';
 import { type ClusterNode, nameOfNode } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import { refTo } from '../plan/plan.ts';
-import { type Categories, parseUser } from '../protocol/text/acl-rules.ts';
+import { parseUser } from '../protocol/text/acl-rules.ts';
 import { byAddress } from '../protocol/text/addresses.ts';
 import { canonicalName } from '../protocol/text/directives.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
@@ -18,9 +19,22 @@ export interface SetupParts {
   readonly settings?: readonly string[];
   readonly users?: boolean;
   readonly categories?: boolean;
+  /** The parts that a node may deny. */
+  readonly optional?: readonly SetupPart[];
 }
 
-export const partsForUsers: SetupParts = { settings: ['master*', 'aclfile'], users: true, categories: true };
+export const partsForUsers: SetupParts = {
+  settings: ['master*', 'aclfile'],
+  users: true,
+  categories: true,
+  optional: ['settings', 'categories'],
+};
+export const partsForNewcomer: SetupParts = {
+  settings: ['*'],
+  users: true,
+  categories: true,
+  optional: ['settings', 'users', 'categories'],
+};
 
 /** What the change of a setting depends on. A pattern does not match hidden settings. */
 export function partsForSetting(name: string): SetupParts {
@@ -37,41 +51,43 @@ export function passwordRule(password: string | Buffer = ''): string {
 export async function askSetup(pool: ClientPool, node: Setup['node'], parts: SetupParts): Promise<Setup> {
   const client = pool.at(node);
   const info = await client.info();
-  const words = (await askLists(client, configGets(parts.settings ?? []))).flat();
+  const denied: SetupPart[] = [];
+  const ask = async (part: SetupPart, commands: readonly Command[]): Promise<Buffer[][]> => {
+    const replies = parts[part] ? await client.pipeline(commands, { repeatable: true }) : [];
+    const error = replies.find((reply) => reply instanceof ReplyError);
+    const bytesOf = (item: Reply): Buffer => (Buffer.isBuffer(item) ? item : Buffer.alloc(0));
+    if (error === undefined) return replies.map((reply) => (Array.isArray(reply) ? reply.map(bytesOf) : []));
+    if (!isBarred(error) || !parts.optional?.includes(part))
+      throw refusal(node.address, commands[0] ?? [], error);
+    denied.push(part);
+    return [];
+  };
+  const words = (await ask('settings', configGets(parts.settings ?? []))).flat();
   const settings = new Map<string, { name: string; value: Buffer }>();
   for (let at = 0; at < words.length; at += 2) {
     const name = String(words[at]);
     settings.set(canonicalName(name), { name, value: words[at + 1] as Buffer });
   }
-  const [lines = []] = parts.users ? await askLists(client, [['ACL', 'LIST']]) : [];
+  const [lines = []] = await ask('users', [['ACL', 'LIST']]);
+  const [names = []] = await ask('categories', [['ACL', 'CAT']]);
+  const lists = await ask(
+    'categories',
+    names.map((name) => ['ACL', 'CAT', name]),
+  );
   return {
     node,
     info,
     settings,
     users: new Map(lines.map((line) => parseUser(line, versionOf(info)))),
-    categories: parts.categories ? await askCategories(client) : new Map(),
+    categories: new Map(
+      lists.map((list, at) => [`@${names[at]}`, new Set(list.map((one) => String(one).toLowerCase()))]),
+    ),
+    denied,
     login: {
       user: String(settings.get('masteruser')?.value ?? ''),
       password: passwordRule(settings.get('masterauth')?.value),
     },
   };
-}
-
-async function askCategories(client: NodeClient): Promise<Categories> {
-  const [names = []] = await askLists(client, [['ACL', 'CAT']]);
-  const lists = await askLists(
-    client,
-    names.map((name) => ['ACL', 'CAT', name]),
-  );
-  return new Map(
-    names.map((name, at) => [`@${name}`, new Set(lists[at]?.map((one) => String(one).toLowerCase()))]),
-  );
-}
-
-async function askLists(client: NodeClient, commands: readonly Command[]): Promise<Buffer[][]> {
-  const bytesOf = (item: Reply): Buffer => (Buffer.isBuffer(item) ? item : Buffer.alloc(0));
-  const replies = await client.callAllOrFail(commands, { repeatable: true });
-  return replies.map((reply) => (Array.isArray(reply) ? reply.map(bytesOf) : []));
 }
 
 /** In the order of the addresses. `isDenied`: a node lacks only because of the login or the rights. */
@@ -107,8 +123,11 @@ export async function requireSetups(
   const lines = unknown.map(({ node, reason }) => `Cannot read ${node}: ${reason}`);
   const remedy = isDenied
     ? 'Check the password and the rights of the user there.'
-    : 'Every node must answer, or the nodes would differ afterwards.';
+    : 'The nodes would differ afterwards.';
+  const skip = nodes.some(({ view }) => view === undefined)
+    ? ' To change only the others now, add --skip-unreachable.'
+    : '';
   throw new TribError(isDenied ? 'auth' : 'unsafe', lines.join('\n'), {
-    hint: `Nothing was changed. ${remedy}`,
+    hint: `Nothing was changed. ${remedy}${skip}`,
   });
 }

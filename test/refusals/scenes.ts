@@ -86,7 +86,7 @@ async function startShards(world: World, hasFunction: boolean) {
 }
 
 type Shards = Awaited<ReturnType<typeof startShards>>;
-type Sketch = [Scene['command'], () => Promise<unknown>, Partial<Scene>?];
+type Sketch = [Scene['command'], (text: string) => Promise<unknown>, Partial<Scene>?];
 
 function onShards(sketch: (shards: Shards) => Sketch | Promise<Sketch>, hasFunction = false) {
   return async (world: World): Promise<Scene> => {
@@ -308,6 +308,18 @@ export const scenes: Readonly<Record<string, (world: World) => Promise<Scene>>> 
       for (const node of cluster.nodes) deepEqual(await node.call('ACL', 'USERS'), ['app', 'default']);
     };
     return [['acl', 'sync', seed, '--from', small.id, '--prune'], expectDone];
+  }),
+  'add-node --copy-setup': onShards(async ({ seed, cluster, spare }) => {
+    for (const node of cluster.nodes.filter((one) => one !== spare)) {
+      await node.call('ACL', 'SETUSER', 'app', 'on');
+      await node.call('CONFIG', 'SET', 'maxmemory-samples', 7);
+    }
+    const expectDone = async (text: string): Promise<void> => {
+      if (text.includes('none are copied')) return;
+      deepEqual(await spare.call('ACL', 'USERS'), ['app', 'default']);
+      equal(String(await spare.call('CONFIG', 'GET', 'maxmemory-samples')), 'maxmemory-samples,7');
+    };
+    return [['add-node', spare.address, seed, '--copy-setup'], expectDone];
   }),
   'fix of an open slot': fixWith('1-3'),
   'fix --roll-back': fixWith('0-3', '--roll-back'),

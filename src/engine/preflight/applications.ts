@@ -5,7 +5,16 @@ import { advice } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
 import { type Plan, refTo, type Step } from '../../plan/plan.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
-import { type Facts, type Flow, forEach, type Objection, type Rule, type Server } from './facts.ts';
+import {
+  type Facts,
+  type Flow,
+  forEach,
+  type NewcomerFacts,
+  type Objection,
+  type Rule,
+  type Server,
+} from './facts.ts';
+import { differencesOf } from './newcomers.ts';
 
 type ServerFlow = Flow & { readonly source: Server };
 
@@ -76,18 +85,30 @@ export const usersRule: Rule = {
   name: 'users',
   holds: 'The targets have the ACL users of the sources.',
   // One master speaks for the source of a sync, or each pair of masters would get a warning.
-  judge: ({ flows, plan }) =>
+  judge: ({ flows, plan, newcomers = [] }) =>
     forEach(
       flows.filter(hasSource).filter(({ way, source }) => way !== 'sync' || source === flows[0]?.source),
-      (flow) => judgeUsers(flow, plan),
+      (flow) =>
+        judgeUsers(
+          flow,
+          plan,
+          newcomers.find(({ setup }) => setup.node.id === flow.target.id),
+        ),
     ),
 };
 
-function judgeUsers({ source, target }: ServerFlow, { steps }: Plan): Objection[] {
+function judgeUsers(
+  { source, target }: ServerFlow,
+  { steps }: Plan,
+  newcomer: NewcomerFacts | undefined,
+): Objection[] {
   if (source.users === undefined) return [unknown('ACL users', source, 'ACL LIST')];
   if (target.users === undefined) return [unknown('ACL users', target, 'ACL LIST')];
   const isSameVersion = brandedVersion(source.info) === brandedVersion(target.info);
-  const { missing, different } = compareUsers(source.users, target.users, isSameVersion);
+  // The rule "setup" has those that a new node can get.
+  const covered = newcomer === undefined ? [] : differencesOf(newcomer).users;
+  const wanted = new Map([...source.users].filter(([name]) => !covered.includes(name)));
+  const { missing, different } = compareUsers(wanted, target.users, isSameVersion);
   const messages = [
     ...(missing.length > 0
       ? [`${target.name} lacks the ${listOf('ACL user', missing)} of ${source.name}.`]
@@ -99,7 +120,7 @@ function judgeUsers({ source, target }: ServerFlow, { steps }: Plan): Objection[
   ];
   const from = steps.some((step) => step.kind === 'forget' && step.id === source.id) ? 'NODE' : source.name;
   const remedy =
-    source.id === ''
+    source.id === '' || newcomer !== undefined
       ? `Applications may be refused on ${target.name} until you run ACL SETUSER there.`
       : `Applications may be refused on ${target.name}. If the users of ${from} are the right ones, copy them to all members of the cluster: ${advice`trib acl sync HOST:PORT --from ${from}`}`;
   return messages.map((message) => ({ outcome: 'warning', message, remedy }));

@@ -1,8 +1,25 @@
-/** Collects the facts about a plan that changes settings or users. */
+/** Collects the facts about a plan that changes or saves settings or users, or adds nodes that need them. */
+
+import type { NodeClient } from '../../client/node-client.ts';
+import { isAlone, isUp } from '../../cluster/node-state.ts';
+import { userDifference } from '../../cluster/setup.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import {
+  type ClusterNode,
+  lineIn,
+  nodeById,
+  replicasOf,
+  slotHolders,
+  viewsOf,
+} from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import type { Plan } from '../../plan/plan.ts';
-import type { SetupFacts } from './facts.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import { type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
+import { parseClients } from '../../protocol/text/client-list.ts';
+import { askRewriteRisk, type RewriteRisk } from '../../survey/rewrite-risk.ts';
+import type { NewcomerFacts, SetupFacts } from './facts.ts';
+import { setupFor } from './newcomers.ts';
 
 /** Undefined for other plans. Throws a TribError. */
 export async function askSetupFacts(
@@ -20,9 +37,83 @@ export async function askSetupFacts(
   // Logins also depend on the nodes that do not change.
   const all = await requireSetups(
     pool,
-    nodes.filter(({ id }) => parts.users || ids.has(id)),
+    nodes.filter(({ id, view }) => ids.has(id) || (parts.users && view !== undefined)),
     parts,
   );
   const password = passwordRule(step.kind === 'set-config' ? (step.value ?? secretValue) : '');
   return { step, all, targets: all.filter(({ node }) => ids.has(node.id)), password };
+}
+
+/** Throws a TribError. */
+export async function askNewcomers(
+  plan: Plan,
+  topology: Topology,
+  { pool }: Context,
+): Promise<NewcomerFacts[]> {
+  const joins = stepsOf(plan.steps, 'join').filter(({ node }) => !hasJoined(node, topology));
+  if (joins.length === 0) return [];
+  const { askSetup, partsForNewcomer } = await import('../../survey/setups.ts');
+  const asking = joins.map(async ({ node }): Promise<NewcomerFacts[]> => {
+    const member = modelFor(node, plan, topology);
+    if (member === undefined) return [];
+    const parts = { ...partsForNewcomer, categories: setupFor(node.id, plan) !== undefined };
+    const [model, setup] = await Promise.all([
+      askSetup(pool, refTo(member), parts),
+      askSetup(pool, node, parts),
+    ]);
+    const lacksUsers = [...model.users.keys()].some((name) => userDifference(name, model, setup).length > 0);
+    const users = await Promise.all(
+      (lacksUsers ? slotHolders(topology) : []).filter(isUp).map((one) => usersOn(pool.at(one))),
+    );
+    return [{ model, setup, usersInUse: new Set(users.flat()) }];
+  });
+  return (await Promise.all(asking)).flat();
+}
+
+export function hasJoined({ id }: NodeRef, topology: Topology): boolean {
+  return viewsOf(topology).some((view) => view.id !== id && lineIn(view, id) !== undefined);
+}
+
+/** The node that it replaces, or else one with its role: replicas often save differently from their masters. */
+function modelFor({ id }: NodeRef, { operation, steps }: Plan, topology: Topology): ClusterNode | undefined {
+  const replaced =
+    operation === 'replace-node'
+      ? stepsOf(steps, 'forget')[0]
+      : stepsOf(steps, 'take-over').find(({ node }) => node.id === id)?.master;
+  const master = stepsOf(steps, 'replicate').find(({ node }) => node.id === id)?.master;
+  const shard = master === undefined ? [] : [...replicasOf(topology, master.id), master];
+  return [replaced ?? [], ...shard, ...slotHolders(topology)]
+    .flat()
+    .flatMap((node) => nodeById(topology, node.id) ?? [])
+    .find((node) => isUp(node) && (node.slotCount > 0 || !isAlone(node)));
+}
+
+/** The last commands of trib itself, and of clients that have not logged in. */
+const notOfApplications =
+  /^(?:cluster|config|acl|info|function|pubsub|discard|client\|(?:list|setname)|client$|NULL)/;
+
+/** Empty if CLIENT LIST is denied. */
+async function usersOn(client: NodeClient): Promise<string[]> {
+  const own = client.acceptedCredentials?.username ?? 'default';
+  const [list] = await client.pipeline([['CLIENT', 'LIST', 'TYPE', 'normal']], { repeatable: true });
+  const isCertain = (user: string) => user !== own && user !== 'default';
+  return parseClients(String(list)).flatMap(({ user, command }) =>
+    isCertain(user) || !notOfApplications.test(command) ? user : [],
+  );
+}
+
+export async function askRewriteRisks(
+  { steps }: Plan,
+  topology: Topology,
+  { pool }: Context,
+): Promise<RewriteRisk[]> {
+  const nodes = steps.flatMap((step): NodeRef[] => {
+    if (step.kind === 'set-node-timeout') return [step.node];
+    if (step.kind === 'set-config') return step.rewrite ? step.targets.map(({ node }) => node) : [];
+    if (step.kind !== 'copy-users') return [];
+    return step.targets.flatMap(({ node, save }) => (save === 'config' || save === 'both' ? node : []));
+  });
+  const answering = nodes.filter(({ id }) => nodeById(topology, id)?.view !== undefined);
+  const risks = await Promise.all(answering.map((node) => askRewriteRisk(pool.at(node))));
+  return risks.filter((risk) => risk !== undefined);
 }

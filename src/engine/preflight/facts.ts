@@ -27,6 +27,8 @@ export interface Facts {
   readonly dialect: ServerVersion['brand'] | undefined;
   readonly outlook: Outlook;
   readonly setups?: SetupFacts | undefined;
+  readonly newcomers?: readonly NewcomerFacts[];
+  readonly rewriteRisks?: readonly Objection[];
   readonly modules?: ModuleFacts;
   /** Replicas that change their shard, and that the plan cannot bar from elections meanwhile. */
   readonly unheld?: readonly NodeRef[];
@@ -40,6 +42,15 @@ export interface SetupFacts {
   readonly all: readonly Setup[];
   /** The new value of a password, as an ACL rule. */
   readonly password: string;
+}
+
+/** About a node that has yet to join. */
+export interface NewcomerFacts {
+  readonly setup: Setup;
+  /** That of the member which it should be like. */
+  readonly model: Setup;
+  /** The users with which applications are logged in to the masters. Only asked if users differ. */
+  readonly usersInUse: ReadonlySet<string>;
 }
 
 export interface ModuleFacts {

@@ -17,7 +17,7 @@ import { serverOfPlan } from '../../survey/addresses.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
 import { askModuleFacts } from './ask-modules.ts';
 import { askServer } from './ask-server.ts';
-import { askSetupFacts } from './ask-setups.ts';
+import { askNewcomers, askRewriteRisks, askSetupFacts } from './ask-setups.ts';
 import { chooseDialect } from './choose-engine.ts';
 import { hasRules } from './compactions.ts';
 import {
@@ -91,6 +91,8 @@ export class Inspector {
         outlook,
         modules: await askModuleFacts({ plan: present, topology, flows, outlook }, answers, connect),
         setups: await askSetupFacts(plan, topology, this.#context),
+        newcomers: await askNewcomers(plan, topology, this.#context),
+        rewriteRisks: await askRewriteRisks(plan, topology, this.#context),
         plan,
         topology,
         options: this.#context,

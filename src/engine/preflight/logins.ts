@@ -1,10 +1,21 @@
 /** Refuses changes of settings and users that would lock out replicas or trib itself. Pure. */
-import { acceptsReplica, type Login, type Setup, userOf } from '../../cluster/setup.ts';
+
+import { isUnrestricted } from '../../cluster/acl-users.ts';
+import {
+  acceptsReplica,
+  copiedRules,
+  isOpen,
+  isOtherRelease,
+  type Login,
+  type Setup,
+  userOf,
+} from '../../cluster/setup.ts';
 import { namesOf, nodeById, type Topology } from '../../cluster/topology.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import { type CopyUsers, commandsFor } from '../../plan/steps/copy-users.ts';
 import type { SetConfig } from '../../plan/steps/set-config.ts';
-import { allows, rulesAbout } from '../../protocol/text/acl-rules.ts';
+import { allows, commandsIn, rulesAbout } from '../../protocol/text/acl-rules.ts';
+import { brandedVersion } from '../../protocol/text/server-replies.ts';
 import type { Objection, Rule, SetupFacts } from './facts.ts';
 
 export const loginsRule: Rule = {
@@ -67,9 +78,10 @@ function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Ob
     const copied = [...changes.add, ...changes.replace];
     const changed = [...copied, ...changes.remove];
     // trib has logged in to the source, so only the rights of its user can be wrong.
-    const lost = changed.includes(ownUser)
-      ? commandsFor(changes).filter((command) => !mayRun(source, ownUser, command))
-      : [];
+    const lost =
+      changed.includes(ownUser) && source.categories.size > 0
+        ? commandsFor(changes).filter((command) => !mayRun(source, ownUser, command))
+        : [];
     const messages = [
       ...copied
         .filter((name) => !source.users.has(name))
@@ -77,15 +89,12 @@ function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Ob
       ...lost.map(
         (command) => `trib's own user ${ownUser} would lose +${command}, which it lacks on ${from}.`,
       ),
-      ...logins
-        .filter((login) => changed.includes(userOf(login)) && serves(target, login) && !serves(source, login))
-        .map(
-          (login) =>
-            `Replicas could no longer replicate from ${nameOfRef(target.node)} as the user ${userOf(login)}.`,
-        ),
     ];
     return [
       ...messages.map((message): Objection => ({ outcome: 'refused', message, remedy })),
+      ...logins
+        .filter((login) => changed.includes(userOf(login)) && serves(target, login) && !serves(source, login))
+        .map((login) => cutOff(login, target, all, remedy)),
       ...changes.remove.map(
         (name): Objection => ({
           outcome: 'warning',
@@ -96,16 +105,37 @@ function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Ob
         ? [unsavedLogin]
         : []),
       ...changes.replace.flatMap((name) => openLogin(name, source, target)),
-      ...copied.flatMap((name) => newWrites(name, source, target)),
+      ...copied.flatMap((name) => changedRights(name, source, target)),
+      ...target.denied.map(
+        (part): Objection => ({
+          outcome: 'unknown',
+          message: `${nameOfRef(target.node)} does not let trib read its ${part}, so it is unknown whether replicas can still log in.`,
+        }),
+      ),
     ];
   });
 }
 
+/** A node that has lost its users lets anyone replicate. That must not prevent its repair while no replica relies on it. */
+function cutOff(login: Login, target: Setup, all: readonly Setup[], remedy: string): Objection {
+  const message = `Replicas could no longer replicate from ${nameOfRef(target.node)} as the user ${userOf(login)}.`;
+  const isBare = (one: Setup): boolean => one.users.size === 1 && isOpen(one, 'default');
+  const isRepair =
+    isBare(target) &&
+    target.info.get('connected_slaves') === '0' &&
+    all.filter(isBare).length * 2 <= all.length;
+  if (!isRepair) return { outcome: 'refused', message, remedy };
+  return {
+    outcome: 'warning',
+    message,
+    remedy:
+      'Afterwards, give the nodes a masteruser and a masterauth that fit these users, with trib config set.',
+  };
+}
+
 /** A node that has lost its users in a restart has a default user without a password. */
 function openLogin(user: string, source: Setup, target: Setup): Objection[] {
-  const isOpenOn = ({ users }: Setup): boolean =>
-    ['on', 'nopass'].every((rule) => users.get(user)?.includes(rule));
-  if (!isOpenOn(source) || isOpenOn(target)) return [];
+  if (!isOpen(source, user) || isOpen(target, user)) return [];
   const message = `Anyone could log in as the user ${user}, which has no password on ${nameOfRef(source.node)}.`;
   const remedy =
     "Copy from a node that has the password. To remove it on purpose, set requirepass to '' with trib config set.";
@@ -124,16 +154,32 @@ function dropsPassword(user: string, source: Setup, target: Setup): boolean {
   return passwordsOn(target).some((password) => !passwordsOn(source).includes(password));
 }
 
-/** Servers before 7.2 may word a reader as whole categories without their writes, and newer servers have more of those. */
-function newWrites(user: string, source: Setup, target: Setup): Objection[] {
-  const known = source.categories.get('@write') ?? new Set();
-  const rules = source.users.get(user) ?? [];
-  if (!rules.some((rule) => rule.startsWith('-') && known.has(rule.slice(1)))) return [];
-  const gained = [...(target.categories.get('@write') ?? [])].filter(
-    (command) => !known.has(command) && allows(rules, command, target.categories),
+/** Servers before 7.2 reword rules by their own categories, and the same words allow other commands on another release. */
+export function changedRights(user: string, source: Setup, target: Setup): Objection[] {
+  const rules = copiedRules(user, source, target);
+  if (
+    !isOtherRelease(source, target) ||
+    source.categories.size === 0 ||
+    (!target.users.has(user) && isUnrestricted(rules))
+  )
+    return [];
+  const former = target.users.has(user) ? target : source;
+  const before = new Set(commandsIn(former.categories).filter((command) => mayRun(former, user, command)));
+  const all = commandsIn(target.categories).sort();
+  const changed = all
+    .filter((command) => !all.some((other) => other.startsWith(`${command}|`)))
+    .filter((command) => before.has(command) !== allows(rules, command, target.categories));
+  const [loses, gains] = [true, false].map((had) =>
+    changed.filter((command) => before.has(command) === had),
+  ) as [string[], string[]];
+  const isIn = (category: string) => (command: string) => target.categories.get(category)?.has(command);
+  const isRisky =
+    gains.some(isIn('@dangerous')) || (gains.some(isIn('@write')) && ![...before].some(isIn('@write')));
+  const texts = Object.entries({ gains, loses }).flatMap(([verb, commands]) =>
+    commands.length > 0 ? `${verb} ${commands.join(', ')}` : [],
   );
-  const message = `On ${nameOfRef(target.node)}, which has another version, the rules of the user ${user} also allow these writes: ${gained.sort().join(', ')}.`;
-  return gained.length === 0 ? [] : [{ outcome: 'warning', message }];
+  const message = `On ${brandedVersion(target.info)}, the user ${user} ${texts.join('; and ')}.`;
+  return texts.length === 0 ? [] : [{ outcome: isRisky || loses.length > 0 ? 'warning' : 'note', message }];
 }
 
 function serves(master: Setup, login: Login): boolean {

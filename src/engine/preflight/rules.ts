@@ -12,6 +12,7 @@ import type { Facts, Rule } from './facts.ts';
 import { indexesRule } from './indexes.ts';
 import { loginsRule } from './logins.ts';
 import { replicaModulesRule, unknownModulesRule } from './modules.ts';
+import { setupRule } from './newcomers.ts';
 import { readableRule } from './readable.ts';
 import { largeKeysRule } from './request-size.ts';
 import { resilienceRule } from './resilience.ts';
@@ -19,7 +20,7 @@ import { rightsRule } from './rights.ts';
 import { estimateMemory, roomRule } from './room.ts';
 import { serverBugsRule } from './server-bugs.ts';
 import { masterauthRule, replicasRule, writesRule } from './serving.ts';
-import { savedRule, settingRule } from './settings.ts';
+import { rewriteRule, savedRule, settingRule } from './settings.ts';
 
 const rules: readonly Rule[] = [
   rightsRule,
@@ -35,11 +36,13 @@ const rules: readonly Rule[] = [
   functionsRule,
   indexesRule,
   usersRule,
+  setupRule,
   replicasRule,
   masterauthRule,
   settingRule,
   loginsRule,
   savedRule,
+  rewriteRule,
   resilienceRule,
   copiesRule,
   connectionsRule,

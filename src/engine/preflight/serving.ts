@@ -18,6 +18,7 @@ import {
   type Rule,
   type Server,
 } from './facts.ts';
+import { setupFor } from './newcomers.ts';
 
 export const writesRule: Rule = {
   name: 'writes',
@@ -120,8 +121,9 @@ export const replicasRule: Rule = {
 export const masterauthRule: Rule = {
   name: 'masterauth',
   holds: 'New replicas have a password for their masters.',
-  judge({ flows }) {
+  judge({ flows, plan }) {
     const objections = flows
+      .filter(({ target }) => !setupFor(target.id, plan)?.settings.includes('masterauth'))
       .filter(({ way }) => way === 'replicate' || way === 'take-over')
       .filter(({ source, target }) => source?.hasPassword === true && target.lacksMasterauth)
       .map(

@@ -190,3 +190,9 @@ export const savedRule: Rule = {
     }));
   },
 };
+
+export const rewriteRule: Rule = {
+  name: 'rewrite',
+  holds: 'CONFIG REWRITE writes files that load.',
+  judge: ({ rewriteRisks = [] }) => (rewriteRisks.length === 0 ? undefined : rewriteRisks),
+};

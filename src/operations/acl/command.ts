@@ -2,7 +2,7 @@
 import { string as argument } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { planFlags } from '../../cli/flags.ts';
+import { planFlags, skipFlags } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { clusterOf } from '../../cli/seeds.ts';
 import { refuseFlagsOf, wrongWords } from '../../cli/words.ts';
@@ -13,6 +13,7 @@ const syncFlags = {
   from: string({ summary: 'The node whose users are right: its address or ID.', helpValue: 'NODE' }),
   prune: boolean({ summary: 'Delete the users that this node lacks.' }),
   rewrite: boolean({ summary: 'Also save the configuration file of each node.' }),
+  ...skipFlags,
   'dry-run': planFlags['dry-run'],
   plan: planFlags.plan,
 };
@@ -42,11 +43,11 @@ export class AclCommand extends TribCommand {
       const runner = new Runner(await this.readingSession(flags, words), { output: diffOutput });
       return runner.run(aclDiff(runner.options));
     }
-    const { from, prune, rewrite } = flags;
+    const { from, prune, rewrite, 'skip-unreachable': skipUnreachable } = flags;
     if (!from) throw wrongWords('Missing --from NODE, the node whose users are right.', AclCommand.usage);
     const cluster = await clusterOf(words, { nodes: [from] });
     const question = 'Do you want to change these users?';
     const runner = new Runner(await this.session(flags, cluster), { output, flags, question });
-    await runner.run(aclSync({ ...runner.options, from, prune, rewrite }));
+    await runner.run(aclSync({ ...runner.options, from, prune, rewrite, skipUnreachable }));
   }
 }

@@ -1,18 +1,22 @@
 /** Compares the ACL users of all nodes, and copies those of one node to the others. */
+
+import { seedsOf } from '../../cluster/remedy.ts';
 import type { Setup } from '../../cluster/setup.ts';
 import { diffUsers, namesIn } from '../../cluster/setup-diff.ts';
 import { nameOfNode } from '../../cluster/topology.ts';
 import { finishedWithoutMoves, note, type TribEvent, unchanged } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { advice } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { withContext } from '../../engine/with-context.ts';
+import { membersOf, withContext } from '../../engine/with-context.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
 import { partsForUsers, requireSetups, surveySetups } from '../../survey/setups.ts';
 import { survey } from '../../survey/survey.ts';
+import { leftOut, type OutageOptions, refuseDenied } from '../config/outage.ts';
 import { planAclSync, type UsersRequest } from './plan.ts';
 
-export interface AclSyncOptions extends SeededOptions, UsersRequest {
+export interface AclSyncOptions extends SeededOptions, UsersRequest, OutageOptions {
   /** The node whose users are copied: its address, its ID or the start of that. */
   readonly from: string;
 }
@@ -20,21 +24,30 @@ export interface AclSyncOptions extends SeededOptions, UsersRequest {
 /** Ends with a "finished" event; `ok` if every node answers and no user differs. */
 export function aclDiff(options: SeededOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* ({ pool, elapsedMs }) {
-    const { nodes } = await survey(pool, options.seeds);
-    const { setups, unknown } = await surveySetups(pool, nodes, { users: true, categories: true });
+    const { nodes } = await survey(pool, options.seeds, { reportDenied: true });
+    const { setups, unknown } = await surveySetups(pool, nodes, {
+      users: true,
+      categories: true,
+      optional: ['categories'],
+    });
     const differences = diffUsers(setups);
     yield { type: 'users-compared', compared: setups.length, differences, unknown };
+    refuseDenied(nodes);
     yield finishedWithoutMoves('acl-diff', differences.length + unknown.length === 0, elapsedMs());
   });
 }
 
 /** Ends with a "finished" event, without `ok` if a node has refused and the changes were undone. Throws a TribError. */
 export function aclSync(options: AclSyncOptions): AsyncGenerator<TribEvent, void> {
-  return withContext(options, async function* (context) {
-    const topology = await survey(context.pool, options.seeds);
+  const client = { ...options.client, createsUsers: true };
+  return withContext({ ...membersOf(options), client }, async function* (context) {
+    const topology = await survey(context.pool, options.seeds, { reportDenied: true });
     yield { type: 'surveyed', topology };
     const from = await nodeNamed(context.pool, topology, options.from);
-    const setups = await requireSetups(context.pool, topology.nodes, partsForUsers);
+    const reached = topology.nodes.filter(
+      ({ id, view }) => view !== undefined || id === from.id || !options.skipUnreachable,
+    );
+    const setups = await requireSetups(context.pool, reached, partsForUsers);
     const source = setups.find(({ node }) => node.id === from.id) as Setup;
     const kept = options.prune ? [] : namesIn(setups, 'users').filter((name) => !source.users.has(name));
     if (kept.length > 0)
@@ -42,8 +55,15 @@ export function aclSync(options: AclSyncOptions): AsyncGenerator<TribEvent, void
         `${nameOfNode(from)} lacks the ${listOf('user', kept)}, which other nodes keep unless you add --prune.`,
       );
     const plan = planAclSync(topology, setups, source, options);
-    if (plan.steps.length > 0) yield yield* runPlan(plan, topology, context);
-    else
-      yield* unchanged('acl-sync', `Every node has the users of ${nameOfNode(from)}.`, context.elapsedMs());
+    const finished = plan.steps.length > 0 ? yield* runPlan(plan, topology, context) : undefined;
+    const flags = (['prune', 'rewrite'] as const).flatMap((flag) => (options[flag] ? `--${flag}` : []));
+    if (finished?.ok !== false)
+      yield* leftOut(
+        topology.nodes,
+        advice`trib acl sync ${seedsOf(topology)} --from ${nameOfNode(from)} ${flags}`,
+      );
+    const every = reached.length < topology.nodes.length ? 'Every other node' : 'Every node';
+    if (finished !== undefined) yield finished;
+    else yield* unchanged('acl-sync', `${every} has the users of ${nameOfNode(from)}.`, context.elapsedMs());
   });
 }

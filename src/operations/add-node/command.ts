@@ -2,7 +2,7 @@
 
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { consentGiven, planFlags, waitForNodesFlags } from '../../cli/flags.ts';
+import { consentGiven, copySetupFlags, planFlags, waitForNodesFlags } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { impliedCluster, isProfileName, type NamedCluster, takeCluster } from '../../cli/seeds.ts';
 import { writeHeadline } from '../../cli/session.ts';
@@ -38,6 +38,7 @@ export class AddNode extends TribCommand {
     'if-not-exists': boolean({
       summary: 'Succeed if the node is a member already, and finish adding it if needed.',
     }),
+    ...copySetupFlags,
     ...waitForNodesFlags,
     ...planFlags,
     yes: consentGiven,
@@ -49,7 +50,7 @@ export class AddNode extends TribCommand {
     const session = await this.session(flags, cluster, { newNodes: [newNode] });
     const [seed = newNode] = cluster.seeds;
     writeHeadline(session, `Adding node ${formatAddress(newNode)} to cluster ${formatAddress(seed)}`);
-    // Never asks, as redis-cli: existing data is not touched.
+    // Asks for no approval, as redis-cli: existing data is not touched.
     const runner = new Runner(session, { output, flags });
     await runner.run(
       addNode({

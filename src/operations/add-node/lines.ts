@@ -1,7 +1,7 @@
 /** Output of `trib add-node`; pipes get redis-cli's lines. Source: redis-cli.c clusterManagerCommandAddNode. */
 
 import type { Output } from '../../cli/views/output.ts';
-import { stepsOf } from '../../plan/steps/kinds.ts';
+import { describeStep, stepsOf } from '../../plan/steps/kinds.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 
 export const output: Output = {
@@ -36,7 +36,8 @@ export const output: Output = {
       if (join === undefined) return { heading: 'Add a node to the cluster', steps: 'always' };
       const master = stepsOf(steps, 'replicate')[0]?.master;
       const role = master === undefined ? 'master without slots' : `replica of ${nameOfRef(master)}`;
-      return { heading: `Add ${nameOfRef(join.node)} to the cluster as a ${role}` };
+      const notes = stepsOf(steps, 'copy-setup').map((step) => `First ${describeStep(step)}.`);
+      return { heading: `Add ${nameOfRef(join.node)} to the cluster as a ${role}`, notes };
     },
     ending(_, steps) {
       const join = stepsOf(steps, 'join')[0];

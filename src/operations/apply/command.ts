@@ -5,7 +5,9 @@ import { TribCommand } from '../../cli/base-command.ts';
 import type { Others } from '../../cli/connection.ts';
 import {
   type ChangeFlags,
+  copySetupFlags,
   dataLossFlags,
+  downtimeFlags,
   type FlagsOf,
   guardFlags,
   planFlags,
@@ -52,6 +54,8 @@ export class Apply extends TribCommand {
   static override flags = {
     prune: boolean({ summary: 'Remove nodes that are not in the topology file.' }),
     'allow-few-masters': boolean({ summary: 'Allow a new cluster with one or two masters.' }),
+    ...copySetupFlags,
+    ...downtimeFlags,
     ...moveFlags,
     ...guardFlags,
     ...dataLossFlags,

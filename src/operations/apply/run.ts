@@ -32,7 +32,9 @@ export interface ApplyOptions extends OperationOptions, WaitForNodesOptions {
 /** Ends with a "finished" event. Throws a TribError ("unsafe") before any change if the plan is stale. */
 export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
   const login = loginDuring(stepsOf(options.plan.steps, 'set-config')[0]?.name, options.secretValue, options);
-  return withContext({ ...membersOf(options), ...login }, async function* (context) {
+  const createsUsers = options.plan.steps.some(({ kind }) => kind === 'copy-users' || kind === 'copy-setup');
+  const client = { ...options.client, ...(createsUsers && { createsUsers }) };
+  return withContext({ ...membersOf(options), client, ...login }, async function* (context) {
     const { plan: saved, seeds = [] } = options;
     await waitForNodes(seeds.length > 0 ? seeds : nodesInPlan(saved).map(({ address }) => address), context);
     const located = await relocated(saved, seeds, context.pool);

@@ -2,7 +2,7 @@
 import { string } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { evictionFlags, planFlags } from '../../cli/flags.ts';
+import { evictionFlags, planFlags, skipFlags } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { takeCluster } from '../../cli/seeds.ts';
 import { refuseFlagsOf, wrongWords } from '../../cli/words.ts';
@@ -19,6 +19,7 @@ const setFlags = {
     helpGroup: 'SAFETY',
   }),
   ...evictionFlags,
+  ...skipFlags,
   'dry-run': planFlags['dry-run'],
   plan: planFlags.plan,
 };
@@ -78,7 +79,7 @@ export class ConfigCommand extends TribCommand {
       flags,
       question,
     });
-    const request = { name, value, only, rewrite: flags.rewrite, allowDowntime: flags['allow-downtime'] };
+    const request = { name, value, only, rewrite: flags.rewrite, skipUnreachable: flags['skip-unreachable'] };
     await runner.run(configSet({ ...runner.options, ...request }));
   }
 }

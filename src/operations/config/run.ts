@@ -1,9 +1,11 @@
 /** Compares the settings of all nodes, and changes one everywhere. */
 
+import { seedsOf } from '../../cluster/remedy.ts';
 import { diffSettings } from '../../cluster/setup-diff.ts';
 import type { ClusterNode, Topology } from '../../cluster/topology.ts';
 import { finishedWithoutMoves, type TribEvent, unchanged } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { membersOf, withContext } from '../../engine/with-context.ts';
@@ -11,18 +13,24 @@ import { canonicalName, isSecretSetting } from '../../protocol/text/directives.t
 import { partsForSetting, requireSetups, surveySetups } from '../../survey/setups.ts';
 import { survey } from '../../survey/survey.ts';
 import { loginDuring } from './next-password.ts';
+import { leftOut, type OutageOptions, refuseDenied } from './outage.ts';
 import { planSetConfig, type SettingRequest } from './plan.ts';
 
 export interface ConfigDiffOptions extends SeededOptions, Pick<SettingRequest, 'only'> {}
-export interface ConfigSetOptions extends SeededOptions, SettingRequest {}
+export interface ConfigSetOptions extends SeededOptions, SettingRequest, OutageOptions {}
 
 /** Ends with a "finished" event; `ok` if every node answers and no setting differs. */
 export function configDiff(options: ConfigDiffOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* ({ pool, elapsedMs }) {
-    const nodes = chosen(await survey(pool, options.seeds), options);
-    const { setups, unknown } = await surveySetups(pool, nodes, { settings: ['*'] });
+    const nodes = chosen(await survey(pool, options.seeds, { reportDenied: true }), options);
+    const { setups, unknown } = await surveySetups(pool, nodes, {
+      settings: ['*'],
+      users: true,
+      optional: ['users'],
+    });
     const differences = diffSettings(setups);
     yield { type: 'settings-compared', compared: setups.length, differences, unknown };
+    refuseDenied(nodes);
     yield finishedWithoutMoves('config-diff', differences.length + unknown.length === 0, elapsedMs());
   });
 }
@@ -33,17 +41,36 @@ export function configSet(options: ConfigSetOptions): AsyncGenerator<TribEvent, 
   const secretValue = isSecretSetting(name) ? options.value : undefined;
   const all = { ...membersOf(options), ...loginDuring(name, secretValue, options), secretValue };
   return withContext(all, async function* (context) {
-    const topology = await survey(context.pool, options.seeds);
+    const topology = await survey(context.pool, options.seeds, { reportDenied: true });
     yield { type: 'surveyed', topology };
-    const setups = await requireSetups(context.pool, chosen(topology, options), partsForSetting(name));
-    const plan = planSetConfig(topology, setups, options);
-    if (plan.steps.length > 0) yield yield* runPlan(plan, topology, context);
+    const nodes = chosen(topology, options);
+    const reached = nodes.filter(({ view }) => view !== undefined || !options.skipUnreachable);
+    if (reached.length === 0) throw new TribError('unsafe', `None of the ${options.only} answers.`);
+    const plan = planSetConfig(
+      topology,
+      await requireSetups(context.pool, reached, partsForSetting(name)),
+      options,
+    );
+    const finished = plan.steps.length > 0 ? yield* runPlan(plan, topology, context) : undefined;
+    const words = [
+      name,
+      ...(secretValue ? [] : [options.value]),
+      ...(options.only ? [`--${options.only}`] : []),
+      ...(options.rewrite ? ['--rewrite'] : []),
+    ];
+    const login = name === 'requirepass' ? 'log in with the old password, and run ' : '';
+    if (finished?.ok !== false)
+      yield* leftOut(nodes, `${login}${advice`trib config set ${seedsOf(topology)} ${words}`}`);
+    if (finished !== undefined) yield finished;
     else yield* unchanged('config-set', `${name} has that value already.`, context.elapsedMs());
   });
 }
 
 function chosen({ nodes }: Topology, { only }: ConfigDiffOptions): ClusterNode[] {
-  const found = nodes.filter(({ role }) => only === undefined || only === `${role}s`);
+  // A master that has failed and lost its slots returns as a replica.
+  const roleOf = ({ role, view, slotCount }: ClusterNode) =>
+    view === undefined && slotCount === 0 ? 'replica' : role;
+  const found = nodes.filter((node) => only === undefined || only === `${roleOf(node)}s`);
   if (found.length === 0) throw new TribError('usage', `The cluster has no ${only}.`);
   return found;
 }

@@ -1,7 +1,7 @@
 /** `trib replace-node`: replaces a node with a new one. */
 
 import { TribCommand } from '../../cli/base-command.ts';
-import { dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
+import { copySetupFlags, dataLossFlags, downtimeFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { takeCluster } from '../../cli/seeds.ts';
 import { refuseMore, wrongWords } from '../../cli/words.ts';
@@ -19,7 +19,13 @@ export class ReplaceNode extends TribCommand {
     '<%= config.bin %> replace-node 127.0.0.1:7000 8f30 127.0.0.1:7010',
     '<%= config.bin %> replace-node 127.0.0.1:7000 127.0.0.1:7002 127.0.0.1:7010 --yes',
   ];
-  static override flags = { ...evictionFlags, ...dataLossFlags, ...planFlags };
+  static override flags = {
+    ...copySetupFlags,
+    ...downtimeFlags,
+    ...evictionFlags,
+    ...dataLossFlags,
+    ...planFlags,
+  };
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(ReplaceNode);

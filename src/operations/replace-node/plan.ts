@@ -33,7 +33,8 @@ export function planReplaceNode(
   refuseNewcomer(topology, newcomer);
   const members = answeringNodes(topology).map(refTo);
   const node = refTo(newcomer.node);
-  const staying = [...othersThatAnswer(topology, old).map(refTo), node];
+  const isOnly = topology.nodes.length === 1;
+  const staying = isOnly ? [node] : [...othersThatAnswer(topology, old).map(refTo), node];
   const joining: Step = { kind: 'join', node, members };
   const around = (allow: boolean): Step[] =>
     canPin && wouldMigrate(topology, old)
@@ -51,7 +52,7 @@ export function planReplaceNode(
     ...leavingSteps(topology, old, newcomer.node),
     ...around(true),
   ];
-  return plainPlan('replace-node', seedBeside(topology, old), steps);
+  return plainPlan('replace-node', isOnly ? topology.seed : seedBeside(topology, old), steps);
 }
 
 /** With the new node the shard has a spare replica, which the cluster gives to a master that has none. */

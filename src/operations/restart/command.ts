@@ -45,6 +45,6 @@ export class Restart extends TribCommand {
       flags,
       question: 'Do you want to restart these nodes?',
     });
-    await runner.run(restart({ ...runner.options, ...means, allowDowntime: flags['allow-downtime'] }));
+    await runner.run(restart({ ...runner.options, ...means }));
   }
 }

@@ -5,7 +5,14 @@ import { Asker } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { type Access, accessOf } from '../../cli/connection.ts';
 import { approvesAll } from '../../cli/environment.ts';
-import { type ChangeFlags, changeFlags, dataLossFlags, guardFlags } from '../../cli/flags.ts';
+import {
+  type ChangeFlags,
+  changeFlags,
+  copySetupFlags,
+  dataLossFlags,
+  downtimeFlags,
+  guardFlags,
+} from '../../cli/flags.ts';
 import { Journal, type Unfinished } from '../../cli/journal.ts';
 import { restartFlags } from '../../cli/restart-flags.ts';
 import { impliedCluster, noCluster, parseCluster } from '../../cli/seeds.ts';
@@ -47,6 +54,8 @@ export class Resume extends TribCommand {
     '<%= config.bin %> resume 127.0.0.1:7000 --forget',
   ];
   static override flags = {
+    ...copySetupFlags,
+    ...downtimeFlags,
     ...guardFlags,
     ...dataLossFlags,
     ...changeFlags,

@@ -7,6 +7,7 @@ import { assignSlotsKind } from './assign-slots.ts';
 import { cancelMigrationKind } from './cancel-migration.ts';
 import { announceSlotsKind, dropClaimKind, takeSlotsKind } from './claims.ts';
 import { copyFunctionsKind, copyLibrariesKind } from './copy-functions.ts';
+import { copySetupKind } from './copy-setup.ts';
 import { copyUsersKind } from './copy-users.ts';
 import { deleteKeysKind } from './delete-keys.ts';
 import { failoverKind, takeOverKind } from './failover.ts';
@@ -65,6 +66,7 @@ export const stepKinds = {
   'fail-back': failBackKind,
   'set-config': setConfigKind,
   'copy-users': copyUsersKind,
+  'copy-setup': copySetupKind,
   'set-node-timeout': setNodeTimeoutKind,
   'wait-replica-sync': waitReplicaSyncKind,
   'open-slots': openSlotsKind,

@@ -1,7 +1,7 @@
 /** Plans the step that changes one setting on several nodes, or on none. */
 import * as v from 'valibot';
 import { groupBy } from '../../core/collections.ts';
-import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { idsOf, type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
 import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 export interface SetConfig {
@@ -41,8 +41,7 @@ export const setConfigKind: StepKind<SetConfig> = {
   },
   needs: nodesOf,
   rights: (step) => on(nodesOf(step), 'config|set', ...(step.rewrite ? ['config|rewrite'] : [])),
-  // No claim: a running move may need a larger maxmemory or buffer.
-  changes: none,
+  changes: (step) => idsOf(nodesOf(step)),
   ...leavesNoTrace,
   ...keepsKeysAndRoles,
   runs: 'alone',

@@ -40,15 +40,15 @@ const patterns = {
 };
 
 export type UserPart = keyof typeof patterns;
-const parts = Object.keys(patterns) as UserPart[];
+export const userParts = Object.keys(patterns) as UserPart[];
 
 export function rulesAbout(part: UserPart, rules: Rules): string[] {
-  return rules.filter((rule) => parts.find((each) => patterns[each].test(rule)) === part);
+  return rules.filter((rule) => userParts.find((each) => patterns[each].test(rule)) === part);
 }
 
 /** The parts in which two users would differ on a server with these categories. */
 export function differingParts(a: Rules, b: Rules, categories: Categories): UserPart[] {
-  return parts.filter((part) => {
+  return userParts.filter((part) => {
     const [left, right] = [rulesAbout(part, a), rulesAbout(part, b)];
     if (left.join(' ') === right.join(' ')) return false;
     if (part === 'commands') return !allowSameCommands(left, right, categories);
@@ -68,13 +68,56 @@ function rulesIn(selector: string): Rules {
 }
 
 function allowSameCommands(a: Rules, b: Rules, categories: Categories): boolean {
-  const known = [...categories.values()].flatMap((commands) => [...commands]);
-  const containers = new Set(known.filter((name) => name.includes('|')).map(parentOf));
+  const containers = new Set(
+    commandsIn(categories)
+      .filter((name) => name.includes('|'))
+      .map(parentOf),
+  );
   // "@all" stands for the commands of modules that are loaded later, and an unknown category for its commands.
   const named = [...a, ...b].map((rule) => rule.slice(1)).filter((name) => !categories.has(name));
-  return [...new Set([...known, ...named])].every(
+  return [...new Set([...commandsIn(categories), ...named])].every(
     (name) => containers.has(name) || allows(a, name, categories) === allows(b, name, categories),
   );
+}
+
+type UserOn = readonly [Rules, Categories];
+
+/** For two releases, each of which reads its own rules. */
+export function allowSameSharedCommands([a, ofA]: UserOn, [b, ofB]: UserOn): boolean {
+  const [onA, onB] = [commandsIn(ofA), commandsIn(ofB)];
+  const named = rulesAbout('commands', [...a, ...b])
+    .map((rule) => rule.slice(1))
+    .filter((name) => !ofA.has(name) && !ofB.has(name) && !onA.includes(name) && !onB.includes(name));
+  const categoriesOf = (name: string, all: Categories) =>
+    String([...all.keys()].filter((each) => all.get(each)?.has(name)).sort());
+  const answers = (name: string, rules: Rules, categories: Categories, all: readonly string[]): boolean[] => {
+    const subcommands = all.filter((other) => other.startsWith(`${name}|`));
+    return (subcommands.length > 0 ? subcommands : [name]).map((each) => allows(rules, each, categories));
+  };
+  return (
+    onA.length > 0 &&
+    onB.length > 0 &&
+    [...onA.filter((name) => onB.includes(name)), ...named].every((name) => {
+      // Before Redis 7.0, categories have whole commands, so the same rules can allow only some subcommands later.
+      if (answers(name, a, ofA, onA).some((answer) => answers(name, b, ofB, onB).includes(answer)))
+        return true;
+      const hasMoved = categoriesOf(name, ofA) !== categoriesOf(name, ofB);
+      return hasMoved && [ofA, ofB].some((each) => allows(a, name, each) === allows(b, name, each));
+    })
+  );
+}
+
+export function commandsIn(categories: Categories): string[] {
+  return [...new Set([...categories.values()].flatMap((commands) => [...commands]))];
+}
+
+/** Leaves out the rules about commands that only the source has, which the target would refuse. */
+export function withoutLacking(rules: Rules, source: Categories, target: Categories): Rules {
+  const present = new Set(commandsIn(target).map(parentOf));
+  const lacking = new Set(
+    commandsIn(source).filter((name) => present.size > 0 && !present.has(parentOf(name))),
+  );
+  return rules.filter((rule) => !patterns.commands.test(rule) || !lacking.has(rule.slice(1)));
 }
 
 function parentOf(command: string): string {

@@ -4,6 +4,7 @@ export interface ListedClient {
   readonly id: string;
   readonly address: string;
   readonly name: string;
+  readonly user: string;
   /** Since its last command. */
   readonly idleSeconds: number;
   /** Its last command in lower case; from Redis 7.0 on with the subcommand: "cluster|setslot". */
@@ -26,6 +27,7 @@ export function parseClients(text: string): ListedClient[] {
         id,
         address: fields.get('addr') ?? '',
         name: fields.get('name') ?? '',
+        user: fields.get('user') ?? 'default',
         idleSeconds: Number(fields.get('idle')),
         command,
         isBlocked: fields.get('flags')?.includes('b') === true,

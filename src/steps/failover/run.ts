@@ -25,6 +25,7 @@ import { hasBug } from '../../protocol/text/releases.ts';
 import { isMasterAlready, isMasterAway, versionFrom } from '../../protocol/text/server-replies.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
+import { untilAppendOnlyFile } from '../append-only-file.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';
@@ -63,6 +64,8 @@ export async function takeOver(
   try {
     await replicate({ kind: 'replicate', node, master, formerMasterId: '' }, context);
     await waitReplicaSync({ kind: 'wait-replica-sync', replica: node, master }, context);
+    // Until then, a crash of the new master would leave its shard empty.
+    await untilAppendOnlyFile(node, context);
     // A bundled node that is alone does not count as a minority.
     if (!before.isBundled) await untilRejoinDelayEnds(node, joinedMs, context);
     return await failover({ kind: 'failover', replica: node, master, way: 'manual' }, context);

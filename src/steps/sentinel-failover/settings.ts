@@ -8,6 +8,7 @@ import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { whyNoRewrite } from '../../protocol/text/server-bugs.ts';
 import { hasNoConfigFile } from '../../protocol/text/server-replies.ts';
+import { askRewriteRisk } from '../../survey/rewrite-risk.ts';
 import { restoreDirective, setDirective } from '../temporary-settings.ts';
 
 interface Change {
@@ -53,6 +54,8 @@ export async function rewriteConfig(server: Peer, outdated: string, { pool, emit
   try {
     const client = pool.at(server);
     const harm = whyNoRewrite(await client.info('server'));
+    const risk = await askRewriteRisk(client);
+    if (risk?.outcome === 'warning') emit(warning(`${risk.message} ${risk.remedy}`));
     if (harm === undefined) await client.call(['CONFIG', 'REWRITE'], { repeatable: true });
     else warn(`${harm}.`);
   } catch (error) {

@@ -1,9 +1,12 @@
 /** Changes settings or users on several nodes, undoes all changes if one fails, and saves them otherwise. */
 import { asFailure, type Command, ReplyError, refusal } from '../../client/command.ts';
+import { authenticate } from '../../client/login.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { Context } from '../../context/context.ts';
+import { uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
+import { untilAppendOnlyFile } from '../append-only-file.ts';
 
 export interface Change {
   readonly node: Peer;
@@ -12,6 +15,10 @@ export interface Change {
   readonly undo: readonly Command[];
   /** An earlier run has made it. */
   readonly isMade?: boolean;
+  /** It can take the rights of a connection that is not logged in, so that logs in again afterwards. */
+  readonly logsIn?: boolean;
+  /** It starts a fork, which must end before the next node has one. */
+  readonly startsAppendOnlyFile?: boolean;
 }
 
 /**
@@ -21,7 +28,7 @@ export interface Change {
 export async function changeAllOrNone(changes: readonly Change[], context: Context): Promise<boolean> {
   const made = changes.filter(({ isMade }) => isMade);
   for (const change of changes.filter(({ isMade }) => !isMade)) {
-    const failure = await send(change.node, [change.command], context);
+    const failure = (await send(change.node, [change.command], context)) ?? (await complete(change, context));
     // A command without a reply may have been executed.
     if (failure?.isRefusal !== true) made.push(change);
     if (failure === undefined) continue;
@@ -29,6 +36,20 @@ export async function changeAllOrNone(changes: readonly Change[], context: Conte
     return false;
   }
   return true;
+}
+
+async function complete(
+  { node, logsIn, startsAppendOnlyFile }: Omit<Change, 'command' | 'undo'>,
+  context: Context,
+) {
+  const { pool } = context;
+  try {
+    if (logsIn) await authenticate(await pool.at(node).connect(), pool.options, pool.options.replyTimeoutMs);
+    if (startsAppendOnlyFile) await untilAppendOnlyFile(node, uninterruptible(context));
+    return undefined;
+  } catch (error) {
+    return { isRefusal: false, reason: asFailure(error).message };
+  }
 }
 
 /** Reports the failure of `culprit`. Throws a TribError if a change remains. */
@@ -58,7 +79,11 @@ export async function saveAll(
   saves: readonly Pick<Change, 'node' | 'command'>[],
   context: Context,
 ): Promise<void> {
-  const failures = await Promise.all(saves.map(({ node, command }) => send(node, [command], context)));
+  // An earlier run, or somebody else, may have just switched appendonly on.
+  const save = async ({ node, command }: (typeof saves)[number]) =>
+    (await complete({ node, startsAppendOnlyFile: command[0] === 'CONFIG' }, context)) ??
+    send(node, [command], context);
+  const failures = await Promise.all(saves.map(save));
   const reasons = failures.flatMap((failure) => failure?.reason ?? []);
   if (reasons.length === 0) return;
   throw new TribError('failed', reasons.join('\n'), {

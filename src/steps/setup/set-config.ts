@@ -74,13 +74,18 @@ function getCommand({ settings }: Setup, name: string): Command {
 }
 
 /** Without `value`: restores the present one. */
-function setCommand({ settings }: Setup, name: string, value?: string): Command {
+function setCommand({ settings }: Setup, name: string, value?: string | Buffer): Command {
   const own = settings.get(name);
   return ['CONFIG', 'SET', own?.name ?? name, value ?? own?.value ?? ''];
 }
 
-function changeOf(setup: Setup, name: string, value: string): Change {
-  return { node: setup.node, command: setCommand(setup, name, value), undo: [setCommand(setup, name)] };
+export function changeOf(setup: Setup, name: string, value: string | Buffer | undefined): Change {
+  return {
+    node: setup.node,
+    command: setCommand(setup, name, value),
+    undo: [setCommand(setup, name)],
+    startsAppendOnlyFile: name === 'appendonly',
+  };
 }
 
 /**

@@ -12,6 +12,7 @@ import { hasTrait } from '../../protocol/text/releases.ts';
 import { whyNoRewrite } from '../../protocol/text/server-bugs.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { configGets } from '../../survey/ask-settings.ts';
+import { askRewriteRisk } from '../../survey/rewrite-risk.ts';
 
 export const lockOptions = { timeoutMs: 1000 };
 export const unpause = ['CLIENT', 'UNPAUSE'];
@@ -91,15 +92,16 @@ export class Release {
     if (mayBePaused && hasTrait(versionOf(info), 'pauses-writes')) await client.callOrFail(unpause, options);
   }
 
-  /** Returns a warning for each file that may still have the lock. */
+  /** Returns a warning for each file that may still have the lock, or may not load. */
   async save(): Promise<string[]> {
     const saving = [...this.#released].map(async ([client, { file, changes }]) => {
       if (file === undefined) return [];
       try {
         const harm = whyNoRewrite(await client.info('server'));
         if (harm !== undefined) throw new TribError('unsafe', `${harm}.`);
+        const risk = await askRewriteRisk(client);
         await client.callOrFail(rewrite);
-        return [];
+        return risk?.outcome === 'warning' ? `${risk.message} ${risk.remedy}` : [];
       } catch (error) {
         if (!(error instanceof TribError)) throw error;
         return `${formatAddress(client.address)} may refuse writes again after a restart, because its configuration file could not be rewritten. If ${file} has a min-replicas-to-write of a million or more, set ${changes} there. ${error.message}`;

@@ -229,7 +229,7 @@ const membership: readonly Row[] = [
   row(
     'replace-node',
     0,
-    line(`replace-node CLUSTER #2 #${replacement} --yes`, hasRole(replacement, 'master')),
+    line(`replace-node CLUSTER #2 #${replacement} --copy-setup --yes`, hasRole(replacement, 'master')),
   ),
   row(
     'del-node --drain',

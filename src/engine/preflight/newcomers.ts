@@ -1,0 +1,115 @@
+/** Checks that a node which joins has the users and settings that applications rely on, and plans copying them. Pure. */
+
+import { isOpen, settingOf } from '../../cluster/setup.ts';
+import { diffSettings } from '../../cluster/setup-diff.ts';
+import { listOf } from '../../core/counted.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { CopySetup } from '../../plan/steps/copy-setup.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import { shownValue } from '../../plan/steps/set-config.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { isSecretSetting } from '../../protocol/text/directives.ts';
+import { type Facts, forEach, type NewcomerFacts, type Objection, type Rule } from './facts.ts';
+import { changedRights } from './logins.ts';
+
+/** They decide about persistence, memory, replication and failovers, or applications need them. */
+const copiedSettings = [
+  /^(?:save|appendonly|appendfsync|auto-aof-rewrite-.*|stop-writes-on-bgsave-error)$/,
+  /^maxmemory(?:-policy|-samples|-clients)?$/,
+  /^(?:master(?:user|auth)|min-replicas-.*|replica-serve-stale-data|client-output-buffer-limit)$/,
+  /^repl-(?:backlog-size|backlog-ttl|timeout|ping-replica-period)$/,
+  /^cluster-(?:node-timeout|require-full-coverage|allow-reads-when-down|migration-barrier|replica-validity-factor)$/,
+  /^notify-keyspace-events$/,
+];
+
+const remedy = 'To copy them before it joins, add --copy-setup.';
+
+/** Users that the node has were made on purpose, except for the open default user of every new server. */
+export function differencesOf({ model, setup }: NewcomerFacts): CopySetup {
+  const isFresh = (name: string) => name === 'default' && isOpen(setup, name) && !isOpen(model, name);
+  const users = setup.denied.includes('users')
+    ? []
+    : [...model.users.keys()].filter((name) => !setup.users.has(name) || isFresh(name));
+  const isCopied = (name: string) =>
+    copiedSettings.some((pattern) => pattern.test(name)) ||
+    (name === 'requirepass' && users.includes('default'));
+  const settings = diffSettings([model, setup]).flatMap(({ name }) => (isCopied(name) ? name : []));
+  return { kind: 'copy-setup', source: model.node, target: setup.node, users, settings };
+}
+
+/** The steps that the plan lacks. */
+export function setupSteps({ newcomers = [], plan }: Facts): CopySetup[] {
+  return newcomers
+    .map(differencesOf)
+    .filter(
+      ({ target, users, settings }) => users.length + settings.length > 0 && !setupFor(target.id, plan),
+    );
+}
+
+export function setupFor(id: string, { steps }: Plan): CopySetup | undefined {
+  return stepsOf(steps, 'copy-setup').find(({ target }) => target.id === id);
+}
+
+export const setupRule: Rule = {
+  name: 'setup',
+  holds: 'The new nodes have the users and settings of the cluster, or the plan copies them.',
+  judge: (facts) =>
+    forEach(facts.newcomers ?? [], (newcomer) => {
+      const step = setupFor(newcomer.setup.node.id, facts.plan);
+      if (step === undefined)
+        return [...lackingUsers(newcomer, facts), ...otherSettings(newcomer), ...unread(newcomer, facts)];
+      return [
+        ...step.users.flatMap((user) => changedRights(user, newcomer.model, newcomer.setup)),
+        ...uncopied(newcomer, step),
+        ...unread(newcomer, facts),
+      ];
+    }),
+};
+
+function lackingUsers(newcomer: NewcomerFacts, { flows, options }: Facts): Objection[] {
+  const { source, target, users } = differencesOf(newcomer);
+  const lacking = users.filter(
+    (name) => name === 'default' || newcomer.model.users.get(name)?.includes('on'),
+  );
+  if (lacking.length === 0) return [];
+  const message = `${nameOfRef(target)} lacks the ${listOf('ACL user', lacking)} of ${nameOfRef(source)}.`;
+  const willServe = flows.some(({ way, target: { id } }) => id === target.id && way !== 'replicate');
+  const inUse = lacking.filter((name) => newcomer.usersInUse.has(name));
+  if (!willServe || inUse.length === 0 || options.allowDowntime)
+    return [{ outcome: 'warning', message, remedy }];
+  return [
+    {
+      outcome: 'refused',
+      message: `${message} It would refuse the clients that are logged in as ${inUse.join(', ')}.`,
+      remedy: `${remedy} To lock these clients out, add --allow-downtime.`,
+    },
+  ];
+}
+
+function otherSettings(newcomer: NewcomerFacts): Objection[] {
+  const { model, setup } = newcomer;
+  const texts = differencesOf(newcomer).settings.map((name) =>
+    isSecretSetting(name)
+      ? name
+      : `${name} ${shownValue(settingOf(setup, name))} instead of ${shownValue(settingOf(model, name))}`,
+  );
+  const message = `${nameOfRef(setup.node)} has other settings than ${nameOfRef(model.node)}: ${texts.join('; ')}.`;
+  return texts.length === 0 ? [] : [{ outcome: 'warning', message, remedy }];
+}
+
+function uncopied({ model, setup }: NewcomerFacts, { settings }: CopySetup): Objection[] {
+  const names = diffSettings([model, setup]).flatMap(({ name }) => (settings.includes(name) ? [] : name));
+  const message = `${nameOfRef(setup.node)} also differs from ${nameOfRef(model.node)} in the ${listOf('setting', names)}, which trib does not copy.`;
+  return names.length === 0 ? [] : [{ outcome: 'note', message }];
+}
+
+function unread({ model, setup }: NewcomerFacts, { options }: Facts): Objection[] {
+  return (options.copySetup === true ? [model, setup] : []).flatMap(({ node, denied }) =>
+    denied
+      .filter((part) => part !== 'categories')
+      .map((part) => ({
+        outcome: 'unknown' as const,
+        message: `${nameOfRef(node)} does not let trib read its ${part}, so none are copied.`,
+      })),
+  );
+}

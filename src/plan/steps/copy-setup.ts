@@ -1,0 +1,35 @@
+/** Plans the step that gives a new node the users and settings of a member. It names them, and reads them when it runs. */
+import { listOf } from '../../core/counted.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
+
+export interface CopySetup {
+  readonly kind: 'copy-setup';
+  readonly source: NodeRef;
+  readonly target: NodeRef;
+  readonly users: readonly string[];
+  readonly settings: readonly string[];
+}
+
+export const copySetupKind: StepKind<CopySetup> = {
+  schema: ({ node, texts }) => ({ source: node, target: node, users: texts, settings: texts }),
+  describe({ source, target, users, settings }) {
+    const parts = [
+      ...(users.length > 0 ? [listOf('user', users)] : []),
+      ...(settings.length > 0 ? [listOf('setting', settings)] : []),
+    ];
+    return `copy the ${parts.join(' and the ')} from ${nameOfRef(source)} to ${nameOfRef(target)}`;
+  },
+  // The source may have left the cluster when the plan is resumed.
+  needs: ({ target }) => [target],
+  rights: ({ target, users, settings }) =>
+    on(
+      [target],
+      ...(users.length > 0 ? ['acl|setuser'] : []),
+      ...(settings.length > 0 ? ['config|set'] : []),
+    ),
+  changes: none,
+  ...leavesNoTrace,
+  ...keepsKeysAndRoles,
+  isAuxiliary: true,
+};

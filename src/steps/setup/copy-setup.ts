@@ -1,0 +1,58 @@
+/** Gives a node that is about to join the users and settings of a member, and saves them where that is safe. */
+
+import { asFailure } from '../../client/command.ts';
+import { type Setup, settingOf } from '../../cluster/setup.ts';
+import type { Context } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
+import { TribError } from '../../core/errors.ts';
+import type { CopySetup } from '../../plan/steps/copy-setup.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { canRewrite, whyNoRewrite } from '../../protocol/text/server-bugs.ts';
+import { askRewriteRisk } from '../../survey/rewrite-risk.ts';
+import { askSetup, partsForNewcomer } from '../../survey/setups.ts';
+import { changeAllOrNone, saveAll } from './all-or-none.ts';
+import { changesOf } from './copy-users.ts';
+import { changeOf } from './set-config.ts';
+
+export async function copySetup(step: CopySetup, context: Context): Promise<'done'> {
+  const [source, target] = await Promise.all([
+    askSetup(context.pool, step.source, partsForNewcomer),
+    askSetup(context.pool, step.target, partsForNewcomer),
+  ]);
+  const usersOf = (isDefault: boolean) => step.users.filter((name) => (name === 'default') === isDefault);
+  // trib needs its own user before the node has a password, and requirepass replaces the passwords of the default user.
+  const changes = [
+    ...changesOf(usersOf(false), source, target, context),
+    ...step.settings.map((name) => changeOf(target, name, source.settings.get(name)?.value)),
+    ...changesOf(usersOf(true), source, target, context),
+  ];
+  const name = nameOfRef(step.target);
+  if (!(await changeAllOrNone(changes, context)))
+    throw new TribError(
+      'failed',
+      `${name} has not accepted the users and settings of ${nameOfRef(step.source)}.`,
+      {
+        hint: 'It has not joined. Set what it has refused by hand, in a form that it accepts.',
+      },
+    );
+  const unsaved = await save(target, context).catch((error: unknown) => asFailure(error).message);
+  if (unsaved !== undefined)
+    context.emit(
+      warning(
+        `Add the copied users and settings to the configuration of ${name}, or it forgets them at a restart. ${unsaved}`,
+      ),
+    );
+  return 'done';
+}
+
+/** Returns why the node has not saved everything. */
+async function save(target: Setup, context: Context): Promise<string | undefined> {
+  const { node, info } = target;
+  if (settingOf(target, 'aclfile')) await saveAll([{ node, command: ['ACL', 'SAVE'] }], context);
+  if (!canRewrite(info)) return `${whyNoRewrite(info) ?? 'It has no configuration file'}.`;
+  // The users that it has got from trib are in no included file.
+  const risk = await askRewriteRisk(context.pool.at(node));
+  if (risk !== undefined && (risk.outcome === 'warning' || target.users.size > 1)) return risk.message;
+  await saveAll([{ node, command: ['CONFIG', 'REWRITE'] }], context);
+  return undefined;
+}

@@ -1,0 +1,121 @@
+/** Users and settings that were made at run time outlast an upgrade by fresh servers, and their restart. */
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Cluster } from 'ioredis';
+import { expect, it } from 'vitest';
+import { expectDone, trib } from '../../helpers/programs/run.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { MixedCluster } from '../../helpers/servers/mixed-cluster.ts';
+import { onAll, valuesOf } from './settings.shared.ts';
+
+for (const [from, to] of [
+  ['redis-server', 'redis-8.8'],
+  ['valkey-8', 'valkey-9'],
+] as const)
+  it.concurrent(
+    `An application keeps working while ${to} replaces ${from}`,
+    needs(from, to),
+    async ({ onTestFinished }) => {
+      const timeout = ['--cluster-node-timeout', '2000'];
+      await using old = await MixedCluster.start([from, from, from], timeout);
+      await using fresh = await MixedCluster.start([to, to, to]);
+      const restart = () =>
+        Promise.all(fresh.members.map((member) => member.stop().then(() => member.start())));
+      for (const member of fresh.members) {
+        member.configFile = join(member.dir, 'redis.conf');
+        writeFileSync(member.configFile, '');
+      }
+      await Promise.all([restart(), old.join(0, 1)]);
+      await old.member(2).text('CLUSTER', 'REPLICATE', await old.member(0).id());
+      await onAll(old.members, ...'ACL SETUSER app on >sesame ~* +@all -@dangerous +info'.split(' '));
+      await onAll(old.members, ...'CONFIG SET appendonly yes maxmemory 100mb'.split(' '));
+      const at = (cluster: MixedCluster, index: number): string => `127.0.0.1:${cluster.member(index).port}`;
+      const app = new Cluster([at(old, 1)], { redisOptions: { username: 'app', password: 'sesame' } });
+      onTestFinished(() => app.disconnect());
+      let [count, isOver] = [0, false];
+      const working = (async () => {
+        for (; !isOver; count++) await Promise.all([app.incr('b'), app.incr('a'), sleep(20)]);
+      })().catch(String);
+      await app.get('b');
+
+      const refused = await trib(['replace-node', at(old, 1), at(old, 1), at(fresh, 1), '--yes']);
+      expect([refused.code, refused.stderr]).toEqual([
+        5,
+        expect.stringMatching(/logged in as app.*--copy-setup/s),
+      ]);
+      expect(refused.stdout).toContain('appendonly no instead of yes');
+      for (const index of [2, 0, 1])
+        await expectDone(
+          'replace-node',
+          at(old, 1),
+          at(old, index),
+          at(fresh, index),
+          '--copy-setup',
+          '--yes',
+        );
+      isOver = true;
+      expect(await working).toBeUndefined();
+      app.disconnect();
+
+      const seed = at(fresh, 0);
+      const savingCommands = [
+        [],
+        ['config', 'set', seed, 'appendonly', 'yes', '--rewrite'],
+        ['acl', 'sync', seed, '--from', seed, '--rewrite'],
+        ['set-timeout', seed, '2000'],
+      ];
+      for (const words of savingCommands) {
+        if (words[0] === 'config') {
+          await expectDone('config', 'set', seed, 'appendonly', 'no', '--rewrite', '--yes');
+          for (const { dir } of fresh.members) rmSync(join(dir, 'appendonlydir'), { recursive: true });
+          await onAll(fresh.members, 'CONFIG', 'SET', 'rdb-key-save-delay', '400000');
+        }
+        if (words.length > 0) expect(await expectDone(...words, '--yes')).toContain('does not start again');
+        await restart();
+        expect(await onAll([fresh.member(0), fresh.member(1)], 'DBSIZE')).toEqual(['1', '1']);
+        expect(await valuesOf(fresh.members, 'maxmemory')).toEqual(['104857600']);
+        expect(new Set(await onAll(fresh.members, 'ACL', 'USERS'))).toEqual(new Set(['app,default']));
+      }
+      for (const command of ['config', 'acl']) await expectDone(command, 'diff', seed);
+      await fresh.untilAgreed();
+      expect([await fresh.member(0).text('GET', 'b'), await fresh.member(1).text('GET', 'a')]).toEqual([
+        `${count}`,
+        `${count}`,
+      ]);
+    },
+  );
+
+it(
+  'A new password leaves the commands alone, and new rules are named',
+  needs('redis-server', 'redis-8.8'),
+  async () => {
+    await using cluster = await MixedCluster.start(['redis-server', 'redis-8.8']);
+    await cluster.join(0);
+    const seed = `127.0.0.1:${cluster.member(0).port}`;
+    await onAll(cluster.members, ...'ACL SETUSER app on >one ~* &* +@read +@write -@dangerous'.split(' '));
+    await expectDone('acl', 'diff', seed);
+    await cluster.member(0).text('ACL', 'SETUSER', 'app', '>two');
+    expect(await expectDone('acl', 'sync', seed, '--from', seed, '--yes')).not.toMatch(/gains|loses/);
+    expect(await cluster.member(1).text('ACL', 'DRYRUN', 'app', 'arget', 'k', 1)).toBe('OK');
+    await cluster.member(0).text('ACL', 'SETUSER', 'app', '-set');
+    expect(await expectDone('acl', 'sync', seed, '--from', seed, '--dry-run')).toMatch(
+      /gains .*trimslots.*loses .*arget.* set\b/,
+    );
+  },
+);
+
+it(
+  'The same rules are no difference between Redis 6.2 and 7.0',
+  needs('redis-6.2', 'redis-server'),
+  async () => {
+    await using cluster = await MixedCluster.start(['redis-6.2', 'redis-server']);
+    await cluster.member(0).meet(cluster.member(1));
+    await cluster.untilJoined();
+    const diff = async () => (await trib(['acl', 'diff', `127.0.0.1:${cluster.member(0).port}`])).code;
+    await onAll(cluster.members, ...'ACL SETUSER app on ~* &* +@all -@dangerous +info'.split(' '));
+    expect(await diff()).toBe(0);
+    await cluster.member(1).text('ACL', 'SETUSER', 'app', '+keys');
+    expect(await diff()).toBe(1);
+  },
+);
