@@ -95,10 +95,9 @@ async function refuseBareName([word = '', ...others]: readonly string[]): Promis
     });
 }
 
-async function findProfile(name: string): Promise<Profile> {
+export async function findProfile(name: string): Promise<Profile> {
   if (name === 'local') return (await import('./profiles/local.ts')).localProfile();
-  const { profileNamed, readProfiles } = await import('./profiles/file.ts');
-  return profileNamed(await readProfiles(), name);
+  return (await import('./profiles/file.ts')).readProfile(name);
 }
 
 /** The cluster of a command line without an address, if there is one. */

@@ -136,7 +136,7 @@ beforeAll(async () => {
     change(document, []);
     record.push(document.toString());
     // Without --replace, a profile of that name is refused.
-    const again = async () => change(document, [{ name: 'prod', addresses: [], settings: {} }]);
+    const again = async () => change(document, ['prod']);
     record.push(await again().catch(() => 'refused'));
   });
   intercept(down, 'down', nothing);

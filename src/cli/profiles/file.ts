@@ -12,8 +12,8 @@ import { suggestionFor } from '../../core/suggest.ts';
 import { withLock } from '../../local/lock.ts';
 import { folderOfTrib } from '../home-folders.ts';
 import { readNamedFile } from '../named-file.ts';
-import { readYaml } from '../yaml-file.ts';
-import { type Profile, profileFormat, profilesIn } from './parse.ts';
+import { readYaml, type YamlFile } from '../yaml-file.ts';
+import { type Profile, profileAt, profileFormat, profilesIn } from './parse.ts';
 
 /** Throws a TribError ("usage") for a user without a home folder. */
 export function profileFile(): string {
@@ -23,33 +23,42 @@ export function profileFile(): string {
   return join(folder, 'profiles.yaml');
 }
 
-async function load(): Promise<{
-  readonly path: string;
-  readonly profiles: Profile[];
-  readonly document: Document;
-}> {
+async function load<Result>(interpret: (file: YamlFile, path: string) => Result): Promise<Result> {
   const name = profileFile();
   const exists = existsSync(name);
   const path = exists ? realpathSync(name) : name;
-  return readYaml(exists ? await readNamedFile(name) : '', name, profileFormat, (file) => ({
-    path,
-    profiles: profilesIn(file, dirname(path)),
-    document: file.document,
-  }));
+  const text = exists ? await readNamedFile(name) : '';
+  return readYaml(text, name, profileFormat, (file) => interpret(file, path));
 }
 
-/** Throws a TribError ("usage") if the file is wrong. */
-export async function readProfiles(): Promise<Profile[]> {
-  return (await load()).profiles;
+/** Leaves out faulty profiles, with a warning. Throws a TribError ("usage") if the file as a whole is wrong. */
+export function readProfiles(warn: (text: string) => void): Promise<Profile[]> {
+  return load((file, path) =>
+    [...profilesIn(file).values()].flatMap((field) => {
+      try {
+        return profileAt(file, field, dirname(path));
+      } catch (error) {
+        if (!(error instanceof TribError)) throw error;
+        warn(`@${field.name} cannot be used: ${error.message}`);
+        return [];
+      }
+    }),
+  );
 }
 
-/** Throws a TribError ("usage") if there is none of that name. */
-export function profileNamed(profiles: readonly Profile[], name: string): Profile {
-  const found = profiles.find((profile) => profile.name === name);
-  if (found !== undefined) return found;
-  const names = profiles.map((profile) => profile.name);
+/** Throws a TribError ("usage") if the profile is missing or faulty. */
+export function readProfile(name: string): Promise<Profile> {
+  return load((file, path) => {
+    const fields = profilesIn(file);
+    const field = fields.get(name);
+    if (field === undefined) throw noSuchProfile(name, [...fields.keys()]);
+    return profileAt(file, field, dirname(path));
+  });
+}
+
+export function noSuchProfile(name: string, names: readonly string[]): TribError {
   const meant = suggestionFor(name, [...names, 'local']);
-  throw new TribError('usage', `There is no profile "${name}" in ${profileFile()}.`, {
+  return new TribError('usage', `There is no profile "${name}" in ${profileFile()}.`, {
     hint: [
       ...(meant === undefined ? [] : [`Did you mean @${meant}?`]),
       names.length === 0
@@ -61,14 +70,14 @@ export function profileNamed(profiles: readonly Profile[], name: string): Profil
 
 /** `change` edits the document, or throws. Throws a TribError. */
 export async function changeProfiles(
-  change: (document: Document, profiles: readonly Profile[]) => void,
+  change: (document: Document, names: readonly string[]) => void,
 ): Promise<void> {
   const folder = dirname(profileFile());
   writing(() => makeFolder(folder));
   await withLock(folder, systemClock, async () => {
-    const { path, profiles, document } = await load();
-    change(document, profiles);
-    writing(() => write(path, textOf(document)));
+    const { file, path } = await load((file, path) => ({ file, path }));
+    change(file.document, [...profilesIn(file).keys()]);
+    writing(() => write(path, textOf(file.document)));
   });
 }
 

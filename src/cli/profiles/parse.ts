@@ -49,18 +49,18 @@ export function faultOf({ addresses, settings }: Profile): readonly [string, str
   return wrongTls === undefined ? undefined : ['tls', wrongTls];
 }
 
-/** Relative paths begin in `folder`. Throws a TribError ("usage"). */
-export function profilesIn(file: YamlFile, folder: string): Profile[] {
+/** The profiles by name, not yet parsed, so that a faulty one blocks only itself. Throws a TribError ("usage"). */
+export function profilesIn(file: YamlFile): ReadonlyMap<string, Field> {
   const isEmpty = (value: unknown): boolean =>
     value === null || (file.yaml.isScalar(value) && value.value === null);
-  if (isEmpty(file.document.contents)) return [];
+  if (isEmpty(file.document.contents)) return new Map();
   const list = file.fields(file.document.contents, ['profiles'], 'the file').values.get('profiles');
-  if (list === undefined || isEmpty(list.value)) return [];
-  const { values } = file.fields(list.value, undefined, '"profiles"', list.at);
-  return [...values.values()].map((field) => profileAt(file, field, folder));
+  if (list === undefined || isEmpty(list.value)) return new Map();
+  return file.fields(list.value, undefined, '"profiles"', list.at).values;
 }
 
-function profileAt(file: YamlFile, { name, at, value }: Field, folder: string): Profile {
+/** Relative paths begin in `folder`. Throws a TribError ("usage"). */
+export function profileAt(file: YamlFile, { name, at, value }: Field, folder: string): Profile {
   const wrongName = whyNameIsWrong(name);
   if (wrongName !== undefined) throw file.wrong(at, wrongName);
   const what = `the profile "${name}"`;

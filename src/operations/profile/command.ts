@@ -7,14 +7,14 @@ import { BareCommand } from '../../cli/base-command.ts';
 import { connectionFlags } from '../../cli/connection.ts';
 import { homeFolder } from '../../cli/home-folders.ts';
 import { outputFlags } from '../../cli/output-flags.ts';
-import { changeProfiles, profileFile, profileNamed, readProfiles } from '../../cli/profiles/file.ts';
-import { localProfile } from '../../cli/profiles/local.ts';
+import { changeProfiles, noSuchProfile, profileFile, readProfiles } from '../../cli/profiles/file.ts';
 import { faultOf, type Profile, whyNameIsWrong, withHome } from '../../cli/profiles/parse.ts';
 import { proxyOf } from '../../cli/proxy-flags.ts';
+import { findProfile } from '../../cli/seeds.ts';
 import { type Session, writeJson } from '../../cli/session.ts';
 import { kindOfSetting, type Settings, settingNames, settingsIn, settingWords } from '../../cli/settings.ts';
 import { tlsOf } from '../../cli/tls-flags.ts';
-import { marked } from '../../cli/views/marks.ts';
+import { marked, writeWarning } from '../../cli/views/marks.ts';
 import { tableLines } from '../../cli/views/table.ts';
 import { capital } from '../../cli/views/terminal/text.ts';
 import { refuseMore, wrongWords } from '../../cli/words.ts';
@@ -56,14 +56,14 @@ export class ProfileCommand extends BareCommand {
       throw new TribError('usage', `${needless} only works with trib profile add.`);
     if (action === 'list') {
       refuseMore(words.slice(1), ProfileCommand.usage);
-      return list(await readProfiles(), session);
+      return list(await readProfiles((text) => writeWarning(text, session)), session);
     }
     if (given === undefined) throw wrongWords('Missing NAME, the name of the profile.', ProfileCommand.usage);
     const name = given.replace(/^@/, '');
     if (action === 'add') return add(await profileOf(name, rest, settings), flags.replace, session);
     refuseMore(rest, ProfileCommand.usage);
     if (action === 'remove') return remove(name, session);
-    show(name === 'local' ? localProfile() : profileNamed(await readProfiles(), name), session);
+    show(await findProfile(name), session);
   }
 }
 
@@ -103,13 +103,13 @@ function fieldsOf({ addresses, settings }: Profile): object {
 
 async function add(profile: Profile, replace: boolean, session: Session): Promise<void> {
   const { name } = profile;
-  await changeProfiles((document, profiles) => {
-    if (!replace && profiles.some((other) => other.name === name))
+  await changeProfiles((document, names) => {
+    if (!replace && names.includes(name))
       throw new TribError('usage', `The profile "${name}" exists already. To overwrite it, add --replace.`);
     const fields = document.createNode(
       fieldsOf({ ...profile, settings: withPaths(profile.settings, fromHome) }),
     );
-    if (profiles.length > 0) document.setIn(['profiles', name], fields);
+    if (names.length > 0) document.setIn(['profiles', name], fields);
     else if (document.has('profiles')) document.set('profiles', document.createNode({ [name]: fields }));
     else document.contents = document.createNode({ profiles: { [name]: fields } });
   });
@@ -120,8 +120,8 @@ async function add(profile: Profile, replace: boolean, session: Session): Promis
 }
 
 async function remove(name: string, session: Session): Promise<void> {
-  await changeProfiles((document, profiles) => {
-    profileNamed(profiles, name);
+  await changeProfiles((document, names) => {
+    if (!names.includes(name)) throw noSuchProfile(name, names);
     // YAML reads a name of digits as a number.
     if (!document.deleteIn(['profiles', name]) && !document.deleteIn(['profiles', Number(name)]))
       throw new TribError('failed', `Cannot remove @${name}. Edit ${profileFile()} instead.`);

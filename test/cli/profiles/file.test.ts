@@ -11,7 +11,7 @@ import {
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { readProfiles } from '../../../src/cli/profiles/file.ts';
+import { readProfile } from '../../../src/cli/profiles/file.ts';
 import { clusterOf, takeCluster } from '../../../src/cli/seeds.ts';
 import { formatAddress } from '../../../src/protocol/text/addresses.ts';
 import { trib } from '../../helpers/programs/run.ts';
@@ -55,9 +55,9 @@ describe('the file of profiles', () => {
     ['with no-break spaces and no last line end', Buffer.from(text.trim().replaceAll('  ', '\u00a0\u00a0'))],
   ])('is read %s', async (_, bytes) => {
     writeFileSync(file, bytes);
-    const [prod] = await readProfiles();
-    expect(prod?.addresses.map(formatAddress)).toEqual(['10.0.0.1:6379', '10.0.0.2:6379']);
-    expect(prod?.settings).toEqual({
+    const prod = await readProfile('prod');
+    expect(prod.addresses.map(formatAddress)).toEqual(['10.0.0.1:6379', '10.0.0.2:6379']);
+    expect(prod.settings).toEqual({
       tls: true,
       cacert: join(dir, 'trib', 'certs', 'ca.crt'),
       cert: join(homedir(), 'ops.crt'),
@@ -81,7 +81,7 @@ describe('the file of profiles', () => {
     ['  local: { addresses: "a:1" }', 'reserved'],
   ])('is refused with the line and the cause: %s', async (line, cause) => {
     writeFileSync(file, `${text}${line}\n`);
-    const { message, hint } = await readProfiles().then(
+    const { message, hint } = await readProfile(/^ {2}(\w+)/.exec(line)?.[1] ?? 'prod').then(
       () => expect.unreachable(),
       (error) => error,
     );
@@ -90,10 +90,19 @@ describe('the file of profiles', () => {
     expect(message + hint).not.toContain('hunter2');
   });
 
+  it('may have a faulty profile, which blocks only itself and can be removed', async () => {
+    writeFileSync(file, `${text}  staging: { adresses: "a:1" }\n`);
+    expect((await clusterOf(['@prod'])).seeds).toHaveLength(2);
+    const list = () => trib(['profile', 'list', '--quiet']);
+    expect(await list()).toMatchObject({ stdout: '@prod\n', stderr: expect.stringContaining('@staging') });
+    expect((await trib(['profile', 'remove', 'staging'])).code).toBe(0);
+    expect(await list()).toMatchObject({ stdout: '@prod\n', stderr: '' });
+  });
+
   it('of the manual is read', async () => {
     const page = readFileSync(join(import.meta.dirname, '../../../docs/command-line.md'), 'utf8');
     writeFileSync(file, /```yaml\n(.*?)```/s.exec(page)?.[1] ?? '');
-    expect((await readProfiles())[0]?.settings).toMatchObject({
+    expect((await readProfile('prod')).settings).toMatchObject({
       user: 'ops',
       cacert: join(dir, 'trib', 'ca.crt'),
     });
