@@ -14,12 +14,12 @@ export interface Column {
 
 const gap = 2;
 
-/** Formats columns without borders, with a header. Omits empty columns. */
+/** Formats columns without borders, with a header. Omits empty columns, and names those that do not fit. */
 export function columns(given: readonly Column[], { width, paint }: Session, indent = 2): string[] {
-  const shown = fitting(
-    given.filter(({ cells }) => cells.some((cell) => cell !== '')),
-    width - indent,
-  );
+  const filled = given.filter(({ cells }) => cells.some((cell) => cell !== ''));
+  const shown = fitting(filled, width - indent);
+  const hidden = filled.filter((column) => column.head !== '' && !shown.includes(column));
+  const footer = `${' '.repeat(indent)}A wider terminal also shows: ${hidden.map(({ head }) => head).join(', ')}`;
   const none = { top: '', 'top-mid': '', 'top-left': '', 'top-right': '' };
   const table = new CliTable({
     chars: {
@@ -44,7 +44,8 @@ export function columns(given: readonly Column[], { width, paint }: Session, ind
   return table
     .toString()
     .split('\n')
-    .map((line) => line.trimEnd());
+    .map((line) => line.trimEnd())
+    .concat(hidden.length === 0 ? [] : paint('dim', footer));
 }
 
 function fitting(given: readonly Column[], width: number): readonly Column[] {

@@ -22,7 +22,7 @@ import { notice, shortRanges } from './text.ts';
 export function nodeLines(
   topology: Topology,
   session: Session,
-  pidOf: (address: string) => string = () => '',
+  pidOf?: (address: string) => string,
 ): string[] {
   const nodes = byMaster(topology);
   const isReplica = ({ masterId }: ClusterNode): boolean => masterId !== undefined;
@@ -33,7 +33,7 @@ export function nodeLines(
         head: 'node',
         cells: cells((node) => `${isReplica(node) ? `${session.signs.branch} ` : ''}${nameOfNode(node)}`),
       },
-      { head: 'id', cells: cells(({ id }) => id.slice(0, 8)), colour: 'dim' },
+      { head: 'id', cells: cells(({ id }) => id.slice(0, 8)), colour: 'dim', ...(pidOf && { spare: 4 }) },
       { head: 'role', cells: cells(({ role }) => role) },
       {
         head: 'slots',
@@ -42,14 +42,14 @@ export function nodeLines(
       },
       { head: 'keys', cells: cells(({ view }) => String(view?.keyCount ?? '')), align: 'right' },
       { head: 'state', cells: cells(stateOf), colour: stateColour },
-      { head: 'pid', cells: cells(({ address }) => pidOf(formatAddress(address))), align: 'right' },
-      { head: 'ranges', cells: cells(({ slots }) => shortRanges(slots, 2)), spare: 1 },
+      { head: 'pid', cells: cells(({ address }) => pidOf?.(formatAddress(address)) ?? ''), align: 'right' },
+      { head: 'ranges', cells: cells(({ slots }) => shortRanges(slots, 2).replace(', ', ',')), spare: 3 },
       {
         head: 'version',
         cells: cells(({ view }) => (versionsIn(topology).length > 1 ? (shortVersion(view) ?? '') : '')),
-        spare: 2,
+        spare: 1,
       },
-      { head: 'epoch', cells: cells(({ configEpoch }) => String(configEpoch)), align: 'right', spare: 3 },
+      { head: 'epoch', cells: cells(({ configEpoch }) => String(configEpoch)), align: 'right', spare: 2 },
     ],
     session,
     0,
