@@ -10,7 +10,7 @@ import type { Dialect } from './cli/dialects/dialect.ts';
 import { isRedisCli, type Translation, translateRedisCli } from './cli/dialects/redis-cli.ts';
 import { translateRedisTrib } from './cli/dialects/redis-trib.ts';
 import { secretsOf } from './cli/environment.ts';
-import { commandFirst, meantCommand } from './cli/habits.ts';
+import { commandFirst, meantCommands } from './cli/habits.ts';
 import { surviveHangup } from './cli/interrupts.ts';
 import { commandOptions } from './cli/oclif-config.ts';
 import { failureOf, reportFailure } from './cli/report-error.ts';
@@ -102,10 +102,10 @@ async function help(words: readonly string[], root: string): Promise<void> {
 }
 
 function unknownCommand(name: string): TribError {
-  const meant = meantCommand(name, Object.keys(commands));
+  const meant = meantCommands(name, Object.keys(commands)).map((one) => advice`trib ${one}`);
   // The value of a flag may be a password.
   const message = name.startsWith('-') ? 'Missing COMMAND.' : `Unknown command "${name}".`;
   return new TribError('usage', message, {
-    hint: `${meant === undefined ? '' : `Did you mean ${advice`trib ${meant}`}?\n`}See: ${advice`trib --help`}`,
+    hint: `${meant.length === 0 ? '' : `Did you mean ${meant.join(' or ')}?\n`}See: ${advice`trib --help`}`,
   });
 }

@@ -84,7 +84,7 @@ export abstract class BareCommand extends Command {
       return;
     }
     const secrets = [...givenPasswords, ...secretsOf(process.env)];
-    const failure = failureOf(translateUsageError(error, this.id ?? ''), secrets, this.#sides);
+    const failure = failureOf(translateUsageError(error, this.id ?? '', this.ctor), secrets, this.#sides);
     await reportFailure(failure, modeOfWords(this.argv), this.dialect);
   }
 }

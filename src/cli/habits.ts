@@ -13,12 +13,12 @@ const commandSynonyms = inverted({
   call: 'exec run',
   check: 'health doctor',
   create: 'init',
-  'del-node': 'remove-node delete-node rm-node remove delete rm forget',
+  'del-node': 'remove-node delete-node rm-node forget',
   down: 'stop',
   failover: 'promote switchover',
   fix: 'repair',
   keys: 'scan bigkeys memkeys',
-  'delete-keys': 'unlink',
+  'delete-keys': 'unlink del-keys rm-keys remove-keys',
   locate: 'keyslot where',
   nodes: 'list ls',
   profile: 'profiles context',
@@ -33,7 +33,10 @@ const commandSynonyms = inverted({
 
 const flagSynonyms = inverted({
   '--cacert': '--ca --ca-cert --ca-file',
+  '--database': '--db',
+  '--exclude': '--except --keep',
   '--from': '--source --src',
+  '--match': '--pattern --include --prefix',
   '--pass': '--password --auth',
   '--quiet': '--silent',
   '--slots': '--count',
@@ -56,8 +59,18 @@ const addressFlags = [
   '--cluster',
 ];
 
-export function meantCommand(word: string, known: readonly string[]): string | undefined {
-  return commandSynonyms.get(word) ?? suggestionFor(word, known);
+export function meantCommands(word: string, known: readonly string[]): string[] {
+  if (['del', 'delete', 'remove', 'rm'].includes(word)) return ['del-node', 'delete-keys'];
+  return [commandSynonyms.get(word) ?? suggestionFor(word, known) ?? []].flat();
+}
+
+/** A sentence for an argument that is no address, if it looks like a flag without its dashes, or like keys. */
+export function argumentHint(word: string, known: readonly string[]): string | undefined {
+  const flag = word.replace(/^\p{Pd}*/u, '--');
+  if (known.includes(flag)) return `Did you mean ${flag}?`;
+  const filters = known.filter((name) => name === '--match' || name === '--exclude');
+  if (filters.length === 0 || !/[*?{\\]|:[a-z]/i.test(word) || word.includes('***')) return undefined;
+  return `To choose keys, put ${filters.join(' or ')} before each name or pattern.`;
 }
 
 /** Sentences for unknown flags. `known`: the flags of the command, with their dashes. */
@@ -67,7 +80,9 @@ export function flagHints(unknown: readonly string[], known: readonly string[]):
   const meant = unknown.flatMap((flag) => {
     if (isAddress(flag) || (connects && flag === '--profile')) return [];
     const synonym = flagSynonyms.get(flag) ?? flag.replace(/^--cluster-/, '--');
-    return known.includes(synonym) ? synonym : (suggestionFor(flag, known) ?? []);
+    // --no-replace resembles --replace, but means the opposite.
+    const alike = known.filter((name) => name.replace('--no-', '--') !== flag.replace('--no-', '--'));
+    return known.includes(synonym) ? synonym : (suggestionFor(flag, alike) ?? []);
   });
   return [
     ...(meant.length === 0 ? [] : [`Did you mean ${meant.join(', ')}?`]),

@@ -4,9 +4,11 @@
  */
 
 import { stripVTControlCharacters } from 'node:util';
+import type { Command } from '@oclif/core/command';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { flagHints } from './habits.ts';
+import { NotAnAddress } from '../protocol/text/addresses.ts';
+import { argumentHint, flagHints } from './habits.ts';
 
 /** True if oclif has refused -h, unless a host follows it as in redis-cli: a script must not take the help for a success. */
 export function asksForHelp(error: unknown, argv: readonly string[]): boolean {
@@ -18,37 +20,30 @@ export function asksForHelp(error: unknown, argv: readonly string[]): boolean {
 }
 
 /** Returns other errors unchanged. */
-export function translateUsageError(error: unknown, commandId: string): unknown {
+export function translateUsageError(error: unknown, commandId: string, command: Command.Class): unknown {
+  const known = flagsOf(command);
   const hint = `See: ${advice`trib ${commandId} --help`}`;
   // oclif wraps the errors of flag parsers in its own text.
   if (error instanceof TribError && error.message.startsWith('Parsing --')) {
     return new TribError(error.code, withoutFrame(error.message), { hint: error.hint ?? hint });
   }
+  if (error instanceof NotAnAddress)
+    return new TribError('usage', error.message, { hint: argumentHint(error.word, known) ?? error.hint });
   if (!(error instanceof Error) || !('oclif' in error)) return error;
   if ('flags' in error && Array.isArray(error.flags)) {
     const names = error.flags.map((flag) => String(flag).replace(/=.*$/s, ''));
     return new TribError('usage', `Unknown ${names.length === 1 ? 'flag' : 'flags'}: ${names.join(', ')}`, {
-      hint: [...flagHints(names, flagsKnownTo(error)), hint].join('\n'),
+      hint: [...flagHints(names, known), hint].join('\n'),
     });
   }
   return new TribError('usage', withoutFrame(error.message), { hint });
 }
 
-/** Names with dashes, aliases included. oclif's error contains the flags of the command. */
-function flagsKnownTo(error: object): string[] {
-  const parse: unknown = 'parse' in error ? error.parse : undefined;
-  const input: unknown = isObject(parse) ? parse['input'] : undefined;
-  const flags: unknown = isObject(input) ? input['flags'] : undefined;
-  if (!isObject(flags)) return [];
-  return Object.entries(flags).flatMap(([name, flag]) => {
-    if (!isObject(flag) || flag['hidden'] === true) return [];
-    const aliases: unknown = flag['aliases'];
-    return [name, ...(Array.isArray(aliases) ? aliases.map(String) : [])].map((word) => `--${word}`);
-  });
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null;
+/** Names with dashes, aliases included. */
+function flagsOf({ baseFlags, flags }: Command.Class): string[] {
+  return Object.entries({ ...baseFlags, ...flags })
+    .flatMap(([name, { hidden, aliases = [] }]) => (hidden ? [] : [name, ...aliases]))
+    .map((name) => `--${name}`);
 }
 
 function withoutFrame(message: string): string {

@@ -46,6 +46,11 @@ describe('habits that trib does not meet', () => {
   simulated();
 
   it.each([
+    [['delete'], 'Did you mean `trib del-node` or `trib delete-keys`?'],
+    [['keys', 'session:*'], 'put --match or --exclude before'],
+    [['delete-keys', '--include', 'a'], 'Did you mean --match?'],
+    [['rebalance', 'dry-run'], 'Did you mean --dry-run?'],
+    [['restore', '--no-replace'], '--no-replace\nSee:'],
     [['remove-node'], 'Did you mean `trib del-node`?'],
     [['check', '--host', 'a'], 'Give the address as an argument'],
     [['-h', 'a', '-p', '1', 'check'], 'Give the address as an argument'],

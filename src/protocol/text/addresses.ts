@@ -71,6 +71,17 @@ export function parseEndpoint(text: string): Endpoint {
   return { ...parseAddress(word), credentials: undefined, tls: false };
 }
 
+export class NotAnAddress extends TribError {
+  readonly word: string;
+
+  constructor(word: string) {
+    super('usage', `"${word}" is not an address of a node.`, {
+      hint: 'Write host:port, for instance 127.0.0.1:7000 or [::1]:7000.',
+    });
+    this.word = word;
+  }
+}
+
 /** Throws a TribError ("usage") that quotes the argument. */
 export function parseAddress(word: string): Address {
   // Accept host:port@busport, which is copied from CLUSTER NODES.
@@ -78,11 +89,8 @@ export function parseAddress(word: string): Address {
   const match = /^(?:\[([^\]]+)\]:|(.*):)?(\d+)$/.exec(text);
   const host = match?.[1] ?? match?.[2] ?? '';
   const port = Number(match?.[3] ?? Number.NaN);
-  if (match === null || !isHost(host) || !isPort(port)) {
-    throw new TribError('usage', `"${withoutSecrets(withoutBlanks(word))}" is not an address of a node.`, {
-      hint: 'Write host:port, for instance 127.0.0.1:7000 or [::1]:7000.',
-    });
-  }
+  if (match === null || !isHost(host) || !isPort(port))
+    throw new NotAnAddress(withoutSecrets(withoutBlanks(word)));
   return { host: host === '' ? thisMachine : host, port };
 }
 
@@ -130,12 +138,12 @@ function bracketed(host: string): string {
 }
 
 /**
- * Rejects separators, quotes, path characters, and the replacement character of undecodable bytes (a list in UTF-16).
+ * Rejects separators, quotes, stars, path characters, and the replacement character of undecodable bytes (a list in UTF-16).
  * A colon is only allowed in IPv6 addresses.
  */
 function isHost(host: string): boolean {
   if (host.includes(':')) return /^[\da-f:.]+(?:%[\w.-]+)?$/i.test(host) && isBareIpv6(host);
-  return !/[\s\ufffd/@,;=|\\"'`<>()[\]{}]/.test(host);
+  return !/[\s\ufffd*/@,;=|\\"'`<>()[\]{}]/.test(host);
 }
 
 function withoutBlanks(word: string): string {
