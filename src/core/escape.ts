@@ -5,6 +5,21 @@ export function escapeBytes(bytes: Buffer): string {
   return bytes.toString('latin1').replace(/[^\x20-\x7e]/g, asHex);
 }
 
+/** The name of a key, in bytes or latin1, as trib prints it. Backslashes are doubled, so that it can be read again. */
+export function escapeKey(key: Buffer | string): string {
+  return key
+    .toString('latin1')
+    .replaceAll('\\', '\\\\')
+    .replace(/[^ -~]/g, asHex);
+}
+
+/** Reverses `escapeKey`. Any other backslash stands for itself. */
+export function unescapeKey(text: string): Buffer {
+  const byteOf = (_: string, hex?: string) => (hex ? String.fromCharCode(Number.parseInt(hex, 16)) : '\\');
+  const latin1 = Buffer.from(text).latin1Slice();
+  return Buffer.from(latin1.replace(/\\(?:\\|x([\da-fA-F]{2}))/g, byteOf), 'latin1');
+}
+
 /** Text with its control characters as \xNN; tabs and line ends are kept. */
 export function escapeControls(text: string): string {
   return text.replace(

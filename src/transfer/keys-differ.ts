@@ -3,7 +3,7 @@
  * for messages.
  */
 import { TribError } from '../core/errors.ts';
-import { escapeBytes } from '../core/escape.ts';
+import { escapeKey } from '../core/escape.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 
 /** Keys of one slot and database that exist on two nodes with different values or times to live. */
@@ -64,7 +64,7 @@ export function differOnTwoNodes(
 export function keysOfSlots(slots: readonly Omit<DifferingKeys, 'nodes'>[]): string[] {
   return slots.flatMap(({ slot, database, keys }) => {
     const place = database === 0 ? `slot ${slot}` : `slot ${slot}, database ${database}`;
-    return keys.map((key) => `${escapeBytes(key)} (${place})`);
+    return keys.map((key) => `${escapeKey(key)} (${place})`);
   });
 }
 

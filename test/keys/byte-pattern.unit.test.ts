@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { withBytes } from '../../src/protocol/text/byte-pattern.ts';
 import { globMatches } from '../../src/protocol/text/glob.ts';
+import { nameOfKey, Scope } from '../../src/transfer/live/scope.ts';
 
 const bytes = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code));
 const ends = String.raw`\x00 \x2a \x2d \x5b \x5c \x5d \x5e a \x7F \x80 \xff`.split(' ');
@@ -15,6 +16,11 @@ it('selects the same bytes as a regular expression, alone and in classes', () =>
       pattern,
     ).toEqual(bytes.filter((one) => expected.test(one)));
   }
+});
+
+it('selects a key of a sync, comparison or restore by its printed name', () => {
+  for (const key of ['\xac\x00cart', 'App\\Models', '\\x41'])
+    expect(new Scope({ match: nameOfKey({ db: 0, key }) }).hasKey(key), key).toBe(true);
 });
 
 it('reads no range outside a class, and leaves other escapes alone', () => {

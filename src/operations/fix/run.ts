@@ -23,7 +23,7 @@ import {
 } from '../../context/jobs/moves-by-others.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
-import { escapeBytes } from '../../core/escape.ts';
+import { escapeKey } from '../../core/escape.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { outageWaitMs } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -189,7 +189,7 @@ class Repair {
       if (!(error instanceof KeysDiffer)) throw error;
       for (const { slot, database, keys, nodes } of error.found) {
         this.#left.add(slot);
-        yield { type: 'keys-differ', slot, database, keys: keys.map(escapeBytes), nodes };
+        yield { type: 'keys-differ', slot, database, keys: keys.map(escapeKey), nodes };
       }
       return undefined;
     }

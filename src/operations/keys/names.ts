@@ -1,6 +1,6 @@
 /** Converts the names of keys for JSON and for lines of text. Both forms tell the exact bytes. Pure. */
 import { isUtf8 } from 'node:buffer';
-import { escapeBytes } from '../../core/escape.ts';
+import { escapeKey } from '../../core/escape.ts';
 import type { ListedKey } from '../../plan/key-reports.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 
@@ -15,11 +15,5 @@ export function listedKey({ db: database, key }: KeyName): ListedKey {
 
 export function escapedName({ key, base64 }: ListedKey): string {
   if (!special.test(key)) return key;
-  return escapedLatin1(
-    (base64 === undefined ? Buffer.from(key) : Buffer.from(base64, 'base64')).latin1Slice(),
-  );
-}
-
-export function escapedLatin1(text: string): string {
-  return escapeBytes(Buffer.from(text.replaceAll('\\', '\\\\'), 'latin1'));
+  return escapeKey(base64 === undefined ? Buffer.from(key) : Buffer.from(base64, 'base64'));
 }

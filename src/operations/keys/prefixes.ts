@@ -1,6 +1,7 @@
 /** Sums up keys by the beginning of their names, in limited memory. Pure. */
+
+import { escapeKey } from '../../core/escape.ts';
 import type { PrefixRow } from '../../plan/key-reports.ts';
-import { escapedLatin1 } from './names.ts';
 
 type Sums = { -readonly [Field in Exclude<keyof PrefixRow, 'prefix'>]: number };
 
@@ -32,7 +33,7 @@ export class Prefixes {
   }
 
   get rows(): PrefixRow[] {
-    const rows = this.#sorted().map(([prefix, sums]) => ({ prefix: escapedLatin1(prefix), ...sums }));
+    const rows = this.#sorted().map(([prefix, sums]) => ({ prefix: escapeKey(prefix), ...sums }));
     return this.#rest.keys === 0 ? rows : [...rows, { prefix: null, ...this.#rest }];
   }
 

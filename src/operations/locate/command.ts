@@ -7,6 +7,7 @@ import { writeJson } from '../../cli/session.ts';
 import { eventLine } from '../../cli/views/data.ts';
 import { wrongWords } from '../../cli/words.ts';
 import { exitCodes } from '../../core/errors.ts';
+import { unescapeKey } from '../../core/escape.ts';
 import type { KeyLocation } from '../../survey/key-location.ts';
 import { locationsText } from './lines.ts';
 import { locate } from './run.ts';
@@ -15,7 +16,7 @@ export class Locate extends TribCommand {
   static override group = { name: 'inspect', position: 9 } as const;
   static override summary = 'Show the slot, master, replicas, type and size of keys.';
   static override description =
-    'The size is the memory of the key; the length counts the bytes of a string or the elements of a collection. While a slot moves, the output says which end has the key. A key that does not exist has the type "none". The exit code is 1 only if a key could not be looked up.';
+    'Give a key as trib prints it: \\xNN is a byte, and \\\\ a backslash. The size is the memory of the key; the length counts the bytes of a string or the elements of a collection. While a slot moves, the output says which end has the key. A key that does not exist has the type "none". The exit code is 1 only if a key could not be looked up.';
   static override usage = 'locate HOST:PORT KEY...';
   static override examples = [
     "<%= config.bin %> locate 127.0.0.1:7000 user:42 '{user:42}:cart'",
@@ -41,8 +42,9 @@ export class Locate extends TribCommand {
         : { cluster: implied, rest: words };
     if (keys.length === 0) throw wrongWords('Missing KEY, the key to locate.', Locate.usage);
     const session = await this.session(flags, cluster);
+    const request = { keys: keys.map(unescapeKey), database: flags.database };
     const locations: KeyLocation[] = [];
-    for await (const event of locate({ keys, database: flags.database, ...session.connection })) {
+    for await (const event of locate({ ...request, ...session.connection })) {
       if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
       if (event.type === 'key-located') locations.push(event.location);
     }
@@ -50,7 +52,8 @@ export class Locate extends TribCommand {
     if (errors.size > 0) process.exitCode = exitCodes.failed;
     if (session.mode === 'json') writeJson(session, { ok: errors.size === 0, keys: locations });
     if (session.mode !== 'human') return;
-    session.write(await locationsText(locations, session));
+    const asTyped = locations.map((location, index) => ({ ...location, key: keys[index] ?? '' }));
+    session.write(await locationsText(asTyped, session));
     for (const error of errors) session.writeError(`[ERR] ${error}\n`);
   }
 }

@@ -7,7 +7,7 @@ import type { StepContext } from '../../context/context.ts';
 import { keyProgress } from '../../context/events.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
-import { escapeBytes } from '../../core/escape.ts';
+import { escapeKey } from '../../core/escape.ts';
 import { type RestoreFiles, selectionOfStep, type VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { takesRestoreOptions } from '../../protocol/text/server-replies.ts';
@@ -58,7 +58,7 @@ export async function restoreFiles(step: RestoreFiles, context: StepContext): Pr
   const { written, already, unconfirmed, expired, strayKeys, ...existing } = await restoring.run();
   await untilReplicated(context);
   // The files of a plan may contain the same key.
-  const namesOf = (keys: readonly Buffer[]): string[] => [...new Set(keys.map((key) => escapeBytes(key)))];
+  const namesOf = (keys: readonly Buffer[]): string[] => [...new Set(keys.map((key) => escapeKey(key)))];
   const [names, uncompared] = [namesOf(existing.differing), namesOf(existing.uncompared)];
   context.emit({
     type: 'keys-settled',

@@ -10,7 +10,7 @@ import type { Clock } from '../../core/clock.ts';
 import { getOrAdd } from '../../core/collections.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { escapeBytes } from '../../core/escape.ts';
+import { escapeKey } from '../../core/escape.ts';
 import { limitsOfUnknown, moduleOfType } from '../../protocol/modules/known.ts';
 import { readModuleName } from '../../protocol/rdb/modules.ts';
 import { MODULE_VALUE } from '../../protocol/rdb/objects.ts';
@@ -124,7 +124,7 @@ export class Holdable {
     if (obstacle === undefined) return;
     const { reason, hint } = obstacle;
     const concerned = getOrAdd(this.#found, reason, () => ({ hint, names: [], keys: 0 }));
-    if (concerned.names.length < maxNames) concerned.names.push(escapeBytes(Buffer.from(key, 'latin1')));
+    if (concerned.names.length < maxNames) concerned.names.push(escapeKey(key));
     concerned.keys++;
   }
 

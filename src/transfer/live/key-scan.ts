@@ -7,7 +7,6 @@ import { TribError } from '../../core/errors.ts';
 import { interleave } from '../../core/interleave.ts';
 import type { KeyFilter } from '../../core/key-filter.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { withBytes } from '../../protocol/text/byte-pattern.ts';
 import type { KeyName } from '../write/entries.ts';
 import type { Answer, DataSet } from './data-set.ts';
 import { KeyLister } from './list-keys.ts';
@@ -40,7 +39,7 @@ export class KeyScan {
     this.#filter = filter;
     this.#context = context;
     this.#reportedMs = context.clock.monotonicMs();
-    const [scope, wanted] = [new Scope(filter, withBytes), SlotSet.fromRanges(inSlots)];
+    const [scope, wanted] = [new Scope(filter), SlotSet.fromRanges(inSlots)];
     const shares = data.shards
       .map((shard) => ({
         shard,

@@ -1,6 +1,6 @@
 /** Defines which keys a sync or a comparison covers. Pure. */
 
-import { escapeBytes } from '../../core/escape.ts';
+import { escapeKey } from '../../core/escape.ts';
 import {
   describeSelection,
   type NormalSelection,
@@ -8,6 +8,7 @@ import {
   type Selection,
 } from '../../core/selection.ts';
 import type { CompactionRule } from '../../protocol/modules/compaction.ts';
+import { withBytes } from '../../protocol/text/byte-pattern.ts';
 import { globMatches } from '../../protocol/text/glob.ts';
 import { infoDatabases } from '../../protocol/text/info.ts';
 import type { KeyName } from '../write/entries.ts';
@@ -26,12 +27,12 @@ export class Scope {
   readonly #match: readonly string[];
   readonly #exclude: readonly string[];
 
-  /** `translate` gets each pattern in latin1. Throws a TribError ("usage"). */
-  constructor(selection: Selection, translate = (pattern: string) => pattern) {
+  /** Throws a TribError ("usage"). */
+  constructor(selection: Selection) {
     this.selection = normalSelection(selection);
     const { match = [], exclude = [] } = this.selection;
-    this.#match = match.map(latin1Of).map(translate);
-    this.#exclude = exclude.map(latin1Of).map(translate);
+    this.#match = match.map(latin1Of).map(withBytes);
+    this.#exclude = exclude.map(latin1Of).map(withBytes);
     this.hasPatterns = match.length + exclude.length > 0;
     this.prefixes = prefixesOf(this.#match);
   }
@@ -101,7 +102,7 @@ function prefixesOf(patterns: readonly string[]): string[] {
 
 /** For the operator. */
 export function nameOfKey({ db, key }: KeyName): string {
-  const name = escapeBytes(Buffer.from(key, 'latin1'));
+  const name = escapeKey(key);
   return db === 0 ? name : `${name} (database ${db})`;
 }
 

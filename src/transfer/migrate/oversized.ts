@@ -2,7 +2,7 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { TribError } from '../../core/errors.ts';
-import { escapeBytes } from '../../core/escape.ts';
+import { escapeKey } from '../../core/escape.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { isBulkTooLong, requestLimitSettings, requestLimits } from '../../protocol/text/request-limit.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
@@ -31,7 +31,7 @@ export async function refuseOversized(
   const [name, limit] = [formatAddress(target.address), exceeded.join(' or ')];
   const size = largest.bytes > 0 ? ` (${byteCount(largest.bytes)})` : ' or another of its batch';
   const verb = settings === undefined && !isBulkTooLong(failure) ? 'probably exceeds' : 'exceeds';
-  throw new TribError('unsafe', `The key "${escapeBytes(largest.key)}"${size} ${verb} ${limit} of ${name}.`, {
+  throw new TribError('unsafe', `The key "${escapeKey(largest.key)}"${size} ${verb} ${limit} of ${name}.`, {
     hint: `Raise ${limit} on ${name} and its replicas before you continue.`,
   });
 }

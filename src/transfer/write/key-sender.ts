@@ -18,7 +18,7 @@ import { outOfMemory } from '../../context/guards/stops.ts';
 import { advice } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
-import { escapeBytes } from '../../core/escape.ts';
+import { escapeKey } from '../../core/escape.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
@@ -260,7 +260,7 @@ export class KeySender {
       round.retry(entry, reply.message);
       return;
     }
-    const key = escapeBytes(Buffer.from(entry.key, 'latin1'));
+    const key = escapeKey(entry.key);
     if (isOutOfMemory(reply.message)) throw outOfMemory(address, `it refused the key "${key}".`);
     if (!isUnreadablePayload(reply.message)) throw refusal(address, [command], reply);
     this.#destination.onUnreadable(entry, reply.message);
