@@ -1,8 +1,9 @@
 /** Counts the keys that match a pattern, and deletes them by a plan. */
 import { answeringNodes } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { type TribEvent, unchanged, warning } from '../../context/events.ts';
+import { note, type TribEvent, unchanged, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { checkedFilter, describeFilter } from '../../core/key-filter.ts';
 import { runPlan } from '../../engine/run-plan.ts';
@@ -14,7 +15,8 @@ import { masterNamed } from '../../survey/named-node.ts';
 import { KeyScan, mayRepeatWarning, requireDatabase } from '../../transfer/live/key-scan.ts';
 import { openClusterOf } from '../../transfer/live/open.ts';
 import { sizesOf } from '../../transfer/live/read-keys.ts';
-import { nameOfKey } from '../../transfer/live/scope.ts';
+import { nameOfKey, Scope } from '../../transfer/live/scope.ts';
+import type { KeyName } from '../../transfer/write/entries.ts';
 import type { ChosenKeys } from '../keys/run.ts';
 
 export interface DeleteKeysOptions extends SeededOptions, ChosenKeys {
@@ -31,7 +33,10 @@ export function deleteKeys(options: DeleteKeysOptions): AsyncGenerator<TribEvent
     const { seeds, node, keysPerSecond, maxLoadPercent, pool } = context;
     const filter = { ...checkedFilter(context), match: [context.match ?? []].flat() };
     if (filter.match.length === 0)
-      throw new TribError('usage', "Missing --match PATTERN. To choose among all keys, use --match '*'.");
+      throw new TribError(
+        'usage',
+        'Missing --match PATTERN, with the name or pattern of the keys to delete.',
+      );
     const moveOptions = { ...defaultMoveOptions, keysPerSecond };
     context.pace?.start({ ...moveOptions, maxLoadPercent });
     const topology = await surveySettled(context, seeds);
@@ -47,6 +52,12 @@ export function deleteKeys(options: DeleteKeysOptions): AsyncGenerator<TribEvent
   });
 }
 
+function keptBy(pattern: string, keys: number): TribEvent {
+  if (keys > 0) return note(`--exclude ${pattern} keeps ${counted(keys, 'key')}.`);
+  const backslash = pattern.includes('\\') ? ' For a backslash in a name, write two.' : '';
+  return warning(`--exclude ${pattern} keeps no key. Check its spelling.${backslash}`);
+}
+
 async function measure(
   chosen: Pick<DeleteKeys, 'nodes' | 'filter' | 'inSlots'>,
   context: Context,
@@ -54,18 +65,33 @@ async function measure(
   const data = await openClusterOf(chosen.nodes, context);
   try {
     await requireDatabase(data, chosen.filter);
-    const scan = new KeyScan(data, chosen, context);
+    const { exclude, ...filter } = chosen.filter;
+    const scan = new KeyScan(data, { ...chosen, filter }, context);
+    const toDelete = new Scope({ exclude });
+    const exclusions = (toDelete.selection.exclude ?? []).map((pattern) => ({
+      pattern,
+      rest: new Scope({ exclude: pattern }),
+      kept: 0,
+    }));
+    const read = async (names: KeyName[]) => {
+      const sized = await sizesOf(
+        data,
+        names.filter((name) => toDelete.has(name)),
+      );
+      // Counted last, because a batch that fails is read again.
+      for (const each of exclusions) each.kept += names.filter((name) => !each.rest.has(name)).length;
+      return sized;
+    };
     const examples: string[] = [];
     const byDatabase: number[] = [];
     let [keys, bytes] = [0, 0];
-    for await (const sized of scan.batches((names) => sizesOf(data, names))) {
+    for await (const sized of scan.batches(read)) {
       for (const key of sized) {
         byDatabase[key.db] = (byDatabase[key.db] ?? 0) + 1;
         bytes += key.bytes ?? Number.NaN;
         // Each key has the same chance to be an example.
         const place = ++keys <= maxExamples ? keys - 1 : context.random.below(keys);
-        if (place < maxExamples)
-          examples[place] = nameOfKey({ ...key, key: key.key.replaceAll('\\', '\\\\') });
+        if (place < maxExamples) examples[place] = nameOfKey(key);
       }
     }
     const places = byDatabase.flatMap((count, db) => `${count} in database ${db}`);
@@ -73,6 +99,7 @@ async function measure(
       context.emit(
         warning(`Keys of several databases match: ${places.join(', ')}. To choose one, add --database.`),
       );
+    if (keys > 0) for (const { pattern, kept } of exclusions) context.emit(keptBy(pattern, kept));
     if (scan.mayRepeat) context.emit(warning(mayRepeatWarning));
     return { keys, bytes: Number.isNaN(bytes) ? undefined : bytes, examples: examples.sort() };
   } finally {
