@@ -22,7 +22,7 @@ import type { KeyRouter } from './key-router.ts';
 interface Value {
   /** As TYPE replies: "none" if the key does not exist. Null if that is unknown. */
   readonly type: string | null;
-  /** MEMORY USAGE, which is an estimate for collections. */
+  /** MEMORY USAGE, which is an estimate beyond `maxSamples` elements. */
   readonly bytes: number | null;
   /** Bytes of a string, or elements of a collection. */
   readonly length: number | null;
@@ -41,6 +41,9 @@ export interface KeyLocation extends Value {
   /** Why the key could not be read. */
   readonly error: string | null;
 }
+
+/** For MEMORY USAGE: measuring more elements would block a server for too long. */
+export const maxSamples = 100_000;
 
 export const lengthCommands: Readonly<Record<string, string>> = {
   string: 'STRLEN',
@@ -116,7 +119,7 @@ async function readValue(client: NodeClient, key: Buffer, asking: boolean): Prom
   if (type === 'none') return { type, bytes: null, length: null };
   const lengthCommand = lengthCommands[type];
   const sizes = await Promise.all([
-    ask(['MEMORY', 'USAGE', key]),
+    ask(['MEMORY', 'USAGE', key, 'SAMPLES', maxSamples]),
     lengthCommand === undefined ? null : ask([lengthCommand, key]),
   ]);
   const [bytes = null, length = null] = sizes.map((size) => (typeof size === 'number' ? size : null));

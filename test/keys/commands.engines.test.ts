@@ -51,6 +51,8 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     expect(await lines('keys')).toEqual(['\\xc3\\xa9', '\\xff', 'a\\\\x0ab', 'a\\x0ab']);
     for (const name of await lines('keys')) expect(await lines(`keys --match ${name}`)).toEqual([name]);
     expect(await lines('keys --match [\\x62-\\xff]*')).toEqual(['\\xc3\\xa9', '\\xff']);
+    const located = await trib(['locate', seed, ...(await lines('keys'))]);
+    expect(located.stdout.match(/ string /g)).toHaveLength(4);
     const document = await json('keys');
     expect(document).toMatchObject({ ok: true, count: 4, mayRepeat: false });
     expect(document.keys).toContainEqual({ key: 'é', database: 0 });
@@ -96,6 +98,18 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
       keys: 201,
     });
     expect(await size()).toBe(105);
+  });
+
+  it('finds a big list whose first elements are small', async () => {
+    const jobs = [...numbered('j'.repeat(100), 600), 'J'.repeat(500_000)];
+    await callEach(cluster, ['queue'], (key) => ['RPUSH', key, ...jobs]);
+    await callEach(cluster, ['page'], (key) => ['SETRANGE', key, 150_000, 'x']);
+    expect(await run('keys --biggest 1')).toMatchObject({
+      stdout: expect.stringContaining('queue'),
+      stderr: '',
+    });
+    await callEach(cluster, numbered('set:', 1002), (key) => ['SADD', key, 'x']);
+    expect((await run('keys --biggest 1')).stderr).toMatch(/NOTE.*estimated.* 2 smaller/);
   });
 
   it('ends a JSON document that it has begun with the error', async () => {
@@ -164,6 +178,12 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     expect((await run('delete-keys --match a', { input: 'yes\n' })).stdout).toMatch(
       /\[OK\] Deleted 1 key.\n$/,
     );
+  });
+
+  it('says what each exclusion keeps before it asks', async () => {
+    await set(['a1', 'a2', 'b']);
+    const { stdout } = await run('delete-keys --match * --exclude a* --exclude c', { input: 'no\n' });
+    expect(stdout).toMatch(/NOTE.*a\* keeps 2 keys.*WARNING.* c keeps no key.*\(1 key,/s);
   });
 
   it('obeys options that are getters of a class', async () => {

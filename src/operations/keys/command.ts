@@ -11,7 +11,7 @@ export class Keys extends TribCommand {
   static override group = { name: 'contents', position: 1 } as const;
   static override summary = 'List or count keys, or find the biggest keys and prefixes.';
   static override description =
-    'Scans every master and database, and prints one name a line, with backslashes and bytes outside printable ASCII escaped. Every key that exists throughout is seen. If slots move or fail over meanwhile, a key can come twice, and a warning says so.\n\n--biggest and --by-prefix ask for the MEMORY USAGE of every key.';
+    'Scans every master and database, and prints one name a line, with backslashes and bytes outside printable ASCII escaped. Every key that exists throughout is seen. If slots move or fail over meanwhile, a key can come twice, and a warning says so.\n\n--biggest and --by-prefix ask for the MEMORY USAGE of every key, which is an estimate for collections. --biggest then measures the largest exactly.';
   static override usage = 'keys HOST:PORT';
   static override examples = [
     "<%= config.bin %> keys 127.0.0.1:7000 --match 'session:*'",

@@ -20,7 +20,7 @@ export function reportLines({ count, biggest, prefixes }: KeyReport, session: Se
   if (tables.length === 0) return [String(count)];
   if (!session.isTerminal) return tables.flatMap((table) => ['', ...forPipe(table)]).slice(1);
   if (count === 0) return ['No keys.'];
-  const total = `${counted(count, 'key')}${prefixes ? `, ${byteCount(sumOf(prefixes).bytes)}` : ''} in all`;
+  const total = `${counted(count, 'key')}${prefixes ? `, an estimated ${byteCount(sumOf(prefixes).bytes)}` : ''} in all`;
   return [...tables.flatMap((table) => [...columns(table, session, 0), '']), total];
 }
 

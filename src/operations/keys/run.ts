@@ -13,7 +13,6 @@ import type { Answer, DataSet } from '../../transfer/live/data-set.ts';
 import { KeyScan, mayRepeatWarning, requireDatabase } from '../../transfer/live/key-scan.ts';
 import { forReading, openDataSet } from '../../transfer/live/open.ts';
 import { accepted } from '../../transfer/live/read-keys.ts';
-import { retryOn } from '../../transfer/live/retry-unavailable.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 import { Biggest } from './biggest.ts';
 import { listedKey } from './names.ts';
@@ -81,15 +80,17 @@ async function measure(scan: KeyScan, data: DataSet, context: Context & KeysOpti
   const { separator = ':', depth = 1 } = context;
   const biggest = context.biggest === undefined ? undefined : new Biggest(context.biggest);
   const prefixes = context.byPrefix ? new Prefixes(separator, depth) : undefined;
-  const commands = [['MEMORY', 'USAGE'], ...(prefixes ? [['PTTL']] : [])];
+  const commands = [['MEMORY', 'USAGE'], ...(prefixes ? [['PTTL']] : []), ...(biggest ? [['TYPE']] : [])];
+  const titles = commands.map((command) => command.join(' '));
   const read = async (names: KeyName[]) => ({ names, answers: await data.askEach(names, ...commands) });
   let count = 0;
   for await (const { names, answers } of scan.batches(read)) {
     for (const [index, { db, key }] of names.entries()) {
-      const [bytes, ttlMs] = accepted(answers[index] as Answer, 'MEMORY USAGE', 'PTTL');
+      const replies = accepted(answers[index] as Answer, ...titles);
+      const [bytes, ttlMs] = replies;
       if (typeof bytes !== 'number') continue;
       count++;
-      biggest?.add({ db, key, bytes });
+      biggest?.add({ db, key, bytes }, String(replies.at(-1)));
       prefixes?.add(key, bytes, ttlMs !== -1);
     }
   }
@@ -97,7 +98,7 @@ async function measure(scan: KeyScan, data: DataSet, context: Context & KeysOpti
   if (rows?.at(-1)?.prefix === null) context.emit(warning(tooManyPrefixes));
   return {
     count,
-    ...(biggest && { biggest: await retryOn([data], context, () => biggest.describe(data)) }),
+    ...(biggest && { biggest: await biggest.report(data, context) }),
     ...(rows && { prefixes: rows }),
   };
 }

@@ -2,7 +2,7 @@
 import { type Session, writeJson } from '../../cli/session.ts';
 import { continueDocument, isOutputRead } from '../../cli/standard-streams.ts';
 import { eventLine } from '../../cli/views/data.ts';
-import { writeWarning } from '../../cli/views/marks.ts';
+import { type Mark, marked } from '../../cli/views/marks.ts';
 import type { TribEvent } from '../../context/events.ts';
 import type { ListedKey } from '../../plan/key-reports.ts';
 import { escapedName } from './names.ts';
@@ -54,11 +54,12 @@ async function showJson(events: Events, listsNames: boolean, session: Session): 
 
 async function showText(events: Events, listsNames: boolean, session: Session): Promise<void> {
   const line = session.isTerminal && !session.isQuiet ? await progressLine(session) : undefined;
-  const warnings = new Set<string>();
-  const warn = (text: string): void => {
+  const said = new Set<string>();
+  const say = (mark: Mark, text: string): void => {
+    if (mark === 'note' && session.isQuiet) return;
     line?.clear();
-    if (!warnings.has(text)) writeWarning(text, session);
-    warnings.add(text);
+    if (!said.has(text)) session.writeError(`${marked(mark, text, session)}\n`);
+    said.add(text);
   };
   const print = (lines: readonly string[]): void => {
     line?.clear();
@@ -68,8 +69,8 @@ async function showText(events: Events, listsNames: boolean, session: Session): 
     for await (const event of events) {
       line?.show(event);
       if (event.type === 'keys-listed') print(event.keys.map(nameLine));
-      if (event.type === 'note') warn(event.message);
-      if (event.type === 'retrying') warn(`${event.reason} (trying again)`);
+      if (event.type === 'note') say(event.severity, event.message);
+      if (event.type === 'retrying') say('warning', `${event.reason} (trying again)`);
       if (event.type === 'keys-counted' && !listsNames)
         print((await import('./lines.ts')).reportLines(event, session));
     }
