@@ -1,6 +1,6 @@
 /** Checks that nodes can read the keys that they receive: format, databases and modules. Pure. */
 import { listOf } from '../../core/counted.ts';
-import { escapeBytes } from '../../core/escape.ts';
+import { escapeKey } from '../../core/escape.ts';
 import { addedModules, lackingModules, namesOfModules } from '../../protocol/modules/loaded.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
 import {
@@ -93,7 +93,7 @@ function objectionTo(mismatch: Mismatch, flow: Pair, facts: Facts): Objection {
           : [`it has the type ${type}`, `a server with the ${listOf('module', modules)} of ${source.name}`];
       return {
         outcome: 'refused',
-        message: `${to} cannot read the key "${escapeBytes(key)}" of ${from}: ${what}.`,
+        message: `${to} cannot read the key "${escapeKey(key)}" of ${from}: ${what}.`,
         remedy: `Run ${needed} on ${target.name}.`,
       };
     }

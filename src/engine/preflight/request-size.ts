@@ -1,6 +1,6 @@
 /** Checks that each key fits into one command to its target. Pure. */
 import { byteCount } from '../../core/byte-count.ts';
-import { escapeBytes } from '../../core/escape.ts';
+import { escapeKey } from '../../core/escape.ts';
 import { requestLimits } from '../../protocol/text/request-limit.ts';
 import { type Flow, forEach, isWritten, type Objection, type Rule } from './facts.ts';
 
@@ -50,7 +50,7 @@ export function oversized({ target, largeKeys }: Flow): Objection[] {
         .filter((limit) => bytes > limit.bytes)
         .map(({ setting, bytes: limit }) => ({
           outcome: isPayload ? 'refused' : 'warning',
-          message: `The key "${escapeBytes(key)}" (${byteCount(bytes)}) ${isPayload ? 'exceeds' : 'may exceed'} ${setting} of ${target.name} (${byteCount(limit)}).`,
+          message: `The key "${escapeKey(key)}" (${byteCount(bytes)}) ${isPayload ? 'exceeds' : 'may exceed'} ${setting} of ${target.name} (${byteCount(limit)}).`,
           remedy: `Raise ${setting} on ${target.name} and its replicas.`,
         })),
     );
