@@ -97,7 +97,7 @@ function onShards(sketch: (shards: Shards) => Sketch | Promise<Sketch>, hasFunct
       nodes,
       command,
       async expectDone(output) {
-        await expectDone();
+        await expectDone(output);
         await expectSetting(nodes, 'cluster-replica-no-failover', 'no');
         // Unlike the setting above, this one costs no failover, so a warning with the remedy is enough.
         const restored = nodes.filter(
