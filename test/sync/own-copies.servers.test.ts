@@ -35,7 +35,7 @@ it('keeps keys that were cut over and then deleted on the source', async () => {
   await scene.sync({ match: 'key:1', until: 'cutover' });
   await scene.release();
   await scene.from.call('DEL', 'key:1');
-  await expect(scene.sync()).rejects.toThrow('1 key of theirs would be deleted');
+  await expect(scene.sync()).rejects.toThrow('cut over to this target, and 1 key');
 });
 
 it('goes back after a cutover, but not before one, and not over a write to the old side', async () => {
@@ -123,8 +123,10 @@ describe.each(['server', 'cluster'])('a %s that has restarted', (kind) => {
       await using scene = await restarted(appendonly, false);
       for (const dryRun of [true, false, false]) {
         await scene.fill(15);
-        await expect(scene.sync({ dryRun })).rejects.toThrow(/cannot show that it has kept.*delete 5 keys/s);
+        await expect(scene.sync({ dryRun })).rejects.toThrow(/has restarted.*delete 5 keys/s);
       }
+      // Not even a deletion excuses what trib has seen missing.
+      await scene.from.run('SET a 1; DEL a');
       await scene.to.call('SET', 'probe', 1);
       await expect(scene.sync()).rejects.toThrow(/delete 5 keys.*Another client.*probe/s);
       await scene.to.call('DEL', 'probe');
@@ -142,4 +144,14 @@ it('goes back after a cutover in phases', async () => {
   await scene.to.call('DEL', 'key:1');
   const back = { seeds: scene.source.addresses, source: scene.target.addresses };
   expect(await scene.sync(back)).toMatchObject({ deleted: 1 });
+});
+
+it('does not take a flush of the new side back to the old one', async () => {
+  await using scene = await filled();
+  await scene.sync({ until: 'cutover' });
+  await scene.release();
+  await scene.target.flush();
+  await scene.to.run('SET a 1; SET b 1; SET c 1');
+  const back = { seeds: scene.source.addresses, source: scene.target.addresses };
+  await expect(scene.sync(back)).rejects.toThrow(/flushed.* 20 keys/);
 });

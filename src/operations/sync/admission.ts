@@ -7,12 +7,7 @@ import { type Admission, admit, continuing } from '../../steps/sync-keys/admit.t
 import { Checkpoint } from '../../steps/sync-keys/checkpoint.ts';
 import type { Ends } from '../../steps/sync-keys/ends.ts';
 import { inspect } from '../../steps/sync-keys/inspect.ts';
-import {
-  findSourceLoss,
-  hasRestarted,
-  markOfFeed,
-  sourceLossHint,
-} from '../../steps/sync-keys/proof/source-loss.ts';
+import { refuseSourceLoss } from '../../steps/sync-keys/proof/source-loss.ts';
 
 /** Throws a TribError ("unsafe"). */
 export async function admitPlanned(step: SyncKeys, ends: Ends, context: Context): Promise<Admission> {
@@ -31,10 +26,8 @@ export async function admitPlanned(step: SyncKeys, ends: Ends, context: Context)
   const isContinued =
     start === 'doubtful' && isNeeded ? await inspect(inspection, context) : start === 'continued';
   if (!dryRun || !isContinued || !step.readsStream) return admission;
-  for (const feed of saved?.feeds.filter((state) => hasRestarted(state, ends.source.shards)) ?? []) {
-    const lost = await findSourceLoss(ends, markOfFeed(feed), () => false, context.signal);
-    if (lost !== undefined && !context.allowDataLoss) throw lost.losses.refusal(lost.cause, sourceLossHint);
-  }
+  for (const feed of context.allowDataLoss ? [] : (saved?.feeds ?? []))
+    await refuseSourceLoss(feed, { ends, checkpoint, signal: context.signal });
   context.emit(note(continuing));
   return admission;
 }

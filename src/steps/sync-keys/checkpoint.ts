@@ -1,6 +1,6 @@
 /** Keeps the progress of a sync in a file, so that the same command continues after a crash, and a cutover stays final. */
 
-import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { unlessSystemError } from '../../core/expected-errors.ts';
@@ -204,6 +204,17 @@ export class Checkpoint {
   /** Digests of the function libraries that earlier runs have copied. */
   get libraries(): string[] {
     return [this.found, ...this.since.map(({ progress }) => progress)].flatMap((run) => run?.libraries ?? []);
+  }
+
+  /** Later writes can hide a loss of the source, so a run that has seen it leaves an empty file for that stream. */
+  noteLoss({ id }: Position): void {
+    const { dir } = this;
+    if (dir !== undefined && /^\w+$/.test(id))
+      unlessSystemError(() => writeFileSync(join(dir, `${id}.lost`), ''));
+  }
+
+  hasLoss({ id }: Position): boolean {
+    return this.dir !== undefined && existsSync(join(this.dir, `${id}.lost`));
   }
 
   /** Throws the system's error. */

@@ -3,13 +3,9 @@
 import { NotNow } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { createBacklog } from '../../client/replication-link.ts';
-import { sumOf } from '../../core/collections.ts';
-import { counted } from '../../core/counted.ts';
-import { TribError } from '../../core/errors.ts';
 import { type Attempt, growing, poll } from '../../core/poll.ts';
 import type { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import {
   closedSlots,
@@ -19,18 +15,18 @@ import {
   slotsInDoubt,
 } from '../../transfer/live/shard.ts';
 import { UNKNOWN_DB } from './changes.ts';
-import type { FeedState, TargetMark } from './checkpoint.ts';
+import type { FeedState } from './checkpoint.ts';
 import type { Effect, Write } from './effects.ts';
 import { Feed } from './feed.ts';
-import { doubtedHeirs, hasRestarted, identityOf, markOfFeed } from './proof/source-loss.ts';
+import { identityOf, keysOn, markOfFeed } from './proof/source-loss.ts';
 import { hasWrites } from './target.ts';
 
 export interface FeedListener {
   onWrite(write: Write, effect: Effect): void;
   /** Any key in these slots may differ. `reason` is undefined for the first copy. */
   onGap(slots: SlotSet, reason: string | undefined): void;
-  /** No master is known to have the writes up to `mark`, because one has restarted. Throws to stop the sync. */
-  onRestart?(mark: TargetMark): Promise<void>;
+  /** Another process or stream has taken the place of this one. Throws to stop the sync. */
+  readonly onReplaced?: ((state: FeedState) => Promise<void>) | undefined;
 }
 
 /** A replica that is further behind its master is left for the master. */
@@ -42,23 +38,15 @@ const maxWaitMs = 2000;
 export class Feeds {
   readonly #source: DataSet;
   readonly #listener: FeedListener;
-  readonly #followsLosses: boolean;
   #feeds: Feed[];
   /** What is read meanwhile is not copied. */
   #isComparing = false;
-  /** The keys of other databases must not hide that the chosen one was lost. */
-  readonly #keysOn = ({ info }: Shard): number =>
-    this.#source.fromDb === 0
-      ? infoKeyCount(info)
-      : (infoDatabases(info).find(({ database }) => database === 0)?.keys ?? 0);
   /** Set for a cutover: no feed waits for a replica, or tries another one. */
   isHurried = false;
 
-  /** `followsLosses`: also follow a master that has lost most of its keys. */
-  constructor(source: DataSet, states: readonly FeedState[], listener: FeedListener, followsLosses: boolean) {
+  constructor(source: DataSet, states: readonly FeedState[], listener: FeedListener) {
     this.#source = source;
     this.#listener = listener;
-    this.#followsLosses = followsLosses;
     this.#feeds = states.map((state) => new Feed(source, state, listener.onWrite));
   }
 
@@ -74,7 +62,7 @@ export class Feeds {
       await Promise.all(idle.map((shard) => createBacklog(pool.at(shard), pool.clock)));
       await this.#source.survey();
     }
-    if (!this.#followsLosses) await this.#refuseLosses();
+    await this.#reportReplaced();
     let behind = this.#assign();
     for (const [feed] of behind) feed.triesReplicas = !this.isHurried;
     const isOver = ({ elapsedMs }: Attempt): boolean => {
@@ -122,20 +110,18 @@ export class Feeds {
     for (const feed of this.#feeds) feed.close();
   }
 
-  /** A failover loses only the latest writes, unless its replica was empty. A restart can lose any. */
-  async #refuseLosses(): Promise<void> {
+  async #reportReplaced(): Promise<void> {
     const streams = () => String(this.#source.shards.map(({ position }) => position.id));
     const before = streams();
-    for (const { state } of this.#feeds.filter(({ shard }) => shard === undefined)) {
-      const heirs = doubtedHeirs(markOfFeed(state), this.#source.shards);
-      refuseEmptied(state.keys, heirs, this.#keysOn);
-      if (!hasRestarted(state, heirs)) continue;
-      this.#isComparing = true;
-      try {
-        await this.#listener.onRestart?.(markOfFeed(state));
-      } finally {
-        this.#isComparing = false;
-      }
+    const replaced = this.#feeds.filter(
+      ({ shard, state }) => !shard || identityOf(shard).runId !== state.runId,
+    );
+    if (replaced.length === 0) return;
+    this.#isComparing = true;
+    try {
+      for (const { state } of replaced) await this.#listener.onReplaced?.(state);
+    } finally {
+      this.#isComparing = false;
     }
     if (streams() !== before) throw new NotNow('The source has a new master.');
   }
@@ -153,7 +139,7 @@ export class Feeds {
     for (const feed of ended) feed.close();
     const pairs = shards.map((shard) => {
       const { position } = shard;
-      const present = { slots: closedSlots(shard), keys: this.#keysOn(shard), ...identityOf(shard) };
+      const present = { slots: closedSlots(shard), keys: keysOn(this.#source, shard), ...identityOf(shard) };
       const first = { ...present, copied: { ...position, db: UNKNOWN_DB }, read: position };
       const feed = kept.get(shard) ?? new Feed(this.#source, first, this.#listener.onWrite);
       feed.state = { ...feed.state, ...present, read: { ...feed.state.read, id: position.id } };
@@ -179,16 +165,4 @@ function reasonOf(ended: readonly Feed[], shards: readonly Shard[]): string {
   if (shard === undefined)
     return 'No master of the source continues the replication stream that trib followed';
   return `The backlog of ${formatAddress(shard.address)} (repl-backlog-size) no longer has the writes that trib missed`;
-}
-
-/** After a master has restarted without its data, the target may have the only copy. */
-function refuseEmptied(keys: number, heirs: readonly Shard[], keysOn: (shard: Shard) => number): void {
-  const left = sumOf(heirs, keysOn);
-  if (heirs.length === 0 || left * 2 >= keys) return;
-  const names = heirs.map(({ address }) => formatAddress(address)).join(', ');
-  throw new TribError(
-    'unsafe',
-    `The source seems to have lost data: after a restart or failover, ${names} has ${counted(left, 'key')} instead of ${keys}.`,
-    { hint: 'The target still has these keys. To delete them there too, add --allow-data-loss.' },
-  );
 }

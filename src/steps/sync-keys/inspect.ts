@@ -32,8 +32,8 @@ interface KeyCounts {
   deleted: number;
   /** Those of them that the last sync in the other direction has left out, or not reached. */
   neverCopied: number;
-  /** Those of them that the cutover of another sync has given to the target. */
-  cutOver: number;
+  /** Those of them that applications have probably not deleted on the source. */
+  kept?: { readonly why: string; readonly count: number };
   /** Keys of the target that no earlier run covers. */
   unknown: number;
 }
@@ -79,15 +79,15 @@ export async function inspect(inspection: Inspection, context: Context): Promise
 async function sourceLosses(
   witnesses: readonly Witness[],
   foreign: Losses,
-  { ends }: Inspection,
+  { ends, checkpoint }: Inspection,
   context: Context,
 ): Promise<SourceLoss[]> {
   const found: (SourceLoss | undefined)[] = [];
   for (const witness of witnesses) {
-    const isOfOthers = (key: KeyName) =>
+    const isExplained = (key: KeyName) =>
       foreign.isExample(key) || witnesses.find(({ run }) => run.scope.has(key)) !== witness;
     for (const mark of witness.sourceMarks) {
-      const find = () => findSourceLoss(ends, mark, isOfOthers, context.signal);
+      const find = () => findSourceLoss(mark, { ends, checkpoint, signal: context.signal, isExplained });
       found.push(await retryOn([ends.source, ends.target], context, find));
     }
   }
@@ -99,8 +99,8 @@ function objectionTo(keys: KeyCounts, isContinued: boolean, checkpoint: Checkpoi
   const { onSource, onTarget, deleted, neverCopied } = keys;
   if (neverCopied > 0 && !isContinued)
     return `The last sync in the other direction has not copied ${counted(neverCopied, 'key')} that this one would delete.`;
-  if (keys.cutOver > 0)
-    return `Applications were cut over to this target, and ${counted(keys.cutOver, 'key')} of theirs would be deleted.`;
+  if (keys.kept !== undefined)
+    return `${keys.kept.why}, and ${counted(keys.kept.count, 'key')} of the target would be deleted.`;
   // A source that has as many new keys is at work, as with a queue, and has not been cleared.
   if (deleted * 2 <= onTarget || (isContinued && onSource * 2 > onTarget)) return undefined;
   const most = `${deleted} of the ${counted(onTarget, 'key')} of the target would be deleted`;
@@ -109,6 +109,15 @@ function objectionTo(keys: KeyCounts, isContinued: boolean, checkpoint: Checkpoi
   // A sync that only continues follows its source, also through FLUSHALL.
   if (isContinued || onSource > onTarget * nearlyEmpty) return undefined;
   return `The source has only ${counted(onSource, 'key')}, and ${most}.`;
+}
+
+function whyKept({ run, hasSourceDropped }: Witness, { request, ends }: Inspection): string | undefined {
+  if (hasSourceDropped) return 'The source has been flushed or has evicted keys';
+  // An operator deletes keys on the source to make room, once their applications use the target.
+  const isAnother = run.kind === 'other' && (request.startOver || !ends.scope.isSameAs(run.scope.selection));
+  return isAnother && run.progress?.cutover === 'done'
+    ? 'Applications were cut over to this target'
+    : undefined;
 }
 
 function isNeverCopied(key: KeyName, { opposite }: Checkpoint): boolean {
@@ -139,18 +148,18 @@ async function compare(inspection: Inspection, context: Context) {
   const losses = new Losses();
   const witnesses = runsOf(inspection).map((run) => new Witness(run, checkpoint.dir, target, losses));
   const used = new Set<Witness>();
-  const keys: KeyCounts = { onSource: 0, onTarget: 0, deleted: 0, neverCopied: 0, cutOver: 0, unknown: 0 };
-  const judge = async ({ run, ledger, judge }: Witness, compared: readonly Compared[]): Promise<void> => {
-    await judge.add(compared);
+  const keys: KeyCounts = { onSource: 0, onTarget: 0, deleted: 0, neverCopied: 0, unknown: 0 };
+  const judge = async (witness: Witness, compared: readonly Compared[]): Promise<void> => {
+    const { run, ledger } = witness;
+    await witness.judge.add(compared);
     if (run.progress === undefined)
       keys.unknown += compared.filter(({ change }) => change !== 'return').length;
-    const isCutOver = !request.replaceTarget && run.kind === 'other' && run.progress?.cutover === 'done';
+    const why = !request.replaceTarget && whyKept(witness, inspection);
     for (const key of compared) {
       // Without a ledger, any key that the target lacks may be one that applications have deleted since the cutover.
       if (key.change === 'return' && ledger.isEmpty && checkpoint.cutovers.some((one) => one.scope.has(key)))
         losses.add('return', key, false);
-      // An operator deletes keys on the source to make room, once their applications use the target.
-      if (key.change === 'delete' && isCutOver) keys.cutOver++;
+      if (key.change === 'delete' && why) keys.kept = { why, count: (keys.kept?.count ?? 0) + 1 };
     }
   };
   const use = async (compared: readonly Compared[]): Promise<void> => {
@@ -172,7 +181,7 @@ async function compare(inspection: Inspection, context: Context) {
   };
   const readStatistics = async (): Promise<void> => {
     await Promise.all([source.survey(), target.survey()]);
-    for (const witness of witnesses) await witness.readStatistics();
+    for (const witness of witnesses) await witness.readStatistics(source);
   };
   const comparison = new Comparison(ends);
   await retryOn([target], context, readStatistics);

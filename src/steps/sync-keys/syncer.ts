@@ -19,10 +19,10 @@ import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
-import { allSlots, continues } from '../../transfer/live/shard.ts';
+import { allSlots } from '../../transfer/live/shard.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 import { Changes, inDatabases, type Rescan, UNKNOWN_DB } from './changes.ts';
-import type { Checkpoint, FeedState, Progress, TargetMark } from './checkpoint.ts';
+import type { Checkpoint, FeedState, Progress } from './checkpoint.ts';
 import { Copier } from './copier.ts';
 import type { Effect, Write } from './effects.ts';
 import type { Ends } from './ends.ts';
@@ -32,7 +32,7 @@ import { Obstacles } from './obstacles.ts';
 import { Pass } from './pass.ts';
 import { OthersWrote } from './proof/losses.ts';
 import { OwnCopies } from './proof/own-copies.ts';
-import { findSourceLoss, sourceLossHint } from './proof/source-loss.ts';
+import { refuseSourceLoss } from './proof/source-loss.ts';
 import type { Watch } from './proof/watch.ts';
 import { countWrites, type WriteCount } from './proof/write-counts.ts';
 import { KeyReplay } from './replay.ts';
@@ -67,7 +67,7 @@ export class Syncer {
   readonly #saved: Progress | undefined;
   #copies: OwnCopies | undefined;
   #libraries = new Set<string>();
-  /** Streams that had ended when the inspection compared the source. */
+  /** The states from which the inspection has looked for losses of the source. */
   #inspectedFeeds: readonly FeedState[] = [];
   #pass: Pass | undefined;
   #leftKeys: readonly KeyName[];
@@ -99,19 +99,15 @@ export class Syncer {
     const { copy = [], sweep = [], keys = [] } = saved?.left ?? {};
     this.#leftKeys = keys;
     this.changes.addOverdue(keys);
-    this.changes.addSlots({
-      copy: SlotSet.fromRanges(copy),
-      sweep: SlotSet.fromRanges(sweep),
-      sinceMs: never,
-    });
+    const slots = { copy: SlotSet.fromRanges(copy), sweep: SlotSet.fromRanges(sweep) };
+    this.changes.addSlots({ ...slots, sinceMs: never });
     this.usage = step.readsStream ? followUsage(ends, saved?.usage, context.emit) : undefined;
     const listener = {
       onWrite: this.#onWrite.bind(this),
       onGap: this.#onGap.bind(this),
-      onRestart: this.#onRestart.bind(this),
+      onReplaced: context.allowDataLoss ? undefined : this.#onReplaced.bind(this),
     };
-    if (step.readsStream)
-      this.#feeds = new Feeds(ends.source, saved?.feeds ?? [], listener, context.allowDataLoss === true);
+    if (step.readsStream) this.#feeds = new Feeds(ends.source, saved?.feeds ?? [], listener);
     else this.#onGap(SlotSet.fromRanges(allSlots), undefined);
     for (const data of [ends.source, ends.target])
       data.giveWay = (master, commands) =>
@@ -126,9 +122,7 @@ export class Syncer {
     this.#libraries = new Set(libraries);
     ends.source.onRead = (position) => this.#feeds?.noteRead(position);
     if (isContinued || this.#saved === undefined) return;
-    this.#inspectedFeeds = this.#saved.feeds.filter(
-      ({ read }) => !ends.source.shards.some(({ info }) => continues(info, read)),
-    );
+    this.#inspectedFeeds = this.#saved.feeds;
     this.#onGap(SlotSet.fromRanges(allSlots), undefined);
   }
 
@@ -377,16 +371,10 @@ export class Syncer {
     this.#large.record(db, key, write);
   }
 
-  async #onRestart(mark: TargetMark): Promise<void> {
-    if (this.#inspectedFeeds.some(({ read }) => read.id === mark.id)) return;
-    await this.ends.target.survey();
-    const lost = await findSourceLoss(
-      this.ends,
-      mark,
-      (name) => this.changes.has(name),
-      this.#context.signal,
-    );
-    if (lost !== undefined) throw lost.losses.refusal(lost.cause, sourceLossHint);
+  #onReplaced(state: FeedState): Promise<void> {
+    const isExplained = (name: KeyName): boolean => this.changes.has(name);
+    const search = { ...this.#context, ends: this.ends, checkpoint: this.#checkpoint, isExplained };
+    return refuseSourceLoss(state, search, this.#inspectedFeeds.includes(state));
   }
 
   #onNewTarget(lost: SlotSet | undefined): void {

@@ -40,7 +40,7 @@ export async function watchUsage(
     onWrite: (write, effect) => usage.add(write, effect),
     onGap: () => usage.skip(),
   };
-  const feeds = new Feeds(ends.source, [], listener, true);
+  const feeds = new Feeds(ends.source, [], listener);
   const time = formatDuration(watchMs);
   try {
     await feeds.catchUp();

@@ -2,14 +2,17 @@
  * Keeps a sync from passing on what its source has lost in a restart, since the target may have the only copy. Where the
  * replication history does not show that a master has kept its data, its keys have to.
  */
+import { namesOf } from '../../../cluster/topology.ts';
 import { sumOf } from '../../../core/collections.ts';
-import { Interrupted } from '../../../core/errors.ts';
+import { counted } from '../../../core/counted.ts';
+import { Interrupted, TribError } from '../../../core/errors.ts';
 import { SlotSet } from '../../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
+import { infoDatabases, infoKeyCount } from '../../../protocol/text/info.ts';
 import type { DataSet } from '../../../transfer/live/data-set.ts';
 import type { Shard } from '../../../transfer/live/shard.ts';
 import type { KeyName } from '../../../transfer/write/entries.ts';
-import type { FeedState, TargetMark } from '../checkpoint.ts';
+import type { Checkpoint, FeedState, TargetMark } from '../checkpoint.ts';
 import type { Ends } from '../ends.ts';
 import { hasWrites } from '../target.ts';
 import { type Compared, Comparison } from './comparison.ts';
@@ -34,12 +37,53 @@ export function identityOf({ id, address, info }: Shard): Pick<FeedState, 'maste
   return { master: id === runId ? formatAddress(address) : id, runId };
 }
 
-export function hasRestarted(state: FeedState, shards: readonly Shard[]): boolean {
-  return shards.map(identityOf).some(({ master, runId }) => master === state.master && runId !== state.runId);
+/** The keys of other databases must not hide that the chosen one was lost. */
+export function keysOn({ fromDb }: DataSet, { info }: Shard): number {
+  return fromDb === 0
+    ? infoKeyCount(info)
+    : (infoDatabases(info).find(({ database }) => database === 0)?.keys ?? 0);
+}
+
+export interface Search {
+  readonly ends: Ends;
+  readonly checkpoint: Checkpoint;
+  readonly signal: AbortSignal;
+  /** The key is known to have changed for another reason. */
+  readonly isExplained?: (name: KeyName) => boolean;
+}
+
+/**
+ * For a sync that continues from `state`. A failover loses only the latest writes, unless its replica was empty; a restart
+ * can lose any. `isCompared`: an inspection has done that. Throws a TribError ("unsafe"), or Interrupted.
+ */
+export async function refuseSourceLoss(state: FeedState, search: Search, isCompared = false): Promise<void> {
+  const { source } = search.ends;
+  const mark = markOfFeed(state);
+  const heirs = doubtedHeirs(mark, source.shards);
+  const left = sumOf(heirs, (shard) => keysOn(source, shard));
+  if (heirs.length > 0 && left * 2 < state.keys) {
+    search.checkpoint.noteLoss(mark);
+    throw new TribError(
+      'unsafe',
+      `The source seems to have lost data: after a restart or failover, ${namesOf(heirs)} has ${counted(left, 'key')} instead of ${state.keys}.`,
+      { hint: 'The target still has these keys. To delete them there too, add --allow-data-loss.' },
+    );
+  }
+  const restarted = source.shards.find(
+    (shard) => identityOf(shard).master === state.master && identityOf(shard).runId !== state.runId,
+  );
+  if (isCompared || (restarted === undefined && !search.checkpoint.hasLoss(mark))) return;
+  // Its history says nothing about the slots that it has got since.
+  const gained = SlotSet.fromRanges(restarted?.slots ?? []);
+  for (const slot of SlotSet.fromRanges(mark.slots)) gained.delete(slot);
+  const lost =
+    (await findSourceLoss(mark, search)) ??
+    (await findSourceLoss({ ...mark, offset: 0, slots: gained.ranges() }, search));
+  if (lost !== undefined) throw lost.losses.refusal(lost.cause, sourceLossHint);
 }
 
 /** The masters that have the slots of `mark` now, unless one is known to have all its writes. */
-export function doubtedHeirs(mark: TargetMark, shards: readonly Shard[]): Shard[] {
+function doubtedHeirs(mark: TargetMark, shards: readonly Shard[]): Shard[] {
   if (shards.some((shard) => hasWrites(shard, mark))) return [];
   return shards.filter(({ slots }) =>
     slots.some((a) => mark.slots.some((b) => a.first <= b.last && b.first <= a.last)),
@@ -47,14 +91,12 @@ export function doubtedHeirs(mark: TargetMark, shards: readonly Shard[]): Shard[
 }
 
 /**
- * What a sync would destroy in the slots of `mark`, unless the writes of clients since the restart can explain it.
- * `isExplained`: the key is known to have changed. Throws a TribError, or Interrupted.
+ * What a sync would destroy in the slots of `mark`, unless the writes of clients since a restart can explain it. Throws a
+ * TribError, or Interrupted.
  */
 export async function findSourceLoss(
-  ends: Ends,
   mark: TargetMark,
-  isExplained: (name: KeyName) => boolean,
-  signal: AbortSignal,
+  { ends, checkpoint, signal, isExplained }: Search,
 ): Promise<SourceLoss | undefined> {
   const heirs = doubtedHeirs(mark, ends.source.shards);
   if (heirs.length === 0) return undefined;
@@ -62,29 +104,28 @@ export async function findSourceLoss(
   const keys = { none: 0, delete: 0, overwrite: 0, return: 0 };
   const count = async (compared: readonly Compared[]): Promise<void> => {
     if (signal.aborted) throw new Interrupted();
-    for (const key of compared.filter((name) => !isExplained(name))) {
+    for (const key of compared.filter((name) => !isExplained?.(name))) {
       keys[key.change]++;
       if (key.change === 'delete' || key.change === 'overwrite') losses.add(key.change, key, false);
     }
   };
+  await ends.target.survey();
   const comparison = new Comparison(ends, SlotSet.fromRanges(mark.slots));
   while (await comparison.advance(count));
-  if (losses.isEmpty) return undefined;
-  const names = heirs.map(({ address }) => formatAddress(address)).join(', ');
-  if (mark.offset > 0 && heirs.some(({ info }) => info.get('master_replid2') === mark.id))
-    return {
-      losses,
-      cause: `The source has lost data: ${names} went back to a state from before the last copy.`,
-    };
-  if (await doWritesExplain(keys, heirs, ends.source)) return undefined;
-  return {
-    losses,
-    cause: `${names} has restarted or was replaced, and trib cannot show that it has kept its data.`,
-  };
+  const isOlder = mark.offset > 0 && heirs.some(({ info }) => info.get('master_replid2') === mark.id);
+  const isKnown = isOlder || checkpoint.hasLoss(mark);
+  if (losses.isEmpty || (!isKnown && (await doWritesExplain(keys, mark, heirs, ends.source))))
+    return undefined;
+  checkpoint.noteLoss(mark);
+  const cause = isOlder
+    ? `The source has lost data: ${namesOf(heirs)} went back to a state from before the last copy.`
+    : `A master of the source has restarted or left, and trib cannot show that its keys are all on ${namesOf(heirs)}.`;
+  return { losses, cause };
 }
 
 async function doWritesExplain(
   keys: Readonly<Record<Compared['change'], number>>,
+  mark: TargetMark,
   heirs: readonly Shard[],
   source: DataSet,
 ): Promise<boolean> {
@@ -95,6 +136,8 @@ async function doWritesExplain(
   ];
   const differing = keys.delete + keys.overwrite;
   if (writes === 0 || differing > keys.none || (keys.delete > 0 && removals === 0)) return false;
+  // The same process has only failed over and back.
+  if (heirs.some(({ info }) => info.get('run_id') === mark.runId)) return true;
   // An append only file is up to date unless somebody has replaced it. A snapshot can be of any age.
   return heirs.every(({ info }) => info.get('aof_enabled') === '1') || writes === differing + keys.return;
 }

@@ -9,7 +9,13 @@ import { type Excuses, Judge } from './judge.ts';
 import { Ledger } from './ledger.ts';
 import type { Losses } from './losses.ts';
 import { markOfFeed } from './source-loss.ts';
-import { areEditsOwn, isUnwrittenSince, mayHaveMigrated } from './write-counts.ts';
+import {
+  areEditsOwn,
+  hasEvicted,
+  isUnwrittenSince,
+  mayHaveMigrated,
+  wasFlushedSince,
+} from './write-counts.ts';
 
 export class Witness {
   readonly run: EarlierRun;
@@ -17,6 +23,8 @@ export class Witness {
   readonly judge: Judge;
   /** The masters of the present source and target, as they were then. */
   readonly sourceMarks: readonly TargetMark[];
+  /** On the way back: the source has lost keys that no application has deleted. */
+  hasSourceDropped = false;
   readonly #targetMarks: readonly TargetMark[];
   readonly #target: DataSet;
   readonly #statistics: { areEditsOwn: boolean; mayBeShifted: boolean };
@@ -42,8 +50,10 @@ export class Witness {
   }
 
   /** Call this before and after the keys are read. Throws a TribError. */
-  async readStatistics(): Promise<void> {
+  async readStatistics(source: DataSet): Promise<void> {
     const { kind, progress } = this.run;
+    if (kind === 'opposite')
+      this.hasSourceDropped = (await wasFlushedSince(progress?.edits, source)) || (await hasEvicted(source));
     const runIds = this.#targetMarks.map(({ runId }) => runId);
     this.#statistics.areEditsOwn &&= await (kind === 'opposite'
       ? isUnwrittenSince(progress?.writes ?? [], this.#target)
