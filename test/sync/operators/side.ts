@@ -1,6 +1,7 @@
 /** One side of a migration, a cluster or a single server, and the faults that can hit it. */
 import type { Random } from '../../../src/core/random.ts';
 import { startServer, type TestCluster, type TestNode } from '../../../src/testing/index.ts';
+import { until } from '../../helpers/servers/servers.ts';
 import { contentsOf } from '../contents.ts';
 import { crash, otherMaster, pick, quickFailovers, untilHealthy } from '../faults.ts';
 import { clusterOn, handOver, moveSlots } from '../scene.ts';
@@ -82,6 +83,11 @@ async function isLocked({ nodes }: TestCluster): Promise<boolean> {
   return replies.some((reply) => !String(reply).endsWith(',0'));
 }
 
+async function agreeOnEpoch({ masters }: TestCluster): Promise<boolean> {
+  const infos = await Promise.all(masters.map((master) => master.call('CLUSTER', 'INFO')));
+  return new Set(infos.map((info) => /cluster_current_epoch:\d+/.exec(String(info))?.[0])).size === 1;
+}
+
 function failovers(cluster: TestCluster): Fault[] {
   return [
     {
@@ -100,6 +106,8 @@ function reshards(cluster: TestCluster, keys: readonly string[]): Fault[] {
     for (let moves = 0; moves < 5; moves++) {
       const key = pick(keys, random);
       await cluster.moveSlot(key, otherMaster(cluster, cluster.masterOf(key), random));
+      // A target that has not heard of the last epoch takes no newer one, and a late message makes it drop the keys.
+      await until(() => agreeOnEpoch(cluster), 'the new epoch');
     }
   };
   const atomic = (random: Random): Promise<void> => {
