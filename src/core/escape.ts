@@ -5,15 +5,20 @@ export function escapeBytes(bytes: Buffer): string {
   return bytes.toString('latin1').replace(/[^\x20-\x7e]/g, asHex);
 }
 
-/** The name of a key, in bytes or latin1, as trib prints it. Backslashes are doubled, so that it can be read again. */
+/** The name of a key, in bytes or latin1, for messages and events. A backslash is doubled only if it would be misread. */
 export function escapeKey(key: Buffer | string): string {
   return key
     .toString('latin1')
-    .replaceAll('\\', '\\\\')
+    .replace(/\\(?=\\|x[\da-fA-F]{2}|[^ -~])/g, '\\\\')
     .replace(/[^ -~]/g, asHex);
 }
 
-/** Reverses `escapeKey`. Any other backslash stands for itself. */
+/** The same with every backslash doubled, as patterns and the quotes of redis-cli need it. */
+export function escapeKeyFully(key: Buffer | string): string {
+  return escapeBytes(Buffer.from(key.toString('latin1').replaceAll('\\', '\\\\'), 'latin1'));
+}
+
+/** Reverses both. Any other backslash stands for itself. */
 export function unescapeKey(text: string): Buffer {
   const byteOf = (_: string, hex?: string) => (hex ? String.fromCharCode(Number.parseInt(hex, 16)) : '\\');
   const latin1 = Buffer.from(text).latin1Slice();

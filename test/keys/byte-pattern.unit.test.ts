@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { escapeKeyFully, unescapeKey } from '../../src/core/escape.ts';
 import { withBytes } from '../../src/protocol/text/byte-pattern.ts';
 import { globMatches } from '../../src/protocol/text/glob.ts';
 import { nameOfKey, Scope } from '../../src/transfer/live/scope.ts';
@@ -20,7 +21,13 @@ it('selects the same bytes as a regular expression, alone and in classes', () =>
 
 it('selects a key of a sync, comparison or restore by its printed name', () => {
   for (const key of ['\xac\x00cart', 'App\\Models', '\\x41'])
-    expect(new Scope({ match: nameOfKey({ db: 0, key }) }).hasKey(key), key).toBe(true);
+    expect(new Scope({ match: escapeKeyFully(key) }).hasKey(key), key).toBe(true);
+});
+
+it('doubles a backslash in messages and events only where the name would be misread', () => {
+  expect(nameOfKey({ db: 0, key: 'App\\Models' })).toBe('App\\Models');
+  for (const key of ['App\\Models', '\\x41', 'a\\\\b', '\\\\\\x41', '\\\xff', 'end\\'])
+    expect(unescapeKey(nameOfKey({ db: 0, key })).toString('latin1')).toBe(key);
 });
 
 it('reads no range outside a class, and leaves other escapes alone', () => {

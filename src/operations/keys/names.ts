@@ -1,6 +1,6 @@
 /** Converts the names of keys for JSON and for lines of text. Both forms tell the exact bytes. Pure. */
 import { isUtf8 } from 'node:buffer';
-import { escapeKey } from '../../core/escape.ts';
+import { escapeKeyFully } from '../../core/escape.ts';
 import type { ListedKey } from '../../plan/key-reports.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 
@@ -15,5 +15,5 @@ export function listedKey({ db: database, key }: KeyName): ListedKey {
 
 export function escapedName({ key, base64 }: ListedKey): string {
   if (!special.test(key)) return key;
-  return escapeKey(base64 === undefined ? Buffer.from(key) : Buffer.from(base64, 'base64'));
+  return escapeKeyFully(base64 === undefined ? Buffer.from(key) : Buffer.from(base64, 'base64'));
 }

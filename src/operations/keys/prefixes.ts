@@ -1,6 +1,6 @@
 /** Sums up keys by the beginning of their names, in limited memory. Pure. */
 
-import { escapeKey } from '../../core/escape.ts';
+import { escapeKeyFully } from '../../core/escape.ts';
 import type { PrefixRow } from '../../plan/key-reports.ts';
 
 type Sums = { -readonly [Field in Exclude<keyof PrefixRow, 'prefix'>]: number };
@@ -33,7 +33,7 @@ export class Prefixes {
   }
 
   get rows(): PrefixRow[] {
-    const rows = this.#sorted().map(([prefix, sums]) => ({ prefix: escapeKey(prefix), ...sums }));
+    const rows = this.#sorted().map(([prefix, sums]) => ({ prefix: escapeKeyFully(prefix), ...sums }));
     return this.#rest.keys === 0 ? rows : [...rows, { prefix: null, ...this.#rest }];
   }
 

@@ -1,6 +1,6 @@
 /** Words what happens to compaction rules that a copy cannot keep. Pure. */
 import { counted } from '../../core/counted.ts';
-import { escapeKey } from '../../core/escape.ts';
+import { escapeKeyFully } from '../../core/escape.ts';
 import {
   aggregationOf,
   type CompactionRule,
@@ -22,7 +22,7 @@ export function aboutRules(rules: readonly CompactionRule[], fate: string): stri
 }
 
 function quoted(key: string): string {
-  return `"${escapeKey(key).replaceAll('"', '\\"')}"`;
+  return `"${escapeKeyFully(key).replaceAll('"', '\\"')}"`;
 }
 
 export const missedSamples =
