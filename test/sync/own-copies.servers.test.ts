@@ -4,7 +4,7 @@ import { releaseSource } from '../../src/operations/sync/run.ts';
 import { startServer, type TestNode } from '../../src/testing/index.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
-import { clusterOn, fromCluster, infoOf, Scene } from './scene.ts';
+import { clusterOn, fromCluster, infoOf, moveSlots, Scene } from './scene.ts';
 
 simulated();
 
@@ -154,4 +154,48 @@ it('does not take a flush of the new side back to the old one', async () => {
   await scene.to.run('SET a 1; SET b 1; SET c 1');
   const back = { seeds: scene.source.addresses, source: scene.target.addresses };
   await expect(scene.sync(back)).rejects.toThrow(/flushed.* 20 keys/);
+});
+
+it.each([
+  ['migrate', 'forward'],
+  ['auto', 'back'],
+] as const)('does not follow a new shard that has restarted empty (%s, %s)', async (engine, way) => {
+  await using scene = await fromCluster(
+    ['bundled', 'bundled'],
+    { masters: 1, spares: 1 },
+    { masters: 1, spares: 1 },
+  );
+  await scene.fill(20);
+  const isBack = way === 'back';
+  await scene.sync(isBack ? { until: 'cutover' } : {});
+  if (isBack) for await (const _ of releaseSource({ source: scene.source.addresses, stateDir: scene.dir }));
+  const [cluster, client] = isBack ? [scene.target, scene.to] : [scene.source, scene.from];
+  const choice = isBack ? { seeds: scene.source.addresses, source: scene.target.addresses } : {};
+  const [old, added] = [cluster.masters[0], cluster.spares[0]] as [TestNode, TestNode];
+  const [, busPort = ''] = /@(\d+)/.exec(String(await added.call('CLUSTER', 'NODES'))) ?? [];
+  await old.call('CLUSTER', 'MEET', added.host, added.port, busPort);
+  await until(async () => String(await added.call('CLUSTER', 'INFO')).includes('state:ok'), 'the new node');
+  await moveSlots(old, added, 3000, engine);
+  for (let index = 0; index < 20; index++) await client.call('SET', `key:${index}`, 'newer');
+  await scene.sync({ ...choice, dryRun: true });
+  const count = await added.call('DBSIZE');
+  await added.restart({ data: false });
+  await expect(scene.sync(choice)).rejects.toThrow(`delete ${count} keys`);
+});
+
+it('names the losses of all masters, and takes expired keys for none', async () => {
+  await using scene = await fromCluster(['bundled', 'bundled'], { masters: 2 }, { masters: 1 });
+  const restart = async (): Promise<void> => {
+    for (const master of scene.source.masters) await master.restart({ data: false });
+    await scene.source.ready();
+  };
+  for (const key of ['a', 'b']) await scene.from.call('SET', key, 1, 'PX', 3000);
+  await scene.sync();
+  await until(async () => (await scene.to.call('GET', 'b')) === null, 'the expiry');
+  await restart();
+  await scene.sync();
+  for (const key of ['a', 'b']) await scene.source.masterOf(key).call('SET', key, 1);
+  await scene.sync();
+  await restart();
+  await expect(scene.sync()).rejects.toThrow(/- b\n.*- a$|- a\n.*- b$/s);
 });

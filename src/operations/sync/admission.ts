@@ -26,8 +26,8 @@ export async function admitPlanned(step: SyncKeys, ends: Ends, context: Context)
   const isContinued =
     start === 'doubtful' && isNeeded ? await inspect(inspection, context) : start === 'continued';
   if (!dryRun || !isContinued || !step.readsStream) return admission;
-  for (const feed of context.allowDataLoss ? [] : (saved?.feeds ?? []))
-    await refuseSourceLoss(feed, { ends, checkpoint, signal: context.signal });
+  if (!context.allowDataLoss)
+    await refuseSourceLoss(saved?.feeds ?? [], [], { ends, checkpoint, signal: context.signal });
   context.emit(note(continuing));
   return admission;
 }

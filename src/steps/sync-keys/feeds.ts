@@ -25,8 +25,8 @@ export interface FeedListener {
   onWrite(write: Write, effect: Effect): void;
   /** Any key in these slots may differ. `reason` is undefined for the first copy. */
   onGap(slots: SlotSet, reason: string | undefined): void;
-  /** Another process or stream has taken the place of this one. Throws to stop the sync. */
-  readonly onReplaced?: ((state: FeedState) => Promise<void>) | undefined;
+  /** The source has other processes or streams than these. Throws to stop the sync. */
+  readonly onReplaced?: ((states: readonly FeedState[]) => Promise<void>) | undefined;
 }
 
 /** A replica that is further behind its master is left for the master. */
@@ -113,13 +113,13 @@ export class Feeds {
   async #reportReplaced(): Promise<void> {
     const streams = () => String(this.#source.shards.map(({ position }) => position.id));
     const before = streams();
-    const replaced = this.#feeds.filter(
+    const isReplaced = this.#feeds.some(
       ({ shard, state }) => !shard || identityOf(shard).runId !== state.runId,
     );
-    if (replaced.length === 0) return;
+    if (!isReplaced && this.#feeds.length === this.#source.shards.length) return;
     this.#isComparing = true;
     try {
-      for (const { state } of replaced) await this.#listener.onReplaced?.(state);
+      await this.#listener.onReplaced?.(this.states);
     } finally {
       this.#isComparing = false;
     }

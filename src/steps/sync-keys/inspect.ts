@@ -13,7 +13,7 @@ import type { Checkpoint, EarlierRun } from './checkpoint.ts';
 import type { Ends } from './ends.ts';
 import { type Compared, Comparison } from './proof/comparison.ts';
 import { Losses, replaceHint } from './proof/losses.ts';
-import { findSourceLoss, type SourceLoss, sourceLossHint } from './proof/source-loss.ts';
+import { findSourceLoss, movedMarks, type SourceLoss, sourceLossHint } from './proof/source-loss.ts';
 import { Witness } from './proof/witness.ts';
 
 export interface Inspection {
@@ -86,10 +86,10 @@ async function sourceLosses(
   for (const witness of witnesses) {
     const isExplained = (key: KeyName) =>
       foreign.isExample(key) || witnesses.find(({ run }) => run.scope.has(key)) !== witness;
-    for (const mark of witness.sourceMarks) {
-      const find = () => findSourceLoss(mark, { ends, checkpoint, signal: context.signal, isExplained });
-      found.push(await retryOn([ends.source, ends.target], context, find));
-    }
+    const search = { ends, checkpoint, signal: context.signal, isExplained };
+    const moved = await retryOn([ends.source], context, () => movedMarks(witness.sourceMarks, search));
+    for (const mark of [...witness.sourceMarks, ...moved])
+      found.push(await retryOn([ends.source, ends.target], context, () => findSourceLoss(mark, search)));
   }
   return found.filter((loss) => loss !== undefined);
 }

@@ -371,10 +371,10 @@ export class Syncer {
     this.#large.record(db, key, write);
   }
 
-  #onReplaced(state: FeedState): Promise<void> {
+  #onReplaced(states: readonly FeedState[]): Promise<void> {
     const isExplained = (name: KeyName): boolean => this.changes.has(name);
     const search = { ...this.#context, ends: this.ends, checkpoint: this.#checkpoint, isExplained };
-    return refuseSourceLoss(state, search, this.#inspectedFeeds.includes(state));
+    return refuseSourceLoss(states, this.#inspectedFeeds, search);
   }
 
   #onNewTarget(lost: SlotSet | undefined): void {

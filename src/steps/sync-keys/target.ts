@@ -154,8 +154,7 @@ function markOf(shard: Shard): TargetMark {
 export function hasWrites({ info }: Shard, mark: TargetMark): boolean {
   // A master takes a new replication ID for its first replica.
   const wasAlwaysMaster = info.get('run_id') === mark.runId && info.get('second_repl_offset') === '-1';
-  // At offset 0 it had no backlog, so the offset in its RDB file says nothing.
-  return (
-    wasAlwaysMaster || info.get('master_replid') === mark.id || (mark.offset > 0 && continues(info, mark))
-  );
+  // Without a backlog the offset stays 0, so an RDB file with that offset can be of any age.
+  const hasCounted = Number(info.get('second_repl_offset')) > 1;
+  return wasAlwaysMaster || info.get('master_replid') === mark.id || (hasCounted && continues(info, mark));
 }

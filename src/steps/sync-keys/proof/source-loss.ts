@@ -53,33 +53,77 @@ export interface Search {
 }
 
 /**
- * For a sync that continues from `state`. A failover loses only the latest writes, unless its replica was empty; a restart
- * can lose any. `isCompared`: an inspection has done that. Throws a TribError ("unsafe"), or Interrupted.
+ * For a sync that continues from `states`. A failover loses only the latest writes, unless its replica was empty; a restart
+ * can lose any. An inspection has already compared the `inspected` ones. Throws a TribError ("unsafe"), or Interrupted.
  */
-export async function refuseSourceLoss(state: FeedState, search: Search, isCompared = false): Promise<void> {
+export async function refuseSourceLoss(
+  states: readonly FeedState[],
+  inspected: readonly FeedState[],
+  search: Search,
+): Promise<void> {
+  const restartOf = ({ master, runId }: FeedState): Shard | undefined =>
+    search.ends.source.shards.find(
+      (shard) => identityOf(shard).master === master && identityOf(shard).runId !== runId,
+    );
+  const found: (SourceLoss | undefined)[] = [];
+  for (const state of states) {
+    const mark = markOfFeed(state);
+    const isDoubted =
+      !inspected.includes(state) && (restartOf(state) !== undefined || search.checkpoint.hasLoss(mark));
+    found.push(
+      (await findEmptied(state, search)) ?? (isDoubted ? await findSourceLoss(mark, search) : undefined),
+    );
+  }
+  // In the stream of their former master, the keys that MIGRATE has moved look deleted, which explains nothing.
+  if (!states.some((state) => inspected.includes(state)))
+    for (const mark of await movedMarks(states.map(markOfFeed), search, states.map(restartOf)))
+      found.push(await findSourceLoss(mark, { ...search, isExplained: () => false }));
+  const messages = found.flatMap((lost) => lost?.losses.refusal(lost.cause, '').message ?? []);
+  if (messages.length > 0) throw new TribError('unsafe', messages.join('\n'), { hint: sourceLossHint });
+}
+
+/** Most keys are gone, and they have not merely expired. */
+async function findEmptied(
+  state: FeedState,
+  { isExplained: _, ...search }: Search,
+): Promise<SourceLoss | undefined> {
   const { source } = search.ends;
   const mark = markOfFeed(state);
   const heirs = doubtedHeirs(mark, source.shards);
   const left = sumOf(heirs, (shard) => keysOn(source, shard));
-  if (heirs.length > 0 && left * 2 < state.keys) {
-    search.checkpoint.noteLoss(mark);
-    throw new TribError(
-      'unsafe',
-      `The source seems to have lost data: after a restart or failover, ${namesOf(heirs)} has ${counted(left, 'key')} instead of ${state.keys}.`,
-      { hint: 'The target still has these keys. To delete them there too, add --allow-data-loss.' },
-    );
+  if (heirs.length === 0 || left * 2 >= state.keys) return undefined;
+  const { losses, keys } = await compare(mark, search);
+  if (keys.delete === 0) return undefined;
+  search.checkpoint.noteLoss(mark);
+  const cause = `The source seems to have lost data: after a restart or failover, ${namesOf(heirs)} has ${counted(left, 'key')} instead of ${state.keys}.`;
+  return { losses, cause };
+}
+
+/**
+ * Marks for the slots that have moved from an intact master to a new or restarted one, unless the statistics of that process
+ * show an import. No history says anything about their keys. Throws a TribError.
+ */
+export async function movedMarks(
+  marks: readonly TargetMark[],
+  { ends, checkpoint }: Search,
+  restarted: readonly (Shard | undefined)[] = [],
+): Promise<TargetMark[]> {
+  const { shards, pool } = ends.source;
+  const moved: TargetMark[] = [];
+  for (const shard of shards) {
+    const isKnown = (mark: TargetMark) => mark.runId === shard.info.get('run_id') || hasWrites(shard, mark);
+    if (marks.some(isKnown) && !restarted.includes(shard)) continue;
+    const intact = marks.filter((mark) => shards.some((other) => other !== shard && hasWrites(other, mark)));
+    const slots = SlotSet.fromRanges(intact.flatMap((mark) => mark.slots));
+    const own = SlotSet.fromRanges(shard.slots);
+    for (const slot of [...slots]) if (!own.has(slot)) slots.delete(slot);
+    if (slots.size === 0) continue;
+    const mark = { id: `${shard.id}_${intact[0]?.offset}`, offset: 0, runId: '', slots: slots.ranges() };
+    const [statistics] = await pool.at(shard).pipeline([['INFO', 'commandstats']]);
+    const hasImported = /cmdstat_(restore-asking|cluster\|syncslots):/.test(String(statistics));
+    if (!hasImported || checkpoint.hasLoss(mark)) moved.push(mark);
   }
-  const restarted = source.shards.find(
-    (shard) => identityOf(shard).master === state.master && identityOf(shard).runId !== state.runId,
-  );
-  if (isCompared || (restarted === undefined && !search.checkpoint.hasLoss(mark))) return;
-  // Its history says nothing about the slots that it has got since.
-  const gained = SlotSet.fromRanges(restarted?.slots ?? []);
-  for (const slot of SlotSet.fromRanges(mark.slots)) gained.delete(slot);
-  const lost =
-    (await findSourceLoss(mark, search)) ??
-    (await findSourceLoss({ ...mark, offset: 0, slots: gained.ranges() }, search));
-  if (lost !== undefined) throw lost.losses.refusal(lost.cause, sourceLossHint);
+  return moved;
 }
 
 /** The masters that have the slots of `mark` now, unless one is known to have all its writes. */
@@ -94,12 +138,23 @@ function doubtedHeirs(mark: TargetMark, shards: readonly Shard[]): Shard[] {
  * What a sync would destroy in the slots of `mark`, unless the writes of clients since a restart can explain it. Throws a
  * TribError, or Interrupted.
  */
-export async function findSourceLoss(
-  mark: TargetMark,
-  { ends, checkpoint, signal, isExplained }: Search,
-): Promise<SourceLoss | undefined> {
+export async function findSourceLoss(mark: TargetMark, search: Search): Promise<SourceLoss | undefined> {
+  const { ends, checkpoint } = search;
   const heirs = doubtedHeirs(mark, ends.source.shards);
   if (heirs.length === 0) return undefined;
+  const { losses, keys } = await compare(mark, search);
+  const isOlder = mark.offset > 0 && heirs.some(({ info }) => info.get('master_replid2') === mark.id);
+  const isKnown = isOlder || checkpoint.hasLoss(mark);
+  if (losses.isEmpty || (!isKnown && (await doWritesExplain(keys, mark, heirs, ends.source))))
+    return undefined;
+  checkpoint.noteLoss(mark);
+  const cause = isOlder
+    ? `The source has lost data: ${namesOf(heirs)} went back to a state from before the last copy.`
+    : `A master of the source has restarted or left, and trib cannot show that its keys are all on ${namesOf(heirs)}.`;
+  return { losses, cause };
+}
+
+async function compare(mark: TargetMark, { ends, signal, isExplained }: Search) {
   const losses = new Losses();
   const keys = { none: 0, delete: 0, overwrite: 0, return: 0 };
   const count = async (compared: readonly Compared[]): Promise<void> => {
@@ -112,15 +167,7 @@ export async function findSourceLoss(
   await ends.target.survey();
   const comparison = new Comparison(ends, SlotSet.fromRanges(mark.slots));
   while (await comparison.advance(count));
-  const isOlder = mark.offset > 0 && heirs.some(({ info }) => info.get('master_replid2') === mark.id);
-  const isKnown = isOlder || checkpoint.hasLoss(mark);
-  if (losses.isEmpty || (!isKnown && (await doWritesExplain(keys, mark, heirs, ends.source))))
-    return undefined;
-  checkpoint.noteLoss(mark);
-  const cause = isOlder
-    ? `The source has lost data: ${namesOf(heirs)} went back to a state from before the last copy.`
-    : `A master of the source has restarted or left, and trib cannot show that its keys are all on ${namesOf(heirs)}.`;
-  return { losses, cause };
+  return { losses, keys };
 }
 
 async function doWritesExplain(
