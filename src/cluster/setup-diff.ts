@@ -71,8 +71,10 @@ function distinct(setups: readonly Setup[]): Setup[] {
   return Array.from(groupBy(setups, ({ info }) => brandedVersion(info)).values(), ([first]) => first);
 }
 
-/** requirepass only sets the password of the default user, and ACL rules change that without it. */
 function hasEffect(name: string, setups: readonly Setup[]): boolean {
+  // Cluster nodes ignore it, and newer releases report 1.
+  if (name === 'databases') return setups.some((setup) => settingOf(setup, 'cluster-enabled') !== 'yes');
+  // requirepass only sets the password of the default user, and ACL rules change that without it.
   if (name !== 'requirepass' || setups.some(({ users }) => !users.has('default'))) return true;
   return (
     groupBy(setups, ({ users }) =>

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { Journal } from '../../src/cli/journal.ts';
@@ -70,6 +71,17 @@ describe('trib restart', () => {
     shell.stdin.end(input);
     const [code] = await once(shell, 'exit');
     expect([code === 7, pending.find(node.id) !== undefined]).toEqual([hasRun, hasRun]);
+  });
+
+  it('promotes no node that has lost a user with which a client is logged in', async () => {
+    await start(1);
+    for (const node of live.nodes) await node.call('ACL', 'SETUSER', 'app', 'on', '>sesame');
+    const client = connect(nodeAt(0).port, '127.0.0.1').on('error', () => {});
+    client.write('AUTH app sesame\r\n');
+    await once(client, 'data');
+    await expect(run({ restartNode: restartEmpty })).rejects.toThrow('app, with which clients are logged in');
+    client.destroy();
+    await expectRestored();
   });
 
   it('takes no command from a plan file, and reports the last lines of one that fails', async () => {

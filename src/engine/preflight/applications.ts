@@ -4,16 +4,9 @@ import { nodeById } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
 import { type Plan, refTo, type Step } from '../../plan/plan.ts';
+import { canRewrite } from '../../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
-import {
-  type Facts,
-  type Flow,
-  forEach,
-  type NewcomerFacts,
-  type Objection,
-  type Rule,
-  type Server,
-} from './facts.ts';
+import { type Facts, type Flow, forEach, type Objection, type Rule, type Server } from './facts.ts';
 import { differencesOf } from './newcomers.ts';
 
 type ServerFlow = Flow & { readonly source: Server };
@@ -85,23 +78,29 @@ export const usersRule: Rule = {
   name: 'users',
   holds: 'The targets have the ACL users of the sources.',
   // One master speaks for the source of a sync, or each pair of masters would get a warning.
-  judge: ({ flows, plan, newcomers = [] }) =>
+  judge: (facts) =>
     forEach(
-      flows.filter(hasSource).filter(({ way, source }) => way !== 'sync' || source === flows[0]?.source),
-      (flow) =>
-        judgeUsers(
-          flow,
-          plan,
-          newcomers.find(({ setup }) => setup.node.id === flow.target.id),
-        ),
+      facts.flows
+        .filter(hasSource)
+        .filter(({ way, source }) => way !== 'sync' || source === facts.flows[0]?.source),
+      (flow) => judgeUsers(flow, facts),
     ),
 };
 
+/** A rolling restart is about to promote a node. Once the former master has restarted too, no node may have its users. */
+export function isHandOver({ operation, steps }: Plan): boolean {
+  return operation === 'restart' && steps[0]?.kind === 'failover';
+}
+
 function judgeUsers(
   { source, target }: ServerFlow,
-  { steps }: Plan,
-  newcomer: NewcomerFacts | undefined,
+  { plan, newcomers, usersInUse, options }: Facts,
 ): Objection[] {
+  const [newSource, newcomer] = [source, target].map(({ id }) =>
+    newcomers?.find(({ setup }) => setup.node.id === id),
+  );
+  // The users of a node that has yet to join are no model for the members.
+  if (newSource !== undefined) return [];
   if (source.users === undefined) return [unknown('ACL users', source, 'ACL LIST')];
   if (target.users === undefined) return [unknown('ACL users', target, 'ACL LIST')];
   const isSameVersion = brandedVersion(source.info) === brandedVersion(target.info);
@@ -109,6 +108,17 @@ function judgeUsers(
   const covered = newcomer === undefined ? [] : differencesOf(newcomer).users;
   const wanted = new Map([...source.users].filter(([name]) => !covered.includes(name)));
   const { missing, different } = compareUsers(wanted, target.users, isSameVersion);
+  const inUse = missing.filter((name) => usersInUse?.includes(name));
+  if (isHandOver(plan) && inUse.length > 0 && !options.allowDowntime) {
+    const sync = advice`trib acl sync HOST:PORT --from ${source.name} ${canRewrite(source.info) ? ['--rewrite'] : []}`;
+    return [
+      {
+        outcome: 'refused',
+        message: `${target.name} lacks the ${listOf('ACL user', inUse)}, with which clients are logged in.`,
+        remedy: `To lock them out, add --allow-downtime. Otherwise copy the users first: ${sync}`,
+      },
+    ];
+  }
   const messages = [
     ...(missing.length > 0
       ? [`${target.name} lacks the ${listOf('ACL user', missing)} of ${source.name}.`]
@@ -118,7 +128,9 @@ function judgeUsers(
       ? [`${source.name} and ${target.name} have different rules for the ${listOf('ACL user', different)}.`]
       : []),
   ];
-  const from = steps.some((step) => step.kind === 'forget' && step.id === source.id) ? 'NODE' : source.name;
+  const from = plan.steps.some((step) => step.kind === 'forget' && step.id === source.id)
+    ? 'NODE'
+    : source.name;
   const remedy =
     source.id === '' || newcomer !== undefined
       ? `Applications may be refused on ${target.name} until you run ACL SETUSER there.`

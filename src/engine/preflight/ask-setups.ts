@@ -2,7 +2,6 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import { isAlone, isUp } from '../../cluster/node-state.ts';
-import { userDifference } from '../../cluster/setup.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import {
   type ClusterNode,
@@ -18,8 +17,9 @@ import { stepsOf } from '../../plan/steps/kinds.ts';
 import { type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
 import { parseClients } from '../../protocol/text/client-list.ts';
 import { askRewriteRisk, type RewriteRisk } from '../../survey/rewrite-risk.ts';
+import { isHandOver } from './applications.ts';
 import type { NewcomerFacts, SetupFacts } from './facts.ts';
-import { setupFor } from './newcomers.ts';
+import { differencesOf, setupFor } from './newcomers.ts';
 
 /** Undefined for other plans. Throws a TribError. */
 export async function askSetupFacts(
@@ -61,11 +61,12 @@ export async function askNewcomers(
       askSetup(pool, refTo(member), parts),
       askSetup(pool, node, parts),
     ]);
-    const lacksUsers = [...model.users.keys()].some((name) => userDifference(name, model, setup).length > 0);
-    const users = await Promise.all(
-      (lacksUsers ? slotHolders(topology) : []).filter(isUp).map((one) => usersOn(pool.at(one))),
-    );
-    return [{ model, setup, usersInUse: new Set(users.flat()) }];
+    const master = nodeById(topology, member.masterId ?? '');
+    if (master === undefined || !isUp(master)) return [{ model, setup }];
+    // A replica that lacks users of its master has missed changes.
+    const ofMaster = await askSetup(pool, refTo(master), parts);
+    const isStale = differencesOf({ model: ofMaster, setup: model }).users.length > 0;
+    return [{ model: isStale ? ofMaster : model, setup }];
   });
   return (await Promise.all(asking)).flat();
 }
@@ -86,6 +87,17 @@ function modelFor({ id }: NodeRef, { operation, steps }: Plan, topology: Topolog
     .flat()
     .flatMap((node) => nodeById(topology, node.id) ?? [])
     .find((node) => isUp(node) && (node.slotCount > 0 || !isAlone(node)));
+}
+
+export async function askUsersInUse(
+  plan: Plan,
+  newcomers: readonly NewcomerFacts[],
+  topology: Topology,
+  { pool }: Context,
+): Promise<string[]> {
+  const mayLack = isHandOver(plan) || newcomers.some((one) => differencesOf(one).users.length > 0);
+  const masters = mayLack ? slotHolders(topology).filter(isUp) : [];
+  return (await Promise.all(masters.map((one) => usersOn(pool.at(one))))).flat();
 }
 
 /** The last commands of trib itself, and of clients that have not logged in. */

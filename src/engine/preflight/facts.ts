@@ -28,6 +28,8 @@ export interface Facts {
   readonly outlook: Outlook;
   readonly setups?: SetupFacts | undefined;
   readonly newcomers?: readonly NewcomerFacts[];
+  /** The users with which applications are logged in to the masters. Only asked if a node may lack one. */
+  readonly usersInUse?: readonly string[];
   readonly rewriteRisks?: readonly Objection[];
   readonly modules?: ModuleFacts;
   /** Replicas that change their shard, and that the plan cannot bar from elections meanwhile. */
@@ -49,8 +51,6 @@ export interface NewcomerFacts {
   readonly setup: Setup;
   /** That of the member which it should be like. */
   readonly model: Setup;
-  /** The users with which applications are logged in to the masters. Only asked if users differ. */
-  readonly usersInUse: ReadonlySet<string>;
 }
 
 export interface ModuleFacts {

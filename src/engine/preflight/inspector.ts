@@ -17,7 +17,7 @@ import { serverOfPlan } from '../../survey/addresses.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
 import { askModuleFacts } from './ask-modules.ts';
 import { askServer } from './ask-server.ts';
-import { askNewcomers, askRewriteRisks, askSetupFacts } from './ask-setups.ts';
+import { askNewcomers, askRewriteRisks, askSetupFacts, askUsersInUse } from './ask-setups.ts';
 import { chooseDialect } from './choose-engine.ts';
 import { hasRules } from './compactions.ts';
 import {
@@ -87,11 +87,13 @@ export class Inspector {
         );
       const flows = await this.#measure(routes, topology, connect);
       const outlook = await askOutlook(present, topology, pool);
+      const newcomers = await askNewcomers(plan, topology, this.#context);
       const facts = {
         outlook,
         modules: await askModuleFacts({ plan: present, topology, flows, outlook }, answers, connect),
         setups: await askSetupFacts(plan, topology, this.#context),
-        newcomers: await askNewcomers(plan, topology, this.#context),
+        newcomers,
+        usersInUse: await askUsersInUse(plan, newcomers, topology, this.#context),
         rewriteRisks: await askRewriteRisks(plan, topology, this.#context),
         plan,
         topology,

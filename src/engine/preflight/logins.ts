@@ -14,7 +14,7 @@ import { namesOf, nodeById, type Topology } from '../../cluster/topology.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import { type CopyUsers, commandsFor } from '../../plan/steps/copy-users.ts';
 import type { SetConfig } from '../../plan/steps/set-config.ts';
-import { allows, commandsIn, rulesAbout } from '../../protocol/text/acl-rules.ts';
+import { allows, commandsIn, parentOf, rulesAbout } from '../../protocol/text/acl-rules.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
 import type { Objection, Rule, SetupFacts } from './facts.ts';
 
@@ -164,8 +164,15 @@ export function changedRights(user: string, source: Setup, target: Setup): Objec
   )
     return [];
   const former = target.users.has(user) ? target : source;
-  const before = new Set(commandsIn(former.categories).filter((command) => mayRun(former, user, command)));
-  const all = commandsIn(target.categories).sort();
+  const known = commandsIn(former.categories);
+  // Before Redis 7.0, categories have no subcommands, but two words of HTTP.
+  const all = commandsIn(target.categories)
+    .filter((command) => !['host:', 'post'].includes(command))
+    .sort();
+  const implied = known.some((command) => command.includes('|'))
+    ? []
+    : all.filter((command) => known.includes(parentOf(command)));
+  const before = new Set([...known, ...implied].filter((command) => mayRun(former, user, command)));
   const changed = all
     .filter((command) => !all.some((other) => other.startsWith(`${command}|`)))
     .filter((command) => before.has(command) !== allows(rules, command, target.categories));
@@ -175,7 +182,7 @@ export function changedRights(user: string, source: Setup, target: Setup): Objec
   const isIn = (category: string) => (command: string) => target.categories.get(category)?.has(command);
   const isRisky =
     gains.some(isIn('@dangerous')) || (gains.some(isIn('@write')) && ![...before].some(isIn('@write')));
-  const texts = Object.entries({ gains, loses }).flatMap(([verb, commands]) =>
+  const texts = Object.entries({ loses, gains }).flatMap(([verb, commands]) =>
     commands.length > 0 ? `${verb} ${commands.join(', ')}` : [],
   );
   const message = `On ${brandedVersion(target.info)}, the user ${user} ${texts.join('; and ')}.`;

@@ -24,12 +24,18 @@ const copiedSettings = [
 
 const remedy = 'To copy them before it joins, add --copy-setup.';
 
-/** Users that the node has were made on purpose, except for the open default user of every new server. */
+/** A user that the node has stays, unless it is the open default user of a new server or has none of the passwords. */
 export function differencesOf({ model, setup }: NewcomerFacts): CopySetup {
   const isFresh = (name: string) => name === 'default' && isOpen(setup, name) && !isOpen(model, name);
+  const isOutdated = (name: string): boolean => {
+    const [wanted = [], own = []] = [model, setup].map(({ users }) =>
+      users.get(name)?.filter((rule) => rule.startsWith('#')),
+    );
+    return wanted.length > 0 && own.length > 0 && !wanted.some((hash) => own.includes(hash));
+  };
   const users = setup.denied.includes('users')
     ? []
-    : [...model.users.keys()].filter((name) => !setup.users.has(name) || isFresh(name));
+    : [...model.users.keys()].filter((name) => !setup.users.has(name) || isFresh(name) || isOutdated(name));
   const isCopied = (name: string) =>
     copiedSettings.some((pattern) => pattern.test(name)) ||
     (name === 'requirepass' && users.includes('default'));
@@ -66,15 +72,16 @@ export const setupRule: Rule = {
     }),
 };
 
-function lackingUsers(newcomer: NewcomerFacts, { flows, options }: Facts): Objection[] {
+function lackingUsers(newcomer: NewcomerFacts, { flows, options, usersInUse }: Facts): Objection[] {
   const { source, target, users } = differencesOf(newcomer);
   const lacking = users.filter(
     (name) => name === 'default' || newcomer.model.users.get(name)?.includes('on'),
   );
   if (lacking.length === 0) return [];
-  const message = `${nameOfRef(target)} lacks the ${listOf('ACL user', lacking)} of ${nameOfRef(source)}.`;
+  const what = lacking.every((name) => newcomer.setup.users.has(name)) ? 'the passwords of the' : 'the';
+  const message = `${nameOfRef(target)} lacks ${what} ${listOf('ACL user', lacking)} of ${nameOfRef(source)}.`;
   const willServe = flows.some(({ way, target: { id } }) => id === target.id && way !== 'replicate');
-  const inUse = lacking.filter((name) => newcomer.usersInUse.has(name));
+  const inUse = lacking.filter((name) => usersInUse?.includes(name));
   if (!willServe || inUse.length === 0 || options.allowDowntime)
     return [{ outcome: 'warning', message, remedy }];
   return [

@@ -120,7 +120,7 @@ export function withoutLacking(rules: Rules, source: Categories, target: Categor
   return rules.filter((rule) => !patterns.commands.test(rule) || !lacking.has(rule.slice(1)));
 }
 
-function parentOf(command: string): string {
+export function parentOf(command: string): string {
   return command.replace(/\|.*/, '');
 }
 

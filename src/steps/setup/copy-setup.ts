@@ -52,7 +52,8 @@ async function save(target: Setup, context: Context): Promise<string | undefined
   if (!canRewrite(info)) return `${whyNoRewrite(info) ?? 'It has no configuration file'}.`;
   // The users that it has got from trib are in no included file.
   const risk = await askRewriteRisk(context.pool.at(node));
-  if (risk !== undefined && (risk.outcome === 'warning' || target.users.size > 1)) return risk.message;
+  if (risk !== undefined && (risk.outcome === 'warning' || target.users.size > 1))
+    return `${risk.message} If it has no such lines, run CONFIG REWRITE on it.`;
   await saveAll([{ node, command: ['CONFIG', 'REWRITE'] }], context);
   return undefined;
 }

@@ -45,6 +45,12 @@ for (const [from, to] of [
         expect.stringMatching(/logged in as app.*--copy-setup/s),
       ]);
       expect(refused.stdout).toContain('appendonly no instead of yes');
+      await fresh.member(0).text(...'ACL SETUSER app on >outdated ~* +@all'.split(' '));
+      const outdated = await trib(['replace-node', at(old, 1), at(old, 0), at(fresh, 0), '--yes']);
+      expect(outdated.stderr).toMatch(/lacks the passwords .* logged in as app/);
+      expect(outdated.stdout).not.toContain('acl sync');
+      // The new replica must get the user although the old one lacks it.
+      await onAll([fresh.member(0), old.member(2)], 'ACL', 'DELUSER', 'app');
       for (const index of [2, 0, 1])
         await expectDone(
           'replace-node',
@@ -100,7 +106,7 @@ it(
     expect(await cluster.member(1).text('ACL', 'DRYRUN', 'app', 'arget', 'k', 1)).toBe('OK');
     await cluster.member(0).text('ACL', 'SETUSER', 'app', '-set');
     expect(await expectDone('acl', 'sync', seed, '--from', seed, '--dry-run')).toMatch(
-      /gains .*trimslots.*loses .*arget.* set\b/,
+      /loses .*arget.* set\b.*gains .*trimslots/,
     );
   },
 );
@@ -117,5 +123,10 @@ it(
     expect(await diff()).toBe(0);
     await cluster.member(1).text('ACL', 'SETUSER', 'app', '+keys');
     expect(await diff()).toBe(1);
+    const seed = `127.0.0.1:${cluster.member(0).port}`;
+    await cluster.member(1).text('ACL', 'DELUSER', 'app');
+    const plan = await expectDone('acl', 'sync', seed, '--from', seed, '--dry-run');
+    expect([plan.includes('cluster|slots'), plan.includes('script|load')]).toEqual([true, false]);
+    expect((await trib(['config', 'diff', seed])).stdout).not.toContain('databases');
   },
 );
