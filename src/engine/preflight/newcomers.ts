@@ -72,7 +72,10 @@ export const setupRule: Rule = {
     }),
 };
 
-function lackingUsers(newcomer: NewcomerFacts, { flows, options, usersInUse }: Facts): Objection[] {
+function lackingUsers(
+  newcomer: NewcomerFacts,
+  { plan, flows, options, usersInUse = [] }: Facts,
+): Objection[] {
   const { source, target, users } = differencesOf(newcomer);
   const lacking = users.filter(
     (name) => name === 'default' || newcomer.model.users.get(name)?.includes('on'),
@@ -81,13 +84,17 @@ function lackingUsers(newcomer: NewcomerFacts, { flows, options, usersInUse }: F
   const what = lacking.every((name) => newcomer.setup.users.has(name)) ? 'the passwords of the' : 'the';
   const message = `${nameOfRef(target)} lacks ${what} ${listOf('ACL user', lacking)} of ${nameOfRef(source)}.`;
   const willServe = flows.some(({ way, target: { id } }) => id === target.id && way !== 'replicate');
-  const inUse = lacking.filter((name) => usersInUse?.includes(name));
+  // Applications that connect for each request, or at night, may use any user of the master that leaves.
+  const isUnknown = usersInUse.length === 0 && plan.operation === 'replace-node';
+  const inUse = lacking.filter((name) => (isUnknown ? name !== 'default' : usersInUse.includes(name)));
   if (!willServe || inUse.length === 0 || options.allowDowntime)
     return [{ outcome: 'warning', message, remedy }];
   return [
     {
       outcome: 'refused',
-      message: `${message} It would refuse the clients that are logged in as ${inUse.join(', ')}.`,
+      message: isUnknown
+        ? `${message} trib sees no application, so it cannot tell which users their clients need.`
+        : `${message} It would refuse the clients that are logged in as ${inUse.join(', ')}.`,
       remedy: `${remedy} To lock these clients out, add --allow-downtime.`,
     },
   ];

@@ -31,6 +31,8 @@ for (const [from, to] of [
       await onAll(old.members, ...'ACL SETUSER app on >sesame ~* +@all -@dangerous +info'.split(' '));
       await onAll(old.members, ...'CONFIG SET appendonly yes maxmemory 100mb'.split(' '));
       const at = (cluster: MixedCluster, index: number): string => `127.0.0.1:${cluster.member(index).port}`;
+      const idle = await trib(['replace-node', at(old, 1), at(old, 1), at(fresh, 1), '--dry-run']);
+      expect([idle.code, idle.stderr]).toEqual([5, expect.stringContaining('sees no application')]);
       const app = new Cluster([at(old, 1)], { redisOptions: { username: 'app', password: 'sesame' } });
       onTestFinished(() => app.disconnect());
       let [count, isOver] = [0, false];
