@@ -13,6 +13,20 @@ export function isUnrestricted(rules: readonly string[]): boolean {
   return rules.includes('+@all') && rules.includes('~*') && !rules.some((rule) => rule.startsWith('-'));
 }
 
+/** True if no client that logs in as the `wanted` user can log in as the `found` one. */
+export function refusesLogins(wanted: readonly string[] = [], found: readonly string[] = []): boolean {
+  const hashes = wanted.filter((rule) => rule.startsWith('#'));
+  const accepts = hashes.length === 0 || found.some((rule) => rule === 'nopass' || hashes.includes(rule));
+  return wanted.includes('on') && !(found.includes('on') && accepts);
+}
+
+/** A user line without rules about channels allows all before Redis 7.0, and none since. */
+export function losesAllChannels(wanted: readonly string[] = [], found: readonly string[] = []): boolean {
+  return (
+    wanted.includes('&*') && found.includes('resetchannels') && !found.some((rule) => rule.startsWith('&'))
+  );
+}
+
 /**
  * Names the enabled users of `wanted` that `found` lacks or defines otherwise. Each version words the same permissions
  * for commands and channels in its own way, so those are compared only if `isSameVersion`.

@@ -52,6 +52,6 @@ export function refuseMixture(nodes: readonly ClusterNode[]): void {
   if (mixture === undefined) return;
   const [some, others] = mixture.nodes.map(namesOf);
   throw new TribError('unsafe', `[ERR] ${mixture.effect} (${some} and ${others}).`, {
-    hint: 'Use one kind of server. To migrate to the other, create a new cluster and copy the keys with trib import.',
+    hint: 'Use one kind of server. To migrate to the other, create a new cluster and copy the keys with trib sync.',
   });
 }

@@ -1,5 +1,5 @@
 /** Checks that applications find their functions and ACL users where their keys go. Pure. */
-import { compareUsers } from '../../cluster/acl-users.ts';
+import { compareUsers, losesAllChannels, refusesLogins } from '../../cluster/acl-users.ts';
 import { nodeById } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
@@ -108,13 +108,19 @@ function judgeUsers(
   const covered = newcomer === undefined ? [] : differencesOf(newcomer).users;
   const wanted = new Map([...source.users].filter(([name]) => !covered.includes(name)));
   const { missing, different } = compareUsers(wanted, target.users, isSameVersion);
-  const inUse = missing.filter((name) => usersInUse?.includes(name));
+  const usersThat = (test: typeof refusesLogins): string[] =>
+    [...wanted].flatMap(([name, rules]) =>
+      rules.includes('on') && test(rules, target.users?.get(name)) ? name : [],
+    );
+  const inUse = usersThat(refusesLogins).filter((name) => usersInUse?.includes(name));
+  const muted =
+    source.id === '' ? [] : usersThat(losesAllChannels).filter((name) => !different.includes(name));
   if (isHandOver(plan) && inUse.length > 0 && !options.allowDowntime) {
     const sync = advice`trib acl sync HOST:PORT --from ${source.name} ${canRewrite(source.info) ? ['--rewrite'] : []}`;
     return [
       {
         outcome: 'refused',
-        message: `${target.name} lacks the ${listOf('ACL user', inUse)}, with which clients are logged in.`,
+        message: `${target.name} would refuse the login of the ${listOf('ACL user', inUse)}, with which clients are logged in.`,
         remedy: `To lock them out, add --allow-downtime. Otherwise copy the users first: ${sync}`,
       },
     ];
@@ -122,6 +128,11 @@ function judgeUsers(
   const messages = [
     ...(missing.length > 0
       ? [`${target.name} lacks the ${listOf('ACL user', missing)} of ${source.name}.`]
+      : []),
+    ...(muted.length > 0
+      ? [
+          `On ${target.name}, the ${listOf('ACL user', muted)} may use no pub/sub channel; on ${source.name}, all (&*).`,
+        ]
       : []),
     // Another system is expected to have other passwords.
     ...(different.length > 0 && source.id !== ''

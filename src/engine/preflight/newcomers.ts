@@ -1,5 +1,6 @@
 /** Checks that a node which joins has the users and settings that applications rely on, and plans copying them. Pure. */
 
+import { refusesLogins } from '../../cluster/acl-users.ts';
 import { isOpen, settingOf } from '../../cluster/setup.ts';
 import { diffSettings } from '../../cluster/setup-diff.ts';
 import { listOf } from '../../core/counted.ts';
@@ -24,15 +25,13 @@ const copiedSettings = [
 
 const remedy = 'To copy them before it joins, add --copy-setup.';
 
-/** A user that the node has stays, unless it is the open default user of a new server or has none of the passwords. */
+/** A user that the node has stays, unless it lets anyone log in, or none of the clients. */
 export function differencesOf({ model, setup }: NewcomerFacts): CopySetup {
-  const isFresh = (name: string) => name === 'default' && isOpen(setup, name) && !isOpen(model, name);
-  const isOutdated = (name: string): boolean => {
-    const [wanted = [], own = []] = [model, setup].map(({ users }) =>
-      users.get(name)?.filter((rule) => rule.startsWith('#')),
-    );
-    return wanted.length > 0 && own.length > 0 && !wanted.some((hash) => own.includes(hash));
-  };
+  const isFresh = (name: string) => isOpen(setup, name) && !isOpen(model, name);
+  // The default user is switched off on purpose.
+  const isOutdated = (name: string) =>
+    refusesLogins(model.users.get(name), setup.users.get(name)) &&
+    !(name === 'default' && setup.users.get(name)?.includes('off'));
   const users = setup.denied.includes('users')
     ? []
     : [...model.users.keys()].filter((name) => !setup.users.has(name) || isFresh(name) || isOutdated(name));
@@ -81,12 +80,14 @@ function lackingUsers(
     (name) => name === 'default' || newcomer.model.users.get(name)?.includes('on'),
   );
   if (lacking.length === 0) return [];
-  const what = lacking.every((name) => newcomer.setup.users.has(name)) ? 'the passwords of the' : 'the';
+  const what = lacking.every((name) => newcomer.setup.users.has(name)) ? 'the login of the' : 'the';
   const message = `${nameOfRef(target)} lacks ${what} ${listOf('ACL user', lacking)} of ${nameOfRef(source)}.`;
   const willServe = flows.some(({ way, target: { id } }) => id === target.id && way !== 'replicate');
   // Applications that connect for each request, or at night, may use any user of the master that leaves.
   const isUnknown = usersInUse.length === 0 && plan.operation === 'replace-node';
-  const inUse = lacking.filter((name) => (isUnknown ? name !== 'default' : usersInUse.includes(name)));
+  const inUse = lacking
+    .filter((name) => name === 'default' || !isOpen(newcomer.setup, name))
+    .filter((name) => (isUnknown ? name !== 'default' : usersInUse.includes(name)));
   if (!willServe || inUse.length === 0 || options.allowDowntime)
     return [{ outcome: 'warning', message, remedy }];
   return [

@@ -49,7 +49,7 @@ for (const [from, to] of [
       expect(refused.stdout).toContain('appendonly no instead of yes');
       await fresh.member(0).text(...'ACL SETUSER app on >outdated ~* +@all'.split(' '));
       const outdated = await trib(['replace-node', at(old, 1), at(old, 0), at(fresh, 0), '--yes']);
-      expect(outdated.stderr).toMatch(/lacks the passwords .* logged in as app/);
+      expect(outdated.stderr).toMatch(/lacks the login .* logged in as app/);
       expect(outdated.stdout).not.toContain('acl sync');
       // The new replica must get the user although the old one lacks it.
       await onAll([fresh.member(0), old.member(2)], 'ACL', 'DELUSER', 'app');
