@@ -16,6 +16,7 @@ import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
 import { parseClients } from '../../protocol/text/client-list.ts';
+import { canRewrite } from '../../protocol/text/server-bugs.ts';
 import { askRewriteRisk, type RewriteRisk } from '../../survey/rewrite-risk.ts';
 import { isHandOver } from './applications.ts';
 import type { NewcomerFacts, SetupFacts } from './facts.ts';
@@ -48,7 +49,7 @@ export async function askSetupFacts(
 export async function askNewcomers(
   plan: Plan,
   topology: Topology,
-  { pool }: Context,
+  { pool, copySetup }: Context,
 ): Promise<NewcomerFacts[]> {
   const joins = stepsOf(plan.steps, 'join').filter(({ node }) => !hasJoined(node, topology));
   if (joins.length === 0) return [];
@@ -61,14 +62,22 @@ export async function askNewcomers(
       askSetup(pool, refTo(member), parts),
       askSetup(pool, node, parts),
     ]);
+    const isUnsaved =
+      copySetup === true && canRewrite(setup.info) && (await hasUnsavedChanges(pool.at(node)));
     const master = nodeById(topology, member.masterId ?? '');
-    if (master === undefined || !isUp(master)) return [{ model, setup }];
+    if (master === undefined || !isUp(master)) return [{ model, setup, isUnsaved }];
     // A replica that lacks users of its master has missed changes.
     const ofMaster = await askSetup(pool, refTo(master), parts);
     const isStale = differencesOf({ model: ofMaster, setup: model }).users.length > 0;
-    return [{ model: isStale ? ofMaster : model, setup }];
+    return [{ model: isStale ? ofMaster : model, setup, isUnsaved }];
   });
   return (await Promise.all(asking)).flat();
+}
+
+/** False before Redis 7.0, which counts no subcommands. */
+async function hasUnsavedChanges(client: NodeClient): Promise<boolean> {
+  const calls = String(await client.pipeline([['INFO', 'commandstats']], { repeatable: true }));
+  return /_(config\|set|acl\|setuser):calls=[1-9]/.test(calls) && !calls.includes('_config|rewrite:');
 }
 
 export function hasJoined({ id }: NodeRef, topology: Topology): boolean {
@@ -83,7 +92,11 @@ function modelFor({ id }: NodeRef, { operation, steps }: Plan, topology: Topolog
       : stepsOf(steps, 'take-over').find(({ node }) => node.id === id)?.master;
   const master = stepsOf(steps, 'replicate').find(({ node }) => node.id === id)?.master;
   const shard = master === undefined ? [] : [...replicasOf(topology, master.id), master];
-  return [replaced ?? [], ...shard, ...slotHolders(topology)]
+  const leaving = stepsOf(steps, 'forget').map((step) => step.id);
+  const emptied = stepsOf(steps, 'move-slots').flatMap(({ source, target }) =>
+    target.id === id && leaving.includes(source.id) ? source : [],
+  );
+  return [replaced ?? [], ...emptied, ...shard, ...slotHolders(topology)]
     .flat()
     .flatMap((node) => nodeById(topology, node.id) ?? [])
     .find((node) => isUp(node) && (node.slotCount > 0 || !isAlone(node)));

@@ -51,6 +51,8 @@ export interface NewcomerFacts {
   readonly setup: Setup;
   /** That of the member which it should be like. */
   readonly model: Setup;
+  /** It was changed at run time, as by a copy that was killed. Only asked for `copySetup`. */
+  readonly isUnsaved?: boolean;
 }
 
 export interface ModuleFacts {

@@ -39,16 +39,23 @@ export function differencesOf({ model, setup }: NewcomerFacts): CopySetup {
     copiedSettings.some((pattern) => pattern.test(name)) ||
     (name === 'requirepass' && users.includes('default'));
   const settings = diffSettings([model, setup]).flatMap(({ name }) => (isCopied(name) ? name : []));
-  return { kind: 'copy-setup', source: model.node, target: setup.node, users, settings };
+  return {
+    kind: 'copy-setup',
+    source: model.node,
+    target: setup.node,
+    users,
+    settings,
+    hadUsers: setup.users.size > 1,
+  };
 }
 
 /** The steps that the plan lacks. */
 export function setupSteps({ newcomers = [], plan }: Facts): CopySetup[] {
-  return newcomers
-    .map(differencesOf)
-    .filter(
-      ({ target, users, settings }) => users.length + settings.length > 0 && !setupFor(target.id, plan),
-    );
+  return newcomers.flatMap((newcomer) => {
+    const step = differencesOf(newcomer);
+    const isNeeded = step.users.length + step.settings.length > 0 || newcomer.isUnsaved;
+    return isNeeded && !setupFor(step.target.id, plan) ? step : [];
+  });
 }
 
 export function setupFor(id: string, { steps }: Plan): CopySetup | undefined {

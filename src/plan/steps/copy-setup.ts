@@ -9,15 +9,24 @@ export interface CopySetup {
   readonly target: NodeRef;
   readonly users: readonly string[];
   readonly settings: readonly string[];
+  /** The target had users of its own when the plan was made. They may come from an included file. */
+  readonly hadUsers: boolean;
 }
 
 export const copySetupKind: StepKind<CopySetup> = {
-  schema: ({ node, texts }) => ({ source: node, target: node, users: texts, settings: texts }),
+  schema: ({ node, texts, flag }) => ({
+    source: node,
+    target: node,
+    users: texts,
+    settings: texts,
+    hadUsers: flag,
+  }),
   describe({ source, target, users, settings }) {
     const parts = [
       ...(users.length > 0 ? [listOf('user', users)] : []),
       ...(settings.length > 0 ? [listOf('setting', settings)] : []),
     ];
+    if (parts.length === 0) return `save the users and settings of ${nameOfRef(target)}`;
     return `copy the ${parts.join(' and the ')} from ${nameOfRef(source)} to ${nameOfRef(target)}`;
   },
   // The source may have left the cluster when the plan is resumed.

@@ -35,7 +35,7 @@ export async function copySetup(step: CopySetup, context: Context): Promise<'don
         hint: 'It has not joined. Set what it has refused by hand, in a form that it accepts.',
       },
     );
-  const unsaved = await save(target, context).catch((error: unknown) => asFailure(error).message);
+  const unsaved = await save(step, target, context).catch((error: unknown) => asFailure(error).message);
   if (unsaved !== undefined)
     context.emit(
       warning(
@@ -46,13 +46,12 @@ export async function copySetup(step: CopySetup, context: Context): Promise<'don
 }
 
 /** Returns why the node has not saved everything. */
-async function save(target: Setup, context: Context): Promise<string | undefined> {
+async function save({ hadUsers }: CopySetup, target: Setup, context: Context): Promise<string | undefined> {
   const { node, info } = target;
   if (settingOf(target, 'aclfile')) await saveAll([{ node, command: ['ACL', 'SAVE'] }], context);
   if (!canRewrite(info)) return `${whyNoRewrite(info) ?? 'It has no configuration file'}.`;
-  // The users that it has got from trib are in no included file.
   const risk = await askRewriteRisk(context.pool.at(node));
-  if (risk !== undefined && (risk.outcome === 'warning' || target.users.size > 1))
+  if (risk !== undefined && (risk.outcome === 'warning' || hadUsers))
     return `${risk.message} If it has no such lines, run CONFIG REWRITE on it.`;
   await saveAll([{ node, command: ['CONFIG', 'REWRITE'] }], context);
   return undefined;

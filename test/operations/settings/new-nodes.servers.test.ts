@@ -1,5 +1,5 @@
 /** Users and settings that were made at run time outlast an upgrade by fresh servers, and their restart. */
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from 'ioredis';
@@ -132,3 +132,16 @@ it(
     expect((await trib(['config', 'diff', seed])).stdout).not.toContain('databases');
   },
 );
+
+it('A repeated --copy-setup saves what a killed run has copied', needs('redis-server'), async () => {
+  await using old = await MixedCluster.start(['redis-server'], ['--maxmemory', '100mb']);
+  await using fresh = await MixedCluster.start(['redis-server']);
+  const node = fresh.member(0);
+  node.configFile = join(node.dir, 'redis.conf');
+  writeFileSync(node.configFile, '');
+  await Promise.all([node.stop().then(() => node.start()), old.join(0)]);
+  await node.text('CONFIG', 'SET', 'maxmemory', '100mb');
+  const addresses = [node, old.member(0)].map(({ port }) => `127.0.0.1:${port}`);
+  await expectDone('add-node', ...addresses, '--copy-setup');
+  expect(readFileSync(node.configFile, 'utf8')).toContain('maxmemory 100mb');
+});
