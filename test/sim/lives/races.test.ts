@@ -174,7 +174,13 @@ it('add-node says so if its replica has moved to a master without replicas', asy
   await live.call(1, 'SET', 'c', 1);
   const { lost } = await orphan(live);
   const args = ['add-node', `${live.addresses[lost]}`, live.seed, '--replica', '--master-id', live.idOf(0)];
-  expect(await expectDone(...args)).toContain(`follows ${live.addresses[1]} instead of ${live.seed}`);
+  // Its own move depends on gossip, so the test moves it during its first copy.
+  const move = () => sleep(2000).then(() => live.call(lost, 'CLUSTER', 'REPLICATE', live.idOf(1)));
+  const { code, text } = await runUnder(args, /\nREPLICATE\r/, move);
+  expect([code, text]).toEqual([
+    0,
+    expect.stringContaining(`follows ${live.addresses[1]} instead of ${live.seed}`),
+  ]);
 });
 
 it('A move does not succeed while its source cannot close a slot for lack of its replica', async () => {
