@@ -87,7 +87,7 @@ export const usersRule: Rule = {
     ),
 };
 
-/** A rolling restart is about to promote a node. Once the former master has restarted too, no node may have its users. */
+/** A rolling restart is about to promote a node. The master, which restarts next, may be the last to have a user. */
 export function isHandOver({ operation, steps }: Plan): boolean {
   return operation === 'restart' && steps[0]?.kind === 'failover';
 }

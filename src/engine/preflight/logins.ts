@@ -165,7 +165,7 @@ export function changedRights(user: string, source: Setup, target: Setup): Objec
     return [];
   const former = target.users.has(user) ? target : source;
   const known = commandsIn(former.categories);
-  // Before Redis 7.0, categories have no subcommands, but two words of HTTP.
+  // Before Redis 7.0, categories list no subcommands. They do list "host:" and "post", which only detect HTTP requests.
   const all = commandsIn(target.categories)
     .filter((command) => !['host:', 'post'].includes(command))
     .sort();

@@ -25,7 +25,7 @@ const copiedSettings = [
 
 const remedy = 'To copy them before it joins, add --copy-setup.';
 
-/** A user that the node has stays, unless it lets anyone log in, or none of the clients. */
+/** An existing user is replaced only if it has no password or would refuse all clients. */
 export function differencesOf({ model, setup }: NewcomerFacts): CopySetup {
   const isFresh = (name: string) => isOpen(setup, name) && !isOpen(model, name);
   // The default user is switched off on purpose.
