@@ -9,7 +9,7 @@ import { type ClusterOptions, checkClusterOptions, startCluster } from './start-
  *
  * @example
  * const test = clusterTest({ replicas: 1 });
- * test('survives a failover', async ({ cluster }) => {
+ * test('survives a failover', { timeout: 30_000 }, async ({ cluster }) => {
  *   await cluster.masterOf('user:42').kill();
  * });
  */

@@ -62,8 +62,8 @@ export class Player {
   }
 
   /**
-   * Compares the output on the page with the first lines on a terminal, regardless of line breaks, colours, durations
-   * and node IDs. "..." on the page stands for any text.
+   * Compares the output on the page with the first lines on a terminal, regardless of line breaks, colours, durations,
+   * node IDs and the hint that only a slow move prints. "..." on the page stands for any text.
    */
   async #compareScreen(text: string, output: string, { code = 0, varies = [] }: Step): Promise<void> {
     const { env, dir } = this.#shell;
@@ -110,6 +110,7 @@ function inOneLine(text: string, varies: readonly RegExp[]): string {
   return varies
     .reduce((steady, pattern) => steady.replace(pattern, 'N'), text)
     .replace(/\b[\da-f]{8}(?= +(?:master|replica)\b)/g, 'ID')
+    .replace(/^• Keys: p pauses.*/m, '')
     .replace(/\s+/g, ' ')
     .replace(/ (in|after) [\d.]+ m?s\b/g, ' $1 some time')
     .trim();
