@@ -12,7 +12,7 @@ function testsOf(report) {
   if (!existsSync(path)) return [];
   return JSON.parse(readFileSync(path, 'utf8')).testResults.flatMap(({ name, status, assertionResults }) => {
     const file = relative('.', name);
-    const tests = assertionResults.map((test) => ({ file, name: `${file}: ${test.fullName}`, status: test.status }));
+    const tests = assertionResults.map((test) => ({ ...test, file, name: `${file}: ${test.fullName}` }));
     // If a hook failed, no test did: the file then stands for its tests.
     return status === 'failed' && !tests.some(isFailed) ? [...tests, { file, name: file, status }] : tests;
   });
@@ -33,8 +33,10 @@ function printSummary() {
   const repeated = new Set(again.map(({ file }) => file));
   const tests = [...node, ...servers.filter(({ file }) => !repeated.has(file)), ...again];
   const failures = tests.filter(isFailed);
-  for (const { file, name } of servers.filter(isFailed))
-    if (!failures.some((test) => test.file === file)) process.stdout.write(`!! flaky, passed only alone: ${name}\n`);
+  for (const { file, name, failureMessages = [] } of servers.filter(isFailed)) {
+    if (failures.some((test) => test.file === file)) continue;
+    process.stdout.write(`!! flaky, passed only alone: ${name}\n${failureMessages.join('\n').slice(0, 1500)}\n`);
+  }
   for (const { name } of failures) process.stdout.write(`!! failed: ${name}\n`);
   const passed = tests.filter(({ status }) => status === 'passed').length;
   // A step that failed without a failing test, such as the linter, still counts. So does a tier without tests.

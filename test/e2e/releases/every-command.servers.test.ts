@@ -28,7 +28,7 @@ async function runTable(engine: RealServer, { onTestFinished }: TestContext): Pr
   let keys = await site.keys();
   for (const row of table) {
     keys = await runRow(site, row, keys).catch((cause) => {
-      throw new Error(`The row "${row.name}" has failed.`, { cause });
+      throw new Error(`The row "${row.name}" has failed: ${cause}`, { cause });
     });
   }
 }
