@@ -28,6 +28,7 @@ import {
 describe('trib restart', () => {
   it('restarts each node once and as a replica, although trib is killed while the command runs', async () => {
     await start(1);
+    await nodeAt(0).call('CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lru');
     const copies = await countCopies(live);
     let isHeld = true;
     const roles: string[] = [];
@@ -53,6 +54,7 @@ describe('trib restart', () => {
       [1, 0].map((index) => ({ host: '127.0.0.1', port: live.ports[index], id: live.idOf(index) })),
     );
     expect(roles).toEqual(['slave', 'slave']);
+    expect(stdout).toContain(`${seed} has started with maxmemory-policy noeviction instead of allkeys-lru.`);
     expect(readdirSync(dir)).toEqual([]);
     await copies.expect(2, first.stdout);
     await expectRestored();

@@ -3,6 +3,7 @@
  * can spare it, and only after every node knows that it has no slots: a master that returned empty would empty its replicas.
  */
 
+import { comparedSettings } from '../../cluster/drift.ts';
 import { describeState, isAlone, isUp } from '../../cluster/node-state.ts';
 import {
   isLoneMaster,
@@ -21,6 +22,7 @@ import {
   type Topology,
 } from '../../cluster/topology.ts';
 import { type StepContext, stillWaiting } from '../../context/context.ts';
+import { note } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
@@ -55,6 +57,7 @@ export function restart(step: Restart, context: StepContext): Promise<'done' | '
       );
     }
     await untilReady(step, lastingKeys(node), observer);
+    noteOtherSettings(node, observer);
     await observer.until((topology) => {
       refuseOtherRestarts(before, observer);
       return whyUnsteady(topology);
@@ -196,6 +199,15 @@ async function untilReady(step: Restart, keysBefore: number, observer: Observer)
   // A master that was promoted after its start has the data of its predecessor.
   if (observer.node.slotCount > 0 && (step.downtime || view?.replication.former === undefined))
     refuseLoss(keysBefore, observer);
+}
+
+/** trib cannot tell a setting that was never saved from an edit of the file. */
+function noteOtherSettings(before: ClusterNode, { node, name, context }: Observer): void {
+  const changes = comparedSettings.flatMap((setting) => {
+    const [old, present] = [before, node].map(({ view }) => view?.settings?.get(setting));
+    return old && present && old !== present ? `${setting} ${present} instead of ${old}` : [];
+  });
+  if (changes.length > 0) context.emit(note(`${name} has started with ${changes.join('; ')}.`));
 }
 
 /** Clients may have deleted some keys since they were counted, but hardly most of them. */
