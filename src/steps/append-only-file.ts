@@ -1,6 +1,6 @@
 /** A server that starts with appendonly and without a complete append only file is empty, and ignores its snapshot. */
 
-import type { Peer } from '../client/peer.ts';
+import type { NodeClient } from '../client/node-client.ts';
 import { type Context, stillWaiting } from '../context/context.ts';
 import { note } from '../context/events.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
@@ -10,12 +10,12 @@ import { formatAddress } from '../protocol/text/addresses.ts';
 const reportAfterMs = 1000;
 
 /** Waits as long as the server works on the file, which only its size limits. Throws a TribError, or Interrupted. */
-export async function untilAppendOnlyFile(node: Peer, context: Context): Promise<void> {
-  const { pool, clock, signal, emit } = context;
-  const name = formatAddress(node.address);
+export async function untilAppendOnlyFile(client: NodeClient, context: Context): Promise<void> {
+  const { clock, signal, emit } = context;
+  const name = formatAddress(client.address);
   let isReported = false;
   const isComplete = async ({ elapsedMs }: Attempt): Promise<boolean> => {
-    const info = await pool.at(node).info('persistence');
+    const info = await client.info('persistence');
     const [isRunning, isDue] = ['in_progress', 'scheduled'].map(
       (state) => info.get(`aof_rewrite_${state}`) === '1',
     );

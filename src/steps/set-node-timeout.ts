@@ -29,7 +29,7 @@ export async function setNodeTimeout(
       emit(warning(`${formatAddress(node.address)} loses the new timeout at the next restart: ${harm}.`));
       return 'done';
     }
-    await untilAppendOnlyFile(node, context);
+    await untilAppendOnlyFile(client, context);
     const kept = await client.callUnless(['CONFIG', 'REWRITE'], hasNoConfigFile);
     emit({
       type: 'replied',

@@ -140,10 +140,10 @@ describe('Redis 7.0.0 gets no CONFIG REWRITE, and the operator is told', () => {
     ['after a failover by Sentinels', ({ node, context }) => rewriteConfig(node, 'its role', context)],
     [
       'at the release of a cutover',
-      async ({ client }) => {
+      async ({ client, context }) => {
         const release = new Release(true);
         await release.on(client);
-        return release.save();
+        return release.save(context);
       },
     ],
   ])('%s', async (_, run) => {

@@ -1,11 +1,14 @@
 /** Collects the facts about a plan that changes or saves settings or users, or adds nodes that need them. */
 
+import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import type { ClientPool } from '../../client/pool.ts';
 import { isAlone, isUp } from '../../cluster/node-state.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import {
   type ClusterNode,
   lineIn,
+  namesOf,
   nodeById,
   replicasOf,
   slotHolders,
@@ -17,6 +20,8 @@ import { stepsOf } from '../../plan/steps/kinds.ts';
 import { type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
 import { parseClients } from '../../protocol/text/client-list.ts';
 import { canRewrite } from '../../protocol/text/server-bugs.ts';
+import { noFailover } from '../../steps/temporary-settings.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
 import { askRewriteRisk, type RewriteRisk } from '../../survey/rewrite-risk.ts';
 import { isHandOver } from './applications.ts';
 import type { NewcomerFacts, SetupFacts } from './facts.ts';
@@ -140,5 +145,25 @@ export async function askRewriteRisks(
   });
   const answering = nodes.filter(({ id }) => nodeById(topology, id)?.view !== undefined);
   const risks = await Promise.all(answering.map((node) => askRewriteRisk(pool.at(node))));
-  return risks.filter((risk) => risk !== undefined);
+  const isAsked = stepsOf(steps, 'set-config').some(({ name }) => name === noFailover);
+  return [...risks, await askHeldReplicas(isAsked ? [] : answering, pool)].filter(
+    (risk) => risk !== undefined,
+  );
+}
+
+/** A plan sets this for a while, and an operator may have set it for good. */
+async function askHeldReplicas(
+  nodes: readonly NodeRef[],
+  pool: ClientPool,
+): Promise<RewriteRisk | undefined> {
+  const settings = await Promise.all(
+    nodes.map((node) => askSettings(pool.at(node), [noFailover]).catch(ifFailed(undefined))),
+  );
+  const held = nodes.filter((_, index) => settings[index]?.get(noFailover) === 'yes');
+  if (held.length === 0) return undefined;
+  return {
+    outcome: 'note',
+    message: `CONFIG REWRITE also saves ${noFailover} yes on ${namesOf(held)}.`,
+    remedy: 'If a trib command that has not finished has set it, run this one again after its end.',
+  };
 }

@@ -65,7 +65,7 @@ export async function takeOver(
     await replicate({ kind: 'replicate', node, master, formerMasterId: '' }, context);
     await waitReplicaSync({ kind: 'wait-replica-sync', replica: node, master }, context);
     // Until then, a crash of the new master would leave its shard empty.
-    await untilAppendOnlyFile(node, context);
+    await untilAppendOnlyFile(context.pool.at(node), context);
     // A bundled node that is alone does not count as a minority.
     if (!before.isBundled) await untilRejoinDelayEnds(node, joinedMs, context);
     return await failover({ kind: 'failover', replica: node, master, way: 'manual' }, context);

@@ -11,11 +11,12 @@ import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { contendersAmong, keysOf } from '../../sentinel/copies.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
-import { nameOf, namesOf, type Server, watchersOf } from '../../sentinel/group.ts';
+import { nameOf, namesOf, type Server, serversOf, watchersOf } from '../../sentinel/group.ts';
 import { candidatesFor, refuseHandover } from '../../sentinel/promotion.ts';
 import { missingServers } from '../../sentinel/readiness.ts';
 import { leaderOf } from '../../sentinel/switch.ts';
 import { peerOfSentinel, surveyGroup } from '../../survey/sentinels.ts';
+import { announceRewrites } from '../rewrite-config.ts';
 import { KeptData } from './kept-data.ts';
 import { prefer } from './priority.ts';
 import { promote } from './promotion.ts';
@@ -41,6 +42,12 @@ export async function sentinelFailover(
   const contenders = contendersAmong(candidates, chosen);
   if (!force) refuseHandover(group, watched, contenders);
   const sentinel = peerOfSentinel(first.sentinel);
+  // The Sentinels rewrite the file of every server whose master changes.
+  const answering = serversOf(watched).filter(({ view }) => view !== undefined);
+  await announceRewrites(
+    answering.map((server) => pool.at(server)),
+    context,
+  );
   emit({ type: 'failover-started', master: name });
   const settings = new ServerSettings(context);
   const kept = new KeptData(watched, step.kept ?? [], context);

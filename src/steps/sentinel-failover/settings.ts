@@ -1,14 +1,10 @@
 /** Changes settings of servers that Sentinels watch for a short time, and restores them. */
 
-import { ReplyError } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { Context } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
-import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { whyNoRewrite } from '../../protocol/text/server-bugs.ts';
-import { hasNoConfigFile } from '../../protocol/text/server-replies.ts';
-import { askRewriteRisk } from '../../survey/rewrite-risk.ts';
+import { tryRewrite } from '../rewrite-config.ts';
 import { restoreDirective, setDirective } from '../temporary-settings.ts';
 
 interface Change {
@@ -45,21 +41,11 @@ export class ServerSettings {
 
 /** Warns if the server has a file and does not write it. `outdated`: what the file may then contain. */
 export async function rewriteConfig(server: Peer, outdated: string, { pool, emit }: Context): Promise<void> {
-  const warn = (reason: string): void =>
+  const reason = await tryRewrite(pool.at(server));
+  if (reason !== undefined)
     emit(
       warning(
-        `The configuration file of ${formatAddress(server.address)} may still have ${outdated}, because ${reason}`,
+        `The configuration file of ${formatAddress(server.address)} may still have ${outdated}. ${reason}`,
       ),
     );
-  try {
-    const client = pool.at(server);
-    const harm = whyNoRewrite(await client.info('server'));
-    const risk = await askRewriteRisk(client);
-    if (risk?.outcome === 'warning') emit(warning(`${risk.message} ${risk.remedy}`));
-    if (harm === undefined) await client.call(['CONFIG', 'REWRITE'], { repeatable: true });
-    else warn(`${harm}.`);
-  } catch (error) {
-    if (!(error instanceof TribError || error instanceof ReplyError)) throw error;
-    if (!hasNoConfigFile(error.message)) warn(`CONFIG REWRITE failed: ${error.message}`);
-  }
 }

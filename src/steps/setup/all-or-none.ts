@@ -45,7 +45,7 @@ async function complete(
   const { pool } = context;
   try {
     if (logsIn) await authenticate(await pool.at(node).connect(), pool.options, pool.options.replyTimeoutMs);
-    if (startsAppendOnlyFile) await untilAppendOnlyFile(node, uninterruptible(context));
+    if (startsAppendOnlyFile) await untilAppendOnlyFile(context.pool.at(node), uninterruptible(context));
     return undefined;
   } catch (error) {
     return { isRefusal: false, reason: asFailure(error).message };

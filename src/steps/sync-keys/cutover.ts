@@ -31,8 +31,9 @@ export async function cutOver(
   syncer: Syncer,
   timeoutMs: number,
   audit: () => Promise<void>,
-  { clock, emit }: StepContext,
+  context: StepContext,
 ): Promise<number> {
+  const { clock, emit } = context;
   const { source, target } = syncer.ends;
   const lock = new SourceLock(source);
   const warn = (message: string): void => emit(warning(message));
@@ -87,7 +88,7 @@ export async function cutOver(
       );
   } catch (error) {
     if (staysLocked) await endPause();
-    else warn(await giveUp(lock, syncer));
+    else warn(await giveUp(lock, syncer, context));
     throw error;
   }
   const stoppedMs = Math.round(clock.monotonicMs() - startMs);
@@ -111,18 +112,15 @@ function watchCopies(syncer: Syncer): Map<string, KeyName> {
 }
 
 /** Releases the source, and says so. */
-export async function giveUp(lock: SourceLock, syncer: Syncer): Promise<string> {
-  const { failures, warnings } = await lock.release();
-  const andWarnings = (text: string): string => [text, ...warnings].join('\n');
+export async function giveUp(lock: SourceLock, syncer: Syncer, context: StepContext): Promise<string> {
+  const failures = await lock.release(context);
   const heading = 'There was no cutover: keep your applications on the source.';
   if (failures.length > 0 && syncer.cutover === 'begun') {
     const names = failures.map(({ node }) => formatAddress(node)).join(', ');
-    return andWarnings(
-      `${heading} ${names} may still refuse writes: run the command with --release instead of --cutover.`,
-    );
+    return `${heading} ${names} may still refuse writes: run the command with --release instead of --cutover.`;
   }
   syncer.saveCutover(undefined);
   const state =
     failures.length > 0 ? 'is not locked. If a pause has begun, it ends by itself' : 'accepts writes again';
-  return andWarnings(`${heading} It ${state}.`);
+  return `${heading} It ${state}.`;
 }

@@ -3,20 +3,21 @@
 import { type Command, ConnectionLost } from '../../client/command.ts';
 import type { NodeClient, RequestOptions } from '../../client/node-client.ts';
 import { changesToRelease, isLocked, lockSettings } from '../../cluster/write-lock.ts';
+import { type Context, uninterruptible } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { fieldsOf } from '../../protocol/text/fields.ts';
 import { type InfoFields, infoCalls, parseInfo } from '../../protocol/text/info.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
-import { whyNoRewrite } from '../../protocol/text/server-bugs.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { configGets } from '../../survey/ask-settings.ts';
-import { askRewriteRisk } from '../../survey/rewrite-risk.ts';
+import { untilAppendOnlyFile } from '../append-only-file.ts';
+import { announceRewrites, tryRewrite } from '../rewrite-config.ts';
 
 export const lockOptions = { timeoutMs: 1000 };
 export const unpause = ['CLIENT', 'UNPAUSE'];
-const rewrite = ['CONFIG', 'REWRITE'];
 
 export interface NodeFailure {
   readonly node: Address;
@@ -92,22 +93,19 @@ export class Release {
     if (mayBePaused && hasTrait(versionOf(info), 'pauses-writes')) await client.callOrFail(unpause, options);
   }
 
-  /** Returns a warning for each file that may still have the lock, or may not load. */
-  async save(): Promise<string[]> {
-    const saving = [...this.#released].map(async ([client, { file, changes }]) => {
-      if (file === undefined) return [];
-      try {
-        const harm = whyNoRewrite(await client.info('server'));
-        if (harm !== undefined) throw new TribError('unsafe', `${harm}.`);
-        const risk = await askRewriteRisk(client);
-        await client.callOrFail(rewrite);
-        return risk?.outcome === 'warning' ? `${risk.message} ${risk.remedy}` : [];
-      } catch (error) {
-        if (!(error instanceof TribError)) throw error;
-        return `${formatAddress(client.address)} may refuse writes again after a restart, because its configuration file could not be rewritten. If ${file} has a min-replicas-to-write of a million or more, set ${changes} there. ${error.message}`;
-      }
+  /** Warns of each file that may still have the lock. */
+  async save(context: Context): Promise<void> {
+    const stale = [...this.#released].filter(([, { file }]) => file !== undefined);
+    await announceRewrites(
+      stale.map(([client]) => client),
+      context,
+    );
+    const saving = stale.map(async ([client, { file, changes }]) => {
+      const reason = await tryRewrite(client, () => untilAppendOnlyFile(client, uninterruptible(context)));
+      const message = `${formatAddress(client.address)} may refuse writes again after a restart, because its configuration file could not be rewritten. If ${file} has a min-replicas-to-write of a million or more, set ${changes} there.`;
+      if (reason !== undefined) context.emit(warning(`${message} ${reason}`));
     });
-    return (await Promise.all(saving)).flat();
+    await Promise.all(saving);
   }
 }
 

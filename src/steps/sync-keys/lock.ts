@@ -6,6 +6,7 @@
 import type { NodeClient, RequestOptions } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import { changesToLock } from '../../cluster/write-lock.ts';
+import type { Context } from '../../context/context.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
@@ -143,7 +144,7 @@ export class SourceLock {
   }
 
   /** Ends the pause and the lock. A prepared lock names only those replicas as failures that it may have locked. */
-  async release(): Promise<{ readonly failures: NodeFailure[]; readonly warnings: readonly string[] }> {
+  async release(context: Context): Promise<NodeFailure[]> {
     this.#isReleased = true;
     const release = new Release(true);
     const change = (node: Peer): Promise<void> => release.on(this.#clientAt(node), this.#optionsOf(node));
@@ -156,7 +157,8 @@ export class SourceLock {
       this.#onMasters(change),
       this.#onReplicas(replicas, change),
     ]);
-    return { failures: [...ofMasters, ...ofReplicas.filter(mayBeLocked)], warnings: await release.save() };
+    await release.save(context);
+    return [...ofMasters, ...ofReplicas.filter(mayBeLocked)];
   }
 
   get #letsScriptsWrite(): boolean {

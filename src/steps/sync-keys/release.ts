@@ -4,7 +4,6 @@ import { isTemporary } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { Context } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
 import type { TribError } from '../../core/errors.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { isSentinelInfo } from '../../protocol/text/server-replies.ts';
@@ -42,7 +41,7 @@ export async function releaseNodes(address: SourceAddress, context: Context): Pr
     const failed = await Promise.all(
       nodes.map((node) => failureOf(node.address, () => release.on(pool.at(node, 'lock')), pool.clock)),
     );
-    for (const message of await release.save()) context.emit(warning(message));
+    await release.save(context);
     return { nodes: release.count, failures: [...failures, ...reasonsOf(failed)], names };
   } finally {
     pool.close();

@@ -103,7 +103,8 @@ class Sync {
     try {
       await this.#takeOver();
       // An earlier run was killed while it locked the source, so nobody was told to switch.
-      if (syncer.cutover === 'begun') emit(warning(await giveUp(new SourceLock(syncer.ends.source), syncer)));
+      if (syncer.cutover === 'begun')
+        emit(warning(await giveUp(new SourceLock(syncer.ends.source), syncer, this.#context)));
       await this.#copy();
       if (this.#step.until === 'stopped') await this.#follow();
       syncer.obstacles.refuse();

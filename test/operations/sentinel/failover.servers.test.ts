@@ -1,7 +1,7 @@
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { signalled, trib } from '../../helpers/programs/run.ts';
-import { describeOn } from '../../helpers/servers/engines.ts';
+import { expectDone, signalled, trib } from '../../helpers/programs/run.ts';
+import { describeOn, needs } from '../../helpers/servers/engines.ts';
 import { type LiveGroup, startGroup } from '../../helpers/servers/live-group.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
@@ -44,6 +44,39 @@ class Writer {
     }
   }
 }
+
+it(
+  'Servers start again with their keys, settings and users after a failover',
+  needs('redis-server'),
+  async () => {
+    await using group = await startGroup({
+      servers: ['redis-server', 'redis-server'],
+      sentinels: ['redis-server'],
+      quorum: 1,
+      downAfterMs: 30_000,
+    });
+    const [[old, chosen], [sentinel]] = [group.servers, group.sentinels];
+    const onAll = (line: string) =>
+      Promise.all(group.servers.map((port) => group.call(port, ...line.split(' '))));
+    const state = () =>
+      Promise.all(['GET a', 'ACL USERS', 'CONFIG GET maxmemory', 'CONFIG GET replica-priority'].map(onAll));
+    await group.call(sentinel, 'SENTINEL', 'DEBUG', 'info-period', '500');
+    await group.call(old, 'SET', 'a', '1');
+    await until(async () => (await onAll('DBSIZE')).join() === '1,1', 'the copy');
+    for (const line of ['ACL SETUSER app on >sesame', 'CONFIG SET maxmemory 100mb', 'SAVE'])
+      await onAll(line);
+    const before = await state();
+    const output = await expectDone('failover', group.at(sentinel), group.at(chosen));
+    expect(output.match(/does not start again|is the master of/g)).toEqual([
+      'does not start again',
+      'is the master of',
+    ]);
+    for (const port of [sentinel, old, chosen]) await group.kill(port);
+    group.servers.forEach(group.restart);
+    await expect.poll(state, { timeout: 30_000 }).toEqual(before);
+    expect((await onAll('ROLE')).map((reply) => /\w+/.exec(reply)?.[0])).toEqual(['slave', 'master']);
+  },
+);
 
 describeOn(['redis-server', 'valkey-9'], (engine) => {
   let group: LiveGroup;

@@ -67,21 +67,31 @@ for (const [from, to] of [
       app.disconnect();
 
       const seed = at(fresh, 0);
+      await fresh.member(2).text('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+      expect(await expectDone('set-timeout', seed, '2000', '--dry-run')).toContain(
+        `no-failover yes on ${at(fresh, 2)}.`,
+      );
       const savingCommands = [
         [],
         ['config', 'set', seed, 'appendonly', 'yes', '--rewrite'],
         ['acl', 'sync', seed, '--from', seed, '--rewrite'],
         ['set-timeout', seed, '2000'],
+        ['sync', '--from', seed, '--release'],
       ];
       for (const words of savingCommands) {
-        if (words[0] === 'config') {
+        // A rewrite after a cutover saves its lock.
+        if (words[0] === 'sync')
+          await onAll(fresh.members, 'CONFIG', 'SET', 'min-replicas-to-write', '1000000');
+        if (words[0] === 'config' || words[0] === 'sync') {
           await expectDone('config', 'set', seed, 'appendonly', 'no', '--rewrite', '--yes');
           for (const { dir } of fresh.members) rmSync(join(dir, 'appendonlydir'), { recursive: true });
           await onAll(fresh.members, 'CONFIG', 'SET', 'rdb-key-save-delay', '400000');
         }
+        if (words[0] === 'sync') await onAll(fresh.members, 'CONFIG', 'SET', 'appendonly', 'yes');
         if (words.length > 0) expect(await expectDone(...words, '--yes')).toContain('does not start again');
         await restart();
         expect(await onAll([fresh.member(0), fresh.member(1)], 'DBSIZE')).toEqual(['1', '1']);
+        expect(await valuesOf(fresh.members, 'min-replicas-to-write')).toEqual(['0']);
         expect(await valuesOf(fresh.members, 'maxmemory')).toEqual(['104857600']);
         expect(new Set(await onAll(fresh.members, 'ACL', 'USERS'))).toEqual(new Set(['app,default']));
       }
@@ -133,15 +143,27 @@ it(
   },
 );
 
-it('A repeated --copy-setup saves what a killed run has copied', needs('redis-server'), async () => {
-  await using old = await MixedCluster.start(['redis-server'], ['--maxmemory', '100mb']);
-  await using fresh = await MixedCluster.start(['redis-server']);
-  const node = fresh.member(0);
-  node.configFile = join(node.dir, 'redis.conf');
-  writeFileSync(node.configFile, '');
-  await Promise.all([node.stop().then(() => node.start()), old.join(0)]);
-  await node.text('CONFIG', 'SET', 'maxmemory', '100mb');
-  const addresses = [node, old.member(0)].map(({ port }) => `127.0.0.1:${port}`);
-  await expectDone('add-node', ...addresses, '--copy-setup');
-  expect(readFileSync(node.configFile, 'utf8')).toContain('maxmemory 100mb');
-});
+for (const way of ['command', 'plan'])
+  it(
+    `A repeated ${way} with --copy-setup saves what a killed run has copied`,
+    needs('redis-server'),
+    async () => {
+      await using old = await MixedCluster.start(['redis-server'], ['--maxmemory', '100mb']);
+      await using fresh = await MixedCluster.start(['redis-server']);
+      const node = fresh.member(0);
+      node.configFile = join(node.dir, 'redis.conf');
+      writeFileSync(node.configFile, '');
+      await Promise.all([node.stop().then(() => node.start()), old.join(0)]);
+      const addresses = [node, old.member(0)].map(({ port }) => `127.0.0.1:${port}`);
+      const [command, plan] = [['add-node', ...addresses, '--copy-setup'], join(node.dir, 'plan.json')];
+      await old.member(0).text('ACL', 'SETUSER', 'app');
+      await expectDone(...command, '--dry-run', '--plan', plan);
+      await node.text('CONFIG', 'SET', 'maxmemory', '100mb');
+      // Only the plan knows that this user is not from a file.
+      await (way === 'plan'
+        ? node.text('ACL', 'SETUSER', 'app')
+        : old.member(0).text('ACL', 'DELUSER', 'app'));
+      await expectDone(...(way === 'plan' ? ['apply', plan, '--yes'] : command));
+      expect(readFileSync(node.configFile, 'utf8')).toContain('maxmemory 100mb');
+    },
+  );
