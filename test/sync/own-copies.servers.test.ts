@@ -42,7 +42,10 @@ it('goes back after a cutover, but not before one, and not over a write to the o
   await using scene = await filled();
   const back = { seeds: scene.source.addresses, source: scene.target.addresses };
   await scene.sync();
-  await expect(scene.sync(back)).rejects.toThrow('cannot show that they are its copies');
+  await expect(scene.sync(back)).rejects.toMatchObject({
+    message: expect.stringContaining('cannot show that they are its copies'),
+    hint: expect.stringContaining('Check the direction'),
+  });
   await scene.sync({ until: 'cutover' });
   await scene.release();
   await scene.to.call('SET', 'key:1', 'newer');

@@ -146,7 +146,9 @@ export class Checkpoint {
   /** A cutover from this source or its address was killed when the source may have been locked already. */
   readonly hasKilledCutover: boolean;
   /** The last sync in the other direction: an earlier one may have been a rehearsal. `isCopied`: all its keys have arrived. */
-  readonly opposite: { readonly scope: Scope; readonly isCopied: boolean } | undefined;
+  readonly opposite:
+    | { readonly scope: Scope; readonly isCopied: boolean; readonly isCutOver: boolean }
+    | undefined;
   /** Files that may be about this target, but cannot be read. */
   readonly unreadable: readonly string[];
 
@@ -191,6 +193,7 @@ export class Checkpoint {
     this.opposite = last && {
       scope: new Scope(last),
       isCopied: last.cutover === 'done' || last.left.copy.length === 0,
+      isCutOver: last.cutover === 'done',
     };
     this.cutovers = ofTarget
       .filter(({ cutover }) => cutover === 'done')

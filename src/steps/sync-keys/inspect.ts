@@ -213,5 +213,9 @@ function hintOf(
       : 'To keep these keys, leave them out with --match or --exclude. To give up the data of the target, add --replace-target.';
   const flags =
     objection === undefined ? remedy : `${remedy.replace(/\.$/, ' and --allow-data-loss.')}\n${objection}`;
-  return `Nothing was changed. ${flags}${hasSourceLost ? '\nThat also gives up the copies of what the source may have lost.' : ''}`;
+  const direction =
+    checkpoint.opposite?.isCutOver === false && checkpoint.found === undefined
+      ? ' Check the direction: the last sync went the other way, and ended without a cutover.'
+      : '';
+  return `Nothing was changed.${direction} ${flags}${hasSourceLost ? '\nThat also gives up the copies of what the source may have lost.' : ''}`;
 }

@@ -75,6 +75,10 @@ export class Oracle {
     const isQuestionNeedless = this.#asksNeedlessly(run);
     // A later run may finish what this one was allowed to do.
     application.forget((write) => this.#isGivenUp(write, run));
+    // The sync deletes such a key too, so a later run cannot tell who has.
+    const isGoneFromBoth = ({ key, mark }: Write) =>
+      mark === deleted && this.#covers(key) && !after.source.has(key);
+    if (run.isFollowing) application.forget(isGoneFromBoth);
     application.wasTarget ||= run.hasBegun;
     if (!run.isFollowing && (run.code !== 0 || isRepeated(run)))
       for (const key of this.#touchedBefore) application.touched.add(key);
