@@ -7,7 +7,7 @@ import { type ClusterNode, nodeById, replicasOf, type Topology } from './topolog
 const minAttempts = 3;
 
 /** The default of repl-timeout. */
-const usualSyncSeconds = 60;
+export const usualSyncSeconds = 60;
 
 /** True if the replica awaits or receives a full synchronization, and nothing suggests that earlier ones have failed. */
 export function isGettingCopy(topology: Topology, replica: ClusterNode): boolean {

@@ -3,6 +3,7 @@
 import { tolerableLagBytes } from '../cluster/copies.ts';
 import { writeObstaclesOf } from '../cluster/refused-writes.ts';
 import { describeRemedy, redisCli } from '../cluster/remedy.ts';
+import { usualSyncSeconds } from '../cluster/sync-failure.ts';
 import { advice, inMessage } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
@@ -271,15 +272,18 @@ function linkProblems(group: Group, watched: WatchedMaster, replica: Server): Gr
   if (view === undefined || master.view === undefined) return [];
   const own = `Replica ${nameOf(replica)}`;
   const wait = `Wait for it: ${advice`trib wait ${formatAddress(group.seed)} --for replicas`}.`;
+  const { linkDownSeconds = 0 } = view;
   if (view.syncing) {
     const message = `${own} is loading the data of its master ${nameOf(master)}.`;
-    return [found('replica-without-link', 'warning', watched, message, [replica], wait)];
+    const severity = linkDownSeconds > usualSyncSeconds ? 'warning' : 'note';
+    return [found('replica-without-link', severity, watched, message, [replica], wait)];
   }
   if (view.linkUp === false) {
-    const { linkDownSeconds = 0 } = view;
     const since = linkDownSeconds > 0 ? ` for ${linkDownSeconds} s` : '';
     const message = `${own} has not been connected to its master ${nameOf(master)}${since}.`;
-    const cure = 'See the log of the replica; often masterauth is missing or wrong.';
+    // Where trib can read the passwords, a wrong one is a finding of its own.
+    const guess = view.settings === undefined ? '; often masterauth is missing or wrong' : '';
+    const cure = `See the log of the replica${guess}.`;
     return [found('replica-without-link', 'warning', watched, message, [replica], cure)];
   }
   const lagBytes = (master.view.offset ?? 0) - (view.offset ?? 0);

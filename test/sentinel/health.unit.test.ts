@@ -146,6 +146,11 @@ describe('findGroupProblems', () => {
       ],
     ],
     [
+      'a replica that gets its copy',
+      { servers: { 6380: { linkUp: false, linkDownSeconds: 2, syncing: true } } },
+      ['note replica-without-link: Replica 127.0.0.1:6380 is loading the data of its master 127.0.0.1:6379.'],
+    ],
+    [
       'a master without replicas',
       { replicas: [] },
       [
