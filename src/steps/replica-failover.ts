@@ -77,32 +77,44 @@ const followsWithinMs = 5000;
 /** Waits until the node is synchronized or a master. Throws only Interrupted, since the setting must be restored. */
 async function untilSynchronised(node: NodeRef, context: StepContext): Promise<void> {
   const { emit } = context;
-  const lacking = `${formatAddress(node.address)} does not have the data of its master`;
   try {
     const giveUp = (reason: string) => new TribError('timeout', `${reason}.`);
-    await waitFor(context, giveUp, async ({ elapsedMs }) => {
-      if ((await presenceOf(node, context)) === 'gone') return undefined;
-      const views = await tryAskNodes(context.pool, [node]);
-      if (typeof views === 'string') return views;
-      const [view] = views;
-      const own = view?.lines.find(({ id }) => id === view.id);
-      if (view === undefined || own?.masterId === undefined) return undefined;
-      const master = await lineOfMaster(own.masterId, view.lines, context);
-      // The node will follow the master of its master, but learns of it from gossip.
-      if (master?.masterId !== undefined) return lacking;
-      if (master?.slots.length === 0) {
-        const hasDecided = lineIn(view, master.id)?.slots.length === 0;
-        return hasDecided || elapsedMs > followsWithinMs ? undefined : lacking;
-      }
-      if (view.masterLinkUp === true) return undefined;
-      stillWaiting(context, `${lacking} yet`);
-      return lacking;
-    });
+    await waitFor(context, giveUp, ({ elapsedMs }) => whyUnsynchronised(node, elapsedMs, context));
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
     const message = `${error.message.replace(/\.$/, '')}. Do not stop its master until it does.`;
     emit(warning(message));
   }
+}
+
+async function whyUnsynchronised(
+  node: NodeRef,
+  elapsedMs: number,
+  context: StepContext,
+): Promise<string | undefined> {
+  const lacking = `${formatAddress(node.address)} does not have the data of its master`;
+  if ((await presenceOf(node, context)) === 'gone') return undefined;
+  const views = await tryAskNodes(context.pool, [node]);
+  if (typeof views === 'string') return views;
+  const [view] = views;
+  const own = view?.lines.find(({ id }) => id === view.id);
+  if (view === undefined || own?.masterId === undefined) return undefined;
+  const master = await lineOfMaster(own.masterId, view.lines, context);
+  if (master?.masterId !== undefined) {
+    // The node learns from gossip to follow the master of its master. On Redis 6 it never does if it has heard of
+    // its master's new role before the slots' new owner.
+    const hasHeard = lineIn(view, master.id)?.masterId === master.masterId;
+    if (hasHeard && elapsedMs > followsWithinMs)
+      await context.pool.at(node).callOrFail(['CLUSTER', 'REPLICATE', master.masterId]);
+    return lacking;
+  }
+  if (master?.slots.length === 0) {
+    const hasDecided = lineIn(view, master.id)?.slots.length === 0;
+    return hasDecided || elapsedMs > followsWithinMs ? undefined : lacking;
+  }
+  if (view.masterLinkUp === true) return undefined;
+  stillWaiting(context, `${lacking} yet`);
+  return lacking;
 }
 
 /** The master as it describes itself, since its replica may not know yet that it has lost its slots. */

@@ -1,10 +1,13 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
+import { replicaFailover } from '../../src/steps/replica-failover.ts';
 import * as testing from '../../src/testing/index.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
+import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 import { startCluster, textsOf } from '../helpers/servers/clusters.ts';
-import { describeOn, on, type TestEngine } from '../helpers/servers/engines.ts';
+import { describeOn, needs, on, type TestEngine } from '../helpers/servers/engines.ts';
+import { MixedCluster } from '../helpers/servers/mixed-cluster.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
 import { infoOf } from '../sync/scene.ts';
@@ -96,6 +99,23 @@ describeOn(['redis-server', 'redis-8', 'bundled'], (engine) => {
     expect(await elected?.call('DBSIZE')).toBe(keyCount + 1);
   });
 });
+
+for (const engine of ['redis-6', 'redis-6.2'] as const)
+  it(`A replica of ${engine} does not stay behind its emptied master`, needs(engine), async () => {
+    await using cluster = await MixedCluster.start([engine, engine, engine]);
+    await cluster.join(0);
+    const [taker, giver, replica] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+    await replica.text('CLUSTER', 'REPLICATE', await giver.id());
+    await giver.text('CLUSTER', 'REPLICATE', await taker.id());
+    const nodes = [{ id: await replica.id(), address: { host: '127.0.0.1', port: replica.port } }];
+    await replicaFailover(
+      { kind: 'replica-failover', nodes, allow: true },
+      stepContext(testPool(), { joinTimeoutMs: 30_000 }),
+    );
+    expect(await replica.text('INFO', 'replication')).toContain(
+      `master_port:${taker.port}\r\nmaster_link_status:up`,
+    );
+  });
 
 describe('With a simulated cluster', () => {
   simulated();
