@@ -58,6 +58,20 @@ it('A move names a key that the source deleted because a frozen target acknowled
   expect(code).toBe(1);
 });
 
+it('A source keeps its slots while the replica of the target has not heard of them', async () => {
+  await using cluster = await testing.startCluster({ replicas: 1, version: 'redis-7.0' });
+  const [source, target] = cluster.masters as [TestNode, TestNode];
+  const move = ['reshard', source.address, '--range', '1-3', '--to', target.address];
+  let kept: unknown;
+  const { code } = await runUnder(move, /\nMIGRATING\r.*\nNODE\r/s, async () => {
+    cluster.partition(target);
+    await sleep(20);
+    await target.kill();
+    kept = source.slots;
+  });
+  expect([code, kept]).toEqual([0, [{ first: 0, last: 5460 }]]);
+});
+
 it('A move counts the keys of a target whose connection is reset during the count', async () => {
   const { move } = await start();
   const count = /\nNODE\r.*\nINFO\r\n\*2\r\n\$4\r\nINFO\r\n\$12\r\ncommandstats/s;
