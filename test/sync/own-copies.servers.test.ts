@@ -1,6 +1,7 @@
 /** What a sync still knows as its copies, and when it must not follow its source although it knows them. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { releaseSource } from '../../src/operations/sync/run.ts';
+import { Syncer } from '../../src/steps/sync-keys/syncer.ts';
 import { startServer, type TestNode } from '../../src/testing/index.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -36,6 +37,18 @@ it('keeps keys that were cut over and then deleted on the source', async () => {
   await scene.release();
   await scene.from.call('DEL', 'key:1');
   await expect(scene.sync()).rejects.toThrow('cut over to this target, and 1 key');
+});
+
+it('knows its copies although a new start was killed before its first write', async () => {
+  await using scene = await filled();
+  await scene.sync();
+  await scene.from.call('SET', 'key:1', 'newer');
+  using killed = vi
+    .spyOn(Syncer.prototype, 'begin')
+    .mockImplementationOnce(() => expect.unreachable('killed'));
+  await expect(scene.sync({ startOver: true })).rejects.toThrow('killed');
+  await scene.sync({ startOver: true });
+  expect([killed.mock.calls.length, String(await scene.to.call('GET', 'key:1'))]).toEqual([2, 'newer']);
 });
 
 it('goes back after a cutover, but not before one, and not over a write to the old side', async () => {

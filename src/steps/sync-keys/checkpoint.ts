@@ -16,7 +16,7 @@ import { Scope } from '../../transfer/live/scope.ts';
 import type { Position } from '../../transfer/live/shard.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 import type { Ends, SourceAddress } from './ends.ts';
-import type { LedgerState } from './proof/ledger.ts';
+import { type LedgerState, removeLedger } from './proof/ledger.ts';
 import type { EditCounts, WriteCount } from './proof/write-counts.ts';
 import { type SavedUsage, schemaOfUsage } from './usage.ts';
 
@@ -237,6 +237,9 @@ export class Checkpoint {
     try {
       // Waiting for the disk many times a second would cost more than the full copy after a power cut.
       replaceFile(file, text, progress.cutover === 'done');
+      // Only now, since a run that is killed earlier still needs it.
+      if (this.#text === '' && progress.ledger?.name !== this.found?.ledger?.name)
+        removeLedger(this.dir, this.found?.ledger);
       this.#text = text;
     } catch (error) {
       // An outdated file could let a later run overwrite a target that is in use by then.

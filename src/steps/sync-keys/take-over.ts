@@ -54,7 +54,6 @@ export async function takeOver(inspection: Inspection, context: StepContext): Pr
     removeLedger(dir, fresh.state);
     return { isContinued, ledger: new Ledger(dir, kept), libraries };
   }
-  removeLedger(dir, found?.ledger);
   fresh.confirm();
   fresh.nextRound();
   return { isContinued, ledger: fresh, libraries };
