@@ -107,7 +107,13 @@ for (const engine of ['redis-6', 'redis-6.2'] as const)
     const [taker, giver, replica] = [cluster.member(0), cluster.member(1), cluster.member(2)];
     await replica.text('CLUSTER', 'REPLICATE', await giver.id());
     await giver.text('CLUSTER', 'REPLICATE', await taker.id());
-    const nodes = [{ id: await replica.id(), address: { host: '127.0.0.1', port: replica.port } }];
+    const nodes = [
+      {
+        id: await replica.id(),
+        address: { host: '127.0.0.1', port: replica.port },
+        busPort: replica.busPort,
+      },
+    ];
     await replicaFailover(
       { kind: 'replica-failover', nodes, allow: true },
       stepContext(testPool(), { joinTimeoutMs: 30_000 }),
