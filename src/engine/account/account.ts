@@ -21,7 +21,7 @@ import { keyLines } from '../../transfer/keys-differ.ts';
 import { type Facts, type Flow, isWritten } from '../preflight/facts.ts';
 import { mayEvict } from '../preflight/room.ts';
 import type { Tally } from '../tally.ts';
-import { batchesAtRisk, findMissing } from './in-flight.ts';
+import { batchesAtRisk, doubtAbout, findMissing } from './in-flight.ts';
 import { examineKeys } from './observe.ts';
 import { type Counts, Recount } from './recount.ts';
 import { areContinuous, callsBetween } from './removals.ts';
@@ -101,10 +101,10 @@ async function findLosses(
   const ended = { flows: flows.filter(isWritten), counts, guards: guards.all, staying, tookMs: tally.tookMs };
   const { verdict, missing } = await examineKeys(ended, recount);
   const dropped = guards.all.flatMap(({ loss }) => loss ?? []);
-  if (dropped.length === 0 && verdict.is === 'complete') return { losses: [], missing: [] };
+  if (dropped.length === 0 && verdict.is === 'complete') return ofFailures;
   if (dropped.length === 0 && verdict.is !== 'lost' && 'why' in verdict) {
     const examples = missing.length === 0 ? '' : ` Check, for example: ${missing.slice(0, 3).join(', ')}`;
-    return { losses: [], missing: [], doubt: `${verdict.why}${examples}` };
+    return { losses: [], missing: [], doubt: ofFailures.doubt ?? `${verdict.why}${examples}` };
   }
   const messages = [
     ...dropped.map(({ message }) => message),
@@ -142,7 +142,7 @@ async function lossesOfFailures(
     );
   else if (tally.isComplete && counts.found === null && failures.some(({ isGone }) => isGone))
     losses.push(unverified(failed, facts));
-  return { losses, missing };
+  return { losses, missing, ...(losses.length === 0 && doubtAbout(batches, failed)) };
 }
 
 async function findEvictions(

@@ -3,6 +3,8 @@ import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import type { KeyBatch, TargetGuard } from '../../context/guards/target-guard.ts';
+import { counted } from '../../core/counted.ts';
+import type { Account } from '../../plan/reports.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { keyName } from '../../steps/import-keys/migrator.ts';
@@ -46,9 +48,22 @@ export async function findMissing(
     });
     return (await asking.catch(ifFailed(undefined))) === 0;
   };
-  const keys = batches.flatMap(({ database, keys: own = [] }) =>
-    own.map((key) => ({ database, key: typeof key === 'string' ? Buffer.from(key, 'latin1') : key })),
-  );
+  const keys = keysIn(batches);
   const missing = await Promise.all(keys.map(({ database, key }) => isMissing(database, key)));
   return [...new Set(keys.filter((_, index) => missing[index]).map(keyName))];
+}
+
+/** For batches of which no key is missing. That a key exists does not show that it has kept its contents. */
+export function doubtAbout(batches: readonly KeyBatch[], failed: string): Pick<Account, 'doubt'> {
+  const names = [...new Set(keysIn(batches).map(keyName))];
+  if (names.length === 0) return {};
+  return {
+    doubt: `trib cannot tell whether keys were lost: no replica had confirmed ${counted(names.length, 'key')} in flight when ${failed} failed. trib found none missing, but a client may have created one anew, without its earlier contents. Check, for example: ${names.slice(0, 3).join(', ')}`,
+  };
+}
+
+function keysIn(batches: readonly KeyBatch[]): { database: number; key: Buffer }[] {
+  return batches.flatMap(({ database, keys = [] }) =>
+    keys.map((key) => ({ database, key: typeof key === 'string' ? Buffer.from(key, 'latin1') : key })),
+  );
 }

@@ -16,7 +16,8 @@ const commandCount = 10;
 const unease = /.*(?:cannot tell|--allow-).*/;
 /** After the failure of a target, trib looks for the keys that no replica had confirmed. */
 const keyInFlight = /(?<=\nEXISTS\r\n\$\d+\r\n)\S+/g;
-const reportedLoss = /\b(?:are|is|were|was|may be) (?:lost|missing)\b|different values|two values/;
+const reportedLoss =
+  /\b(?:are|is|were|was|may be) (?:lost|missing)\b(?!: no replica)|different values|two values/;
 
 /** A fault strikes at one of the first packets of trib that match one of these. */
 const moments = [
@@ -162,7 +163,7 @@ class Life {
     const { pattern, among } = faults === powerFailure ? handOver : world.pick(moments);
     let packetsLeft = Object.keys(faults).length === 0 ? -1 : random.below(among);
     let fault: Promise<void> | undefined;
-    const [startMs, keysInFlight] = [world.scheduler.timeMs, [] as string[]];
+    const [startMs, sent] = [world.scheduler.timeMs, new Map<unknown, string>()];
     let excuse = (): void => {};
     const strike = (port: number): void => {
       const [name, cause] = world.pick(Object.entries(faults));
@@ -179,7 +180,7 @@ class Life {
       if (to.peer?.owner !== trib.owner) return;
       if (random.below(8) === 0) application.writeOnce();
       if (fault !== undefined && faults !== passingFaults)
-        keysInFlight.push(...(packet.latin1Slice().match(keyInFlight) ?? []));
+        sent.set(to, (sent.get(to) ?? '') + packet.latin1Slice());
       if (packetsLeft < 0 || !pattern.test(packet.latin1Slice()) || packetsLeft-- > 0) return;
       // Before the node reads the packet, or while its reply is on the way.
       if (random.below(2) === 0) strike(to.localPort);
@@ -190,7 +191,9 @@ class Life {
     excuse();
     await world.sleep(network.quality.latencyMs);
     await fault;
-    for (const key of keysInFlight) application.excuseRewritten(key, startMs);
+    if ((exit.stdout + exit.stderr).includes('in flight when'))
+      for (const key of [...sent.values()].join('').match(keyInFlight) ?? [])
+        application.excuseRewritten(key, startMs);
     return exit;
   }
 

@@ -58,6 +58,20 @@ it('A move names a key that the source deleted because a frozen target acknowled
   expect(code).toBe(1);
 });
 
+it('A move does not vouch for a lost key that a client has created anew', async () => {
+  const { live, target, move } = await start();
+  const successor = live.nodes[await replicaOf(live, 1)] as InProcessNode;
+  before(
+    live,
+    live.nodes.indexOf(successor),
+    'CLUSTER SETSLOT 3300 NODE',
+    () => void successor.call('APPEND', 'b', '!'),
+  );
+  const { code, text } = await runUnder(move, /\nMIGRATE\r/, () => freeze(target, 6000));
+  expect([code, await successor.call('GET', 'b')]).toEqual([0, '!']);
+  expect(text).toMatch(/cannot tell whether keys were lost.* 1 key in flight.*: b$/m);
+});
+
 it('A source keeps its slots while the replica of the target has not heard of them', async () => {
   await using cluster = await testing.startCluster({ replicas: 1, version: 'redis-7.0' });
   const [source, target] = cluster.masters as [TestNode, TestNode];
