@@ -145,7 +145,7 @@ export function formatManifest({ base, history, increments }: Manifest): string 
 }
 
 function formatLine({ name, sequence, type }: AofFile): string {
-  const shown = /^[!#-[\]-~]*$/.test(name) ? name : quote(name);
+  const shown = /[^!-~]|["'\\]/.test(name) ? quote(name) : name;
   return `file ${shown} seq ${sequence} type ${type}\n`;
 }
 

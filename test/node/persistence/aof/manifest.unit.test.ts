@@ -87,6 +87,7 @@ describe('an AOF manifest', () => {
           increments: manifest.increments,
         });
       }),
+      { examples: [["it's.aof", ['base']]] },
     );
   });
 
