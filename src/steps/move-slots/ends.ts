@@ -38,6 +38,7 @@ export interface Ends {
   readonly sourceInfo: InfoFields;
   readonly targetInfo: InfoFields;
   readonly sourceReplicas: readonly NodeClient[];
+  readonly targetReplicas: readonly NodeClient[];
   /** All other masters. */
   readonly others: readonly NodeClient[];
   /** Address of the target as seen from the source. */
@@ -106,14 +107,17 @@ async function prepare(
       }),
   });
   const seen = views.source.find(({ id }) => id === step.target.id);
+  const replicasOf = (master: Peer): NodeClient[] =>
+    views.source
+      .filter((line) => line.masterId === master.id && line.port !== 0 && !isFailing(line))
+      .map((line) => context.pool.at(peerOfLine(line)));
   const ends: Ends = {
     ...own,
     ...infos,
     lost: new AbortController(),
     others,
-    sourceReplicas: views.source
-      .filter((line) => line.masterId === step.source.id && line.port !== 0 && !isFailing(line))
-      .map((line) => context.pool.at(peerOfLine(line))),
+    sourceReplicas: replicasOf(step.source),
+    targetReplicas: replicasOf(step.target),
     targetForSource: await targetForSource(source, target, seen),
   };
   const shards = [step.source, step.target].map((master) => ({

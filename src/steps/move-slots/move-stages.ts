@@ -17,7 +17,7 @@ import type { SlotKeys } from '../../transfer/stuck-slot.ts';
 import { refuseUnacceptable } from './acceptance.ts';
 import { type Closer, closingCommands } from './close.ts';
 import type { Ends, Stages } from './ends.ts';
-import { notifyOthers, openSlots, retakeLostSlots } from './set-slot.ts';
+import { closeLeftOpen, notifyOthers, openSlots, retakeLostSlots } from './set-slot.ts';
 import { isIdle, lookAtTraffic, type MoveParts, moveFullSlots } from './slot-rounds.ts';
 import type { Moved, OpenableSlot } from './slot-stream.ts';
 import { keysLost, keysRefused, whyStuck } from './stuck.ts';
@@ -94,7 +94,10 @@ export async function moveStages(
     stuck.push(...(await moveFullSlots({ ...parts, notify: 'gossip' }, slots, unsignalled)));
   }
   const lost = (await retakeLostSlots(ends, [...done.keys()])).filter((slot) => (done.get(slot) ?? 0) > 0);
-  await notifyOthers(ends, [...done.keys()], context);
+  await allEnded([
+    notifyOthers(ends, [...done.keys()], context),
+    closeLeftOpen(ends, new SlotSet(done.keys()), context),
+  ]);
   if (lost.length > 0) throw keysLost(ends, lost);
   if ([...done.values()].some((keys) => keys > 0)) await untilReplicated();
   if (stuck.length > 0) throw whyStuck(ends, stuck);

@@ -24,6 +24,7 @@ import {
 } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
+import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import type { StepContext } from '../../context/context.ts';
 import { within } from '../../core/clock.ts';
 import { growing, poll } from '../../core/poll.ts';
@@ -35,10 +36,11 @@ import {
   replicatesSetSlot,
   versionOf,
 } from '../../protocol/text/server-replies.ts';
-import { fetchNodes, fetchOwnNode, isMaster, ownsAll } from '../../survey/cluster-nodes.ts';
+import { fetchNodes, fetchOwnNode, isMaster, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
 import {
   lacksReplicas,
   refuseAny,
+  sendAll,
   sendAtomically,
   sendSetSlots,
   sendUntilReplicated,
@@ -207,6 +209,29 @@ export async function notifySource(
     if (holdsKeys(reply.message)) return true;
     throw refusal(source.address, commands[index] as Command, reply);
   });
+}
+
+/**
+ * Closes moved slots that are open again or still: on a source that has restarted from an older nodes.conf, and on a
+ * replica that missed a replicated SETSLOT because it needed a full synchronization.
+ */
+export async function closeLeftOpen(ends: Ends, moved: SlotSet, { clock }: StepContext): Promise<void> {
+  const openOn = async (node: NodeClient): Promise<number[]> => {
+    const asking = fetchNodes(node, { waitMs: 0 }).catch(ifFailed([]));
+    const own = ownLineOf((await within(clock, answerTimeoutMs, asking)) ?? []);
+    return own === undefined ? [] : openSlotsOf(own).filter((slot) => moved.has(slot));
+  };
+  const closeOnReplicas = async (master: NodeClient, replicas: readonly NodeClient[]): Promise<void> => {
+    const open = new Set((await Promise.all(replicas.map(openOn))).flat());
+    // The master replicates it, although its own slot is closed.
+    if (open.size > 0) await sendAll(master, setStable([...open])).catch(ifFailed(undefined));
+  };
+  const [onSource] = await Promise.all([
+    openOn(ends.source),
+    replicatesSetSlot(ends.sourceInfo) && closeOnReplicas(ends.source, ends.sourceReplicas),
+    replicatesSetSlot(ends.targetInfo) && closeOnReplicas(ends.target, ends.targetReplicas),
+  ]);
+  if (onSource.length > 0) await notifySource(ends, onSource);
 }
 
 /** A source without slots becomes a replica of the target, and may be loading its data. */

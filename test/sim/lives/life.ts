@@ -79,8 +79,10 @@ class Life {
     for (let count = 2; count < commandCount; count++) {
       const command = nextCommand({ world, cluster, application, seed: this.#seed });
       application.busySlots = command.slots?.length ? command.slots : usedSlots;
-      if (isHarsh && world.random.below(3) === 0) await this.#harshly(command);
-      else await this.#calmly(command);
+      if (isHarsh && world.random.below(3) === 0) {
+        await this.#harshly(command);
+        await this.#removeStaleCopies();
+      } else await this.#calmly(command);
     }
     await this.#untilQuiet();
     await application.stop();
@@ -136,6 +138,17 @@ class Life {
     }
     await this.#untilQuiet();
     await this.#succeed('check', this.#seed);
+  }
+
+  /** A replica that missed a move and was promoted still has the moved keys. `check` must say so. */
+  async #removeStaleCopies(): Promise<void> {
+    const holds = ({ parts, core }: Node, slot: number) =>
+      !core.state.myself.slots.has(slot) &&
+      parts.databases.some((database) => database.countInSlot(slot) > 0);
+    if (!this.#cluster.masters.some((node) => usedSlots.some((slot) => holds(node, slot)))) return;
+    const { stdout } = await this.#trib('check', this.#seed).exited;
+    if (!stdout.includes('--search-multiple-owners')) throw new Error('trib check missed stale copies.');
+    await this.#succeed('fix', this.#seed, '--search-multiple-owners', '--replace', '--yes');
   }
 
   /** Waits for the nodes to return, and then does what trib has asked for if a removal could not reach them. */
