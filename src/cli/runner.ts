@@ -5,6 +5,8 @@
 
 import type { Topology } from '../cluster/topology.ts';
 import { type Finished, note, type TribEvent, unchanged, warning } from '../context/events.ts';
+import { JobProgress } from '../context/jobs/job-progress.ts';
+import { roughly } from '../context/jobs/job-text.ts';
 import type { SeededOptions } from '../context/options.ts';
 import { Pace } from '../context/throttle/pace.ts';
 import { systemClock } from '../core/clock.ts';
@@ -59,6 +61,7 @@ export class Runner {
   readonly #session: Session;
   readonly #setup: Setup;
   readonly #pace = new Pace(undefined, systemClock);
+  readonly #progress = new JobProgress(systemClock);
   readonly #journal = new Journal();
   readonly #earlierRuns = new EarlierRuns(this.#journal);
   readonly #record: RunRecord;
@@ -128,6 +131,7 @@ export class Runner {
         keys?.saw(event);
         if (event.type === 'planned') this.#nameProfile();
         record.saw(event);
+        this.#progress.saw(event);
         if (event.type === 'checked') this.checked = event.topology;
         const earlier = this.#earlierRuns.warningsBefore(event, record.planFile);
         for (const shown of [...earlier, ...this.#toShow(event)]) view.show(shown);
@@ -150,6 +154,7 @@ export class Runner {
 
   /** Adds what only the command line knows, and words some events as notes for people. */
   #toShow(event: TribEvent): TribEvent[] {
+    if (event.type === 'planned') this.#progress.begin(event.plan);
     if (event.type === 'planned') return [{ ...event, plan: this.#withProfiles(event.plan) }];
     if (event.type === 'interrupted') {
       this.#howToContinue = [this.#record.whatIsLeft(event.left), ...this.#record.howToContinue(event.left)];
@@ -166,7 +171,7 @@ export class Runner {
     }
     if (this.#hasGivenWay || this.#pace.throttle.slowedOn.length === 0) return [event];
     this.#hasGivenWay = true;
-    return [note(givingWay(this.#pace)), event];
+    return [note(givingWay(this.#pace, this.#progress)), event];
   }
 
   /** Once, above the first plan. */
@@ -219,8 +224,9 @@ async function* unlessNothingToDo(events: AsyncIterable<TribEvent>): AsyncGenera
   }
 }
 
-function givingWay({ throttle, limits }: Pace): string {
-  return `Giving way to the clients of ${throttle.slowedOn.map(formatAddress).join(', ')}: trib takes at most ${limits.maxLoadPercent}% of a busy master's time (--max-load).`;
+function givingWay({ throttle, limits }: Pace, { leftMs }: JobProgress): string {
+  const left = leftMs === undefined ? '' : ` About ${roughly(leftMs)} left.`;
+  return `Giving way to the clients of ${throttle.slowedOn.map(formatAddress).join(', ')}: trib takes at most ${limits.maxLoadPercent}% of a busy master's time (--max-load).${left}`;
 }
 
 function cannotKeep(dir: string | undefined, reason: string): string {

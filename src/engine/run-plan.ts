@@ -26,6 +26,7 @@ import { Inspector } from './preflight/inspector.ts';
 import { mayEvict } from './preflight/room.ts';
 import { preflight } from './preflight/rules.ts';
 import { mayCrashAtExpiry } from './preflight/server-bugs.ts';
+import { slowdownNotes } from './preflight/slowdown.ts';
 import { requireRestartMeans, restartsOf } from './restarts.ts';
 import { surveyAgain } from './survey-again.ts';
 import { Tally } from './tally.ts';
@@ -59,6 +60,7 @@ export async function* runPlan(
   yield { type: 'planned', plan, topology };
   if (plan.steps.length === 0) return tally.finished('done');
   const approved = yield* preflight(facts);
+  yield* await slowdownNotes(facts, context);
   if (isDry) {
     yield* save(plan, context);
     return tally.finished('planned');

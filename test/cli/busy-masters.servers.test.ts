@@ -63,13 +63,27 @@ describe('Beside clients', () => {
     expect((await trib(['pace', seed, '--rate', '0'])).code).toBe(0);
 
     const { code, stdout } = await running.ended;
-    expect([code, stdout.match(/^.*Giving way.*$/gm)]).toEqual([
+    expect([code, stdout.match(/^.*Giving way.*(?= About [5-9]\d s left\.$)/gm)]).toEqual([
       0,
       [
         `[NOTE] Giving way to the clients of ${seed}: trib takes at most 15% of a busy master's time (--max-load).`,
       ],
     ]);
     expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, 8000]);
+  });
+
+  it('A plan says how long it will take on a busy master, and nothing on an idle one', async () => {
+    const live = await start('bundled');
+    await fillSlots(live, 400, 20);
+    const plan = async () =>
+      (await trib([...moveWords(live, 400, 'migrate'), '--max-load', '1', '--dry-run'])).stdout;
+    expect(await plan()).not.toContain('busy');
+    const stop = await load(live.ports[0]);
+    await until(async () => /ops_per_sec:\d{4}/.test(String(await live.call(0, 'INFO'))), 'the load');
+    expect(await plan()).toMatch(
+      /is busy, so trib will take only 1% of its time. Expect about 13 s.*--max-load/,
+    );
+    await stop();
   });
 });
 

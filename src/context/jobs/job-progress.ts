@@ -72,6 +72,12 @@ export class JobProgress {
     return this.#rate.perSecond;
   }
 
+  /** At the present rate. Undefined while that or the number of keys is unknown. */
+  get leftMs(): number | undefined {
+    const [{ done, total }, rate] = [this.keys, this.keysPerSecond];
+    return total === null || total <= done || rate === 0 ? undefined : (1000 * (total - done)) / rate;
+  }
+
   /** All slots that the job changes, including finished ones, which other nodes may not know yet. */
   get slotsOfPlan(): readonly SlotRange[] {
     return this.#slots;

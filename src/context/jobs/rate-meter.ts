@@ -5,7 +5,8 @@ const windowSeconds = 5;
 
 export class RateMeter {
   readonly #clock: Clock;
-  readonly #startMs: number;
+  /** Of the first count: the time before it may have been spent on a question. */
+  #startMs: number;
   /** Counts by second, latest last. */
   #seconds: { readonly second: number; count: number }[] = [];
 
@@ -15,6 +16,7 @@ export class RateMeter {
   }
 
   add(count: number): void {
+    if (this.#seconds.length === 0) this.#startMs = this.#clock.monotonicMs();
     const second = this.#second;
     const last = this.#seconds.at(-1);
     if (last?.second === second) last.count += count;

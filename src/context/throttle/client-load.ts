@@ -14,11 +14,16 @@ const notOfApplications: ReadonlySet<string> = new Set(
 
 /** Reading a request and writing its reply is not in the statistics, and takes longer than a simple command. */
 const requestMs = 0.01;
-/** Less is no load: a probe, or the question of `trib pace`. */
-const least = { requests: 5, ms: 2 };
+/** trib delays a slow command no more than a quick one, so only this much of its time stands for waiting clients. */
+const quickMs = 0.1;
+/** Fewer are no load: a probe, or the question of `trib pace`. */
+const fewestRequests = 5;
 
 export interface Usage {
+  /** Without `slowMs`. */
   readonly othersMs: number;
+  /** What the slow commands of other clients have taken beyond the time of a quick one. */
+  readonly slowMs: number;
   /** Includes replication and monitoring. */
   readonly ownMs: number;
 }
@@ -33,13 +38,15 @@ export function usageBetween(
   own: { has(command: string): boolean },
 ): Usage {
   const [ours, others] = [countersOf(undefined), countersOf(undefined)];
+  let slowMs = 0;
   for (const [command, { requests, executedMs }] of countersBetween(before, after)) {
     const sum = notOfApplications.has(command) || own.has(command) ? ours : others;
     sum.requests += requests;
     sum.executedMs += executedMs;
+    if (sum === others) slowMs += Math.max(0, executedMs - requests * quickMs);
   }
-  const isLoad = others.requests >= least.requests || others.executedMs >= least.ms;
-  return { othersMs: isLoad ? msOf(others) : 0, ownMs: msOf(ours) };
+  const othersMs = others.requests >= fewestRequests ? msOf(others) - slowMs : 0;
+  return { othersMs, slowMs, ownMs: msOf(ours) };
 }
 
 /** What other clients ask of a master. An open slot makes commands with several keys fail. */
@@ -53,6 +60,7 @@ const notOfKeys: ReadonlySet<string> = new Set(
 );
 /** Most other commands take several keys only at times, which the count of TRYAGAIN then shows. A script fails with other errors too. */
 const ofSeveralKeys = /^(?:mget|mset|eval|fcall)/;
+const ofScripts = /^(?:eval|fcall)/;
 
 /** Like `usageBetween`, with INFO errorstats too. One request is enough. */
 export function trafficBetween(
@@ -68,7 +76,8 @@ export function trafficBetween(
   // Redis 6.0 counts neither errors nor rejected calls.
   const mayFail = (name: string) =>
     ofSeveralKeys.test(name) || after.get(`cmdstat_${name}`)?.includes('rejected') === false;
-  if (sent.some(mayFail)) return 'several keys';
+  // The statistics include the commands of scripts, so scripts alone have used no key.
+  if (sent.some(mayFail) && !sent.every((name) => ofScripts.test(name))) return 'several keys';
   return sent.length > 0 ? 'single keys' : 'none';
 }
 

@@ -10,8 +10,10 @@ const idleClientLoad = 0.0005;
  * for each reply cannot show how much more it would send if trib left it the time.
  */
 const busyClientLoad = 0.04;
-/** The highest client load of this period counts, so that a short gap in a load does not end the throttle. */
-const memoryMs = 500;
+/** A master whose slow commands take less than this has time to spare for them and for trib. */
+const busySlowLoad = 0.3;
+/** A load that was there for half of this period outlasts a short gap. A shorter burst counts only while it lasts. */
+const memoryMs = 800;
 /** Lets a batch make up for a timer that was late. */
 const creditMs = 3;
 /** A batch is paid for when its reply arrives. Until then, it holds the next back for this part of its likely turn. */
@@ -61,7 +63,8 @@ export function withoutDebt(control: Control, ownMs: number): Control {
   return { ...control, ownMs, ownAtBatchMs: ownMs };
 }
 
-export function withClientLoad(control: Control, atMs: number, clientLoad: number): Control {
+export function withClientLoad(control: Control, atMs: number, quickLoad: number, slowLoad = 0): Control {
+  const clientLoad = quickLoad + (slowLoad < busySlowLoad ? 0 : slowLoad);
   const recent = control.clientLoads.filter((sample) => sample.atMs > atMs - memoryMs);
   return { ...control, clientLoads: [...recent, { atMs, clientLoad }] };
 }
@@ -87,7 +90,9 @@ export function weightOf({ waitedMs, executedMs }: Control): number {
  * that of a client which trib is starving, and then it grows with each step.
  */
 export function shareOf({ clientLoads }: Control, maxLoad: number): number {
-  const clientLoad = clientLoads.reduce((highest, sample) => Math.max(highest, sample.clientLoad), 0);
+  const loads = clientLoads.map((sample) => sample.clientLoad);
+  const median = loads.toSorted((a, b) => a - b)[loads.length >> 1];
+  const clientLoad = Math.max(median ?? 0, loads.at(-1) ?? 0);
   if (clientLoad < idleClientLoad) return 1;
   return clientLoad >= busyClientLoad ? maxLoad : 1 - Math.sqrt(clientLoad / busyClientLoad) * (1 - maxLoad);
 }

@@ -153,7 +153,7 @@ export class WatchedMaster {
     while (signal?.aborted !== true) {
       const restMs = this.#restMs(longestRestMs);
       if (restMs === 0) return;
-      await delay(this.#watcher.clock, Math.min(Math.ceil(restMs), sampleEveryMs));
+      await delay(this.#watcher.clock, Math.min(Math.ceil(restMs), sampleSoonMs));
     }
   }
 
@@ -188,9 +188,9 @@ export class WatchedMaster {
     this.#sample = { atMs, statistics, waitedMs: occupancy.waitedMs };
     if (before !== undefined) {
       const periodMs = Math.max(atMs - before.atMs, sampleSoonMs);
-      const { othersMs, ownMs } = usageBetween(before.statistics, statistics, this.#own);
+      const { othersMs, slowMs, ownMs } = usageBetween(before.statistics, statistics, this.#own);
       const control = withOwnTime(this.#control, occupancy.waitedMs - before.waitedMs, ownMs);
-      this.#control = withClientLoad(control, atMs, othersMs / periodMs);
+      this.#control = withClientLoad(control, atMs, othersMs / periodMs, slowMs / periodMs);
       occupancy.weight = weightOf(control);
       this.#measuredMs = atMs;
       const isBusy = this.share < (1 + this.#watcher.maxLoad()) / 2;

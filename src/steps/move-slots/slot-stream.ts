@@ -64,6 +64,7 @@ export class SlotStream {
   #drained: ReadySlot[] = [];
   #openSlots = 0;
   #openKeys = 0;
+  #busyLanes = 0;
   #opening: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
   #failure: { readonly error: unknown } | undefined;
@@ -102,9 +103,11 @@ export class SlotStream {
     for (;;) {
       const slot = await this.#next();
       if (slot === undefined) return;
+      this.#busyLanes++;
       if (slot.small !== undefined && this.#drainer.fitTogether([slot.small]))
         await this.#drainSmall(slot, slot.small);
       else await this.#drain(slot);
+      this.#busyLanes--;
       if (this.#drained.length >= slotsClosedAtOnce) this.#close();
     }
   }
@@ -151,6 +154,9 @@ export class SlotStream {
       const slot = this.#ready.shift();
       if (slot !== undefined && this.#failure === undefined) return slot;
       if (this.#opening !== undefined) await this.#opening;
+      // Closing takes longer than the MIGRATE of a round, so its last lane closes all slots together.
+      else if (this.#notify === 'later' && this.#pending.length === 0 && this.#busyLanes > 0)
+        return undefined;
       else if (this.#closing !== undefined || this.#drained.length > 0) {
         // Closing makes room for more slots, or finds a slot that has received keys again.
         this.#close();

@@ -11,12 +11,13 @@ const between = (before: string[], after: string[], ...own: string[]): number =>
 describe('The time of other clients', () => {
   it('is that of their commands, and of reading and answering them', () => {
     expect(between([line('get', 100, 50)], [line('get', 200, 1050), line('eval', 1, 30_000)])).toBeCloseTo(
-      32.01,
+      2.11,
     );
   });
 
-  it('is zero for a few short commands, but not for one long command', () => {
-    expect([between([], [line('publish', 3, 400)]), between([], [line('eval', 1, 9990)])]).toEqual([0, 10]);
+  it('is zero for a few short commands, and that of a long one is counted apart', () => {
+    const after = parseInfo([line('publish', 3, 200), line('eval', 1, 10_100)].join('\n'));
+    expect(usageBetween(new Map(), after, new Set())).toMatchObject({ othersMs: 0, slowMs: 10 });
   });
 
   it('includes redirections', () => {
@@ -57,7 +58,7 @@ describe('The time of other clients', () => {
 describe('The time for which trib occupies a node', () => {
   it('shows in the statistics too', () => {
     const after = parseInfo([line('migrate', 100, 90_000), line('get', 100)].join('\r\n'));
-    expect(usageBetween(new Map(), after, new Set())).toEqual({ ownMs: 91, othersMs: 1 });
+    expect(usageBetween(new Map(), after, new Set())).toEqual({ ownMs: 91, othersMs: 1, slowMs: 0 });
   });
 
   it('is a part of its waits', () => {
@@ -90,7 +91,8 @@ describe('The traffic of applications', () => {
     ['none', [line('ping', 9), line('scan', 1), line('migrate', 3), line('del', 1)]],
     ['single keys', [line('get', 6)]],
     ['single keys', [line('exists', 0, 0, 1)]],
-    ['several keys', [line('evalsha', 1)]],
+    ['single keys', [line('evalsha', 1)]],
+    ['several keys', [line('evalsha', 1), line('get', 6)]],
     ['several keys', ['cmdstat_exists:calls=1,usec=1,usec_per_call=1.00']],
     ['several keys', [line('mget', 6)]],
     ['several keys', [line('exists', 0, 0, 1), 'errorstat_TRYAGAIN:count=3']],

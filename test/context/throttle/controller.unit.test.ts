@@ -65,7 +65,18 @@ describe('The share of a master', () => {
 
   it('stays low through a short gap in the load', () => {
     expect(shareOf(withClientLoad(busy, 400, 0), 0.2)).toBe(0.2);
-    expect(shareOf(withClientLoad(busy, 600, 0), 0.2)).toBe(1);
+    expect(shareOf(withClientLoad(busy, 900, 0), 0.2)).toBe(1);
+  });
+
+  it('is low only if slow commands take much of its time', () => {
+    const shares = [0.1, 0.5].map((slow) => shareOf(withClientLoad(startControl(0), 0, 0, slow), 0.2));
+    expect(shares).toEqual([1, 0.2]);
+  });
+
+  it('is low during a burst, and whole between two', () => {
+    const { shareIn } = play({ clientLoad: (nowMs) => (nowMs % 500 === 0 ? 1 : 0) });
+    expect(shareIn(2020, 2100)).toBeLessThan(0.3);
+    expect(shareIn(2130, 2500)).toBe(1);
   });
 });
 

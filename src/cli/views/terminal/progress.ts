@@ -10,6 +10,7 @@ import { ProgressText, syncText } from '../progress-text.ts';
 import { duration } from './text.ts';
 
 const barWidth = 20;
+const wideColumns = 100;
 /** Window in which the speed is measured. */
 const windowMs = 10_000;
 /** Minimum window for an estimate of the time left. */
@@ -81,7 +82,6 @@ export class Progress {
       case 'giving-way':
         // The next progress shows it.
         this.#givesWay = event.nodes.length > 0;
-        this.#samples = [];
         return undefined;
       default:
         return undefined;
@@ -109,7 +109,10 @@ export class Progress {
     const { remainingBytes } = this.#parts;
     return this.#line(share, [
       `${this.#slotsDone}/${this.#slots} slots`,
-      ...(keys === 0 ? [] : [`${short(keysDone)}/${short(keys)} keys`]),
+      // The time left must fit into 80 columns.
+      ...(keys === 0 || (this.#givesWay && this.#session.width < wideColumns)
+        ? []
+        : [`${short(keysDone)}/${short(keys)} keys`]),
       ...(remainingBytes === 0 ? [] : [`${byteCount(remainingBytes)} of new writes`]),
     ]);
   }
