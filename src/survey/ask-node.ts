@@ -30,11 +30,13 @@ import { noteAddress } from './addresses.ts';
 import { ownLineOf } from './cluster-nodes.ts';
 import { migrationQuestions, readMigrations } from './migrations.ts';
 import { failedSecondsIn, loadedPercentIn, notClustered } from './outage.ts';
-import { maskedSettingsOf, settingsQuestions, usersOf, usersQuestion } from './settings.ts';
+import { maskedSettingsOf, settingsQuestion, settingsQuestions, usersOf, usersQuestion } from './settings.ts';
 
 export interface AskOptions {
   /** Also query the settings that should be the same on all nodes. */
   readonly settings?: boolean;
+  /** The node is expected to run Redis 7.0 or newer. If it does not, it is asked again. */
+  readonly isRecent?: boolean;
   /** Reply timeout of a node; by default that of the pool. */
   readonly timeoutMs?: number;
   /** As for a request. Discovery gives a replica that loads its data `replicaWaitMs` at most. */
@@ -113,17 +115,16 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
   const { address } = client;
   const forMigrations = migrationQuestions(migrationsOf);
   const basics = settings ? questionsWithSettings : questions;
-  const asked = [...basics, ...forMigrations, ...(settings ? [...settingsQuestions, usersQuestion] : [])];
+  const forSettings = options.isRecent ? [settingsQuestion] : settingsQuestions;
+  const asked = [...basics, ...forMigrations, ...(settings ? [...forSettings, usersQuestion] : [])];
   const answers = await askWaiting(client, asked, options);
   const info = parseInfo(answers.slice(2, basics.length).filter(Buffer.isBuffer).join('\n'));
   client.noteRunId(info.get('run_id'));
-  if (answers[0] instanceof ReplyError) {
-    if (isSentinelInfo(info)) throw new IsSentinel(address);
-    if (isClusterDisabledError(answers[0].message)) throw await notClustered(client);
-  }
+  if (answers[0] instanceof ReplyError) await refuseNonMember(client, answers[0], info);
   const [nodes = noBytes, cluster] = basics.map((command, index) =>
     onlyMembers && index === 1 ? noBytes : bytesOf(address, command, answers[index], info),
   );
+  if (options.isRecent && versionOf(info).major < 7) return askView(client, { ...options, isRecent: false });
   const { lines, kind } = parser.parse(nodes);
   const own = ownLineOf(lines);
   if (own === undefined) {
@@ -160,6 +161,11 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
         ? undefined
         : await readMigrations(client, migrationsOf, answers[basics.length]),
   };
+}
+
+async function refuseNonMember(client: NodeClient, { message }: ReplyError, info: InfoFields): Promise<void> {
+  if (isSentinelInfo(info)) throw new IsSentinel(client.address);
+  if (isClusterDisabledError(message)) throw await notClustered(client);
 }
 
 export function replicationIn(info: InfoFields): Replication {

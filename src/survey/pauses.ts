@@ -21,15 +21,18 @@ const keyPrefix = '__trib__:probe:';
 /** Commands with which a client waits although the server is not paused. */
 const waitsByItself = /^(b[lr]|bz|xread|wait|s?flush|cluster|shutdown|.*\.)/;
 
-/** Adds `pause` to the views of paused masters. The topology must have been surveyed with settings. */
-export async function withPauses(pool: ClientPool, topology: Topology): Promise<Topology> {
+/**
+ * Adds `pause` to the views of paused masters. The topology must have been surveyed with settings. A pause holds the
+ * connection of its probe, so a caller that sends other requests meanwhile names a `purpose`.
+ */
+export async function withPauses(pool: ClientPool, topology: Topology, purpose = ''): Promise<Topology> {
   const ask = async (node: ClusterNode): Promise<ClusterNode> => {
     const { view } = node;
     if (view?.info === undefined || !isUp(node)) return node;
     const slots = SlotSet.fromRanges(node.slots);
     for (const { slot } of node.migrating) slots.delete(slot);
     if (slots.size === 0) return node;
-    const pause = await askPause(pool.at(node), view.info, pool.clock, slots);
+    const pause = await askPause(pool.at(node, purpose), view.info, pool.clock, slots);
     return pause === undefined ? node : { ...node, view: { ...view, pause } };
   };
   return { ...topology, nodes: await Promise.all(topology.nodes.map(ask)) };
@@ -63,16 +66,16 @@ export async function askPause(
 
 /** Undefined if the server refuses the probe. A server that is merely slow does not answer PING in the meantime. */
 async function holdsProbe(client: NodeClient, key: string, clock: Clock): Promise<boolean | undefined> {
-  const prober = client.beside('pause');
-  await prober.pipeline([['PING']]);
+  // The time to connect must not count as a pause.
+  await client.runId();
   let hasAnswered = false;
   const timer = clock.after(briefMs / 2, async () => {
     // A failure is no answer, whatever its cause.
-    const [ping] = await Promise.allSettled([client.pipeline([['PING']])]);
+    const [ping] = await Promise.allSettled([client.beside('ping').pipeline([['PING']])]);
     hasAnswered = ping.status === 'fulfilled';
   });
   try {
-    const [reply] = await prober.pipeline([['PFCOUNT', key]], { timeoutMs: briefMs });
+    const [reply] = await client.pipeline([['PFCOUNT', key]], { timeoutMs: briefMs });
     return reply instanceof ReplyError ? undefined : false;
   } catch (error) {
     if (error instanceof TribError && error.code === 'timeout') return hasAnswered;

@@ -17,6 +17,8 @@ const plainNames: readonly string[] = [...comparedSettings, ...writeSettings, ..
 const secrets: string[] = [];
 
 export const settingsQuestions: readonly Command[] = configGets([...plainNames, ...secretSettings]);
+/** The same for Redis 7.0 and newer. */
+export const settingsQuestion: Command = ['CONFIG', 'GET', ...plainNames, ...secretSettings];
 
 /** Like `settingsOf`. A password can be any bytes, which only latin1 keeps apart. */
 export function maskedSettingsOf(replies: readonly Reply[]): ReadonlyMap<string, string> | undefined {

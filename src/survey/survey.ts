@@ -51,6 +51,7 @@ export async function survey(
   const forSeed = { timeoutMs: surveyTimeoutMs, waitMs, parser: new NodesParser(), ...options };
   const first = await askFirst(pool, seeds, forSeed);
   const migrationsOf = options.migrations ? migrationVersion(first) : undefined;
+  const isRecent = options.settings === true && versionFrom(first).major >= 7;
   const isFirstShared = pool.directory.isShared(first.address);
   // The seed's version is known only now, so query its migrations while the others answer.
   const ofSeed = isFirstShared
@@ -60,7 +61,7 @@ export async function survey(
   const views = isFirstShared ? [] : [first];
   // Nodes that only others know are found in a further round.
   for (let next = found.unasked(); next.length > 0; next = found.unasked()) {
-    const answers = await askAll(pool, next, { ...forSeed, migrationsOf });
+    const answers = await askAll(pool, next, { ...forSeed, migrationsOf, isRecent });
     views.push(...answers.filter((answer) => 'id' in answer));
     found.add(answers);
   }

@@ -18,7 +18,11 @@ export async function withWriteStates(pool: ClientPool, group: Group): Promise<G
     const client = pool.at(master);
     try {
       const info = await client.info();
-      const view = { ...master.view, info, pause: await askPause(client, info, pool.clock) };
+      const view = {
+        ...master.view,
+        info,
+        pause: await askPause(pool.at(master, 'pause'), info, pool.clock),
+      };
       const replicas = await Promise.all(watched.replicas.map((one) => withStall(pool, one, master)));
       return { ...watched, master: { ...master, view }, replicas };
     } catch (error) {

@@ -128,7 +128,7 @@ class Watcher {
     });
     const findings = isCheck
       ? await this.#check(topology)
-      : findProblems(await withPauses(this.#pool, topology));
+      : findProblems(await withPauses(this.#pool, topology, 'pause'));
     const before = this.#doubtful;
     this.#doubtful = findings.filter(({ kind }) => passing.has(kind));
     this.#findings = findings.filter(

@@ -76,6 +76,7 @@ function replyTo([name = '', ...words], index) {
   if (what.startsWith('INFO')) return infoOf(index);
   if (what === 'CLUSTER COUNTKEYSINSLOT') return countReply(index, Number(words[1]));
   if (what === 'DBSIZE') return ':1000\r\n';
+  if (name === 'PFCOUNT') return ':0\r\n';
   if (what === 'PING') return '+PONG\r\n';
   if (what === 'CONFIG GET') {
     const found = words.slice(1).filter((word) => settings[word] !== undefined);
