@@ -34,6 +34,14 @@ export type Reply = Buffer | number | null | ReplyError | Reply[];
 export class ReplyError extends Error {
   override readonly name = 'ReplyError';
 
+  /** A pipeline can get thousands, and their stack traces would show only the parser. */
+  constructor(message: string) {
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
+    super(message);
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+
   /** The error code, which is the first word: ERR, MOVED, NOAUTH. */
   get code(): string {
     return this.message.split(' ', 1)[0] ?? '';

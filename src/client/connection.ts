@@ -21,12 +21,14 @@ import {
   ReplyError,
 } from './command.ts';
 import { type DialOptions, dial } from './dial.ts';
+import { readPackedScan } from './scan-page.ts';
 import { tlsFailure } from './tls.ts';
 
 /** The output of redis-parser. Errors inside arrays, as in replies of EXEC, have a class of the parser. */
 type Parsed = Buffer | number | null | Error | Parsed[];
 
 function convertErrors(reply: Parsed): Reply {
+  if (typeof reply === 'number' || reply instanceof Uint8Array) return reply;
   if (Array.isArray(reply)) return reply.map(convertErrors);
   return reply instanceof Error ? new ReplyError(reply.message) : reply;
 }
@@ -74,6 +76,8 @@ export class Connection {
     if (!this.closed) this.#fail(this.#lost(`${closer} closed it`));
   };
   #hasReplied = false;
+  /** The next bytes are the start of the reply to a `packedScan`. */
+  #expectsScan = false;
   #lastDataMs = 0;
   #end: TribError | undefined;
 
@@ -140,6 +144,7 @@ export class Connection {
         reject,
         timer: wait(timeoutMs),
       };
+      if (this.#pending.length === 0) this.#expectsScan = 'isPacked' in first;
       this.#pending.push(batch);
       this.#socket.write('bytes' in commands ? commands.bytes : encodeCommands(commands));
     });
@@ -170,8 +175,12 @@ export class Connection {
 
   #parse(): void {
     const chunks = this.#unparsed.splice(0);
-    if (chunks.length > 0)
-      this.#parser.execute(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks));
+    if (chunks.length === 0) return;
+    const bytes = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);
+    const page = this.#expectsScan ? readPackedScan(bytes) : undefined;
+    this.#expectsScan = false;
+    if (page !== undefined) this.#onReply(page.reply);
+    this.#parser.execute(page === undefined ? bytes : bytes.subarray(page.end));
   }
 
   #onReply(reply: Reply): void {

@@ -4,16 +4,22 @@ import { escapeKeyFully } from '../../core/escape.ts';
 import type { ListedKey } from '../../plan/key-reports.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 
-/** Anything but printable ASCII, and the backslash. */
-const special = /[^ -[\]-~]/;
+/** Printable ASCII without a backslash. For short names, a loop is faster than a regular expression. */
+function isPlain(name: string): boolean {
+  for (let at = 0; at < name.length; at++) {
+    const code = name.charCodeAt(at);
+    if (code < 0x20 || code > 0x7e || code === 0x5c) return false;
+  }
+  return true;
+}
 
 export function listedKey({ db: database, key }: KeyName): ListedKey {
-  if (!special.test(key)) return { key, database };
+  if (isPlain(key)) return { key, database };
   const bytes = Buffer.from(key, 'latin1');
   return { key: bytes.toString(), database, ...(!isUtf8(bytes) && { base64: bytes.toString('base64') }) };
 }
 
 export function escapedName({ key, base64 }: ListedKey): string {
-  if (!special.test(key)) return key;
+  if (isPlain(key)) return key;
   return escapeKeyFully(base64 === undefined ? Buffer.from(key) : Buffer.from(base64, 'base64'));
 }

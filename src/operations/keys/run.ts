@@ -69,7 +69,7 @@ function refuseWrongReport({ biggest = 1, depth = 1, separator }: KeysOptions): 
 
 async function* list(scan: KeyScan, options: KeysOptions): AsyncGenerator<TribEvent, Result> {
   let count = 0;
-  for await (const names of scan.batches((all) => all)) {
+  for await (const names of scan.names()) {
     count += names.length;
     if (names.length > 0 && !options.count) yield { type: 'keys-listed', keys: names.map(listedKey) };
   }

@@ -100,6 +100,12 @@ export class SlotSet implements Iterable<number> {
     return SlotSet.fromBitmap(this.bitmap.map((byte) => ~byte));
   }
 
+  /** Those of its slots that are in the ranges. */
+  within(ranges: Iterable<SlotRange>): SlotSet {
+    const { bitmap } = SlotSet.fromRanges(ranges);
+    return SlotSet.fromBitmap(bitmap.map((byte, index) => byte & (this.bitmap[index] as number)));
+  }
+
   /** Adds the slots of `other`. */
   addAll(other: SlotSet): void {
     for (let index = 0; index < SLOT_BITMAP_BYTES; index++) {

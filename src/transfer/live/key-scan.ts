@@ -41,15 +41,12 @@ export class KeyScan {
     this.#reportedMs = context.clock.monotonicMs();
     const [scope, wanted] = [new Scope(filter), SlotSet.fromRanges(inSlots)];
     const shares = data.shards
-      .map((shard) => ({
-        shard,
-        own: [...SlotSet.fromRanges(shard.slots)].filter((slot) => wanted.has(slot)),
-      }))
+      .map((shard) => ({ shard, own: wanted.within(shard.slots).ranges() }))
       .filter(({ own }) => own.length > 0);
     this.#total = scope.countIn(shares.map(({ shard }) => shard));
     this.#listers = shares.slice(0, mastersAtOnce).map((_, lane) => {
       const ofLane = shares.flatMap(({ own }, index) => (index % mastersAtOnce === lane ? own : []));
-      return new KeyLister(data, scope, new SlotSet(ofLane), filter);
+      return new KeyLister(data, scope, SlotSet.fromRanges(ofLane), filter);
     });
     data.giveWay = (master, commands) => context.pace?.throttle.giveWay(master, context.signal, commands);
   }
@@ -62,6 +59,13 @@ export class KeyScan {
   /** Yields what `read` returns for each batch of keys. It is repeated after a failure, and so must only read. */
   batches<T>(read: (names: KeyName[]) => T | Promise<T>): AsyncGenerator<T, void> {
     return interleave(this.#listers.map((lister) => this.#batchesOf(lister, read)));
+  }
+
+  /** Like `batches`, for callers that send nothing for each key. */
+  names(): AsyncGenerator<KeyName[], void> {
+    const throttle = this.#filter.noTtl ? undefined : this.#context.pace?.throttle;
+    for (const lister of this.#listers) lister.isIdle = (master) => throttle?.trafficOn([master]) === 'none';
+    return this.batches((names) => names);
   }
 
   /** Those of the keys whose type and time to live pass the filter now. */

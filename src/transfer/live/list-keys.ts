@@ -3,16 +3,22 @@
  * moved or failed over meanwhile are scanned again.
  */
 import { isTemporary, NotNow, ReplyError, refusal } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { namesIn, packedScan } from '../../client/scan-page.ts';
 import type { KeyFilter } from '../../core/key-filter.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
-import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { KeyName } from '../write/entries.ts';
 import { type DataSet, masterAt } from './data-set.ts';
 import type { Scope } from './scope.ts';
 import { allSlots, type Shard } from './shard.ts';
 
-const scanCount = 1000;
+const usualCount = 1000;
+/** Takes a master about 8 ms. */
+const idleCount = 10_000;
+/** By then, the throttle has seen whether there are other clients. */
+const firstKeys = 10_000;
 const surveyEveryMs = 500;
 
 /** The slots for which one master is scanned in one database. */
@@ -37,6 +43,8 @@ export class KeyLister {
   scanned = 0;
   /** True once a slot is scanned again, or on two nodes. */
   mayRepeat = false;
+  /** An idle master is asked for more keys at a time. */
+  isIdle = (_master: NodeClient): boolean => false;
 
   /** `type` needs Redis 6.0. */
   constructor(
@@ -80,7 +88,7 @@ export class KeyLister {
     const { shards, databases, surveys } = this.#data;
     const isLeft = (slot: number): boolean =>
       this.#failed.has(slot) || this.#data.hasMoved(slot, this.#surveys);
-    this.#slots = new SlotSet([...this.#slots].filter(isLeft));
+    if (this.#surveys > 0) this.#slots = new SlotSet([...this.#slots].filter(isLeft));
     this.#failed.clear();
     const hasOpen = shards.some(({ importing }) => importing.some((slot) => this.#slots.has(slot)));
     this.mayRepeat ||= hasOpen || (this.#surveys > 0 && this.#slots.size > 0);
@@ -88,20 +96,22 @@ export class KeyLister {
     const wanted = databases.filter(
       (db) => this.#scope.hasDatabase(db) && db === (this.#only.database ?? db),
     );
-    const scansOf = (shard: Shard, held: Iterable<number>): Scan[] => {
-      const slots = new SlotSet([...held].filter((slot) => this.#slots.has(slot)));
+    const scansOf = (shard: Shard, held: readonly SlotRange[]): Scan[] => {
+      const slots = this.#slots.within(held);
       const scanned = slots.size === 0 ? [] : wanted;
       return scanned.map((db) => ({ shard, db, slots, cursor: '0' }));
     };
     // The keys of an open slot move from its owner to the importing node, so that one comes last.
     this.#scans = [
-      ...shards.flatMap((shard) => scansOf(shard, SlotSet.fromRanges(shard.slots))),
-      ...shards.flatMap((shard) => scansOf(shard, shard.importing)),
+      ...shards.flatMap((shard) => scansOf(shard, shard.slots)),
+      ...shards.flatMap((shard) => scansOf(shard, rangesOf(shard.importing))),
     ];
   }
 
   async #advance(scan: Scan): Promise<KeyName[]> {
-    const { shard, db, slots } = scan;
+    const { shard, db } = scan;
+    const client = this.#data.pool.at(shard).in(this.#data.swap(db));
+    const scanCount = this.scanned >= firstKeys && this.isIdle(client) ? idleCount : usualCount;
     const match = this.#scope.scanPattern;
     const command = [
       'SCAN',
@@ -111,20 +121,20 @@ export class KeyLister {
       ...(match === undefined ? [] : ['MATCH', Buffer.from(match, 'latin1')]),
       ...(this.#only.type === undefined ? [] : ['TYPE', this.#only.type]),
     ];
-    const client = this.#data.pool.at(shard).in(this.#data.swap(db));
     await this.#data.beforeBatch(client, ['SCAN']);
-    const [reply, info] = await client.pipeline([command, ['INFO', 'replication']]);
+    const [reply, info] = await client.pipeline([packedScan(command), ['INFO', 'replication']]);
     if (reply instanceof ReplyError && !reply.isPassing) throw refusal(shard.address, command, reply);
     // A cursor is only valid in the process that returned it.
     if (masterAt(shard.address, info).id !== shard.position.id || !Array.isArray(reply))
       throw new NotNow(`${formatAddress(shard.address)} has restarted or failed over.`);
     scan.cursor = String(reply[0]);
     this.scanned += scanCount;
+    return this.#wanted(namesIn(reply[1]), scan);
+  }
+
+  #wanted(keys: readonly string[], { db, slots }: Scan): KeyName[] {
     const names: KeyName[] = [];
-    for (const bytes of reply[1] as Buffer[]) {
-      const key = bytes.latin1Slice();
-      if (slots.has(keySlot(key)) && this.#scope.hasKey(key)) names.push({ db, key });
-    }
+    for (const key of keys) if (slots.has(keySlot(key)) && this.#scope.hasKey(key)) names.push({ db, key });
     return names;
   }
 }

@@ -1,0 +1,45 @@
+/** Reads the replies to SCAN. A Buffer for each name would cost more than the server needs to find it. Pure. */
+import { BULK } from '../protocol/resp/write-request.ts';
+import type { Command, Reply } from './command.ts';
+
+const CR = 13;
+const ZERO = 48;
+const head = /^\*2\r\n\$\d+\r\n(\d+)\r\n\*(\d+)\r\n/;
+const maxHeadBytes = 64;
+/** V8 does not copy a longer part of a string, so a name that is kept would keep its whole page in memory. */
+const longestCopied = 12;
+
+/** As the first command of a request, it may get its names in one Buffer, which only `namesIn` can read. */
+export function packedScan(command: Command): Command {
+  return Object.assign([...command], { isPacked: true });
+}
+
+/** The reply at the start of `bytes`, and where it ends. Undefined unless that is a complete reply to SCAN. */
+export function readPackedScan(bytes: Buffer): { readonly reply: Reply; readonly end: number } | undefined {
+  const [text, cursor = '', count] = head.exec(bytes.toString('latin1', 0, maxHeadBytes)) ?? [];
+  if (text === undefined) return undefined;
+  let at = text.length;
+  for (let left = Number(count); left > 0; left--) {
+    if (bytes[at++] !== BULK) return undefined;
+    let length = 0;
+    while (at < bytes.length && bytes[at] !== CR) length = length * 10 + (bytes[at++] as number) - ZERO;
+    at += length + 4;
+    if (length < 0 || at > bytes.length) return undefined;
+  }
+  return { reply: [Buffer.from(cursor), bytes.subarray(text.length, at)], end: at };
+}
+
+/** The names in the second part of a reply, in latin1. */
+export function namesIn(list: Reply | undefined): string[] {
+  if (!Buffer.isBuffer(list)) return (list as Buffer[]).map((name) => name.latin1Slice());
+  const text = list.latin1Slice();
+  const names: string[] = [];
+  for (let at = 1; at < list.length; ) {
+    let length = 0;
+    while (list[at] !== CR) length = length * 10 + (list[at++] as number) - ZERO;
+    const end = at + 2 + length;
+    names.push(length <= longestCopied ? text.slice(at + 2, end) : list.latin1Slice(at + 2, end));
+    at = end + 3;
+  }
+  return names;
+}
