@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { programOf } from '../test/helpers/servers/engines.ts';
 import { type Servers, startServers } from '../test/helpers/servers/servers.ts';
 import { expectFilled, fillSlots, idsOf, untilAgreed, untilOk } from './clusters.ts';
-import { fasterRow, median, type Row, rounds, timeCommand } from './measure.ts';
+import { aboveRow, fasterRow, median, milliseconds, type Row, rounds, timeCommand } from './measure.ts';
 import { fillings, sixMasters } from './rebalance.ts';
 
 const valkeyCli = join(dirname(programOf('valkey-9')), 'valkey-cli');
@@ -20,12 +20,15 @@ export async function atomicRows(): Promise<Row[]> {
   const pair = await pairTimes();
   const rebalance = await rebalanceTimes();
   return [
-    fasterRow(
-      `atomic reshard of ${filling.slots} slots x ${filling.keysEach} keys of 100 B; valkey-cli`,
-      median(pair[0]),
-      median(pair[1]),
-      1,
-    ),
+    {
+      ...aboveRow(
+        `atomic reshard of ${filling.slots} slots x ${filling.keysEach} keys of 100 B; valkey-cli`,
+        median(pair[0]),
+        median(pair[1]),
+        250,
+      ),
+      peer: milliseconds(median(pair[1])),
+    },
     fasterRow(
       'atomic rebalance from three to six masters, 300,000 keys of 100 B; valkey-cli',
       median(rebalance[0]),

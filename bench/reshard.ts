@@ -1,4 +1,5 @@
 /** Compares reshards with redis-cli, on three masters of redis-server. */
+import { spawn } from 'node:child_process';
 import { expectFilled, fillSlots, idsOf, migrateMs, threeMasters, untilAgreed } from './clusters.ts';
 import { fasterRow, median, migrateRow, type Row, rounds, timeCommand } from './measure.ts';
 
@@ -9,9 +10,19 @@ interface Times {
   readonly migrateMs: number;
 }
 
+/** Takes 50 ms. Redis 7.2 and newer freeze TIME in a script, so the loop is bounded. */
+const slowScript = `local function now() local time = redis.call('TIME') return time[1] * 1000 + time[2] / 1000 end
+local last = now() + 50
+for _ = 1, 100000 do if now() >= last then break end end`;
+
 /** Moves the same slots back and forth. */
-async function reshardTimes(slots: number, keysEach: number): Promise<Times> {
+async function reshardTimes(slots: number, keysEach: number, script?: string): Promise<Times> {
   const servers = await threeMasters();
+  const repeat = ['-p', `${servers.nodes[0]?.port}`, '-r', '-1', '-i', '0.45'];
+  const client =
+    script === undefined
+      ? undefined
+      : spawn('redis-cli', [...repeat, 'EVAL', script, '1', 'bar'], { stdio: 'ignore' });
   try {
     const [seed = ''] = servers.addresses;
     const [a = '', b = ''] = await idsOf(servers);
@@ -37,6 +48,7 @@ async function reshardTimes(slots: number, keysEach: number): Promise<Times> {
       migrateMs: median(migrate),
     };
   } finally {
+    client?.kill();
     await servers.stop();
   }
 }
@@ -102,12 +114,16 @@ export async function reshardRows(): Promise<Row[]> {
   const [ours, cli, piped] = full.tools;
   const [all, allCli, allPiped] = await reshardFromAllTimes(1000, 61);
   const [empty, emptyCli] = (await reshardTimes(4096, 0)).tools;
+  const [beside, besideCli] = (await reshardTimes(1000, 61, slowScript)).tools;
+  const [keyed, keyedCli] = (await reshardTimes(1000, 61, `${slowScript} redis.call('GET', KEYS[1])`)).tools;
   return [
     fasterRow('reshard 1000 slots x 61 keys of 100 B; redis-cli', ours, cli, 2.5),
     fasterRow('reshard 1000 slots x 61 keys of 100 B; redis-cli --cluster-pipeline 100', ours, piped, 2),
     migrateRow('reshard 1000 slots x 61 keys of 100 B', ours, full.migrateMs),
     fasterRow('the same from two masters to the third; redis-cli', all, allCli, 2.5),
     fasterRow('the same from two masters to the third; redis-cli --cluster-pipeline 100', all, allPiped, 2),
+    fasterRow('reshard 1000 slots beside a script of 50 ms twice a second; redis-cli', beside, besideCli, 1),
+    fasterRow('the same if the script reads a key; redis-cli', keyed, keyedCli, 1),
     fasterRow('reshard 4096 empty slots; redis-cli', empty, emptyCli, 8),
   ];
 }

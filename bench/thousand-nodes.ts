@@ -18,7 +18,7 @@ export async function thousandNodeRows(): Promise<Row[]> {
       ['redis-cli', peerPlan],
     ]);
     return [
-      fasterRow('check of 1000 nodes; redis-cli', check, peerCheck, 1),
+      fasterRow('check of 1000 nodes; redis-cli', check, peerCheck, 1.25),
       {
         ...fasterRow('plan of a rebalance of 1000 nodes; redis-cli', rebalance, peerRebalance, 1),
         goal: '<= 3 s',

@@ -21,6 +21,7 @@ const terminalPaint: Paint = (colour, text) => {
 
 /** Escapes all control characters but tabs, line ends and the colours of a Paint. For all text that people read. */
 export function printable(text: string): string {
+  if (!/[^\n -~]/.test(text)) return text;
   return text
     .split(ownCode)
     .map((part, index) => (index % 2 === 0 ? escapeControls(part) : `${part}m`))

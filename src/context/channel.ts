@@ -24,7 +24,7 @@ export class Channel<Event> {
           this.#wake = resolve;
         });
       }
-      yield* this.#waiting.splice(0);
+      for (const event of this.#waiting.splice(0)) yield event;
     }
     return task;
   }

@@ -13,6 +13,7 @@ import { nameJobsIn } from '../context/jobs/refuse-beside-jobs.ts';
 import { openPool } from '../context/open-pool.ts';
 import type { OperationOptions } from '../context/options.ts';
 import { Pace } from '../context/throttle/pace.ts';
+import { anySignal } from '../core/any-signal.ts';
 import { systemClock } from '../core/clock.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { systemRandom } from '../core/random.ts';
@@ -115,7 +116,7 @@ function openContext<Options extends OperationOptions>(
     emit({ type: 'giving-way', nodes: pace.throttle.givesWayOn, maxLoadPercent: pace.limits.maxLoadPercent });
   // The ID is no secret, and `random.hex` would load the crypto module for every command.
   const jobId = Array.from({ length: 16 }, () => random.below(16).toString(16)).join('');
-  const signal = options.signal === undefined ? left : AbortSignal.any([left, options.signal]);
+  const signal = anySignal(left, options.signal);
   const onWait = (node: Address, reason: string): void => emit({ type: 'retrying', node, reason });
   const pool = openPool(options, {
     waiting: new Waiting({ clock, timeoutMs: joinTimeoutMs, signal, onWait }),

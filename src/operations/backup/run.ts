@@ -17,6 +17,7 @@ import { type Finished, type TribEvent, warning } from '../../context/events.ts'
 import type { SeededOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
 import { allOrStop } from '../../core/all-ended.ts';
+import { anySignal } from '../../core/any-signal.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { surveySettled } from '../../engine/settle.ts';
@@ -79,7 +80,7 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
     });
     const folder = await BackupFolder.prepare(options.dir, clock);
     const stop = new AbortController();
-    const signal = AbortSignal.any([stop.signal, interruption]);
+    const signal = anySignal(stop.signal, interruption);
     let isSettled = false;
     try {
       const saving = shards.map((shard) => saveShard(shard, folder, { ...context, signal }));

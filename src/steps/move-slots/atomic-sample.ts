@@ -7,6 +7,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
 import { type SpotCheck, sampleSize } from '../../context/guards/spot-check.ts';
 import type { Clock, Timer } from '../../core/clock.ts';
+import { infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
 import { askPresence, type SeenKey, unseen } from '../../survey/key-presence.ts';
 import { keysIn, listKeys } from '../../survey/slot-keys.ts';
 import type { Ends } from './ends.ts';
@@ -28,7 +29,7 @@ export async function withSpotCheck(
   const { spotCheck } = guards.of(target);
   for (const end of [source, target]) pace?.throttle.noteOwn(end, ['PTTL']);
   const sample = new FollowedSample(source, clock);
-  sample.follow(await draw(source, keys, spotCheck, clock));
+  sample.follow(await askChanges(source), await draw(source, keys, spotCheck, clock));
   await migrate().finally(() => sample.stop());
   const { missing } = await spotCheck.check(sample.keys);
   if (missing.length === 0) return;
@@ -56,10 +57,20 @@ async function draw(
     return listed === 0 ? [] : [listKeys(slot, listed)];
   });
   const lists = await node.pipeline(listings, { repeatable: true }).catch(ifFailed([]));
-  const names = lists.flatMap(keysIn);
+  const names = ([] as Buffer[]).concat(...lists.map(keysIn));
   const { present, isDenied } = await askPresence(node, unseen(spotCheck.choose(names, wanted), 0), clock);
   spotCheck.isDenied ||= isDenied || lists.some(isBarred);
   return present;
+}
+
+const changeCounters = ['rdb_changes_since_last_save', 'rdb_saves', 'expired_keys', 'evicted_keys'];
+
+/** A text that differs after any write, expiry or eviction. Undefined if the server does not tell. */
+async function askChanges(source: NodeClient): Promise<string | undefined> {
+  const questions = ['persistence', 'stats', 'keyspace'].map((section) => ['INFO', section]);
+  const info = parseInfo((await source.pipeline(questions).catch(ifFailed([]))).join('\n'));
+  const counters = changeCounters.map((name) => info.get(name));
+  return counters.includes(undefined) ? undefined : `${counters} ${infoKeyCount(info)}`;
 }
 
 /** Keys that the source had when it last served them. */
@@ -67,6 +78,8 @@ class FollowedSample {
   readonly #source: NodeClient;
   readonly #clock: Clock;
   #startMs = 0;
+  /** The result of `askChanges` from before the keys were last seen. */
+  #changes: string | undefined;
   #timer: Timer | undefined;
   keys: readonly SeenKey[] = [];
   seenMs = 0;
@@ -76,7 +89,8 @@ class FollowedSample {
     this.#clock = clock;
   }
 
-  follow(keys: readonly SeenKey[]): void {
+  follow(changes: string | undefined, keys: readonly SeenKey[]): void {
+    this.#changes = changes;
     this.keys = keys;
     this.#startMs = this.seenMs = this.#clock.monotonicMs();
     if (keys.length > 0) this.#schedule();
@@ -94,11 +108,17 @@ class FollowedSample {
 
   async #checkAgain(): Promise<void> {
     const askedMs = this.#clock.monotonicMs();
-    const { present, unknown } = await askPresence(this.#source, this.keys, this.#clock);
-    if (this.#timer === undefined) return;
-    this.keys = [...present, ...unknown];
+    const ask = (keys: readonly SeenKey[]) => askPresence(this.#source, keys, this.#clock);
+    const [changes, first] = await Promise.all([askChanges(this.#source), ask(this.keys.slice(0, 1))]);
     // The source redirects once the target owns the slots.
-    if (unknown.length === 0) this.seenMs = askedMs;
+    let isServed = first.unknown.length === 0;
+    if (isServed && (changes === undefined || changes !== this.#changes)) {
+      const { present, unknown } = await ask(this.keys);
+      if (this.#timer !== undefined) this.keys = [...present, ...unknown];
+      isServed = unknown.length === 0;
+    }
+    if (this.#timer === undefined) return;
+    if (isServed) [this.seenMs, this.#changes] = [askedMs, changes];
     this.#schedule();
   }
 }

@@ -136,7 +136,9 @@ class Restoring {
   async #readFile(file: VerifiedFile): Promise<void> {
     const { clock, pace, signal } = this.#context;
     for await (const { keys, strayKeys } of readKeysOf(file)) {
-      const chosen = keys.flatMap((key) => this.#request.scope.fromSource(key) ?? []);
+      const chosen = keys
+        .map((key) => this.#request.scope.fromSource(key))
+        .filter((key) => key !== undefined);
       await pace?.pass(chosen.length, signal);
       const nowMs = this.#request.nowMs();
       if (this.#context.signal.aborted) return;

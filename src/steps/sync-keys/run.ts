@@ -1,9 +1,9 @@
 /** Copies a live data set to the cluster and follows its changes. Running it again continues from the checkpoint. */
 
-import { setMaxListeners } from 'node:events';
 import { ifFailed } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
 import { note, type TribEvent, warning } from '../../context/events.ts';
+import { anySignal } from '../../core/any-signal.ts';
 import { delay, within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { SyncProgress } from '../../plan/reports.ts';
@@ -82,7 +82,7 @@ class Sync {
     this.#watch = watch;
     this.#context = {
       ...context,
-      signal: AbortSignal.any([this.#ended.signal, context.signal]),
+      signal: anySignal(this.#ended.signal, context.signal),
       joinTimeoutMs: step.until === 'stopped' ? Number.POSITIVE_INFINITY : context.joinTimeoutMs,
       emit: (event: TribEvent) => {
         if (event.type === 'keys-written') this.#written += event.keys;
@@ -91,8 +91,6 @@ class Sync {
     };
     const { proxyWatch } = context.pool.options;
     if (proxyWatch !== undefined && step.until === 'stopped') proxyWatch.waitsUntil = this.#context.signal;
-    // Each snapshot and each wait for the pace listens to it.
-    setMaxListeners(0, this.#context.signal);
     this.#syncer = new Syncer(step, ends, checkpoint, admission.saved, this.#context);
   }
 

@@ -23,7 +23,8 @@ import type { KeysBySlot } from './moved-slots.ts';
 import { judgeRest } from './rest-of-file.ts';
 import { refuseCompressed, unknownFormat } from './unknown-format.ts';
 
-const chunkBytes = 256 * 1024;
+/** The keys of a larger chunk would outlive a collection of the young generation, which makes it slow. */
+const chunkBytes = 64 * 1024;
 
 /** What a file says about itself. */
 export interface Origin {

@@ -86,6 +86,15 @@ it('A source keeps its slots while the replica of the target has not heard of th
   expect([code, kept]).toEqual([0, [{ first: 0, last: 5460 }]]);
 });
 
+it('A move closes a slot that its source has open again, as after a restart with an older nodes.conf', async () => {
+  const { source, target } = await start();
+  const { migrating } = (source as InProcessNode).core.state;
+  const move = ['reshard', source.address, '--range', '1-2', '--to', target.address, '--engine', 'migrate'];
+  const reopen = () => migrating.set(2, migrating.get(1) as never);
+  const { code } = await runUnder(move, /\n1\r\n\$9\r\nMIGRATING\r.*\nNODE\r/s, reopen);
+  expect([code, migrating.size]).toEqual([0, 0]);
+});
+
 it('A move counts the keys of a target whose connection is reset during the count', async () => {
   const { move } = await start();
   const count = /\nNODE\r.*\nINFO\r\n\*2\r\n\$4\r\nINFO\r\n\$12\r\ncommandstats/s;
