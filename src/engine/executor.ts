@@ -237,7 +237,7 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
     (await import('../steps/setup/copy-users.ts')).copyUsers(step, context),
   'copy-setup': async (step, context) =>
     (await import('../steps/setup/copy-setup.ts')).copySetup(step, context),
-  'sync-keys': async (step, context) => (await import('../steps/sync-keys/run.ts')).syncKeys(step, context),
+  'sync-keys': async (step, context) => (await import('../steps/sync-keys.ts')).syncKeys(step, context),
   'delete-keys': async (step, context) => (await import('../steps/delete-keys.ts')).deleteKeys(step, context),
   'keep-rules': async (step, context) => (await import('../steps/keep-rules.ts')).keepRules(step, context),
 };

@@ -3,20 +3,16 @@
  * redis-cli.c clusterManagerCommandAddNode.
  */
 
-import { ifExpected, type Reply } from '../client/command.ts';
-import type { NodeClient } from '../client/node-client.ts';
 import type { StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { CopyFunctions, CopyLibraries } from '../plan/steps/copy-functions.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { fieldsOf } from '../protocol/text/fields.ts';
-import { isUnknownCommand } from '../protocol/text/server-replies.ts';
 import { serverOfPlan } from '../survey/addresses.ts';
-import { poolOfSource } from './import-keys/source.ts';
+import { librariesOf, visibleLibrariesOf } from '../survey/libraries.ts';
+import { poolOfSource } from '../transfer/source.ts';
 
-const list = ['FUNCTION', 'LIST', 'WITHCODE'] as const;
 const dump = ['FUNCTION', 'DUMP'] as const;
 
 export async function copyFunctions(step: CopyFunctions, context: StepContext): Promise<'done' | 'already'> {
@@ -59,23 +55,4 @@ export async function copyLibraries(step: CopyLibraries, context: StepContext): 
   for (const code of missing.flatMap((name) => libraries.get(name) ?? []))
     await target.callOrFail(['FUNCTION', 'LOAD', Buffer.from(code, 'latin1')]);
   return 'done';
-}
-
-/** The code of each library by name; empty if the server does not support functions. Throws a TribError. */
-export async function librariesOf(client: NodeClient): Promise<ReadonlyMap<string, string>> {
-  return librariesIn(await client.callUnless(list, isUnknownCommand));
-}
-
-/** Like `librariesOf`, but undefined if the user may not list them. */
-export function visibleLibrariesOf(client: NodeClient): Promise<ReadonlyMap<string, string> | undefined> {
-  const isDenied = (error: unknown): boolean => error instanceof TribError && error.code === 'auth';
-  return librariesOf(client).catch(ifExpected(isDenied, undefined));
-}
-
-/** Parses the reply to FUNCTION LIST WITHCODE. */
-export function librariesIn(reply: Reply | undefined): ReadonlyMap<string, string> {
-  const libraries = Array.isArray(reply) ? reply.map((library) => fieldsOf(library, 'latin1')) : [];
-  return new Map(
-    libraries.map((fields) => [fields.get('library_name') ?? '', fields.get('library_code') ?? '']),
-  );
 }

@@ -11,6 +11,7 @@ const administrator = [
   'survey',
   'context',
   'transfer',
+  'sync',
   'steps',
   'engine',
   'local',

@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startNode } from '../../src/node/node.ts';
-import { SourceLock } from '../../src/steps/sync-keys/lock.ts';
+import { SourceLock } from '../../src/sync/lock.ts';
 import { startCluster, startSentinel, startServer, type TestNode } from '../../src/testing/index.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { listen } from '../helpers/fakes/listen.ts';

@@ -1,13 +1,8 @@
 import { appendFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { Ledger } from '../../src/steps/sync-keys/proof/ledger.ts';
-import {
-  type Circumstances,
-  editedState,
-  stateOf,
-  verdictOn,
-} from '../../src/steps/sync-keys/proof/verdict.ts';
+import { Ledger } from '../../src/sync/proof/ledger.ts';
+import { type Circumstances, editedState, stateOf, verdictOn } from '../../src/sync/proof/verdict.ts';
 import type { Copy } from '../../src/transfer/copy-difference.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 

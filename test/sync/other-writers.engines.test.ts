@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { Copier } from '../../src/steps/sync-keys/copier.ts';
+import { Copier } from '../../src/sync/copier.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { KeySender } from '../../src/transfer/write/key-sender.ts';
 import { describeOn, hasTurn, runsSlowTests } from '../helpers/servers/engines.ts';

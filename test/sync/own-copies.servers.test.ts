@@ -1,7 +1,7 @@
 /** What a sync still knows as its copies, and when it must not follow its source although it knows them. */
 import { describe, expect, it, vi } from 'vitest';
 import { releaseSource } from '../../src/operations/sync/run.ts';
-import { Syncer } from '../../src/steps/sync-keys/syncer.ts';
+import { Syncer } from '../../src/sync/syncer.ts';
 import { startServer, type TestNode } from '../../src/testing/index.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';

@@ -1,6 +1,6 @@
 /** Workers that are blocked on the target take a job as soon as the sync writes it, and not every server reports that. */
 import { expect, it, vi } from 'vitest';
-import { SourceLock } from '../../src/steps/sync-keys/lock.ts';
+import { SourceLock } from '../../src/sync/lock.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { byDefault, describeOn, runsSlowTests } from '../helpers/servers/engines.ts';

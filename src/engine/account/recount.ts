@@ -12,10 +12,10 @@ import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type InfoFields, infoDatabases, infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
-import { poolOfSource } from '../../steps/import-keys/source.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import { surveyNow } from '../../survey/survey.ts';
+import { poolOfSource } from '../../transfer/source.ts';
 import type { Facts, Flow, Server } from '../preflight/facts.ts';
 import type { Tally } from '../tally.ts';
 

@@ -1,4 +1,5 @@
 /** Queries what the preflight needs to know about one server. Only reads. */
+
 import { type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { parseUsers } from '../../cluster/acl-users.ts';
@@ -8,8 +9,8 @@ import { infoLoadedModules, parseInfo } from '../../protocol/text/info.ts';
 import { requestLimitSettings } from '../../protocol/text/request-limit.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
-import { librariesIn } from '../../steps/copy-functions.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
+import { librariesIn } from '../../survey/libraries.ts';
 import { hasConsumers } from './ask-consumers.ts';
 import type { Server } from './facts.ts';
 import type { PlannedRoute } from './routes.ts';

@@ -4,8 +4,8 @@ import { mergeViews } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { visibleLibrariesOf } from '../../steps/copy-functions.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
+import { visibleLibrariesOf } from '../../survey/libraries.ts';
 import type { Newcomer } from './plan.ts';
 
 /** Throws a TribError if the node does not answer or is not a cluster node. */

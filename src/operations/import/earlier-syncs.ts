@@ -4,7 +4,7 @@ import { note, type TribEvent, warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import type { Step } from '../../plan/plan.ts';
-import { syncsFrom } from '../../steps/sync-keys/checkpoint.ts';
+import { syncsFrom } from '../../sync/checkpoint.ts';
 
 type Sync = ReturnType<typeof syncsFrom>[number];
 

@@ -14,9 +14,9 @@ import { defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
 import { refuseNewerSource } from '../../steps/import-keys/payload-check.ts';
-import { inspectSource, masterBehind, poolOfSource, refuseReplica } from '../../steps/import-keys/source.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { emptyDatabase, noSuchDatabase } from '../../transfer/live/from-db.ts';
+import { inspectSource, masterBehind, poolOfSource, refuseReplica } from '../../transfer/source.ts';
 import { planImport } from './plan.ts';
 
 export interface ImportOptions extends SeededOptions {

@@ -3,11 +3,11 @@
 import type { Context } from '../../context/context.ts';
 import { note, warning } from '../../context/events.ts';
 import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
-import { type Admission, admit, continuing } from '../../steps/sync-keys/admit.ts';
-import { Checkpoint } from '../../steps/sync-keys/checkpoint.ts';
-import type { Ends } from '../../steps/sync-keys/ends.ts';
-import { inspect } from '../../steps/sync-keys/inspect.ts';
-import { refuseSourceLoss } from '../../steps/sync-keys/proof/source-loss.ts';
+import { type Admission, admit, continuing } from '../../sync/admit.ts';
+import { Checkpoint } from '../../sync/checkpoint.ts';
+import type { Ends } from '../../sync/ends.ts';
+import { inspect } from '../../sync/inspect.ts';
+import { refuseSourceLoss } from '../../sync/proof/source-loss.ts';
 
 /** Throws a TribError ("unsafe"). */
 export async function admitPlanned(step: SyncKeys, ends: Ends, context: Context): Promise<Admission> {

@@ -10,12 +10,12 @@ import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-ke
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { canLockWrites } from '../../protocol/text/server-bugs.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
-import { isSourceLocked } from '../../steps/sync-keys/admit.ts';
-import { planCutover } from '../../steps/sync-keys/cutover-checks.ts';
-import type { Ends, SourceAddress } from '../../steps/sync-keys/ends.ts';
-import { workersWarning } from '../../steps/sync-keys/proof/queues.ts';
-import { defaultWatchMs, warnOfUsage, watchUsage } from '../../steps/sync-keys/watch-usage.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
+import { isSourceLocked } from '../../sync/admit.ts';
+import { planCutover } from '../../sync/cutover-checks.ts';
+import type { Ends, SourceAddress } from '../../sync/ends.ts';
+import { workersWarning } from '../../sync/proof/queues.ts';
+import { defaultWatchMs, warnOfUsage, watchUsage } from '../../sync/watch-usage.ts';
 import { clocksBetween } from '../../transfer/clock-warnings.ts';
 import { emptyDatabase } from '../../transfer/live/from-db.ts';
 import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';

@@ -12,11 +12,11 @@ import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { defaultMoveOptions, plainPlan, refTo } from '../../plan/plan.ts';
-import { releaseCutovers } from '../../steps/sync-keys/checkpoint.ts';
-import { type SourceAddress, withEnds } from '../../steps/sync-keys/ends.ts';
-import { releaseNodes } from '../../steps/sync-keys/release.ts';
+import { releaseCutovers } from '../../sync/checkpoint.ts';
+import { type SourceAddress, withEnds } from '../../sync/ends.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 import { planSync, type SyncOptions } from './prepare.ts';
+import { releaseNodes } from './release.ts';
 
 export type { SyncOptions };
 

@@ -1,7 +1,7 @@
 /** Compares a data set with the files of a backup. */
 import type { FoundFile } from '../../plan/steps/restore-files.ts';
 import { isSeries } from '../../protocol/modules/time-series.ts';
-import type { Ends } from '../../steps/sync-keys/ends.ts';
+import type { Ends } from '../../sync/ends.ts';
 import { KeyChecksums } from '../../transfer/backup/key-checksums.ts';
 import { readKeysOf } from '../../transfer/backup/validate.ts';
 import { type ReadKey, readKeys } from '../../transfer/live/read-keys.ts';

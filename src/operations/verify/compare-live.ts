@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { delay } from '../../core/clock.ts';
 import { oneAhead } from '../../core/interleave.ts';
 import { isSeries } from '../../protocol/modules/time-series.ts';
-import type { Ends } from '../../steps/sync-keys/ends.ts';
+import type { Ends } from '../../sync/ends.ts';
 import { clockToleranceMs } from '../../transfer/clock-warnings.ts';
 import type { CopyDifference } from '../../transfer/copy-difference.ts';
 import {

@@ -2,7 +2,7 @@
 import { aggregationOf, type CompactionRule } from '../../protocol/modules/compaction.ts';
 import { rulesInValue } from '../../protocol/modules/time-series.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
-import type { Ends } from '../../steps/sync-keys/ends.ts';
+import type { Ends } from '../../sync/ends.ts';
 import type { CopyDifference } from '../../transfer/copy-difference.ts';
 import { absentFrom } from '../../transfer/live/read-keys.ts';
 import { idOfKey } from '../../transfer/live/scope.ts';

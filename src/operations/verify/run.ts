@@ -10,13 +10,8 @@ import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { librariesIn } from '../../plan/steps/restore-files.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { type Ends, withEnds } from '../../steps/sync-keys/ends.ts';
-import {
-  compareLibraries,
-  type LibraryDifference,
-  librariesOn,
-  merged,
-} from '../../steps/sync-keys/functions.ts';
+import { type Ends, withEnds } from '../../sync/ends.ts';
+import { compareLibraries, type LibraryDifference, librariesOn, merged } from '../../sync/functions.ts';
 import { Choice } from '../../transfer/backup/choice.ts';
 import { askLeftOut } from '../../transfer/backup/left-out.ts';
 import { listFiles } from '../../transfer/backup/list-files.ts';

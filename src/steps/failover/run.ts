@@ -13,6 +13,7 @@ import {
 } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
+import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
 import { joinLimits, type StepContext, stillWaiting } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
@@ -25,7 +26,6 @@ import { hasBug } from '../../protocol/text/releases.ts';
 import { isMasterAlready, isMasterAway, versionFrom } from '../../protocol/text/server-replies.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
-import { untilAppendOnlyFile } from '../append-only-file.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';

@@ -11,7 +11,7 @@ import { TribError } from '../../core/errors.ts';
 import { formatAddress, isLoopback, sameAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import type { KeyRouter } from '../../survey/key-router.ts';
-import { askSourceInfo } from './source.ts';
+import { askSourceInfo } from '../../transfer/source.ts';
 
 /** An announced address often leads nowhere from this host. */
 const strangerTimeoutMs = 1000;

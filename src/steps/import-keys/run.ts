@@ -18,11 +18,11 @@ import { serverOfPlan } from '../../survey/addresses.ts';
 import { type KeyRouter, openRouter } from '../../survey/key-router.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { SizeGuard } from '../../transfer/migrate/size-guard.ts';
+import { inspectSource, poolOfSource, refuseReplica } from '../../transfer/source.ts';
 import { untilReplicated } from '../until-target-serves.ts';
 import { KeyQueue } from './key-queue.ts';
 import { type KeysMigrated, keyName, type LeftKey, Migrator } from './migrator.ts';
 import { isInDoubt } from './route.ts';
-import { inspectSource, poolOfSource, refuseReplica } from './source.ts';
 
 /**
  * Concurrent MIGRATE commands. Clients of the source wait for all queued ones, whatever the target, so use just

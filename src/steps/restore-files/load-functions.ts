@@ -2,10 +2,11 @@
 
 import type { StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
-import { type LoadFunctions, librariesIn } from '../../plan/steps/restore-files.ts';
+import type { LoadFunctions } from '../../plan/steps/restore-files.ts';
+import { librariesIn } from '../../plan/steps/restore-files.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { librariesOf } from '../../survey/libraries.ts';
 import { readItems, refuseChanged } from '../../transfer/backup/validate.ts';
-import { librariesOf } from '../copy-functions.ts';
 
 /** Throws a TribError ("unsafe") before anything is loaded if a master has another library of the same name. */
 export async function loadFunctions(

@@ -3,8 +3,8 @@
 import type { Peer } from '../../client/peer.ts';
 import type { Context } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
+import { tryRewrite } from '../../context/rewrite-config.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { tryRewrite } from '../rewrite-config.ts';
 import { restoreDirective, setDirective } from '../temporary-settings.ts';
 
 interface Change {

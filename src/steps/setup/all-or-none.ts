@@ -2,11 +2,11 @@
 import { asFailure, type Command, ReplyError, refusal } from '../../client/command.ts';
 import { authenticate } from '../../client/login.ts';
 import type { Peer } from '../../client/peer.ts';
+import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
 import type { Context } from '../../context/context.ts';
 import { uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
-import { untilAppendOnlyFile } from '../append-only-file.ts';
 
 export interface Change {
   readonly node: Peer;

@@ -1,0 +1,35 @@
+/** A server that starts with appendonly and without a complete append only file is empty, and ignores its snapshot. */
+
+import type { NodeClient } from '../client/node-client.ts';
+import { Interrupted, TribError } from '../core/errors.ts';
+import { type Attempt, poll } from '../core/poll.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { type Context, stillWaiting } from './context.ts';
+import { note } from './events.ts';
+
+const reportAfterMs = 1000;
+
+/** Waits as long as the server works on the file, which only its size limits. Throws a TribError, or Interrupted. */
+export async function untilAppendOnlyFile(client: NodeClient, context: Context): Promise<void> {
+  const { clock, signal, emit } = context;
+  const name = formatAddress(client.address);
+  let isReported = false;
+  const isComplete = async ({ elapsedMs }: Attempt): Promise<boolean> => {
+    const info = await client.info('persistence');
+    const [isRunning, isDue] = ['in_progress', 'scheduled'].map(
+      (state) => info.get(`aof_rewrite_${state}`) === '1',
+    );
+    if (info.get('aof_enabled') !== '1' || !(isRunning || isDue)) return true;
+    // A server tries again for ever if its first file fails.
+    if (!isRunning && info.get('aof_last_bgrewrite_status') === 'err')
+      throw new TribError(
+        'failed',
+        `${name} could not write its append only file. See its log and its disk.`,
+      );
+    const state = stillWaiting(context, `${name} is writing its append only file`);
+    if (!isReported && elapsedMs > reportAfterMs) emit(note(`Waiting: ${state}.`));
+    isReported = elapsedMs > reportAfterMs;
+    return false;
+  };
+  if (!(await poll(isComplete, { clock, signal }))) throw new Interrupted();
+}

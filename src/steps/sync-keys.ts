@@ -1,0 +1,47 @@
+/** Copies a live data set to the cluster and follows its changes. Running it again continues from the checkpoint. */
+
+import type { StepContext } from '../context/context.ts';
+import { TribError } from '../core/errors.ts';
+import type { SyncKeys } from '../plan/steps/sync-keys.ts';
+import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { admit } from '../sync/admit.ts';
+import { Checkpoint } from '../sync/checkpoint.ts';
+import type { Ends } from '../sync/ends.ts';
+import { withEnds } from '../sync/ends.ts';
+import { Watch } from '../sync/proof/watch.ts';
+import { Sync } from '../sync/run.ts';
+import { retryUnavailable } from '../transfer/live/retry-unavailable.ts';
+import { Scope } from '../transfer/live/scope.ts';
+
+/** Throws a TribError, and Interrupted, which is how following ends. */
+export function syncKeys(step: SyncKeys, context: StepContext): Promise<'done' | 'already'> {
+  const target = step.masters.map(({ address }) => address);
+  return withEnds({ ...step, target, scope: new Scope(step) }, context, async (ends) => {
+    refuseOtherSource(step, ends);
+    const checkpoint = new Checkpoint(step, ends);
+    const watch = new Watch(ends.target, ends.scope);
+    try {
+      const admission = await retryUnavailable(context, target[0] as Address, async () => {
+        // What happens before the watch begins is a matter of the admission.
+        await ends.target.survey();
+        await watch.catchUp();
+        watch.gaps.clear();
+        return admit(step, ends, checkpoint);
+      });
+      if (admission.start !== 'complete')
+        return await new Sync({ request: step, ends, checkpoint, admission }, watch, context).run();
+    } finally {
+      watch.close();
+    }
+    context.emit({ type: 'synced', written: 0, deleted: 0, isContinued: true, cutover: { stoppedMs: null } });
+    return 'already';
+  });
+}
+
+function refuseOtherSource({ source, sourceNames }: SyncKeys, ends: Ends): void {
+  if (sourceNames?.some((name) => ends.source.layout.names.includes(name)) !== false) return;
+  const message = `${source.map(formatAddress).join(', ')} has restarted since the plan was made, or is another server now.`;
+  throw new TribError('unsafe', message, {
+    hint: 'Nothing was changed. Run the command again for a new plan.',
+  });
+}

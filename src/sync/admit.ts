@@ -1,0 +1,139 @@
+/** Decides whether a sync may write to its target, as far as that needs no comparison of keys. Changes nothing. */
+
+import { isLocked, lockSettings } from '../cluster/write-lock.ts';
+import { TribError } from '../core/errors.ts';
+import type { SyncKeys } from '../plan/steps/sync-keys.ts';
+import { askSettings } from '../survey/ask-settings.ts';
+import type { DataSet } from '../transfer/live/data-set.ts';
+import { KeyLister } from '../transfer/live/list-keys.ts';
+import type { Scope } from '../transfer/live/scope.ts';
+import type { Checkpoint, Cutover, Progress } from './checkpoint.ts';
+import type { Ends } from './ends.ts';
+import { compareLibraries, foreignLibraries, librariesOn, merged, refuseLibraries } from './functions.ts';
+import { SourceLock } from './lock.ts';
+import {
+  isUnwrittenSince,
+  wasFlushedSince,
+  wasUnpausedSince,
+  wasWrittenSince,
+} from './proof/write-counts.ts';
+
+export const continuing = 'Continuing an earlier sync: the keys on the target are its copies.';
+
+const howToReopen =
+  'If they are back on the source, first run the command with --release, and without --cutover or --once. For a new start, add --start-over.';
+
+export interface Admission {
+  /**
+   * "complete": the cutover that is asked for was done before. "new": the target has no keys to account for. "continued": nobody has
+   * written to it since the last run. "doubtful": its keys must be inspected.
+   */
+  readonly start: 'complete' | 'new' | 'continued' | 'doubtful';
+  /** The progress from which the sync may continue. */
+  readonly saved: Progress | undefined;
+  /** The cutovers from this source that are in force. */
+  readonly final: readonly Cutover[];
+  /** The function libraries that `replaceTarget` gives up. */
+  readonly libraries: readonly string[];
+}
+
+/** Throws a TribError ("unsafe") after a cutover, and for functions that the sync would destroy. */
+export async function admit(request: SyncKeys, ends: Ends, checkpoint: Checkpoint): Promise<Admission> {
+  const { source, target, scope } = ends;
+  const final: Cutover[] = [];
+  for (const cutover of checkpoint.cutovers) if (await isInForce(cutover, source)) final.push(cutover);
+  const isEmpty = !(await hasKeys(target, scope));
+  const same = request.startOver ? [] : final.filter((cutover) => scope.isSameAs(cutover.scope.selection));
+  if (same.length > 0) {
+    const own = same.find((cutover) => cutover.source === 'same');
+    const isComplete =
+      request.until === 'cutover' &&
+      own !== undefined &&
+      !(await wasWrittenSince(own.writes, source)) &&
+      (await new SourceLock(source).holds()) &&
+      !(isEmpty && (await hasKeys(source, scope)));
+    if (!isComplete) throw cutoverIsFinal();
+    return { start: 'complete', saved: undefined, final, libraries: [] };
+  }
+  const found = request.startOver ? undefined : resumable(checkpoint.found);
+  const isUnwritten = found !== undefined && (await isUnwrittenSince(found.writes ?? [], target));
+  const libraries = request.functions ? await librariesToGiveUp(ends, checkpoint) : [];
+  if (!request.replaceTarget) refuseLibraries(libraries);
+  if (isUnwritten) return { start: 'continued', saved: found, final, libraries };
+  // An operator flushes a target to start again. An application can empty it too, by working off its only queue.
+  const isNew = isEmpty && (found?.ledger === undefined || (await wasFlushedSince(found.edits, target)));
+  return { start: isNew ? 'new' : 'doubtful', saved: isNew ? undefined : found, final, libraries };
+}
+
+/** After a release, only a ledger can show that the applications have left the target alone. */
+function resumable(saved: Progress | undefined): Progress | undefined {
+  if (saved?.cutover !== 'done') return saved;
+  return saved.ledger && { ...saved, cutover: undefined, writes: undefined };
+}
+
+/** Whatever the flags: a script that runs twice must not undo what applications have written since. */
+export function cutoverIsFinal(scope?: Scope): TribError {
+  const keys = scope?.hasPatterns ? ` of the ${scope.describe()}` : '';
+  return new TribError(
+    'unsafe',
+    `The cutover${keys} to this target is complete, so applications may be writing to it.`,
+    {
+      hint: `Nothing was changed. ${howToReopen}`,
+    },
+  );
+}
+
+/**
+ * For a run that would give up keys of the target. Throws a TribError ("unsafe") if a cutover has locked the source,
+ * and no record says how it ended: it was killed, or ran on another machine.
+ */
+export async function refuseUnrecordedCutover(
+  { source }: Ends,
+  { final }: Admission,
+  { hasKilledCutover }: Checkpoint,
+): Promise<void> {
+  if (!hasKilledCutover && (final.length > 0 || !(await isSourceLocked(source)))) return;
+  const what = hasKilledCutover ? 'A cutover was cut short at its end' : 'A cutover has locked the source';
+  throw new TribError('unsafe', `${what}, so applications may be writing to this target, which has keys.`, {
+    hint: `Nothing was changed. ${howToReopen}`,
+  });
+}
+
+/** False if the masters do not tell. Throws a TribError. */
+export async function isSourceLocked({ shards, pool }: DataSet): Promise<boolean> {
+  const all = await Promise.all(shards.map((shard) => askSettings(pool.at(shard), lockSettings)));
+  return all.some((settings) => settings !== undefined && isLocked(settings));
+}
+
+/**
+ * A release from another machine shows on the process that was locked: it ends the lock and calls CLIENT UNPAUSE. A
+ * restart or a CONFIG SET by hand ends only the lock.
+ */
+async function isInForce(
+  { source: relation, isReleased, writes }: Cutover,
+  source: DataSet,
+): Promise<boolean> {
+  if (relation === 'other' || isReleased) return false;
+  if (!(await wasUnpausedSince(writes, source))) return true;
+  for (const shard of source.shards) {
+    if (!writes.some(({ master }) => master.startsWith(`${shard.info.get('run_id')} `))) continue;
+    const settings = await askSettings(source.pool.at(shard), lockSettings);
+    if (settings !== undefined && !isLocked(settings)) return false;
+  }
+  // It may have been released, and locked again by a cutover to another target.
+  return !(await wasWrittenSince(writes, source));
+}
+
+async function hasKeys(data: DataSet, scope: Scope): Promise<boolean> {
+  const lister = new KeyLister(data, scope);
+  for (let names = await lister.next(); names !== undefined; names = await lister.next())
+    if (names.length > 0) return true;
+  return false;
+}
+
+async function librariesToGiveUp(ends: Ends, { found, libraries }: Checkpoint): Promise<string[]> {
+  // Earlier versions did not record their libraries.
+  if (found !== undefined && found.libraries === undefined) return [];
+  const differences = await compareLibraries(merged(await librariesOn(ends.source)), ends);
+  return foreignLibraries(differences, new Set(libraries));
+}

@@ -1,0 +1,44 @@
+/** Checks that both sides have the same keys, and repairs what differs. Compares only names; `trib verify` compares values. */
+import type { StepContext } from '../context/context.ts';
+import type { DataSet } from '../transfer/live/data-set.ts';
+import { KeyLister } from '../transfer/live/list-keys.ts';
+import { absentFrom } from '../transfer/live/read-keys.ts';
+import type { Syncer } from './syncer.ts';
+
+const turnMs = 250;
+
+/** How many keys one side has more than the other; undefined if a pattern makes counts useless. */
+export async function countDifference(syncer: Syncer): Promise<number | undefined> {
+  const { source, target, scope } = syncer.ends;
+  if (scope.hasPatterns) return undefined;
+  const [from, to] = await syncer.retry(() => Promise.all([source.survey(), target.survey()]));
+  return Math.abs(scope.countIn(from) - scope.countIn(to));
+}
+
+/** Throws a TribError ("unsafe") if others have made the difference. */
+export async function audit(syncer: Syncer, context: StepContext): Promise<void> {
+  const { source, target } = syncer.ends;
+  for (const [data, other] of [
+    [target, source],
+    [source, target],
+  ] as const) {
+    for await (const names of onlyOn(data, other, syncer, context)) {
+      await syncer.retry(() => syncer.copies.judge(names));
+      syncer.changes.addOverdue(names);
+    }
+  }
+  await syncer.catchUp();
+}
+
+/** Lists the keys that `other` lacks, and lets the sync go on meanwhile. */
+async function* onlyOn(data: DataSet, other: DataSet, syncer: Syncer, { clock }: StepContext) {
+  const lister = new KeyLister(data, syncer.ends.scope);
+  for (let roundMs = clock.monotonicMs(); ; ) {
+    const names = await syncer.retry(() => lister.next());
+    if (names === undefined) return;
+    yield await syncer.retry(() => absentFrom(other, names));
+    if (clock.monotonicMs() - roundMs < turnMs) continue;
+    await syncer.round();
+    roundMs = clock.monotonicMs();
+  }
+}

@@ -1,0 +1,310 @@
+/** Keeps the progress of a sync in a file, so that the same command continues after a crash, and a cutover stays final. */
+
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as v from 'valibot';
+import { unlessSystemError } from '../core/expected-errors.ts';
+import { makeFolder } from '../core/make-folder.ts';
+import { systemRandom } from '../core/random.ts';
+import { integer, tryParseJson } from '../core/schema.ts';
+import { savedSelection, savedSelectionFields } from '../core/selection.ts';
+import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
+import type { SlotRange } from '../protocol/slots/slot-set.ts';
+import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import type { DataSet } from '../transfer/live/data-set.ts';
+import { Scope } from '../transfer/live/scope.ts';
+import type { Position } from '../transfer/live/shard.ts';
+import type { KeyName } from '../transfer/write/entries.ts';
+import type { Ends, SourceAddress } from './ends.ts';
+import { type LedgerState, removeLedger } from './proof/ledger.ts';
+import type { EditCounts, WriteCount } from './proof/write-counts.ts';
+import { type SavedUsage, schemaOfUsage } from './usage.ts';
+
+const CHECKPOINT_VERSION = 1;
+
+export interface FeedState {
+  /** The writes up to here are on the target, or in the slots and keys that are left. `db` is selected there. */
+  readonly copied: Position & { readonly db: number };
+  /** The target has no value that is newer. */
+  readonly read: Position;
+  readonly slots: readonly SlotRange[];
+  readonly keys: number;
+  /** Its master. Files of earlier versions lack these. */
+  readonly runId?: string | undefined;
+  readonly master?: string | undefined;
+}
+
+/** A master of the target when it had all that was copied. */
+export interface TargetMark extends Position {
+  readonly runId: string;
+  readonly slots: readonly SlotRange[];
+}
+
+export interface Progress {
+  readonly feeds: readonly FeedState[];
+  readonly marks: readonly TargetMark[];
+  readonly usage?: SavedUsage | undefined;
+  readonly left: {
+    readonly copy: readonly SlotRange[];
+    readonly sweep: readonly SlotRange[];
+    readonly keys: readonly KeyName[];
+  };
+  readonly cutover?: 'begun' | 'done' | undefined;
+  /** At the end of the run: of the target, or after a cutover of the source. */
+  readonly writes?: readonly WriteCount[] | undefined;
+  /** Files of earlier versions lack the rest. */
+  readonly ledger?: LedgerState | undefined;
+  readonly edits?: EditCounts | undefined;
+  /** Slots in which the target has lost writes that are not repeated yet. */
+  readonly lost?: readonly SlotRange[] | undefined;
+  /** Digests of the function libraries that the sync may replace. */
+  readonly libraries?: readonly string[] | undefined;
+}
+
+/** A run whose ledger can show that a key of the target has no write which the source has never had. */
+export interface EarlierRun {
+  /** "other": not continued, as with other patterns or after a restart of the source. "opposite": a cutover to the source. */
+  readonly kind: 'own' | 'other' | 'opposite';
+  readonly scope: Scope;
+  readonly progress: Progress | undefined;
+}
+
+/** A complete cutover to the target, from any source. */
+export interface Cutover {
+  readonly scope: Scope;
+  /** "address": another process answers there, as after a restart. */
+  readonly source: 'same' | 'address' | 'other';
+  readonly isReleased: boolean;
+  /** Of its source, at the end. */
+  readonly writes: readonly WriteCount[];
+  /** Throws the system's error. */
+  release(): void;
+}
+
+function schemaOfFile() {
+  const slots = v.array(v.object({ first: integer(0, SLOT_COUNT - 1), last: integer(0, SLOT_COUNT - 1) }));
+  const position = { id: v.string(), offset: integer() };
+  const copied = v.object({ ...position, db: integer(-1) });
+  const master = { runId: v.optional(v.string()), master: v.optional(v.string()) };
+  return v.object({
+    version: v.literal(CHECKPOINT_VERSION),
+    source: v.array(v.string()),
+    target: v.array(v.string()),
+    ...savedSelectionFields(),
+    feeds: v.array(v.object({ copied, read: v.object(position), slots, keys: integer(), ...master })),
+    marks: v.array(v.object({ ...position, runId: v.string(), slots })),
+    usage: v.optional(schemaOfUsage()),
+    left: v.object({
+      copy: slots,
+      sweep: slots,
+      keys: v.array(v.object({ db: integer(), key: v.string() })),
+    }),
+    writes: v.optional(
+      v.array(v.object({ master: v.string(), calls: integer(), unpauses: v.optional(integer()) })),
+    ),
+    cutover: v.optional(v.picklist(['begun', 'done'])),
+    addresses: v.optional(v.array(v.string())),
+    released: v.optional(v.boolean()),
+    startedMs: v.optional(v.number()),
+    ledger: v.optional(
+      v.object({
+        name: v.pipe(v.string(), v.regex(/^[0-9a-f]+$/)),
+        round: integer(),
+        unconfirmed: v.array(integer()),
+      }),
+    ),
+    edits: v.optional(
+      v.object({
+        nodes: v.array(v.object({ runId: v.string(), calls: integer(), flushes: integer() })),
+        own: integer(),
+      }),
+    ),
+    lost: v.optional(slots),
+    libraries: v.optional(v.array(v.string())),
+  });
+}
+
+type Saved = v.InferOutput<ReturnType<typeof schemaOfFile>> & { readonly name: string };
+
+export interface StatePlace extends SourceAddress {
+  /** Without it, nothing is kept. */
+  readonly stateDir?: string | undefined;
+}
+
+export class Checkpoint {
+  readonly dir: string | undefined;
+  readonly #ends: Ends;
+  readonly #name: string;
+  readonly #addresses: readonly string[];
+  readonly #startedMs: number;
+  #text = '';
+  /** What an earlier run for the same source, target and keys has saved. */
+  readonly found: Progress | undefined;
+  /** The runs since that one, the latest first. */
+  readonly since: readonly EarlierRun[];
+  readonly cutovers: readonly Cutover[];
+  /** A cutover from this source or its address was killed when the source may have been locked already. */
+  readonly hasKilledCutover: boolean;
+  /** The last sync in the other direction: an earlier one may have been a rehearsal. `isCopied`: all its keys have arrived. */
+  readonly opposite:
+    | { readonly scope: Scope; readonly isCopied: boolean; readonly isCutOver: boolean }
+    | undefined;
+  /** Files that may be about this target, but cannot be read. */
+  readonly unreadable: readonly string[];
+
+  constructor(place: StatePlace, ends: Ends) {
+    const { source, target, scope } = ends;
+    const dir = place.stateDir;
+    this.dir = dir;
+    this.#ends = ends;
+    this.#startedMs = source.pool.clock.nowMs();
+    this.#addresses = addressesOf(place, source);
+    const { all, unreadable } = readAll(dir);
+    all.sort((a, b) => (b.startedMs ?? 0) - (a.startedMs ?? 0));
+    const ofTarget = all.filter((saved) => saved.target.some((name) => target.layout.names.includes(name)));
+    const relation = (saved: Saved) => relationTo(saved, source.layout.names, this.#addresses);
+    const own = ofTarget.find((saved) => scope.isSameAs(saved) && relation(saved) === 'same');
+    this.found = own;
+    this.#name = own?.name ?? `${systemRandom.hex(16)}.json`;
+    this.unreadable = unreadable;
+    this.hasKilledCutover = ofTarget.some(
+      (saved) => saved.cutover === 'begun' && saved.released !== true && relation(saved) !== 'other',
+    );
+    const opposites = all
+      .filter((saved) => saved.target.some((name) => source.layout.names.includes(name)))
+      .filter((saved) => relationTo(saved, target.layout.names, []) === 'same');
+    const knowsKeys = (saved: Saved): boolean => {
+      if (saved.ledger === undefined || saved.fromDb !== scope.selection.fromDb) return false;
+      // Without a cutover, this run more likely has the wrong direction.
+      if (opposites.includes(saved)) return saved.cutover === 'done' && saved.fromDb === undefined;
+      // A cluster keeps its node IDs in a restart.
+      const mayHaveRestarted = relation(saved) === 'address' && source.layout.lines.length === 0;
+      return ofTarget.includes(saved) && (relation(saved) === 'same' || mayHaveRestarted);
+    };
+    this.since = all
+      .slice(0, own && all.indexOf(own))
+      .filter(knowsKeys)
+      .map((progress) => ({
+        kind: opposites.includes(progress) ? 'opposite' : 'other',
+        scope: new Scope(progress),
+        progress,
+      }));
+    const [last] = opposites;
+    this.opposite = last && {
+      scope: new Scope(last),
+      isCopied: last.cutover === 'done' || last.left.copy.length === 0,
+      isCutOver: last.cutover === 'done',
+    };
+    this.cutovers = ofTarget
+      .filter(({ cutover }) => cutover === 'done')
+      .map((saved) => ({
+        ...{ scope: new Scope(saved), source: relation(saved), writes: saved.writes ?? [] },
+        isReleased: saved.released === true,
+        release: () => markReleased(dir as string, saved),
+      }));
+  }
+
+  /** Digests of the function libraries that earlier runs have copied. */
+  get libraries(): string[] {
+    return [this.found, ...this.since.map(({ progress }) => progress)].flatMap((run) => run?.libraries ?? []);
+  }
+
+  /** Later writes can hide a loss of the source, so a run that has seen it leaves an empty file for that stream. */
+  noteLoss({ id }: Position): void {
+    const { dir } = this;
+    if (dir !== undefined && /^\w+$/.test(id))
+      unlessSystemError(() => writeFileSync(join(dir, `${id}.lost`), ''));
+  }
+
+  hasLoss({ id }: Position): boolean {
+    return this.dir !== undefined && existsSync(join(this.dir, `${id}.lost`));
+  }
+
+  /** Throws the system's error. */
+  save(progress: Progress): void {
+    if (this.dir === undefined) return;
+    const { source, target, scope } = this.#ends;
+    const text = JSON.stringify({
+      ...{ version: CHECKPOINT_VERSION, source: source.layout.names, target: target.layout.names },
+      ...savedSelection(scope.selection),
+      addresses: this.#addresses,
+      startedMs: this.#startedMs,
+      ...progress,
+    });
+    if (text === this.#text) return;
+    if (this.#text === '') makeFolder(this.dir);
+    const file = join(this.dir, this.#name);
+    try {
+      // Waiting for the disk many times a second would cost more than the full copy after a power cut.
+      replaceFile(file, text, progress.cutover === 'done');
+      // Only now, since a run that is killed earlier still needs it.
+      if (this.#text === '' && progress.ledger?.name !== this.found?.ledger?.name)
+        removeLedger(this.dir, this.found?.ledger);
+      this.#text = text;
+    } catch (error) {
+      // An outdated file could let a later run overwrite a target that is in use by then.
+      this.#text = '';
+      rmSync(file, { force: true });
+      throw error;
+    }
+  }
+}
+
+/** Lets syncs write again to the targets of a source with these `names`, or at its address. Throws the system's error. */
+export function releaseCutovers(place: StatePlace, names: readonly string[]): void {
+  const addresses = addressesOf(place, undefined);
+  for (const saved of readAll(place.stateDir).all)
+    if (saved.cutover !== undefined && relationTo(saved, names, addresses) !== 'other')
+      markReleased(place.stateDir as string, saved);
+}
+
+/** The syncs from a server that have come to no cutover. `forget` deletes the progress, and throws the system's error. */
+export function syncsFrom(
+  dir: string,
+  runId: string,
+  address: Address,
+): { readonly target: readonly string[]; forget(): void }[] {
+  return readAll(dir)
+    .all.filter(
+      (saved) =>
+        saved.cutover === undefined && relationTo(saved, [runId], [formatAddress(address)]) !== 'other',
+    )
+    .map(({ target, name }) => ({ target, forget: () => rmSync(join(dir, name), { force: true }) }));
+}
+
+function addressesOf({ source, fromMaster }: SourceAddress, data: DataSet | undefined): string[] {
+  const given = (address: Address): string => [formatAddress(address), fromMaster ?? []].flat().join(' ');
+  return [
+    ...new Set([...source.map(given), ...(data?.shards ?? []).map(({ address }) => formatAddress(address))]),
+  ];
+}
+
+function relationTo(saved: Saved, names: readonly string[], addresses: readonly string[]): Cutover['source'] {
+  // Earlier versions named a single server by its address, so only its stream identifies it.
+  if ([...saved.source, ...saved.feeds.map(({ copied }) => copied.id)].some((name) => names.includes(name)))
+    return 'same';
+  return (saved.addresses ?? saved.source).some((name) => addresses.includes(name)) ? 'address' : 'other';
+}
+
+function markReleased(dir: string, { name, ...saved }: Saved): void {
+  if (saved.released !== true)
+    replaceFile(join(dir, name), JSON.stringify({ ...saved, released: true }), true);
+}
+
+function replaceFile(file: string, text: string, flush: boolean): void {
+  writeFileSync(`${file}.part`, text, { mode: 0o600, flush });
+  renameSync(`${file}.part`, file);
+}
+
+function readAll(dir: string | undefined): { readonly all: Saved[]; readonly unreadable: string[] } {
+  const [all, unreadable] = [[] as Saved[], [] as string[]];
+  if (dir === undefined) return { all, unreadable };
+  const schema = schemaOfFile();
+  for (const name of unlessSystemError(() => readdirSync(dir)) ?? []) {
+    if (!name.endsWith('.json')) continue;
+    const saved = unlessSystemError(() => tryParseJson(readFileSync(join(dir, name), 'utf8'), schema));
+    if (saved === undefined) unreadable.push(join(dir, name));
+    else all.push({ ...saved, name });
+  }
+  return { all, unreadable };
+}

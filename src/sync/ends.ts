@@ -1,0 +1,98 @@
+/** Connects to the source and the target of a sync or a comparison. */
+
+import type { Context } from '../context/context.ts';
+import { TribError } from '../core/errors.ts';
+import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { lackingDatabases } from '../survey/databases.ts';
+import type { DataSet } from '../transfer/live/data-set.ts';
+import { noSuchDatabase } from '../transfer/live/from-db.ts';
+import { forReading, openDataSet } from '../transfer/live/open.ts';
+import { retryUnavailable } from '../transfer/live/retry-unavailable.ts';
+import type { Scope } from '../transfer/live/scope.ts';
+import { hintForSource, poolOfSource } from '../transfer/source.ts';
+
+export interface Ends {
+  readonly source: DataSet;
+  readonly target: DataSet;
+  readonly scope: Scope;
+}
+
+export interface SourceAddress {
+  /** Nodes of a cluster, a server, or Sentinels. */
+  readonly source: readonly Address[];
+  /** Name of the master, if the Sentinels watch several. */
+  readonly fromMaster?: string | undefined;
+}
+
+interface EndsRequest extends SourceAddress {
+  readonly target: readonly Address[];
+  readonly scope: Scope;
+  /** No key of the target is written. */
+  readonly readsOnly?: boolean;
+}
+
+/** The caller closes it. Throws a TribError. */
+export function openSource(
+  { source, fromMaster }: SourceAddress,
+  context: Context,
+  fromDb = 0,
+): Promise<DataSet> {
+  const pool = forReading(poolOfSource(context.pool, context));
+  return openDataSet(source, context, pool, fromMaster, fromDb).catch((cause: unknown) => {
+    if (!(cause instanceof TribError) || cause.hint === undefined) throw cause;
+    const hint = hintForSource(cause.hint);
+    const lacksProxy =
+      cause.code === 'connect' &&
+      context.pool.options.proxy &&
+      !pool.options.proxy &&
+      !hint.includes('-proxy');
+    const more = lacksProxy ? ' To reach the source through a proxy too, add --from-proxy.' : '';
+    throw new TribError(cause.code, cause.message, { hint: hint + more, cause });
+  });
+}
+
+/** Throws a TribError ("unsafe") if both ends are the same, "usage" if the source lacks the chosen database. */
+export async function withEnds<T>(
+  request: EndsRequest,
+  context: Context,
+  use: (ends: Ends) => Promise<T>,
+): Promise<T> {
+  const source = await openSource(request, context, request.scope.selection.fromDb);
+  let target: DataSet | undefined;
+  try {
+    target = await openDataSet(
+      request.target,
+      context,
+      request.readsOnly ? forReading(context.pool) : context.pool,
+    );
+    refuseSame(source, target);
+    await refuseLackingDatabase(source, context);
+    return await use({ source, target, scope: request.scope });
+  } finally {
+    source.close();
+    target?.close();
+  }
+}
+
+function refuseSame(source: DataSet, target: DataSet): void {
+  const runIds = source.shards.map(({ info }) => info.get('run_id'));
+  const shared = target.shards.find(({ info }) => info.has('run_id') && runIds.includes(info.get('run_id')));
+  if (shared === undefined) return;
+  throw new TribError(
+    'unsafe',
+    `The source is the target: ${formatAddress(shared.address)} belongs to both.`,
+    {
+      hint: 'Name another cluster or server in --from.',
+    },
+  );
+}
+
+async function refuseLackingDatabase(source: DataSet, context: Context): Promise<void> {
+  const { fromDb, pool, shards } = source;
+  if (fromDb === 0 || source.databases.includes(0)) return;
+  const lacking = await retryUnavailable(context, shards[0]?.address as Address, async (isRepeated) => {
+    const [shard] = isRepeated ? await source.survey() : shards;
+    return shard && (await lackingDatabases(pool.at(shard), [fromDb])).length > 0 ? shard : undefined;
+  });
+  if (lacking !== undefined) throw noSuchDatabase(formatAddress(lacking.address), fromDb);
+}

@@ -1,0 +1,88 @@
+/** Asks the ledger about keys that differ, and counts those that are not the copies of the sync as losses. */
+import { keySlot } from '../../protocol/slots/key-slot.ts';
+import type { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { DataSet } from '../../transfer/live/data-set.ts';
+import { bytesOf, type KeyName } from '../../transfer/write/entries.ts';
+import type { Compared } from './comparison.ts';
+import type { Ledger } from './ledger.ts';
+import { Losses } from './losses.ts';
+import { type Circumstances, verdictOn } from './verdict.ts';
+import { hasEvicted } from './write-counts.ts';
+
+/** What may explain a difference without another writer. */
+export interface Excuses {
+  /** Slots whose master may have lost writes. */
+  readonly older: SlotSet;
+  /** Those of them that may also lack keys. */
+  readonly gone: SlotSet;
+  /** The target has not accepted the last value of the key. */
+  readonly isRefused: (name: KeyName) => boolean;
+  readonly areEditsOwn: boolean;
+  readonly mayBeShifted: boolean;
+  readonly isReported?: (name: KeyName) => boolean;
+}
+
+/** A question may have to read the whole ledger, so keys are collected for it. */
+const maxWaitingBytes = 64_000_000;
+const bytesPerKey = 300;
+
+export class Judge {
+  readonly losses: Losses;
+  readonly #ledger: Ledger;
+  readonly #target: DataSet;
+  readonly #excuses: () => Excuses;
+  #waiting: Compared[] = [];
+  #waitingBytes = 0;
+
+  constructor(ledger: Ledger, target: DataSet, excuses: () => Excuses, losses = new Losses()) {
+    this.losses = losses;
+    this.#ledger = ledger;
+    this.#target = target;
+    this.#excuses = excuses;
+  }
+
+  /** Call `finish` at the end. Throws a TribError. */
+  async add(keys: readonly Compared[]): Promise<void> {
+    if (this.#waitingBytes > maxWaitingBytes) await this.finish();
+    for (const key of keys) {
+      if (key.change === 'none') continue;
+      this.#waiting.push(key);
+      this.#waitingBytes += bytesPerKey + (key.copy ? bytesOf({ ...key, ...key.copy }) : 0);
+    }
+  }
+
+  /** Throws a TribError, after which it can be called again. */
+  async finish(): Promise<void> {
+    const evicts =
+      this.#waiting.some(({ change }) => change === 'return') && (await hasEvicted(this.#target));
+    const keys = this.#waiting.filter(({ change }) => !evicts || change !== 'return');
+    const suspects = this.#suspectsAmong(keys, 'state').map(([key]) => key);
+    for (const [key, verdict] of this.#suspectsAmong(suspects, 'all')) {
+      if (key.change === 'none') continue;
+      const isUnchecked = verdict === 'unknown' && key.change !== 'return';
+      this.losses.add(isUnchecked ? 'unknown' : key.change, key, verdict === 'foreign');
+    }
+    [this.#waiting, this.#waitingBytes] = [[], 0];
+  }
+
+  #suspectsAmong(keys: readonly Compared[], depth: 'state' | 'all') {
+    const { older, gone, isRefused, areEditsOwn, mayBeShifted, isReported } = this.#excuses();
+    const nowMs = latestTime(this.#target);
+    const histories = this.#ledger.historyOf(keys, depth);
+    return keys.flatMap((key, index) => {
+      const slot = keySlot(key.key);
+      const circumstances: Circumstances = {
+        ...{ nowMs, areEditsOwn, mayBeShifted, isReported: isReported?.(key) === true },
+        mayBeOlder: older.has(slot) || isRefused(key),
+        mayBeGone: gone.has(slot) || isRefused(key),
+      };
+      const verdict = verdictOn(key.copy, histories[index] ?? [], circumstances);
+      return verdict === 'own' ? [] : [[key, verdict] as const];
+    });
+  }
+}
+
+/** Unix ms on the master whose clock is furthest ahead. */
+export function latestTime({ pool, clocks }: DataSet): number {
+  return pool.clock.nowMs() + Math.max(...clocks.map(({ aheadMs = 0 }) => aheadMs));
+}

@@ -1,0 +1,92 @@
+/** Connects to the external server from which keys are imported, and lists its databases. */
+
+import type { Peer } from '../client/peer.ts';
+import { ClientPool } from '../client/pool.ts';
+import type { StepContext } from '../context/context.ts';
+import { TribError } from '../core/errors.ts';
+import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { type DatabaseKeys, type InfoFields, infoDatabases } from '../protocol/text/info.ts';
+import { isSentinelInfo } from '../protocol/text/server-replies.ts';
+import { findMasterNamed } from '../sentinel/find.ts';
+import { findServer } from '../survey/addresses.ts';
+import { findListedServer, surveySentinel } from '../survey/sentinels.ts';
+
+/** Opens connections with the source's own credentials and proxy. The caller closes the pool. */
+export function poolOfSource(
+  { options, clock, directory }: ClientPool,
+  { sourceCredentials, sourceTls = options.tls }: Pick<StepContext, 'sourceCredentials' | 'sourceTls'>,
+): ClientPool {
+  const own = { credentials: sourceCredentials, tls: sourceTls || undefined, proxy: options.sourceProxy };
+  return new ClientPool({ ...options, ...own }, clock, directory.ofSource);
+}
+
+/**
+ * The server to import from: that at `address`, or the master that a Sentinel there names. `name` chooses one of
+ * several masters. Throws a TribError.
+ */
+export async function masterBehind(
+  pool: ClientPool,
+  address: Address,
+  name: string | undefined,
+): Promise<{ readonly server: Peer; readonly name?: string }> {
+  const server = await findServer(pool, address).catch(withPasswordHint);
+  if (isSentinelInfo(server.info)) {
+    const group = await surveySentinel(pool, [address]);
+    const watched = findMasterNamed(group, name, '--from-master');
+    return {
+      server: await findListedServer(pool, group, watched.master).catch(withPasswordHint),
+      name: watched.name,
+    };
+  }
+  if (name === undefined) return { server };
+  throw new TribError('usage', `--from-master needs a Sentinel, and ${formatAddress(address)} is none.`);
+}
+
+/** Databases with keys, ascending. Throws a TribError: "usage" if the source is a cluster node, and others. */
+export async function inspectSource(pool: ClientPool, source: Peer): Promise<DatabaseKeys[]> {
+  const info = await askSourceInfo(pool, source);
+  if (info.get('cluster_enabled') === '1') {
+    throw new TribError('usage', '[ERR] The source node should not be a cluster node.', {
+      hint: 'To copy a cluster to another, use trib sync.',
+    });
+  }
+  return infoDatabases(info);
+}
+
+/** A read-only replica refuses MIGRATE, even with COPY. Throws a TribError ("usage"). */
+export async function refuseReplica(pool: ClientPool, source: Peer): Promise<void> {
+  const info = await askSourceInfo(pool, source);
+  if (info.get('role') !== 'slave' || info.get('slave_read_only') === '0') return;
+  const master = formatAddress({
+    host: info.get('master_host') ?? '',
+    port: Number(info.get('master_port')),
+  });
+  throw new TribError(
+    'usage',
+    `The source ${formatAddress(source.address)} is a read-only replica, which cannot send keys with MIGRATE.`,
+    { hint: `Import from its master with --from ${master}, or copy the keys with trib sync --once.` },
+  );
+}
+
+export function askSourceInfo(pool: ClientPool, source: Peer): Promise<InfoFields> {
+  return pool.at(source).info().catch(withPasswordHint);
+}
+
+/** The hints of a connection name the flags of the cluster. */
+export function hintForSource(hint: string): string {
+  return hint
+    .replaceAll('REDISCLI_AUTH', 'TRIB_FROM_AUTH')
+    .replace(' or --cacertdir', '')
+    .replaceAll(/--(?=(?:pass|user|tls|cacert|cert|key|sni|insecure|proxy)\b)/g, '--from-');
+}
+
+function withPasswordHint(error: unknown): never {
+  if (!(error instanceof TribError) || error.code !== 'auth') throw error;
+  if (!error.message.includes(': NOAUTH'))
+    throw error.hint?.includes('--pass')
+      ? new TribError('auth', error.message, { hint: hintForSource(error.hint), cause: error })
+      : error;
+  throw new TribError('auth', error.message, {
+    hint: 'Set the password of the source with --from-pass, --from-askpass or TRIB_FROM_AUTH.',
+  });
+}
