@@ -7,10 +7,10 @@ import { infoKeyCount, infoVolatileKeys } from '../protocol/text/info.ts';
 import { maxPayloadBytes, requestLimitSettings } from '../protocol/text/request-limit.ts';
 import { askSettings } from '../survey/ask-settings.ts';
 import { lackingDatabases } from '../survey/databases.ts';
-import { commonPayloadVersion, formatsOf } from '../transfer/backup/formats.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
 import { allSlots, closedSlots, continues, type Shard, slotsInDoubt } from '../transfer/live/shard.ts';
 import type { Plain } from '../transfer/plain-values.ts';
+import { commonPayloadVersion, formatsOf } from '../transfer/readable/masters.ts';
 import { bytesOf, type Entry } from '../transfer/write/entries.ts';
 import type { TargetMark } from './checkpoint.ts';
 

@@ -1,12 +1,14 @@
 /** Connects to the external server from which keys are imported, and lists its databases. */
 
+import type { NodeClient } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import { ClientPool } from '../client/pool.ts';
 import type { StepContext } from '../context/context.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { type DatabaseKeys, type InfoFields, infoDatabases } from '../protocol/text/info.ts';
-import { isSentinelInfo } from '../protocol/text/server-replies.ts';
+import { brandedVersion, isSentinelInfo } from '../protocol/text/server-replies.ts';
 import { findMasterNamed } from '../sentinel/find.ts';
 import { findServer } from '../survey/addresses.ts';
 import { findListedServer, surveySentinel } from '../survey/sentinels.ts';
@@ -88,5 +90,15 @@ function withPasswordHint(error: unknown): never {
       : error;
   throw new TribError('auth', error.message, {
     hint: 'Set the password of the source with --from-pass, --from-askpass or TRIB_FROM_AUTH.',
+  });
+}
+
+/** The error of an import whose target cannot read the payloads of the source. */
+export async function newerSource(source: NodeClient, target: NodeClient): Promise<TribError> {
+  const describe = async (client: NodeClient) =>
+    `${brandedVersion(await client.info('server'))} (${formatAddress(client.address)})`;
+  const [from, to] = await Promise.all([source, target].map(describe));
+  return new TribError('unsafe', `${from} writes keys in a format that ${to} cannot read.`, {
+    hint: `Run SAVE on the source, copy its RDB file to a folder, then run: ${advice`trib restore FOLDER HOST:PORT`}`,
   });
 }

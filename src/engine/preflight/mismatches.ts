@@ -11,16 +11,15 @@ import { familyOfVersion, LAST_SHARED_VERSION } from '../../protocol/rdb/version
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { infoDatabases } from '../../protocol/text/info.ts';
-import { rdbVersionOf } from '../../protocol/text/releases.ts';
-import {
-  brandedVersion,
-  isAccessDenied,
-  isBundledNode,
-  versionOf,
-} from '../../protocol/text/server-replies.ts';
+import { brandedVersion, isAccessDenied } from '../../protocol/text/server-replies.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { keysIn } from '../../survey/slot-keys.ts';
-import { askReadsVersion, askWrittenVersion, versionIn } from '../../transfer/migrate/payload-version.ts';
+import {
+  askReadsVersion,
+  askWrittenVersion,
+  findNewerKey,
+  lacksFieldExpiry,
+} from '../../transfer/readable/format.ts';
 import { isWritten, type Mismatch, type Route, type Server } from './facts.ts';
 import { ModuleTypes } from './module-types.ts';
 
@@ -76,12 +75,8 @@ async function compareTypes(
 ): Promise<Mismatch[]> {
   const { source, target } = pair;
   const types = new ModuleTypes(source, target, nodeById(topology, target.id)?.slots ?? [], connect);
-  // A bundled node writes an old format, except for these hashes.
-  const lacksFieldExpiry =
-    isBundledNode(source.info) &&
-    !isBundledNode(target.info) &&
-    rdbVersionOf(versionOf(target.info)) <= LAST_SHARED_VERSION;
-  if (!types.mayDiffer && !lacksFieldExpiry) return [];
+  const checksHashes = lacksFieldExpiry(source.info, target.info);
+  if (!types.mayDiffer && !checksHashes) return [];
   const slots = slotsOf(pair, topology);
   for (const database of databases) {
     const client = connect(source).in(database);
@@ -89,8 +84,9 @@ async function compareTypes(
       if (keys === 'denied') return [{ kind: 'unknown types' }];
       const unreadable = await types.findUnreadable(client, keys);
       if (unreadable !== undefined) return [unreadable];
-      const hash = lacksFieldExpiry ? await findExpiringHash(client, keys) : undefined;
-      if (hash !== undefined) return [{ kind: 'key', ...hash, modules: [] }];
+      const hashes = keys.filter(({ type }) => checksHashes && type === 'hash').map(({ key }) => key);
+      const key = hashes[await findNewerKey(client, hashes)];
+      if (key !== undefined) return [{ kind: 'key', key, type: 'hash', modules: [] }];
     }
   }
   return types.doubts();
@@ -128,19 +124,4 @@ async function* typedKeys(
       types[index] instanceof ReplyError ? [] : { key, type: String(types[index]) },
     );
   } while (cursor !== '0');
-}
-
-async function findExpiringHash(
-  client: NodeClient,
-  keys: readonly TypedKey[],
-): Promise<TypedKey | undefined> {
-  const hashes = keys.filter(({ type }) => type === 'hash');
-  if (hashes.length === 0) return undefined;
-  const payloads = await client.pipeline(
-    hashes.map(({ key }) => ['DUMP', key]),
-    { repeatable: true },
-  );
-  return hashes[
-    payloads.findIndex((payload) => Buffer.isBuffer(payload) && versionIn(payload) > LAST_SHARED_VERSION)
-  ];
 }

@@ -15,7 +15,7 @@ import { VECTOR_SET } from '../../protocol/rdb/vector-sets.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { rdbVersionOf } from '../../protocol/text/releases.ts';
 import { isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
-import { askReadsValue } from '../../transfer/module-probe.ts';
+import { askReadsValue } from '../../transfer/readable/module-probe.ts';
 import type { Mismatch, Server } from './facts.ts';
 
 export class ModuleTypes {

@@ -33,11 +33,11 @@ import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.t
 import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { survey } from '../../survey/survey.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
-import { askUnreadable } from '../../transfer/payload-readers.ts';
 import { type FixRequest, planFix } from './plan.ts';
 import { recoverySteps } from './plan-recovery.ts';
 import { refuseEscalation } from './plan-scope.ts';
 import { refusalNotes } from './refused-writes.ts';
+import { askUnreadable } from './unreadable.ts';
 import { untilRecovered } from './until-recovered.ts';
 
 export interface FixOptions extends SeededOptions {

@@ -1,5 +1,6 @@
 /** Imports the keys of an external server, of all types and databases, each to the master of its slot. */
 
+import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { findProblems } from '../../cluster/health.ts';
@@ -13,10 +14,16 @@ import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
-import { refuseNewerSource } from '../../steps/import-keys/payload-check.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { emptyDatabase, noSuchDatabase } from '../../transfer/live/from-db.ts';
-import { inspectSource, masterBehind, poolOfSource, refuseReplica } from '../../transfer/source.ts';
+import { readsFormatOf } from '../../transfer/readable/format.ts';
+import {
+  inspectSource,
+  masterBehind,
+  newerSource,
+  poolOfSource,
+  refuseReplica,
+} from '../../transfer/source.ts';
 import { planImport } from './plan.ts';
 
 export interface ImportOptions extends SeededOptions {
@@ -65,7 +72,11 @@ export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, vo
           throw noSuchDatabase(formatAddress(source.address), fromDb);
         yield warning(empty);
       }
-      await refuseNewerSource(sources.at(source), databases, topology, context.pool);
+      if (databases.length > 0)
+        await refuseNewerSource(
+          sources.at(source),
+          slotHolders(topology).map((node) => context.pool.at(node)),
+        );
     } finally {
       sources.close();
     }
@@ -102,4 +113,10 @@ async function databasesLackedBy(
     slotHolders(topology).map((node) => lackingDatabases(pool.at(node), asked)),
   );
   return new Set(lacking.flat());
+}
+
+async function refuseNewerSource(source: NodeClient, masters: readonly NodeClient[]): Promise<void> {
+  const reads = await Promise.all(masters.map((master) => readsFormatOf(source, master)));
+  const older = masters[reads.indexOf(false)];
+  if (older !== undefined) throw await newerSource(source, older);
 }

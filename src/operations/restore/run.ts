@@ -17,11 +17,11 @@ import type { CompactionRule } from '../../protocol/modules/compaction.ts';
 import { isSeries, rulesInValue } from '../../protocol/modules/time-series.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import { Choice } from '../../transfer/backup/choice.ts';
-import { Holdable } from '../../transfer/backup/holdable.ts';
 import { askLeftOut } from '../../transfer/backup/left-out.ts';
 import { type Listing, listFiles } from '../../transfer/backup/list-files.ts';
 import { validateFiles } from '../../transfer/backup/validate-files.ts';
 import { clockWarnings } from '../../transfer/clock-warnings.ts';
+import { Holdable } from '../../transfer/readable/holdable.ts';
 import { clocksOf } from '../../transfer/server-clock.ts';
 import { planRestore } from './plan.ts';
 

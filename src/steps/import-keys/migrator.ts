@@ -36,8 +36,8 @@ import {
 import { Sender } from '../../transfer/migrate/sender.ts';
 import type { SizeGuard, StayingKey } from '../../transfer/migrate/size-guard.ts';
 import { commandsOfReading } from '../../transfer/read-copies.ts';
+import { newerSource } from '../../transfer/source.ts';
 import type { Batch } from './key-queue.ts';
-import { newerSource } from './payload-check.ts';
 import { wrongRoute } from './route.ts';
 
 /** Shorter limit before the first success: the source may be unable to reach the cluster at all. */

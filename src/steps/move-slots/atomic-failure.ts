@@ -22,7 +22,7 @@ import {
 } from '../../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import { databasesOf } from '../../survey/databases.ts';
-import { askReadsVersion, askWrittenVersion } from '../../transfer/migrate/payload-version.ts';
+import { readsFormatOf } from '../../transfer/readable/format.ts';
 import type { Ends } from './ends.ts';
 
 interface Failure {
@@ -128,9 +128,7 @@ export async function refuseOtherDatabases(ends: Ends, slots: readonly SlotRange
  */
 export async function refuseOtherFormat(ends: Ends, slots: readonly SlotRange[]): Promise<void> {
   const [from, to] = [ends.sourceInfo, ends.targetInfo].map(brandedVersion);
-  if (from === to) return;
-  const version = await askWrittenVersion(ends.source, ends.sourceInfo);
-  if (version !== undefined && (await askReadsVersion(ends.target, ends.targetInfo, version))) return;
+  if (from === to || (await readsFormatOf(ends.source, ends.target))) return;
   throw migrationFailure(ends, slots, `${to} would drop keys of ${from} that it cannot read`, {
     code: 'unsafe',
     advice: `Upgrade ${formatAddress(ends.target.address)} first.`,

@@ -10,6 +10,7 @@ import { OtherServer } from '../../client/proof.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { joinLimits, type StepContext } from '../../context/context.ts';
 import { Conflict } from '../../context/jobs/conflict.ts';
+import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import type { MoveSlots, Shard } from '../../plan/plan.ts';
@@ -17,8 +18,11 @@ import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.t
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { brandedVersion } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
+import { databasesOf, lackingDatabases } from '../../survey/databases.ts';
 import { targetForSource } from '../../transfer/migrate/target-for-source.ts';
+import { readsFormatOf } from '../../transfer/readable/format.ts';
 import { takeUnclaimed } from '../../transfer/slot-commands.ts';
 
 /**
@@ -250,4 +254,23 @@ function stagesOf({ source, target, slots }: MoveSlots, formers: ReadonlySet<str
   );
   const seenElsewhere = toMove.filter((slot) => importing.has(slot) && !seenAtSource.has(slot));
   return { toMove, toClose, halfOpen, seenElsewhere, hasOpen: toClose.length + open.length > 0 };
+}
+
+/** Throws a TribError ("unsafe") if the target cannot take keys. The preflight lets empty slots pass, and an end may have failed over since. */
+export async function refuseUnfitTarget({ source, target, sourceInfo, targetInfo }: Ends): Promise<void> {
+  const [from, to] = [source, target].map(({ address }) => formatAddress(address));
+  const lacking = await lackingDatabases(target, await databasesOf(source));
+  if (lacking.length > 0)
+    throw new TribError(
+      'unsafe',
+      `${from} has keys in ${listOf('database', lacking)}, which ${to} does not have.`,
+      {
+        hint: `None of its slots were moved. Set cluster-databases of ${to} as on ${from}, then restart ${to}.`,
+      },
+    );
+  const [written, read] = [sourceInfo, targetInfo].map(brandedVersion);
+  if (written === read || (await readsFormatOf(source, target)) !== false) return;
+  throw new TribError('unsafe', `${to} (${read}) cannot read the keys of ${from} (${written}).`, {
+    hint: `None of its slots were moved. Slots can only move to the same or a newer version: upgrade ${to} first.`,
+  });
 }

@@ -14,9 +14,9 @@ import { countKeys, keysIn, listKeys } from '../../survey/slot-keys.ts';
 import { SizeGuard } from '../../transfer/migrate/size-guard.ts';
 import { SlotDrainer } from '../../transfer/migrate/slot-drainer.ts';
 import type { SlotKeys } from '../../transfer/stuck-slot.ts';
-import { refuseUnacceptable } from './acceptance.ts';
 import { type Closer, closingCommands } from './close.ts';
 import type { Ends, Stages } from './ends.ts';
+import { refuseUnfitTarget } from './ends.ts';
 import { closeLeftOpen, notifyOthers, openSlots, retakeLostSlots } from './set-slot.ts';
 import { isIdle, lookAtTraffic, type MoveParts, moveFullSlots } from './slot-rounds.ts';
 import type { Moved, OpenableSlot } from './slot-stream.ts';
@@ -67,10 +67,7 @@ export async function moveStages(
     lookAtTraffic(ends, context),
   ]);
   const counted = Array.from(counts, ([slot, keys]) => ({ slot, keys }));
-  await refuseUnacceptable(
-    ends,
-    counted.filter(({ keys }) => keys > 0).map(({ slot }) => slot),
-  );
+  if (counted.some(({ keys }) => keys > 0)) await refuseUnfitTarget(ends);
   if (context.moveOptions.bigKeys === 'refuse') await refuseBigKeys(ends, counted, context);
   const untilReplicated = async (): Promise<void> =>
     context.guards.of(ends.target).settle({ ...context, lost: ends.lost });

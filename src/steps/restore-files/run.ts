@@ -12,11 +12,11 @@ import { type RestoreFiles, selectionOfStep, type VerifiedFile } from '../../pla
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { takesRestoreOptions } from '../../protocol/text/server-replies.ts';
 import { openRouter } from '../../survey/key-router.ts';
-import { commonPayloadVersion, formatsOf } from '../../transfer/backup/formats.ts';
 import { describedFile } from '../../transfer/backup/list-files.ts';
 import { readKeysOf, refuseChanged } from '../../transfer/backup/validate.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { nameOfKey, Scope } from '../../transfer/live/scope.ts';
+import { commonPayloadVersion, formatsOf } from '../../transfer/readable/masters.ts';
 import { clocksOf, earliestOf, latestOf } from '../../transfer/server-clock.ts';
 import { type Entry, entryFor } from '../../transfer/write/entries.ts';
 import { KeyWriter } from '../../transfer/write/key-writer.ts';

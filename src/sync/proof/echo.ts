@@ -9,7 +9,7 @@ import { addedModules } from '../../protocol/modules/loaded.ts';
 import { payloadOf } from '../../protocol/rdb/raw-object.ts';
 import { askModuleHost } from '../../survey/search-indexes.ts';
 import { closedSlots, type Shard } from '../../transfer/live/shard.ts';
-import { probeKeyIn } from '../../transfer/module-probe.ts';
+import { probeKeyIn } from '../../transfer/readable/module-probe.ts';
 
 const emptyString = { type: 0, body: Buffer.of(0) };
 /** In case trib is killed before it deletes the key. */

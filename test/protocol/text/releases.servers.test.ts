@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { parseInfo } from '../../../src/protocol/text/info.ts';
 import { hasTrait, isTested, rdbVersionOf } from '../../../src/protocol/text/releases.ts';
 import { versionOf } from '../../../src/protocol/text/server-replies.ts';
-import { versionIn } from '../../../src/transfer/migrate/payload-version.ts';
+import { versionIn } from '../../../src/transfer/readable/format.ts';
 import { describeOn, knownServers } from '../../helpers/servers/engines.ts';
 import { startStandalone } from '../../helpers/servers/standalone.ts';
 

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { parseInfo } from '../../../src/protocol/text/info.ts';
 import { hasTrait } from '../../../src/protocol/text/releases.ts';
 import * as replies from '../../../src/protocol/text/server-replies.ts';
-import { versionQuestion } from '../../../src/transfer/migrate/payload-version.ts';
+import { probeOf, versionIn } from '../../../src/transfer/readable/format.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { describeOn, serversAnd, titleOf } from '../../helpers/servers/engines.ts';
 import { MixedCluster } from '../../helpers/servers/mixed-cluster.ts';
@@ -70,7 +70,7 @@ describeOn(['bundled', ...serversAnd('redis-6', 'redis-8', 'valkey-8')], (engine
     await client.text('SET', 'key', 'value');
     const payload = (await client.call('DUMP', 'key')) as Buffer;
     expect(replies.isBusyKeyError(await errorOf(client, 'RESTORE', 'key', 0, payload))).toBe(true);
-    const [, , , probe = ''] = versionQuestion(Buffer.from('other'), payload);
+    const probe = probeOf(versionIn(payload));
     const unreadable = await errorOf(client, 'RESTORE', 'other', 0, probe);
     expect([replies.isUnreadablePayload(unreadable), replies.isUnreadableVersion(unreadable)]).toEqual([
       true,

@@ -6,7 +6,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { isNewerThanKnown, rdbVersionOf } from '../../protocol/text/releases.ts';
 import { brandedVersion, isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
-import { askWrittenVersion } from '../migrate/payload-version.ts';
+import { askWrittenVersion } from './format.ts';
 
 export interface ServerFormat {
   readonly node: Peer;

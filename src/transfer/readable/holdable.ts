@@ -19,9 +19,9 @@ import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import { hasFunctions } from '../../protocol/text/server-replies.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { keyLines } from '../keys-differ.ts';
-import { askReadsValue } from '../module-probe.ts';
 import { earliestClock, type ServerClock } from '../server-clock.ts';
-import { commonPayloadVersion, formatsOf, type ServerFormat } from './formats.ts';
+import { commonPayloadVersion, formatsOf, type ServerFormat } from './masters.ts';
+import { askReadsValue } from './module-probe.ts';
 
 interface Obstacle {
   /** Follows "cannot be restored: ". */

@@ -1,10 +1,10 @@
 /** Asks a master whether it reads a value of a module, without writing a key. */
-import { ReplyError } from '../client/command.ts';
-import type { NodeClient } from '../client/node-client.ts';
-import { payloadOf, type RawObject } from '../protocol/rdb/raw-object.ts';
-import { keySlot } from '../protocol/slots/key-slot.ts';
-import type { SlotRange } from '../protocol/slots/slot-set.ts';
-import { hasFunctions, isUnreadablePayload } from '../protocol/text/server-replies.ts';
+import { ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { payloadOf, type RawObject } from '../../protocol/rdb/raw-object.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
+import type { SlotRange } from '../../protocol/slots/slot-set.ts';
+import { hasFunctions, isUnreadablePayload } from '../../protocol/text/server-replies.ts';
 
 interface Probed {
   readonly slots: readonly SlotRange[];
