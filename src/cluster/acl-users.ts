@@ -1,4 +1,5 @@
 /** Compares the ACL users of servers. Pure. Rules contain hashes of passwords, so only names may be shown. */
+import { rulesAbout } from '../protocol/text/acl-rules.ts';
 
 /** The rules of each user by name, as ACL LIST reports them. */
 export type Users = ReadonlyMap<string, readonly string[]>;
@@ -49,4 +50,12 @@ export function compareUsers(
       (name) => found.has(name) && textOf(wanted.get(name)) !== textOf(found.get(name)),
     ),
   };
+}
+
+/** True if the default user is known to have the same passwords on all nodes. ACL rules change them without requirepass. */
+export function shareDefaultPassword(all: readonly (Users | undefined)[]): boolean {
+  const passwords = all
+    .map((users) => users?.get('default'))
+    .map((rules) => rules && rulesAbout('passwords', rules).sort().join());
+  return passwords.every((own) => own !== undefined && own === passwords[0]);
 }

@@ -6,7 +6,7 @@
 import { commandLine } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { listOf } from '../core/counted.ts';
-import { compareUsers } from './acl-users.ts';
+import { compareUsers, shareDefaultPassword } from './acl-users.ts';
 import { type Finding, finding } from './finding.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
 import { answeringNodes, type ClusterNode, namesOf, type Topology } from './topology.ts';
@@ -72,17 +72,7 @@ function differingPasswords(nodes: readonly ClusterNode[], seeds: string): Findi
   ];
   const found: Finding[] = [];
   const passwords = grouped(nodes, ({ view }) => view?.settings?.get('requirepass'));
-  // ACL rules change the password without that setting.
-  const inEffect = groupBy(
-    nodes,
-    ({ id, view }) =>
-      view?.users
-        ?.get('default')
-        ?.filter((rule) => /^#|^nopass$/.test(rule))
-        .sort()
-        .join() ?? id,
-  );
-  if (passwords.size > 1 && inEffect.size > 1) {
+  if (passwords.size > 1 && !shareDefaultPassword(nodes.map(({ view }) => view?.users))) {
     const [first = []] = passwords.values();
     const others = nodes.filter((node) => !first.includes(node));
     const names = namesOf(others);

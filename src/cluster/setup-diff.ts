@@ -1,9 +1,9 @@
 /** Finds the settings and users that differ between nodes. The results contain no secrets. Pure. */
 import { groupBy } from '../core/collections.ts';
 import type { UserPart } from '../protocol/text/acl-rules.ts';
-import { rulesAbout } from '../protocol/text/acl-rules.ts';
 import { belongsToOneNode, canonicalValue, isSecretSetting } from '../protocol/text/directives.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
+import { shareDefaultPassword } from './acl-users.ts';
 import { type Setup, settingOf, userDifference } from './setup.ts';
 import { nameOfNode } from './topology.ts';
 
@@ -74,15 +74,7 @@ function distinct(setups: readonly Setup[]): Setup[] {
 function hasEffect(name: string, setups: readonly Setup[]): boolean {
   // Cluster nodes ignore it, and newer releases report 1.
   if (name === 'databases') return setups.some((setup) => settingOf(setup, 'cluster-enabled') !== 'yes');
-  // requirepass only sets the password of the default user, and ACL rules change that without it.
-  if (name !== 'requirepass' || setups.some(({ users }) => !users.has('default'))) return true;
-  return (
-    groupBy(setups, ({ users }) =>
-      rulesAbout('passwords', users.get('default') ?? [])
-        .sort()
-        .join(),
-    ).size > 1
-  );
+  return name !== 'requirepass' || !shareDefaultPassword(setups.map(({ users }) => users));
 }
 
 export function namesIn(setups: readonly Setup[], part: 'settings' | 'users'): string[] {

@@ -1,18 +1,13 @@
-/**
- * Distinguishes open slots that are being moved from those that an interrupted move left behind. trib jobs report
- * their slots; for other tools the slots are observed briefly. Changes nothing.
- */
-import { ifExpected, isTemporary } from '../../client/command.ts';
+import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { type OpenSlots, openSlotsIn } from '../../cluster/open-slots.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
-import { type Clock, delay } from '../../core/clock.ts';
+import type { Clock } from '../../core/clock.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { countKeys } from '../../survey/slot-keys.ts';
-import { survey } from '../../survey/survey.ts';
 import type { RunningJob } from './messages.ts';
+import { keepsMoving } from './other-tools.ts';
 import { askJobs } from './running-jobs.ts';
 
 export interface MovingSlots {
@@ -22,10 +17,6 @@ export interface MovingSlots {
   /** null: another tool moves them. */
   readonly job: RunningJob | null;
 }
-
-/** redis-cli moves ten keys at a time, so a move shows well within this time. */
-const watchMs = 1000;
-const pauseMs = 100;
 
 export async function movingSlots(
   { pool, clock }: { readonly pool: ClientPool; readonly clock: Clock },
@@ -45,12 +36,16 @@ export async function movingSlots(
     if (answer === undefined) unknown.push(group);
     else found.push(...described(group, topology, answer.job));
   }
-  const reachable = unknown.filter(({ sourceId, targetId }) =>
-    [sourceId, targetId].every((id) => nodeById(topology, id)?.view !== undefined),
-  );
   // A job may have finished these slots while it was queried.
-  const moving = await watched(reachable, topology, { pool, clock });
-  return [...found, ...moving.flatMap((group) => described(group, topology, null))];
+  const watching = unknown.map(async (group) => {
+    const ends = [group.sourceId, group.targetId]
+      .flatMap((id) => nodeById(topology, id) ?? [])
+      .filter(({ view }) => view);
+    const isMoving =
+      ends.length === 2 && (await keepsMoving({ pool, clock }, ends, group.slots).catch(ifFailed(false)));
+    return isMoving ? described(group, topology, null) : [];
+  });
+  return [...found, ...(await Promise.all(watching)).flat()];
 }
 
 function described(
@@ -62,45 +57,4 @@ function described(
   return source === undefined || target === undefined
     ? []
     : [{ source, target, slots: rangesOf(slots), job }];
-}
-
-/** A node may fail while slots move; then they do not move any more. */
-const noneIfUnreachable = ifExpected<number[]>(isTemporary, []);
-
-/** The groups that change within the observation time: a slot is closed, or keys move from source to target. */
-async function watched(
-  groups: readonly OpenSlots[],
-  topology: Topology,
-  { pool, clock }: { readonly pool: ClientPool; readonly clock: Clock },
-): Promise<OpenSlots[]> {
-  const moving = new Set<OpenSlots>();
-  const left = new Set(groups);
-  const keysOf = ({ sourceId, targetId, slots }: OpenSlots): Promise<number[]> =>
-    Promise.all(
-      [sourceId, targetId].map(async (id) => {
-        const node = nodeById(topology, id);
-        const counts =
-          node === undefined ? [] : await countKeys(pool.at(node), slots).catch(noneIfUnreachable);
-        return counts.reduce((sum, count) => sum + count, 0);
-      }),
-    );
-  const before = new Map<OpenSlots, number[]>();
-  for (const group of left) before.set(group, await keysOf(group));
-  const startMs = clock.monotonicMs();
-  while (left.size > 0 && clock.monotonicMs() - startMs < watchMs) {
-    await delay(clock, pauseMs);
-    const now = openSlotsIn(await survey(pool, [topology.seed]));
-    for (const group of left) {
-      const [sourceKeys = 0, targetKeys = 0] = await keysOf(group);
-      const [sourceBefore = 0, targetBefore = 0] = before.get(group) ?? [];
-      const isFlowing = sourceKeys < sourceBefore && targetKeys > targetBefore;
-      const isClosing = !group.slots.every((slot) =>
-        now.some(({ sourceId, slots }) => sourceId === group.sourceId && slots.includes(slot)),
-      );
-      if (!isFlowing && !isClosing) continue;
-      moving.add(group);
-      left.delete(group);
-    }
-  }
-  return [...moving];
 }

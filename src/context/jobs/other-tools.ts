@@ -9,10 +9,10 @@ import { ifFailed } from '../../client/command.ts';
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../../cluster/topology.ts';
+import { sumOf } from '../../core/collections.ts';
 import { poll } from '../../core/poll.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type ListedClient, parseClients } from '../../protocol/text/client-list.ts';
-import type { OpenSlot } from '../../protocol/text/nodes.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import type { JobContext } from './job.ts';
@@ -55,17 +55,14 @@ async function findMover(
   open: SlotSet,
   besideJobs: boolean,
 ): Promise<Mover | undefined> {
-  const { pool, clock } = context;
   const suspects = (await listClients(context, node)).filter(
     ({ idleSeconds, command }) => idleSeconds <= 1 && movingCommands.has(command),
   );
   const [first] = suspects;
   if (first === undefined) return undefined;
-  const before = await stateOf(context, node, open);
-  const hasChanged = async (): Promise<boolean> => hasMoved(before, await stateOf(context, node, open));
-  if (await poll(hasChanged, { clock, timeoutMs: watchMs, pauseMs })) return { node, address: first.address };
+  if (await keepsMoving(context, [node], [...open])) return { node, address: first.address };
   if (besideJobs) return undefined;
-  const busy = (await listClients({ pool }, node)).find(
+  const busy = (await listClients(context, node)).find(
     ({ id, idleSeconds, command }) =>
       idleSeconds === 0 && command === 'migrate' && suspects.some((suspect) => suspect.id === id),
   );
@@ -76,27 +73,25 @@ async function listClients({ pool }: Pick<JobContext, 'pool'>, node: ClusterNode
   return parseClients(String(await pool.at(node).call(['CLIENT', 'LIST'], { repeatable: true })));
 }
 
-/** Number of keys by migrating slot. Importing slots have -1, since clients write to them too. */
-type SlotState = ReadonlyMap<number, number>;
-
-async function stateOf(
-  { pool }: Pick<JobContext, 'pool'>,
-  node: ClusterNode,
-  slots: SlotSet,
-): Promise<SlotState> {
-  const client = pool.at(node);
-  const own = await fetchOwnNode(client);
-  const openIn = (list: readonly OpenSlot[] = []): number[] =>
-    list.map(({ slot }) => slot).filter((slot) => slots.has(slot));
-  const migrating = openIn(own?.migrating);
-  const counts = await countKeys(client, migrating);
-  return new Map([
-    ...openIn(own?.importing).map((slot): [number, number] => [slot, -1]),
-    ...migrating.map((slot, index): [number, number] => [slot, counts[index] ?? 0]),
-  ]);
-}
-
-/** True if a slot was closed or lost keys. */
-function hasMoved(before: SlotState, now: SlotState): boolean {
-  return [...before].some(([slot, keys]) => (now.get(slot) ?? Number.NEGATIVE_INFINITY) < keys);
+/**
+ * Watches open slots for a second. True if one closes, or if the first node loses keys of them while the second, if
+ * there is one, gains some. Throws a TribError.
+ */
+export async function keepsMoving(
+  { pool, clock }: Pick<JobContext, 'pool' | 'clock'>,
+  ends: readonly ClusterNode[],
+  slots: readonly number[],
+): Promise<boolean> {
+  const ask = async (node: ClusterNode) => {
+    const [own, counts] = await Promise.all([fetchOwnNode(pool.at(node)), countKeys(pool.at(node), slots)]);
+    return { open: own === undefined ? [] : openSlotsOf(own), keys: sumOf(counts) };
+  };
+  const before = await Promise.all(ends.map(ask));
+  const hasMoved = async (): Promise<boolean> => {
+    const now = await Promise.all(ends.map(ask));
+    const open = new Set(now.flatMap((end) => end.open));
+    const [onSource = 0, onTarget = 1] = now.map(({ keys }, index) => keys - (before[index]?.keys ?? 0));
+    return (onSource < 0 && onTarget > 0) || slots.some((slot) => !open.has(slot));
+  };
+  return poll(hasMoved, { clock, timeoutMs: watchMs, pauseMs });
 }

@@ -12,11 +12,11 @@ import {
 } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { type TribEvent, unchanged, warning } from '../../context/events.ts';
+import { inTurn } from '../../context/jobs/take-turns.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
-import { inTurn } from '../../engine/take-turns.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { measureRoom } from '../../survey/measure-room.ts';

@@ -1,9 +1,9 @@
 /** Shows a run to other runs by the name of its connections to some nodes. They end with the process. */
-import { ifFailed, type Reply } from '../client/command.ts';
-import type { Peer } from '../client/peer.ts';
-import type { ClientPool } from '../client/pool.ts';
-import type { Timer } from '../core/clock.ts';
-import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
+import { ifFailed, type Reply } from '../../client/command.ts';
+import type { Peer } from '../../client/peer.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import type { Timer } from '../../core/clock.ts';
+import { type ListedClient, parseClients } from '../../protocol/text/client-list.ts';
 
 /** Servers close idle connections after their `timeout`, which is at least a second. */
 const renewEveryMs = 500;

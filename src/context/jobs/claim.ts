@@ -6,20 +6,20 @@
  * Either is enough, since ACL rules often deny one of them. Neither writes a key, and both end with the process.
  */
 
-import type { Peer } from '../client/peer.ts';
-import { answeringNodes, type Topology } from '../cluster/topology.ts';
-import type { Context } from '../context/context.ts';
-import { Conflict } from '../context/jobs/conflict.ts';
-import { jobsChannel } from '../context/jobs/messages.ts';
-import { jobsRunning, otherSlotJobs } from '../context/jobs/refuse-beside-jobs.ts';
-import type { TribError } from '../core/errors.ts';
-import { poll } from '../core/poll.ts';
-import { normalSelection } from '../core/selection.ts';
-import { nameOfRef, type Plan } from '../plan/plan.ts';
-import { slotsOfPlan } from '../plan/slots-of-plan.ts';
-import { kindOf, outsidersOf } from '../plan/steps/kinds.ts';
-import { SlotSet } from '../protocol/slots/slot-set.ts';
+import type { Peer } from '../../client/peer.ts';
+import { answeringNodes, type Topology } from '../../cluster/topology.ts';
+import type { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
+import { normalSelection } from '../../core/selection.ts';
+import { nameOfRef, type Plan } from '../../plan/plan.ts';
+import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
+import { kindOf, outsidersOf } from '../../plan/steps/kinds.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { Context } from '../context.ts';
+import { Conflict } from './conflict.ts';
+import { jobsChannel } from './messages.ts';
 import { NamedConnections } from './named-connections.ts';
+import { jobsRunning, otherSlotJobs } from './refuse-beside-jobs.ts';
 
 /** Of two runs that see each other, the one with the lower ID waits this long for the other to give up. */
 const precedenceMs = 1000;

@@ -5,16 +5,16 @@
  * runs. What keeps conflicting plans apart is their claim (claim.ts), also where a user may not name connections.
  */
 
-import type { ClusterNode } from '../cluster/topology.ts';
-import type { Context } from '../context/context.ts';
-import { note, type TribEvent } from '../context/events.ts';
-import { Conflict } from '../context/jobs/conflict.ts';
-import { delay } from '../core/clock.ts';
-import { compareTexts } from '../core/compare-texts.ts';
-import { Interrupted } from '../core/errors.ts';
-import { type Attempt, poll } from '../core/poll.ts';
-import type { PlanOperation } from '../plan/plan.ts';
-import type { ListedClient } from '../protocol/text/client-list.ts';
+import type { ClusterNode } from '../../cluster/topology.ts';
+import { delay } from '../../core/clock.ts';
+import { compareTexts } from '../../core/compare-texts.ts';
+import { Interrupted } from '../../core/errors.ts';
+import { type Attempt, poll } from '../../core/poll.ts';
+import type { PlanOperation } from '../../plan/plan.ts';
+import type { ListedClient } from '../../protocol/text/client-list.ts';
+import type { Context } from '../context.ts';
+import { note, type TribEvent } from '../events.ts';
+import { Conflict } from './conflict.ts';
 import { NamedConnections } from './named-connections.ts';
 
 /** More than one, so that two runs still share a node when one has failed or left. */
