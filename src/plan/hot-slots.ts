@@ -13,7 +13,7 @@ export interface Loaded {
   readonly expected: number;
 }
 
-/** A slot is hot if this many like it would balance two masters. */
+/** A slot is moved on its own only if it has at least 1/50 of the load that has to move between two masters. */
 const maxToEven = 50;
 
 /**

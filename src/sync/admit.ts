@@ -71,7 +71,7 @@ function resumable(saved: Progress | undefined): Progress | undefined {
   return saved.ledger && { ...saved, cutover: undefined, writes: undefined };
 }
 
-/** Whatever the flags: a script that runs twice must not undo what applications have written since. */
+/** Refuses a sync after its cutover: a script that runs twice must not undo what applications have written since. */
 export function cutoverIsFinal(scope?: Scope): TribError {
   const keys = scope?.hasPatterns ? ` of the ${scope.describe()}` : '';
   return new TribError(

@@ -34,7 +34,7 @@ export interface FeedState {
   readonly master?: string | undefined;
 }
 
-/** A master of the target when it had all that was copied. */
+/** The replication position at which a master of the target had all keys copied so far. */
 export interface TargetMark extends Position {
   readonly runId: string;
   readonly slots: readonly SlotRange[];
@@ -61,7 +61,7 @@ export interface Progress {
   readonly libraries?: readonly string[] | undefined;
 }
 
-/** A run whose ledger can show that a key of the target has no write which the source has never had. */
+/** An earlier run whose ledger can prove that a key of the target is an unchanged copy. */
 export interface EarlierRun {
   /** "other": not continued, as with other patterns or after a restart of the source. "opposite": a cutover to the source. */
   readonly kind: 'own' | 'other' | 'opposite';
@@ -175,7 +175,8 @@ export class Checkpoint {
       .filter((saved) => relationTo(saved, target.layout.names, []) === 'same');
     const knowsKeys = (saved: Saved): boolean => {
       if (saved.ledger === undefined || saved.fromDb !== scope.selection.fromDb) return false;
-      // Without a cutover, this run more likely has the wrong direction.
+      // A sync in the other direction counts only after its cutover. Otherwise source and target were probably swapped
+      // by mistake.
       if (opposites.includes(saved)) return saved.cutover === 'done' && saved.fromDb === undefined;
       // A cluster keeps its node IDs in a restart.
       const mayHaveRestarted = relation(saved) === 'address' && source.layout.lines.length === 0;
@@ -237,7 +238,7 @@ export class Checkpoint {
     try {
       // Waiting for the disk many times a second would cost more than the full copy after a power cut.
       replaceFile(file, text, progress.cutover === 'done');
-      // Only now, since a run that is killed earlier still needs it.
+      // Remove the old ledger only after this save: a run that is killed before it still needs that ledger.
       if (this.#text === '' && progress.ledger?.name !== this.found?.ledger?.name)
         removeLedger(this.dir, this.found?.ledger);
       this.#text = text;

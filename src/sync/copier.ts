@@ -65,7 +65,7 @@ interface Repeated extends Commands {
 const keysAtOnce = 1000;
 /** A first copy can write millions in one round. */
 const maxUncheckedQueues = 20_000;
-/** A server reads so few commands at once, and executes them without writes of others in between. */
+/** This many commands fit into one read of the server, so no other client's write runs between them. */
 const largeKeysAtOnce = 32;
 /** A key whose copy takes longer than `slowCopyMs` gets at most a fifth of the time. */
 const slowCopyMs = 50;
@@ -235,7 +235,7 @@ export class Copier {
     const { clock } = this.#context;
     const [first] = keys as [SizedKey];
     const { bytes = 0 } = first;
-    // If it changes again and again, only DUMP can give a copy from which its writes can be repeated.
+    // A key that keeps changing needs DUMP: only an atomic copy shows which later writes must be replayed.
     const maxBytes = large.lastCopy(first)?.isTorn === true ? target.maxPayloadBytes : maxDumpBytes;
     await this.finish();
     for (const key of keys) large.begin(key, clock.monotonicMs());

@@ -38,7 +38,7 @@ interface KeyCounts {
   unknown: number;
 }
 
-/** A source with so few keys for each one of the target has probably lost its data. */
+/** A source with at most this share of the target's number of keys has probably lost its data. */
 const nearlyEmpty = 0.1;
 
 /**
@@ -75,7 +75,7 @@ export async function inspect(inspection: Inspection, context: Context): Promise
   return isContinued;
 }
 
-/** A copy may be overwritten only by a source that has not lost it. */
+/** Finds copies whose originals the source has lost. The sync must not delete or overwrite them. */
 async function sourceLosses(
   witnesses: readonly Witness[],
   foreign: Losses,
@@ -101,7 +101,7 @@ function objectionTo(keys: KeyCounts, isContinued: boolean, checkpoint: Checkpoi
     return `The last sync in the other direction has not copied ${counted(neverCopied, 'key')} that this one would delete.`;
   if (keys.kept !== undefined)
     return `${keys.kept.why}, and ${counted(keys.kept.count, 'key')} of the target would be deleted.`;
-  // A source that has as many new keys is at work, as with a queue, and has not been cleared.
+  // A source that has replaced the deleted keys by new ones, as a queue does, was not flushed.
   if (deleted * 2 <= onTarget || (isContinued && onSource * 2 > onTarget)) return undefined;
   const most = `${deleted} of the ${counted(onTarget, 'key')} of the target would be deleted`;
   if (isContinued ? checkpoint.found?.cutover === 'done' : checkpoint.cutovers.length > 0)
@@ -113,7 +113,7 @@ function objectionTo(keys: KeyCounts, isContinued: boolean, checkpoint: Checkpoi
 
 function whyKept({ run, hasSourceDropped }: Witness, { request, ends }: Inspection): string | undefined {
   if (hasSourceDropped) return 'The source has been flushed or has evicted keys';
-  // An operator deletes keys on the source to make room, once their applications use the target.
+  // After a cutover, operators delete the migrated keys on the source. Another sync must not repeat that on the target.
   const isAnother = run.kind === 'other' && (request.startOver || !ends.scope.isSameAs(run.scope.selection));
   return isAnother && run.progress?.cutover === 'done'
     ? 'Applications were cut over to this target'

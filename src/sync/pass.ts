@@ -14,7 +14,7 @@ export class Pass {
   readonly #onTarget: KeyLister;
   #onSource: KeyLister | undefined;
   #hasUsedSnapshots = false;
-  /** What this turn has done: it is not on the replicas of the target yet. */
+  /** The keys of this turn, which the replicas of the target have not confirmed yet. */
   #listed: KeyName[] = [];
   #hasBegunCopy = false;
   isComplete = false;
@@ -29,7 +29,7 @@ export class Pass {
     const { clock } = parts.context;
     const endMs = clock.monotonicMs() + turnMs;
     while (!this.isComplete && clock.monotonicMs() < endMs) await this.#next(parts);
-    // A key that a scan does not find is a read too: its deletion can be lost in a failover.
+    // Record the position for absent keys too: a failover can lose their deletion, and they must then be copied again.
     for (const { position } of await parts.source.survey()) parts.source.onRead(position);
   }
 

@@ -21,7 +21,7 @@ export function batchesAtRisk(
 ): KeyBatch[] {
   const { batches, replicationId } = guard.inFlight;
   const continues = (info: InfoFields | undefined): boolean => info?.get('master_replid2') === replicationId;
-  // Where the successor continued the stream.
+  // The replication offset at which the successor was promoted.
   const end = infoNumber(masters.find(continues) ?? new Map(), 'second_repl_offset') ?? 0;
   // After a manual failover the former master has nothing beyond that, or it continues the same stream.
   const isSameStream = former?.get('master_replid') === replicationId;
@@ -53,7 +53,7 @@ export async function findMissing(
   return [...new Set(keys.filter((_, index) => missing[index]).map(keyName))];
 }
 
-/** For batches of which no key is missing. That a key exists does not show that it has kept its contents. */
+/** The warning for batches whose keys all exist: a client may have created a lost key again, without its old contents. */
 export function doubtAbout(batches: readonly KeyBatch[], failed: string): Pick<Account, 'doubt'> {
   const names = [...new Set(keysIn(batches).map(keyName))];
   if (names.length === 0) return {};

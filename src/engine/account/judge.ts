@@ -5,16 +5,16 @@ import { counted } from '../../core/counted.ts';
 import { addShares, chanceOf, type Share } from '../../core/shares.ts';
 import type { Removals } from './removals.ts';
 
-/** A difference with a lower chance is worth a warning. */
+/** Warn if the probability that the samples differ this much by chance is below this. */
 const doubtChance = 1e-3;
-/** If more of a sample vanish on their way, clients must be their likely cause, and not only a possible one. */
+/** If more than this share of a sample is missing on arrival, deletions by clients must explain it with `likelyChance`. */
 const manyShare = 0.05;
 const likelyChance = 0.05;
 
 /** The sample of one target. */
 export interface TargetSample {
   readonly name: string;
-  /** Right after their arrival, and in the same time afterwards. */
+  /** The keys missing right after their arrival. `control`: those that vanish in an equally long time afterwards. */
   readonly arrivals: Share;
   readonly control: Share;
   /** At the end, of those that had arrived. */
@@ -68,7 +68,7 @@ export function judgeKeys(observed: Observations): Verdict {
         ? 'they could not be counted'
         : `${counted(observed.shortfall, 'key')} fewer were found than sent`,
     );
-  // Half of the estimate leaves room for the chance of the sample.
+  // Scale the missing keys of the sample up to all keys, and halve that to allow for sampling error.
   const exceedsRemovals = later.missing > 0 && (later.missing * sent) / later.asked / 2 > removals.counted;
   if (!exceedsRemovals && chanceOf(later, staying) >= lossChance) return { is: 'complete' };
   const others =
@@ -80,7 +80,7 @@ export function judgeKeys(observed: Observations): Verdict {
 function areArrivalsExplained(arrivals: Share, control: Share, removals: Removals): boolean {
   if (arrivals.missing <= arrivals.asked * manyShare) return chanceOf(arrivals, control) >= doubtChance;
   if (control.missing > 0) return chanceOf(arrivals, control) >= likelyChance;
-  // The few keys of a small sample can vanish by chance, if the statistics have a removal for each.
+  // A small sample can lose a large share by chance. Accept that if the server has counted a removal for each missing key.
   const quiet = { asked: Math.max(arrivals.asked, control.asked), missing: 0 };
   return arrivals.missing <= removals.counted && chanceOf(arrivals, quiet) >= likelyChance;
 }
@@ -89,7 +89,7 @@ function doubt(reason: string): { readonly is: 'in doubt'; readonly why: string 
   return { is: 'in doubt', why: `trib cannot tell whether keys were lost: ${reason}.` };
 }
 
-/** A sample without an expired key shows that few keys expire, but not that none does. */
+/** Missing keys beyond removals and expiries. Allows for some expiries even if the sample has none. */
 function unexplainedShortfall({ shortfall, removals, volatile, samples, sent }: Observations): number {
   const asked = samples.reduce((sum, { later, expired }) => sum + later.asked + expired, 0);
   const expired = samples.reduce((sum, sample) => sum + sample.expired, 0);

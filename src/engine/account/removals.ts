@@ -68,7 +68,7 @@ export function areContinuous(before: InfoFields, after: InfoFields): boolean {
   return (
     before.get('run_id') === after.get('run_id') &&
     (calls.get('info') ?? 0) > 0 &&
-    // Counts itself after it has cleared the statistics.
+    // CONFIG RESETSTAT counts its own call after it has cleared the statistics.
     resetsIn(after) === resetsIn(before) &&
     [...calls.values()].every((count) => count > 0)
   );

@@ -30,7 +30,7 @@ export async function askModuleFacts(
     getOrAdd(asked, nameOf(end), () => askModuleHost(connect(end), end.id, loaded.get(nameOf(end))));
   const ask: Ask = (ends) =>
     Promise.all(new Set(ends.flatMap((end) => (end && answers(end) ? askOne(end) : []))));
-  // A new master gets no keys yet, but it is added for them.
+  // Check a new master too: it gets no keys in this plan, but will get them next.
   const pairs = [...known.flows.filter(isWritten), ...stepsOf(known.plan.steps, 'copy-functions')];
   const sources = await ask(pairs.map(({ source }) => source));
   const targets = indexesOn(sources).length === 0 ? [] : await ask(pairs.map(({ target }) => target));

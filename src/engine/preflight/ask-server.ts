@@ -27,7 +27,7 @@ export async function askServer(
     askSettings(client, [...writeSettings, ...requestLimitSettings]),
     askSettings(client, ['requirepass', 'masterauth']),
   ]);
-  // Without it, the server would pass for one that has no keys and no limit.
+  // Without INFO, the server would seem to have no keys and no memory limit.
   if (text instanceof ReplyError) throw refusal(client.address, ['INFO'], text);
   const info = parseInfo(`${text}\n${stats}`);
   const { major } = versionOf(info);

@@ -151,7 +151,7 @@ export async function askRewriteRisks(
   );
 }
 
-/** A plan sets this for a while, and an operator may have set it for good. */
+/** A running plan sets cluster-replica-no-failover temporarily, but an operator may also have set it permanently. */
 async function askHeldReplicas(
   nodes: readonly NodeRef[],
   pool: ClientPool,

@@ -13,7 +13,7 @@ import { aboutRules, lossesOf, maxRulesShown } from '../../transfer/series/texts
 import type { Facts, Flow, Objection, Rule } from './facts.ts';
 import { mayHaveRules } from './find-rules.ts';
 
-/** Those of the script in transfer/series/create-rules.ts. */
+/** The commands that the script in transfer/series/create-rules.ts needs. */
 const commandsOfTarget = 'eval type ts.info ts.get ts.range ts.add ts.del ts.createrule ts.deleterule'.split(
   ' ',
 );
@@ -29,7 +29,7 @@ export function needsOfRules(flow: Flow) {
   return [{ node: flow.target, commands: commandsOfTarget, keys: [Buffer.from(keys[0], 'latin1')] }];
 }
 
-/** MIGRATE is then the better engine: trib creates each rule as soon as its series have moved. */
+/** Series with rules move by MIGRATE, because trib then creates each rule as soon as its series have moved. */
 export function hasRules(flow: Flow): boolean {
   return droppedBy(flow).length > 0;
 }

@@ -30,7 +30,10 @@ export const loginsRule: Rule = {
   },
 };
 
-/** masterauth does not follow on a node with a masteruser, but without masterauth that node is the default user. */
+/**
+ * trib leaves masterauth alone on a node with a masteruser. If it is empty, the node logs in as the default user,
+ * and a new password cuts it off.
+ */
 function judgePassword({ targets, password }: SetupFacts): Objection[] {
   const cutOff = targets.filter(({ login }) => login.user !== '' && login.user !== userOf(login));
   if (password === 'nopass' || cutOff.length === 0) return [];

@@ -63,7 +63,7 @@ export class ModuleTypes {
     return undefined;
   }
 
-  /** What remains to be said if no key was unreadable. */
+  /** Untested types or missing modules, to be reported if no key was unreadable. */
   doubts(): Mismatch[] {
     if (this.#untested.length > 0) return [{ kind: 'untested types', types: this.#untested.sort() }];
     const modules = namesOfModules(lackingModules(addedModules(this.#from), this.#to));

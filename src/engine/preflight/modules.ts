@@ -61,7 +61,7 @@ function judgeNew({ master, replica }: Follower, { plan }: Facts): Objection[] {
         ? `lacks the module ${module.name} of`
         : `has an older version of the module ${module.name} (${other.version}, not ${module.version}) than`;
     const message = `${to} ${lacks} ${from}, whose snapshots ${held}. A replica exits if it cannot load that.`;
-    // A mere doubt must not keep a cluster from being repaired.
+    // An unknown module may be harmless, so it must not prevent a repair.
     const isTolerated = !isKnown(module) && (other !== undefined || plan.operation === 'fix');
     const remedy = `Load the module of ${from} on ${to}. To change modules, copy the keys to a new cluster with trib sync.`;
     return [{ outcome: isTolerated ? 'warning' : 'refused', message, remedy }];

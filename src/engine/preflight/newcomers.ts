@@ -13,7 +13,7 @@ import { isSecretSetting } from '../../protocol/text/directives.ts';
 import { type Facts, forEach, type NewcomerFacts, type Objection, type Rule } from './facts.ts';
 import { changedRights } from './logins.ts';
 
-/** They decide about persistence, memory, replication and failovers, or applications need them. */
+/** The settings for persistence, memory, replication and failovers, and those that applications rely on. */
 const copiedSettings = [
   /^(?:save|appendonly|appendfsync|auto-aof-rewrite-.*|stop-writes-on-bgsave-error)$/,
   /^maxmemory(?:-policy|-samples|-clients)?$/,
@@ -28,7 +28,7 @@ const remedy = 'To copy them before it joins, add --copy-setup.';
 /** An existing user is replaced only if it has no password or would refuse all clients. */
 export function differencesOf({ model, setup }: NewcomerFacts): CopySetup {
   const isFresh = (name: string) => isOpen(setup, name) && !isOpen(model, name);
-  // The default user is switched off on purpose.
+  // Keep a default user that is off on the new node: the operator has disabled it on purpose.
   const isOutdated = (name: string) =>
     refusesLogins(model.users.get(name), setup.users.get(name)) &&
     !(name === 'default' && setup.users.get(name)?.includes('off'));
@@ -90,7 +90,7 @@ function lackingUsers(
   const what = lacking.every((name) => newcomer.setup.users.has(name)) ? 'the login of the' : 'the';
   const message = `${nameOfRef(target)} lacks ${what} ${listOf('ACL user', lacking)} of ${nameOfRef(source)}.`;
   const willServe = flows.some(({ way, target: { id } }) => id === target.id && way !== 'replicate');
-  // Applications that connect for each request, or at night, may use any user of the master that leaves.
+  // If no application is connected now, assume that any user of the replaced master is needed.
   const isUnknown = usersInUse.length === 0 && plan.operation === 'replace-node';
   const inUse = lacking
     .filter((name) => name === 'default' || !isOpen(newcomer.setup, name))

@@ -56,7 +56,7 @@ function isCache(server: Server, flows: readonly Flow[]): boolean {
   // Not every master of a cache is at its limit at every moment.
   const sources = own.flatMap(({ source }) => (source === undefined ? [] : memoryOf(source.info)));
   if (sources.some(isFullCache) && sources.every(({ evictedKeys }) => evictedKeys > 0)) return true;
-  // A cache that fills up again, as in a scale-in. A promoted replica has no evictions of its own to show.
+  // A promoted replica has not evicted yet. It counts as a cache if a master with the same policy and limit has.
   const isAlike = ({ policy, limitBytes, evictedKeys }: Memory): boolean =>
     evictedKeys > 0 && policy === memory.policy && limitBytes === memory.limitBytes;
   return memory.policy.startsWith('allkeys') && serversOf(moves).some(({ info }) => isAlike(memoryOf(info)));
@@ -65,7 +65,7 @@ function isCache(server: Server, flows: readonly Flow[]): boolean {
 /** True if the node may evict keys during the plan. */
 export function mayEvict({ options, steps, cacheIds = [], shards = [] }: Plan, id: string): boolean {
   if (options.allowEviction === true) return true;
-  // The source deletes what it sends, and it need not be a cache.
+  // An import deletes the keys on its source, which may not be a cache, so an eviction would lose the only copy.
   if (steps.some((step) => step.kind === 'import-keys' && !step.copy)) return false;
   // A node that replaces a cache is a cache too.
   const replaced = [

@@ -40,7 +40,7 @@ function judgeTarget(flow: Flow, facts: Facts): Objection[] {
       .some((other) => other.kind === 'replicate' && other.master.id === target.id);
   // The rule "room" judges the memory of a node that is to hold more keys.
   const ignored = [...(keys > 0 || !isWritten(flow) ? ['OOM'] : []), ...(getsReplicas ? ['NOREPLICAS'] : [])];
-  // A master that serves reads is better than none, and a closed slot is better than an open one.
+  // Do not refuse a repair because its target refuses writes: it still restores reads, or closes a slot.
   const isRescue = isWritten(flow) ? operation === 'fix' && keys === 0 : source === undefined;
   return refusalsOf(target, ignored, facts).map((objection) =>
     isRescue ? { ...objection, outcome: 'warning' } : objection,

@@ -20,7 +20,8 @@ export async function admitPlanned(step: SyncKeys, ends: Ends, context: Context)
   const { start, saved, libraries } = admission;
   if (libraries.length > 0)
     warn(`On the target, function libraries will be replaced or deleted: ${libraries.join(', ')}.`);
-  // The step inspects the target anyway. Reading all keys twice is for those who decide by the result.
+  // The step inspects the target anyway. Do it here too only for a dry run, a first run, or before asking about
+  // --replace-target.
   const isNeeded = dryRun || (step.replaceTarget ? approve !== undefined : saved === undefined);
   const inspection = { request: step, ends, checkpoint, admission };
   const isContinued =

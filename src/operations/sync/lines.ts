@@ -9,7 +9,7 @@ import { counted } from '../../core/counted.ts';
 import { SOURCE_PASSWORD } from '../../core/password-variables.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 
-/** A log gets a line for each phase, and then one of this many reports: one in 5 s. */
+/** A pipe gets a line for each phase, and every 20th progress report, which is one in 5 s. */
 const reportsPerLine = 20;
 
 const on: EventLines = {

@@ -1,4 +1,4 @@
-/** Plans a sync, and says before the approval what speaks against it. */
+/** Plans a sync, and reports its risks before the approval. */
 
 import { whyNoStream } from '../../client/replication-link.ts';
 import type { Context } from '../../context/context.ts';

@@ -71,7 +71,7 @@ export async function compareLive(
   /** Watches keys for one period. Reports those that stay different, and returns those that change on both sides. */
   const watch = async (suspects: readonly Suspect[]): Promise<Suspect[]> => {
     let left = suspects.map((suspect): Suspect => ({ ...suspect, hasChanged: [] }));
-    // With so many differences the answer is known, and waiting would take hours.
+    // Once the list of differences is full, the comparison has failed. Waiting for each further key would take hours.
     let leftMs = findings.isFull ? 0 : maxLagMs;
     for (let pauseMs = firstPauseMs; left.length > 0 && leftMs > 0; leftMs -= pauseMs, pauseMs *= 2) {
       await delay(clock, Math.min(pauseMs, leftMs));
@@ -105,7 +105,10 @@ export async function compareLive(
   await decide();
 }
 
-/** What has expired by this time is ignored. A clock that is far ahead excuses nothing that clients see on the other side. */
+/**
+ * Keys that have expired by this time are ignored. It is the later clock, but at most the tolerance after the
+ * earlier one, so that a wrong clock cannot hide keys that are missing.
+ */
 function commonTime(one: number | undefined, other: number | undefined): number {
   if (one === undefined || other === undefined) return one ?? other ?? 0;
   return Math.min(Math.max(one, other), Math.min(one, other) + clockToleranceMs);

@@ -19,7 +19,7 @@ export async function withOtherRules(
   const others = [...without(wanted, found), ...without(found, wanted)]
     .map(({ db, source, destination }) => ({ db, source, key: destination }))
     .filter((destination) => scope.has(destination));
-  // A file keeps the rule of a deleted destination. One that is missing is a difference of its own.
+  // Skip rules whose destination the target lacks: it was deleted before the backup, or is reported as a missing key.
   const gone = new Set(others.length === 0 ? [] : await absentFrom(target, others));
   return new Set(
     others.filter((each) => !gone.has(each)).map(({ db, source }) => idOfKey({ db, key: source })),
@@ -40,7 +40,7 @@ export function withOtherSavedRules(
   );
 }
 
-/** A difference of the values comes first. */
+/** Reports different rules only if the values are equal. */
 export function orOtherRules(
   kind: CopyDifference | undefined,
   name: KeyName,

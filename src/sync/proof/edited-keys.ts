@@ -74,7 +74,7 @@ export class EditedKeys {
     if (!this.isEmpty) for (const name of names) this.#keys.delete(idOfKey(name));
   }
 
-  /** No more edits will come, so nothing is put off. */
+  /** Call this after the last edit, so that the remaining fingerprints are taken at once. */
   end(): void {
     this.#isEnding = true;
   }

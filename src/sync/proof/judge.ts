@@ -9,7 +9,7 @@ import { Losses } from './losses.ts';
 import { type Circumstances, verdictOn } from './verdict.ts';
 import { hasEvicted } from './write-counts.ts';
 
-/** What may explain a difference without another writer. */
+/** Causes of a difference other than a write by another client. */
 export interface Excuses {
   /** Slots whose master may have lost writes. */
   readonly older: SlotSet;
@@ -22,7 +22,7 @@ export interface Excuses {
   readonly isReported?: (name: KeyName) => boolean;
 }
 
-/** A question may have to read the whole ledger, so keys are collected for it. */
+/** A lookup may read the whole ledger, so keys are looked up in batches of this size. */
 const maxWaitingBytes = 64_000_000;
 const bytesPerKey = 300;
 

@@ -183,7 +183,7 @@ export class Ledger {
   }
 }
 
-/** Files that cannot be removed only take space. */
+/** Ignores errors: a file that stays only wastes space. */
 export function removeLedger(dir: string | undefined, state: LedgerState | undefined): void {
   if (dir === undefined || state === undefined) return;
   unlessSystemError(() => {

@@ -90,7 +90,10 @@ export class OwnCopies {
     return this.#comparing !== undefined || this.#watch.gaps.size > 0;
   }
 
-  /** Edits of others to an edited key are only found by their reports. */
+  /**
+   * A key that is updated by commands has no fingerprint, so that is allowed only while the target reports other
+   * clients' writes.
+   */
   get allowsEdits(): boolean {
     return this.#watch.refusal === undefined;
   }
@@ -140,7 +143,7 @@ export class OwnCopies {
   async beforeWriting(entries: readonly Entry[]): Promise<Queue[]> {
     const streams = entries.filter(({ object }) => !object || isStream(object));
     if (this.#watch.refusal !== undefined) await this.#judgePresent(entries);
-    // The count from the start of the round is older than the changes that the round copies.
+    // Ask again for uses of consumer groups: the count from the start of the round predates the changes that it copies.
     else if (streams.length > 0 && (await this.#watch.hasGroupUses(streams)))
       await this.#judgePresent(streams);
     await this.#judgeBeforeWrite(entries);
@@ -275,7 +278,7 @@ export class OwnCopies {
     const { target } = this.#ends;
     const shards = await target.survey();
     const open = new Set(shards.flatMap(({ migrating, importing }) => [...migrating, ...importing]));
-    // Decided at once, since a redirection changes the router, but not what is known about moves.
+    // Decide before any request: a redirection would update the router, but not the record of moved slots.
     const reported = new Set<string>();
     for (const [key, master] of this.#usesDatabases ? [] : changed) {
       const slot = keySlot(key);

@@ -74,7 +74,7 @@ export async function refuseSourceLoss(
       (await findEmptied(state, search)) ?? (isDoubted ? await findSourceLoss(mark, search) : undefined),
     );
   }
-  // In the stream of their former master, the keys that MIGRATE has moved look deleted, which explains nothing.
+  // MIGRATE appears as DEL in the stream of the former master, so a deletion there does not explain a missing key.
   if (!states.some((state) => inspected.includes(state)))
     for (const mark of await movedMarks(states.map(markOfFeed), search, states.map(restartOf)))
       found.push(await findSourceLoss(mark, { ...search, isExplained: () => false }));
@@ -126,7 +126,7 @@ export async function movedMarks(
   return moved;
 }
 
-/** The masters that have the slots of `mark` now, unless one is known to have all its writes. */
+/** The present owners of the slots of `mark`; empty if one is known to have all writes up to it. */
 function doubtedHeirs(mark: TargetMark, shards: readonly Shard[]): Shard[] {
   if (shards.some((shard) => hasWrites(shard, mark))) return [];
   return shards.filter(({ slots }) =>

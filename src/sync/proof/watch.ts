@@ -117,7 +117,7 @@ export class Watch {
     }
     if (this.#isClosed) invalidations?.close();
     this.#masters.set(nameOf(shard), { shard, invalidations, ...consumers });
-    // It may have gained slots while nobody listened.
+    // The master may have gained slots before the tracking began.
     const present = (await this.#target.survey().finally(() => this.#addGap(shard))).find(
       ({ id }) => id === shard.id,
     );

@@ -32,7 +32,7 @@ export class Witness {
   constructor(run: EarlierRun, dir: string | undefined, target: DataSet, losses: Losses) {
     const { feeds = [], marks = [], ledger, left, lost = [] } = run.progress ?? {};
     const ofFeeds = feeds.map(markOfFeed);
-    // Nothing shows that a source without a stream has kept its data.
+    // Without a replication stream, there is no evidence that the source has kept its data.
     if (feeds.length === 0 && run.kind === 'other')
       ofFeeds.push({ id: '', offset: 0, runId: '', slots: allSlots });
     [this.sourceMarks, this.#targetMarks] = run.kind === 'opposite' ? [marks, ofFeeds] : [ofFeeds, marks];
