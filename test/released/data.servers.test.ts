@@ -101,3 +101,43 @@ describe('files from commit bbbe43d', () => {
     }
   });
 });
+
+describe('files from commit 12a10d6', () => {
+  it('sync continues with its fingerprints; the profiles, the backup and the plans still work', async () => {
+    const clusters = ['source', 'target'].map((name) => clusterIn(copyOf(`12a10d6/${name}`)));
+    const env = { XDG_CONFIG_HOME: copyOf('12a10d6/config') };
+    const output = async (...words: string[]): Promise<string> => {
+      const { code, stdout, stderr } = await trib(words, { env });
+      expect(code, stderr).toBe(0);
+      return stdout;
+    };
+    try {
+      await Promise.all(clusters.map((cluster) => output('up', '--dir', cluster, '--keep', '--detach')));
+      await output(
+        'sync',
+        '@target',
+        '--from',
+        '@source',
+        '--once',
+        '--yes',
+        '--state-dir',
+        copyOf('12a10d6/sync-state'),
+      );
+      await output('verify', '@target', '--from', join(released, '12a10d6/backup'));
+      const plans = copyOf('12a10d6/plans');
+      for (const plan of readdirSync(plans)) await output('apply', join(plans, plan), '--yes');
+      expect((await output('keys', '@target')).trim().split('\n').sort()).toEqual([
+        'fields',
+        'later',
+        'old:1',
+        'plain',
+      ]);
+      expect(await textAt(ports[1] ?? 0, 'CLUSTER', 'NODES')).toMatch(/myself.* connected 0\b/);
+      expect(
+        (await output('call', '@target', 'config', 'get', 'maxmemory-samples')).match(/^7$/gm),
+      ).toHaveLength(3);
+    } finally {
+      for (const cluster of clusters) await trib(['down', '--dir', cluster]);
+    }
+  });
+});

@@ -15,12 +15,11 @@ describe('the released interface', () => {
   it.each([
     ['every command, alias, flag, option and default', 'manifest-0.1.0.json', 'oclif.manifest.json'],
     ['every export of the package', 'index-0.1.0.txt', 'src/index.ts'],
-    ['the commands of df28756', 'df28756/manifest.json', 'oclif.manifest.json'],
-    ['the exports of df28756', 'df28756/index.txt', 'src/index.ts'],
-    ['trib/testing of df28756', 'df28756/testing-index.txt', 'src/testing/index.ts'],
-    ['the commands of bbbe43d', 'bbbe43d/manifest.json', 'oclif.manifest.json'],
-    ['the exports of bbbe43d', 'bbbe43d/index.txt', 'src/index.ts'],
-    ['trib/testing of bbbe43d', 'bbbe43d/testing-index.txt', 'src/testing/index.ts'],
+    ...['df28756', 'bbbe43d', '12a10d6'].flatMap((commit): [string, string, string][] => [
+      [`the commands of ${commit}`, `${commit}/manifest.json`, 'oclif.manifest.json'],
+      [`the exports of ${commit}`, `${commit}/index.txt`, 'src/index.ts'],
+      [`trib/testing of ${commit}`, `${commit}/testing-index.txt`, 'src/testing/index.ts'],
+    ]),
   ])('is still compatible: %s', async (_, before, after) => {
     expect(await compare(before, after)).toBe('0: No incompatible changes.');
   });
