@@ -1,3 +1,8 @@
+/**
+ * Distinguishes open slots that are being moved from those that an interrupted move left behind. trib jobs report
+ * their slots; for other tools the slots are observed briefly. Changes nothing.
+ */
+
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { type OpenSlots, openSlotsIn } from '../../cluster/open-slots.ts';
@@ -41,8 +46,7 @@ export async function movingSlots(
     const ends = [group.sourceId, group.targetId]
       .flatMap((id) => nodeById(topology, id) ?? [])
       .filter(({ view }) => view);
-    const isMoving =
-      ends.length === 2 && (await keepsMoving({ pool, clock }, ends, group.slots).catch(ifFailed(false)));
+    const isMoving = ends.length === 2 && (await keepsMoving(pool, ends, group.slots).catch(ifFailed(false)));
     return isMoving ? described(group, topology, null) : [];
   });
   return [...found, ...(await Promise.all(watching)).flat()];

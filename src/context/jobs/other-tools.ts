@@ -6,6 +6,7 @@
  */
 
 import { ifFailed } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../../cluster/topology.ts';
@@ -15,7 +16,6 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type ListedClient, parseClients } from '../../protocol/text/client-list.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
-import type { JobContext } from './job.ts';
 
 /** CLIENT LIST counts idle time in whole seconds: after this time an inactive client is idle for at least 1 s. */
 const watchMs = 1100;
@@ -34,7 +34,7 @@ export interface Mover {
  * other slots, otherwise no time. Never throws.
  */
 export async function findMovers(
-  context: JobContext,
+  pool: ClientPool,
   topology: Topology,
   known: SlotSet,
 ): Promise<readonly Mover[]> {
@@ -42,7 +42,7 @@ export async function findMovers(
     answeringMasters(topology).map(async (node) => {
       const open = new SlotSet(openSlotsOf(node).filter((slot) => !known.has(slot)));
       if (open.size === 0) return undefined;
-      return findMover(context, node, open, known.size > 0).catch(ifFailed(undefined));
+      return findMover(pool, node, open, known.size > 0).catch(ifFailed(undefined));
     }),
   );
   return movers.filter((mover) => mover !== undefined);
@@ -50,26 +50,26 @@ export async function findMovers(
 
 /** `besideJobs`: a client that continues with MIGRATE may be a known trib job. */
 async function findMover(
-  context: JobContext,
+  pool: ClientPool,
   node: ClusterNode,
   open: SlotSet,
   besideJobs: boolean,
 ): Promise<Mover | undefined> {
-  const suspects = (await listClients(context, node)).filter(
+  const suspects = (await listClients(pool, node)).filter(
     ({ idleSeconds, command }) => idleSeconds <= 1 && movingCommands.has(command),
   );
   const [first] = suspects;
   if (first === undefined) return undefined;
-  if (await keepsMoving(context, [node], [...open])) return { node, address: first.address };
+  if (await keepsMoving(pool, [node], [...open])) return { node, address: first.address };
   if (besideJobs) return undefined;
-  const busy = (await listClients(context, node)).find(
+  const busy = (await listClients(pool, node)).find(
     ({ id, idleSeconds, command }) =>
       idleSeconds === 0 && command === 'migrate' && suspects.some((suspect) => suspect.id === id),
   );
   return busy === undefined ? undefined : { node, address: busy.address };
 }
 
-async function listClients({ pool }: Pick<JobContext, 'pool'>, node: ClusterNode): Promise<ListedClient[]> {
+async function listClients(pool: ClientPool, node: ClusterNode): Promise<ListedClient[]> {
   return parseClients(String(await pool.at(node).call(['CLIENT', 'LIST'], { repeatable: true })));
 }
 
@@ -78,7 +78,7 @@ async function listClients({ pool }: Pick<JobContext, 'pool'>, node: ClusterNode
  * there is one, gains some. Throws a TribError.
  */
 export async function keepsMoving(
-  { pool, clock }: Pick<JobContext, 'pool' | 'clock'>,
+  pool: ClientPool,
   ends: readonly ClusterNode[],
   slots: readonly number[],
 ): Promise<boolean> {
@@ -93,5 +93,5 @@ export async function keepsMoving(
     const [onSource = 0, onTarget = 1] = now.map(({ keys }, index) => keys - (before[index]?.keys ?? 0));
     return (onSource < 0 && onTarget > 0) || slots.some((slot) => !open.has(slot));
   };
-  return poll(hasMoved, { clock, timeoutMs: watchMs, pauseMs });
+  return poll(hasMoved, { clock: pool.clock, timeoutMs: watchMs, pauseMs });
 }

@@ -1,3 +1,5 @@
+/** Finds the targets of interrupted moves that cannot read the keys which are left to move. Writes nothing. */
+
 import type { NodeClient } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { answeringMasters, holdersOf, type SlotFacts, unreadablePair } from '../../cluster/slot-facts.ts';

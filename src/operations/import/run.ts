@@ -72,11 +72,11 @@ export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, vo
           throw noSuchDatabase(formatAddress(source.address), fromDb);
         yield warning(empty);
       }
-      if (databases.length > 0)
-        await refuseNewerSource(
-          sources.at(source),
-          slotHolders(topology).map((node) => context.pool.at(node)),
-        );
+      await refuseNewerSource(
+        sources.at(source),
+        databases,
+        slotHolders(topology).map((node) => context.pool.at(node)),
+      );
     } finally {
       sources.close();
     }
@@ -115,7 +115,12 @@ async function databasesLackedBy(
   return new Set(lacking.flat());
 }
 
-async function refuseNewerSource(source: NodeClient, masters: readonly NodeClient[]): Promise<void> {
+async function refuseNewerSource(
+  source: NodeClient,
+  databases: readonly DatabaseKeys[],
+  masters: readonly NodeClient[],
+): Promise<void> {
+  if (databases.length === 0) return;
   const reads = await Promise.all(masters.map((master) => readsFormatOf(source, master)));
   const older = masters[reads.indexOf(false)];
   if (older !== undefined) throw await newerSource(source, older);

@@ -64,7 +64,11 @@ describeOnRedis7('trib add-node', (redis7) => {
     expect((await trib(named)).code).toBe(0);
     // All nodes agree at once, without a wait.
     for (const index of [0, 1, 2, 3, 4, 5, 6, 7]) {
-      const lines = String(await live.call(index, 'CLUSTER', 'NODES')).split('\n');
+      let lines: string[] = [];
+      await until(async () => {
+        lines = String(await live.call(index, 'CLUSTER', 'NODES')).split('\n');
+        return !lines[0]?.includes('LOADING');
+      }, 'a new replica to load its copy');
       const masterOf = (id: string): string | undefined =>
         lines.find((line) => line.startsWith(id))?.split(' ')[3];
       expect([masterOf(live.idOf(6)), masterOf(live.idOf(7))]).toEqual([live.idOf(0), live.idOf(1)]);
