@@ -84,7 +84,7 @@ function commandsPage({ commands }) {
   return `${[
     '# Commands',
     '<!-- Generated from the commands by scripts/generate.mjs. -->',
-    `Every command that connects is [tested](../CONTRIBUTING.md#servers) on ${testedServers()} and the bundled node.`,
+    `Every command that connects is [tested](administration.md#compatible-servers) on ${testedServers()} and the bundled node.`,
     '[Command line](command-line.md) says how to name a cluster and its nodes.',
     'A duration takes a unit (`500ms`, `5s`, `2m`, `1h30m`); `MS` and `SECONDS` say what a bare number means.',
     [

@@ -27,7 +27,11 @@ const first = ['USAGE', 'DESCRIPTION'];
 
 const firstSteps = [
   ['trib up --detach', 'Start a cluster on this machine.'],
-  ['trib check', 'Check it; another one: trib check HOST:PORT'],
+  ['trib create HOST:PORT...', 'Create a cluster from your own empty nodes.'],
+  ['trib check HOST:PORT', 'Find problems and the commands that fix them.'],
+  ['trib fix HOST:PORT', 'Repair a cluster.'],
+  ['trib reshard HOST:PORT', 'Move slots: --from NODE --to NODE --slots N'],
+  ['trib rebalance HOST:PORT', 'Distribute the slots evenly.'],
   ['trib COMMAND --help', 'Show the examples and flags of a command.'],
   ['trib help TOPIC', `Topics: ${Object.keys(helpTopics).join(', ')}.`],
 ];
@@ -50,7 +54,6 @@ class FullHelp extends CommandHelp {
 class TribHelp extends Help {
   protected override readonly CommandHelpClass = FullHelp;
 
-  /** The first steps come last, because the end of the list is what stays on the screen. */
   protected override formatCommands(commands: Parameters<Help['formatCommands']>[0]): string {
     const width = Math.max(...commands.map(({ id }) => id.length));
     const groupOf = ({ group }: Record<string, unknown>) =>
@@ -62,7 +65,7 @@ class TribHelp extends Help {
         .map(({ id, summary }) => [id.padEnd(width), summary]);
       return this.#list(title, rows);
     });
-    return [...groups, this.#list('GET STARTED', firstSteps)].join('\n\n');
+    return [this.#list('GET STARTED', firstSteps), ...groups].join('\n\n');
   }
 
   commandHelp(command: Command.Loadable, isFull: boolean): string {

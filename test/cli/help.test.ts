@@ -30,6 +30,11 @@ describe('trib --help', () => {
   });
 });
 
+it('The first screen of the help shows the main job and how to start', async () => {
+  const screen = (await trib(['--help'])).stdout.split('\n').slice(0, 24).join('\n');
+  expect(screen).toMatch(/trib up.*trib create.*trib check.*trib reshard.*COMMAND --help/s);
+});
+
 describe('habits', () => {
   it.each([
     [['-h'], 'GET STARTED'],

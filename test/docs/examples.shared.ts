@@ -4,7 +4,10 @@ import { join, resolve } from 'node:path';
 import { readExamples } from './read-examples.ts';
 
 const docs = resolve(import.meta.dirname, '../../docs');
-export const pages = ['README.md', ...readdirSync(docs).map((name) => join('docs', name))]
+export const pages = [
+  'README.md',
+  ...readdirSync(docs, { recursive: true, encoding: 'utf8' }).map((name) => join('docs', name)),
+]
   .filter((page) => page.endsWith('.md'))
   .map((page) => ({ page, examples: readExamples(page) }))
   .filter(({ examples }) => examples.length > 0);

@@ -34,6 +34,9 @@ export class Player {
       shell.files.set(name, this.#examples.find(({ key }) => key === content)?.text ?? content);
     for (const line of step.before ?? [])
       await (typeof line === 'string' ? this.#succeed(line) : this.#startJob(line));
+    Object.assign(shell.env, step.env);
+    await shell.kill(step.kills ?? []);
+    for (const line of step.afterKills ?? []) await this.#succeed(line);
     if (step.finishesJob) expect(await this.#job?.ended).toMatchObject({ code: 0 });
     for (const [address, other] of Object.entries(step.alias ?? {})) shell.alias(address, other);
     if (step.restarts) shell.keepPortsOnce();
@@ -67,7 +70,8 @@ export class Player {
    */
   async #compareScreen(text: string, output: string, { code = 0, varies = [] }: Step): Promise<void> {
     const { env, dir } = this.#shell;
-    const terminal = await openTerminal({ columns: 200, env });
+    // A reader would answer the question, which the page leaves out.
+    const terminal = await openTerminal({ columns: 200, env: { ...env, REDISCLI_CLUSTER_YES: '1' } });
     try {
       await terminal.run(`cd '${dir}'`);
       const screen = await terminal.run(await this.#shell.translate(text));

@@ -17,6 +17,11 @@ export interface Step {
   readonly files?: Readonly<Record<string, string>>;
   /** Command lines that come first, as a page would have them. All must succeed; jobs go on. */
   readonly before?: readonly (string | Job)[];
+  /** Variables of the environment from now on. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** Servers that crash after `before`, and the command lines that follow. */
+  readonly kills?: readonly string[];
+  readonly afterKills?: readonly string[];
   /** Waits until the latest job has finished with exit code 0. */
   readonly finishesJob?: boolean;
   /** Addresses that stand for the server of another address from now on. */

@@ -1,17 +1,9 @@
 /** The scenes of all pages but docs/commands.md, and the examples that no test can run. */
 import { commandScene } from './command-scene.ts';
-import {
-  addresses,
-  createCluster,
-  fillSlot5,
-  killedReshard,
-  localCluster,
-  reshardSlot5,
-  type Scene,
-} from './scene.ts';
+import { guideScenes, restartBySsh } from './guide-scenes.ts';
+import { addresses, createCluster, fillSlot5, localCluster, reshardSlot5, type Scene } from './scene.ts';
 import { tutorialScene } from './tutorial-scene.ts';
 
-const restartBySsh = `trib restart 10.0.0.1:6379 --exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart redis'`;
 const needsMachines = 'needs other machines; test/operations/restart.test.ts runs a local command';
 const needsCertificates =
   'needs certificates and a password store; test/cli/profiles/commands.servers.test.ts has them';
@@ -21,8 +13,8 @@ const needsHosts = 'needs several hosts; test/operations/membership/placement.se
 /** Examples that are not run, with the reason. An entry that no longer occurs on its page fails the test. */
 export const notRun: readonly (readonly [page: string, example: string, reason: string])[] = [
   ['README.md', 'npm ci && npm pack', 'installs packages, which needs the network'],
-  ['README.md', 'npm install --global ./trib-0.2.0.tgz', 'changes this machine, and needs the network'],
-  ['README.md', 'npm install --save-dev ../trib/trib-0.2.0.tgz', 'needs the network'],
+  ['README.md', 'npm install --global ./trib-0.3.0.tgz', 'changes this machine, and needs the network'],
+  ['README.md', 'npm install --save-dev ../trib/trib-0.3.0.tgz', 'needs the network'],
   [
     'README.md',
     'npm install --global "$(npm pack --silent git+URL)"',
@@ -30,11 +22,6 @@ export const notRun: readonly (readonly [page: string, example: string, reason: 
   ],
   ['README.md', 'npm install --save-dev git+URL', 'npm run test:long -- installs runs it'],
   ['README.md', 'npm ci && npm test', 'needs the network; .ci/run runs it'],
-  [
-    'docs/local-clusters.md',
-    'yaml 1',
-    'is for a CI service; the console examples above it run the same commands',
-  ],
   ['docs/ci.md', 'yaml 1', 'is for GitHub; test/ci/action.servers.test.ts runs the steps of the action'],
   ['docs/ci.md', 'npm ci && npm pack', 'installs packages, which needs the network'],
   [
@@ -50,7 +37,6 @@ export const notRun: readonly (readonly [page: string, example: string, reason: 
     "trib profile add prod 10.0.0.1:6379,10.0.0.2:6379 --tls --cacert ca.crt --user ops --pass-command 'pass show redis'",
     needsCertificates,
   ],
-  ['docs/upgrades.md', restartBySsh, needsMachines],
   ['docs/commands.md', restartBySsh, needsMachines],
   [
     'docs/commands.md',
@@ -96,15 +82,10 @@ export const scenes: Readonly<Record<string, Scene>> = {
 
   'docs/administration.md': {
     steps: {
-      'trib add-node 10.0.0.7:6379 10.0.0.1:6379': { before: [createCluster(threeRemote)] },
+      "trib locate 10.0.0.1:6379 user:42 '{user:42}:cart'": { before: [createCluster(threeRemote)] },
     },
   },
 
-  'docs/settings.md': {
-    steps: {
-      'trib config diff 127.0.0.1:7000': { before: [createCluster(addresses('127.0.0.1', 3, 7000))] },
-    },
-  },
   'docs/moving-slots.md': {
     // The only server here that measures the load of slots.
     engine: 'valkey-9',
@@ -119,64 +100,6 @@ export const scenes: Readonly<Record<string, Scene>> = {
     steps: {
       'trib watch 10.0.0.1:6379': { before: [createCluster(threeRemote), fillSlot5('10.0.0.1:6379')] },
       'trib pace 10.0.0.1:6379': { before: [reshardSlot5('10.0.0.1:6379', '10.0.0.3:6379')] },
-    },
-  },
-
-  'docs/repairing.md': {
-    steps: {
-      'trib check 10.0.0.1:6379': {
-        fresh: threeRemote,
-        before: [
-          createCluster(threeRemote),
-          'for key in k12912 k13505; do redis-cli -u redis://10.0.0.1:6379 set $key x; done',
-          ...[
-            ['10.0.0.2', 'importing', '10.0.0.1'],
-            ['10.0.0.1', 'migrating', '10.0.0.2'],
-          ].map(
-            ([node, state, other]) =>
-              `for slot in 5 6 7; do redis-cli -u redis://${node}:6379 cluster setslot $slot ${state} ` +
-              `$(redis-cli -u redis://${other}:6379 cluster myid); done`,
-          ),
-        ],
-        code: 1,
-      },
-      'trib resume 10.0.0.1:6379': {
-        before: [
-          'trib fix 10.0.0.1:6379 --yes',
-          fillSlot5('10.0.0.2:6379'),
-          killedReshard('10.0.0.2:6379', '10.0.0.1:6379'),
-        ],
-      },
-      'trib fix 10.0.1.1:6379 10.0.1.2:6379 10.0.1.3:6379': {
-        moves: [threeRemote, addresses('10.0.1.', 3, 6379)],
-      },
-    },
-  },
-
-  'docs/backups.md': {
-    steps: {
-      'trib backup 10.0.0.1:6379 backups/today': {
-        before: [createCluster(threeRemote), 'redis-cli -c -u redis://10.0.0.1:6379 set name trib'],
-      },
-      'trib restore /var/lib/redis 10.0.0.1:6379': {
-        before: ['mkdir -p /var/lib/redis', 'cp backups/today/*.rdb /var/lib/redis'],
-      },
-      'trib restore dump.rdb 10.0.0.1:6379': {
-        before: ['cp "$(ls backups/today/*.rdb | head -n 1)" dump.rdb'],
-      },
-    },
-  },
-
-  'docs/migrating.md': {
-    steps: {
-      'trib sync 10.0.1.1:6379 --from 10.0.0.1:6379 --cutover --dry-run': {
-        before: [
-          createCluster(threeRemote),
-          createCluster(addresses('10.0.1.', 3, 6379)),
-          'redis-cli -c -u redis://10.0.0.1:6379 set name trib',
-        ],
-      },
-      'trib sync 10.0.1.1:6379 --from 10.0.0.1:6379': { input: 'yes\n', until: /Following/ },
     },
   },
 
@@ -268,19 +191,6 @@ export const scenes: Readonly<Record<string, Scene>> = {
           until: /Ready to accept connections/,
           stays: true,
         },
-      'redis-server --port 7100 --cluster-enabled yes --dir /var/lib/redis/7100': {
-        before: ['mkdir -p /var/lib/redis/7100'],
-        until: /Ready to accept connections/,
-        stays: true,
-      },
-      'trib replace-node 127.0.0.1:7001 127.0.0.1:7000 127.0.0.1:7100': {
-        fresh: local,
-        before: [createCluster(local)],
-      },
-      'trib add-node 127.0.0.1:7100 127.0.0.1:7001 --replica --master-id 127.0.0.1:7000': {
-        fresh: [...local, '127.0.0.1:7100'],
-        before: [createCluster(local)],
-      },
     },
   },
 
@@ -311,12 +221,7 @@ export const scenes: Readonly<Record<string, Scene>> = {
     },
   },
 
-  'docs/upgrades.md': {
-    steps: {
-      'trib restart 10.0.0.1:6379 --dry-run': { before: [createCluster(remote, 1)] },
-    },
-  },
-
+  ...guideScenes,
   'docs/commands.md': commandScene,
   'docs/tutorial.md': tutorialScene,
 };

@@ -4,7 +4,7 @@
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, watch, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { portsFrom } from '../../src/core/ports.ts';
@@ -53,6 +53,11 @@ export class DocShell {
   /** The --dir of each `trib up`, or "". */
   readonly #clusters = new Set<string>();
   #keepsPorts = false;
+  /** Stands in for a service manager: a new file restart.PORT restarts that server. */
+  readonly #manager = watch(this.dir, (event, name) => {
+    const [, port] = /^restart\.(\d+)$/.exec(name ?? '') ?? [];
+    if (event === 'rename') void this.#servers.get(Number(port))?.restart(0, this.#engine);
+  });
 
   constructor(engine: TestEngine) {
     this.#engine = engine;
@@ -116,10 +121,14 @@ export class DocShell {
     for (const address of addresses) this.#ports.delete(address);
   }
 
+  async kill(addresses: readonly string[]): Promise<void> {
+    await Promise.all(addresses.map((address) => this.#servers.get(this.#ports.get(address) ?? 0)?.kill(0)));
+  }
+
   /** Stops all servers in `from`, and restarts them with their files at new addresses. */
   async restartAt(from: readonly string[], to: readonly string[]): Promise<void> {
     const servers = from.map((address) => this.#servers.get(this.#ports.get(address) ?? 0));
-    await Promise.all(servers.map((server) => server?.kill(0)));
+    await this.kill(from);
     for (const [index, server] of servers.entries()) {
       const [address = ''] = (await server?.restartElsewhere()) ?? [];
       this.#ports.set(to[index] ?? '', Number(address.split(':')[1]));
@@ -170,6 +179,7 @@ export class DocShell {
   }
 
   async close(): Promise<void> {
+    this.#manager.close();
     await Promise.all([...this.#running].map((running) => running.stop('SIGTERM')));
     await Promise.all([...this.#clusters].map((dir) => this.run(`trib down --purge ${dir}`)));
     await Promise.all([...this.#servers.values()].map((server) => server.stop()));

@@ -82,9 +82,11 @@ export async function openTerminal({ columns, rows = 50, env = {} }: TerminalOpt
   const press = async (...keys: string[]): Promise<void> => void (await tmux('send-keys', ...keys));
   const ended = async (): Promise<string> => {
     // One prompt was there before the first command.
-    await until(() => codes().length > started, 'the end of the command').catch(async (error: unknown) => {
-      throw new Error(`${error}\n${await screen()}`);
-    });
+    await until(() => codes().length > started, 'the end of the command', 90_000).catch(
+      async (error: unknown) => {
+        throw new Error(`${error}\n${await screen()}`);
+      },
+    );
     return (await see(/(^|\n)\$$/)).replace(/\n?\$$/, '');
   };
   const start = async (line: string): Promise<void> => {

@@ -1,0 +1,47 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, it } from 'vitest';
+import { notRun } from './scenes.ts';
+
+const root = join(import.meta.dirname, '../..');
+const read = (file: string): string => readFileSync(join(root, file), 'utf8');
+const filesIn = (folder: string): string[] =>
+  readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name));
+const shipped: string[] = ['README.md', 'LICENSE', ...JSON.parse(read('package.json')).files];
+
+function resolves(file: string, anchor?: string): boolean {
+  if (!shipped.includes(file.split('/')[0] ?? '') || !existsSync(join(root, file))) return false;
+  const anchorOf = (title: string) =>
+    title
+      .toLowerCase()
+      .replace(/[^\w -]/g, '')
+      .replaceAll(' ', '-');
+  return (
+    anchor === undefined ||
+    read(file)
+      .match(/(?<=^#+ ).*/gm)
+      ?.map(anchorOf)
+      .includes(anchor) === true
+  );
+}
+
+it('Every link of the manual resolves in the package', () => {
+  const pages = [...shipped, ...filesIn('docs')].filter((file) => file.endsWith('.md'));
+  const broken = pages.flatMap((page) =>
+    [...read(page).matchAll(/\]\((?!http)([^\s)#]*)(?:#([^\s)]+))?\)/g)]
+      .filter(([, file, anchor]) => !resolves(file ? join(dirname(page), file) : page, anchor))
+      .map(([link]) => `${page}: ${link}`),
+  );
+  expect(broken).toEqual([]);
+});
+
+it('Every page that the source names exists', () => {
+  const sources = filesIn('src').filter((file) => file.endsWith('.ts'));
+  const named = sources.flatMap((file) => read(file).match(/\bdocs\/[\w/-]+\.md/g) ?? []);
+  expect(named.filter((page) => !resolves(page))).toEqual([]);
+});
+
+it.each(filesIn('docs/guides'))('%s has at most 1,000 words, and all its examples are run', (page) => {
+  expect(read(page).split(/\s+/).length).toBeLessThanOrEqual(1000);
+  expect(notRun.filter(([listed]) => listed === page)).toEqual([]);
+});
