@@ -30,7 +30,13 @@ import { noteAddress } from './addresses.ts';
 import { ownLineOf } from './cluster-nodes.ts';
 import { migrationQuestions, readMigrations } from './migrations.ts';
 import { failedSecondsIn, loadedPercentIn, notClustered } from './outage.ts';
-import { maskedSettingsOf, settingsQuestion, settingsQuestions, usersOf, usersQuestion } from './settings.ts';
+import {
+  fewerSettingsQuestions,
+  maskedSettingsOf,
+  settingsQuestions,
+  usersOf,
+  usersQuestion,
+} from './settings.ts';
 
 export interface AskOptions {
   /** Also query the settings that should be the same on all nodes. */
@@ -115,7 +121,7 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
   const { address } = client;
   const forMigrations = migrationQuestions(migrationsOf);
   const basics = settings ? questionsWithSettings : questions;
-  const forSettings = options.isRecent ? [settingsQuestion] : settingsQuestions;
+  const forSettings = options.isRecent ? fewerSettingsQuestions : settingsQuestions;
   const asked = [...basics, ...forMigrations, ...(settings ? [...forSettings, usersQuestion] : [])];
   const answers = await askWaiting(client, asked, options);
   const info = parseInfo(answers.slice(2, basics.length).filter(Buffer.isBuffer).join('\n'));

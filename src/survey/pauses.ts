@@ -9,10 +9,11 @@ import type { ClientPool } from '../client/pool.ts';
 import { isUp } from '../cluster/node-state.ts';
 import type { ClusterNode, Pause, Topology } from '../cluster/topology.ts';
 import type { Clock } from '../core/clock.ts';
-import { TribError } from '../core/errors.ts';
+import { messageOf, TribError } from '../core/errors.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
+import { isMaxClients } from '../protocol/text/server-replies.ts';
 
 /** Failovers and slot migrations pause a master for less than this. */
 const briefMs = 1200;
@@ -70,9 +71,13 @@ async function holdsProbe(client: NodeClient, key: string, clock: Clock): Promis
   await client.runId();
   let hasAnswered = false;
   const timer = clock.after(briefMs / 2, async () => {
-    // A failure is no answer, whatever its cause.
-    const [ping] = await Promise.allSettled([client.beside('ping').pipeline([['PING']])]);
-    hasAnswered = ping.status === 'fulfilled';
+    // A request would fall back to the held connection. A refusal at maxclients is an answer too.
+    const pinging = client
+      .beside('ping')
+      .connect(briefMs)
+      .then((connection) => connection.send([['PING']], briefMs));
+    const [ping] = await Promise.allSettled([pinging]);
+    hasAnswered = ping.status === 'fulfilled' || isMaxClients(messageOf(ping.reason));
   });
   try {
     const [reply] = await client.pipeline([['PFCOUNT', key]], { timeoutMs: briefMs });

@@ -16,9 +16,15 @@ const plainNames: readonly string[] = [...comparedSettings, ...writeSettings, ..
 /** All passwords seen; the index is the number. */
 const secrets: string[] = [];
 
-export const settingsQuestions: readonly Command[] = configGets([...plainNames, ...secretSettings]);
+const names = [...plainNames, ...secretSettings];
+/** A server disconnects a client that has not logged in and sends more than ten words, instead of replying NOAUTH. */
+const namesAtOnce = 8;
+
+export const settingsQuestions: readonly Command[] = configGets(names);
 /** The same for Redis 7.0 and newer. */
-export const settingsQuestion: Command = ['CONFIG', 'GET', ...plainNames, ...secretSettings];
+export const fewerSettingsQuestions: readonly Command[] = names.flatMap((_, at) =>
+  at % namesAtOnce === 0 ? [['CONFIG', 'GET', ...names.slice(at, at + namesAtOnce)]] : [],
+);
 
 /** Like `settingsOf`. A password can be any bytes, which only latin1 keeps apart. */
 export function maskedSettingsOf(replies: readonly Reply[]): ReadonlyMap<string, string> | undefined {

@@ -47,7 +47,7 @@ export async function slowdownNotes({ plan, flows }: Facts, { pool, clock }: Con
   const [percent, time] = [Math.round(shareOn(slowest) * 100), roughly(workMs(slowest) / shareOn(slowest))];
   return [
     note(
-      `${slowest.name} is busy, so trib will take only ${percent}% of its time. Expect about ${time}, or more with large keys or distant nodes. A higher --max-load is faster.`,
+      `${slowest.name} is busy, so trib will take only ${percent}% of its time. Expect about ${time}, or more with large keys, distant nodes or an overloaded host. A higher --max-load is faster.`,
     ),
   ];
 }

@@ -47,7 +47,10 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   // Slots can be judged only when each shard has its master, and the nodes reach each other.
   if (recovering.length > 0) return { ...planOf(topology, [], request), steps: recovering };
   const picture = new Picture(topology, facts);
-  const returns = request.rollBack === true ? rollBackSteps(topology, request.leave) : [];
+  const returns = rollBackSteps(
+    topology,
+    request.rollBack === true ? request.leave : slotsToReturn(picture, request.leave).complement(),
+  );
   if (returns.length > 0) return planOf(topology, returns, request);
   const doubtful = slotsInDoubt(topology);
   const strays = slotsWithStrays(topology, facts);
@@ -68,6 +71,19 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   const steps = [...cancels, ...onReplicas, ...stepsFor([...verdicts, ...early], emptied)];
   // The last change may not have propagated yet, above all to replicas, which accept no notification.
   return planOf(topology, steps, request, doubtful.size + cancels.length + onReplicas.length > 0);
+}
+
+/** Moves that cannot be finished, and whose targets have keys. Merely closing these slots would hide those keys from clients. */
+function slotsToReturn(picture: Picture, leave: SlotSet | undefined): SlotSet {
+  const stuck = picture.masters.flatMap((owner) =>
+    owner.migrating.filter(({ slot, nodeId }) => {
+      const target = picture.masterNow(nodeId);
+      return (
+        target !== undefined && picture.cannotMove(slot, owner, target) && picture.keysOn(slot, target) > 0
+      );
+    }),
+  );
+  return new SlotSet(stuck.map(({ slot }) => slot).filter((slot) => !leave?.has(slot)));
 }
 
 function planOf(topology: Topology, steps: readonly Step[], { options }: FixRequest, waits = true): Plan {

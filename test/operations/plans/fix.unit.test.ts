@@ -229,8 +229,7 @@ describe('Unreachable masters', () => {
       'clear the importing state of slots 5 on N2',
     ]);
     expect(words(open, { ...factsOf('5: 1x3 2x1'), unreadable })).toEqual([
-      'clear the migrating state of slots 5 on N1',
-      'move misplaced keys of slots 5 from N2 to their owner N1',
+      'return the keys of slots 5 from N2 to N1; these slots are not served meanwhile',
     ]);
     // Nothing has to be read.
     expect(words(open, { ...factsOf(), unreadable })).toContain('move slots 5 from N1 to N2');
