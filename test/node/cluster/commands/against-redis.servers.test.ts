@@ -53,7 +53,9 @@ class Pair {
     let normal = text;
     for (const [place, id] of this.ids.entries()) normal = normal.replaceAll(id, `<id${place}>`);
     for (const [place, { port, busPort }] of this.cluster.members.entries()) {
-      normal = normal.replaceAll(String(busPort), `<bus${place}>`).replaceAll(String(port), `<port${place}>`);
+      // A timestamp can contain the digits of a port.
+      const whole = (number: number) => new RegExp(`(?<!\\d)${number}(?!\\d)`, 'g');
+      normal = normal.replace(whole(busPort), `<bus${place}>`).replace(whole(port), `<port${place}>`);
     }
     normal = normal
       .replace(/(\$2\r\nid\r\n):\d+/, '$1:<client>')
