@@ -9,7 +9,7 @@
 import type { Peer } from '../../client/peer.ts';
 import { answeringNodes, type Topology } from '../../cluster/topology.ts';
 import type { TribError } from '../../core/errors.ts';
-import { poll } from '../../core/poll.ts';
+import { type Attempt, poll } from '../../core/poll.ts';
 import { normalSelection } from '../../core/selection.ts';
 import { nameOfRef, type Plan } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
@@ -65,15 +65,18 @@ export class Claim {
     const [first] = this.#connections.nodes;
     if (first === undefined) return true;
     const { clock, jobId } = this.#context;
-    const [rival] = await poll(() => this.#rivals(), {
+    // A busy node delays the result, but the others have answered at once: only the time of asking counts.
+    const look = async ({ elapsedMs }: Attempt) => ({ askedAtMs: elapsedMs, rivals: await this.#rivals() });
+    const { rivals } = await poll(look, {
       clock,
       timeoutMs: precedenceMs,
+      triesAfterTimeout: true,
       pauseMs,
-      until: (rivals, { elapsedMs }) =>
-        rivals.length === 0 ||
-        rivals.some((other) => other.jobId < jobId && (!other.isSilent || elapsedMs >= lingerMs)),
+      until: ({ askedAtMs, rivals: found }) =>
+        found.length === 0 ||
+        found.some((other) => other.jobId < jobId && (!other.isSilent || askedAtMs >= lingerMs)),
     });
-    if (rival !== undefined) throw rival.refusal;
+    if (rivals[0] !== undefined) throw rivals[0].refusal;
     if (this.#isListed) return true;
     const listeners = await this.#connections.ask(first, ['PUBSUB', 'NUMSUB', jobsChannel]);
     return Array.isArray(listeners) && Number(listeners[1]) > 0;

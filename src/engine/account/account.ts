@@ -21,7 +21,7 @@ import { keyLines } from '../../transfer/keys-differ.ts';
 import { type Facts, type Flow, isWritten } from '../preflight/facts.ts';
 import { mayEvict } from '../preflight/room.ts';
 import type { Tally } from '../tally.ts';
-import { batchesAtRisk, doubtAbout, findMissing } from './in-flight.ts';
+import { batchesAtRisk, doubtAbout, doubtAfterStop, findMissing } from './in-flight.ts';
 import { examineKeys } from './observe.ts';
 import { type Counts, Recount } from './recount.ts';
 import { areContinuous, callsBetween } from './removals.ts';
@@ -142,7 +142,18 @@ async function lossesOfFailures(
     );
   else if (tally.isComplete && counts.found === null && failures.some(({ isGone }) => isGone))
     losses.push(unverified(failed, facts));
-  return { losses, missing, ...(losses.length === 0 && doubtAbout(batches, failed)) };
+  if (losses.length > 0) return { losses, missing };
+  const mayStillFail = failures.length === 0 && tally.failure !== undefined && flows.some(isMove);
+  const doubts = mayStillFail
+    ? await Promise.all(guards.all.map((guard) => doubtAfterStop(guard, recount.pool.clock)))
+    : [doubtAbout(batches, failed)];
+  const doubt = doubts.find(Boolean);
+  return { losses, missing, ...(doubt !== undefined && { doubt }) };
+}
+
+/** True if the source keeps no copy of what it has sent. */
+function isMove({ step }: Flow): boolean {
+  return step.kind !== 'restore-files' && !(step.kind === 'import-keys' && step.copy);
 }
 
 async function findEvictions(
@@ -225,11 +236,9 @@ function sentElsewhere(sent: number): TribError {
 }
 
 function remedyFor(flows: readonly Flow[]): string {
-  return flows.every(
-    ({ step }) => step.kind === 'restore-files' || (step.kind === 'import-keys' && step.copy),
-  )
-    ? 'Run the command again to copy them.'
-    : 'A backup, or the files of a failed node, may have them. Copy those files before you start that node again.';
+  return flows.some(isMove)
+    ? 'A backup, or the files of a failed node, may have them. Copy those files before you start that node again.'
+    : 'Run the command again to copy them.';
 }
 
 function unverified(failed: string, { plan }: Facts): TribError {

@@ -3,12 +3,17 @@ import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import type { KeyBatch, TargetGuard } from '../../context/guards/target-guard.ts';
+import type { Clock } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
-import type { Account } from '../../plan/reports.ts';
+import { poll } from '../../core/poll.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { keyName } from '../../steps/import-keys/migrator.ts';
 import { routerOf } from '../../survey/key-router.ts';
+
+/** A healthy replica confirms the last batch within this time. */
+const catchUpMs = 500;
 
 /**
  * The batches that the successor of the guard's master may lack. `former` and `masters`: INFO of that master, if it
@@ -54,12 +59,25 @@ export async function findMissing(
 }
 
 /** The warning for batches whose keys all exist: a client may have created a lost key again, without its old contents. */
-export function doubtAbout(batches: readonly KeyBatch[], failed: string): Pick<Account, 'doubt'> {
-  const names = [...new Set(keysIn(batches).map(keyName))];
-  if (names.length === 0) return {};
-  return {
-    doubt: `trib cannot tell whether keys were lost: no replica had confirmed ${counted(names.length, 'key')} in flight when ${failed} failed. trib found none missing, but a client may have created one anew, without its earlier contents. Check, for example: ${names.slice(0, 3).join(', ')}`,
+export function doubtAbout(batches: readonly KeyBatch[], failed: string): string | undefined {
+  const names = namesIn(batches);
+  if (names.length === 0) return undefined;
+  return `trib cannot tell whether keys were lost: no replica had confirmed ${counted(names.length, 'key')} in flight when ${failed} failed. trib found none missing, but a client may have created one anew, without its earlier contents. Check, for example: ${names.slice(0, 3).join(', ')}`;
+}
+
+/** The warning for keys that a stopped move leaves on a master alone. Nothing looks for them if it fails afterwards. */
+export async function doubtAfterStop(guard: TargetGuard, clock: Clock): Promise<string | undefined> {
+  const unconfirmed = async (): Promise<string[]> => {
+    await guard.check().catch(ifFailed(undefined));
+    return namesIn(guard.inFlight.batches);
   };
+  const names = await poll(unconfirmed, { clock, timeoutMs: catchUpMs, until: ({ length }) => length === 0 });
+  if (names.length === 0) return undefined;
+  return `trib cannot tell whether keys will be lost: no replica of ${formatAddress(guard.address)} has confirmed ${counted(names.length, 'key')} of the move. They are lost if it fails over first, as in a partition. Check, for example: ${names.slice(0, 3).join(', ')}`;
+}
+
+function namesIn(batches: readonly KeyBatch[]): string[] {
+  return [...new Set(keysIn(batches).map(keyName))];
 }
 
 function keysIn(batches: readonly KeyBatch[]): { database: number; key: Buffer }[] {

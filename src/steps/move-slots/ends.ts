@@ -57,6 +57,8 @@ export interface Stages {
   readonly toClose: readonly number[];
   /** Slots to move that are open on one node only, or towards a former end. */
   readonly halfOpen: readonly number[];
+  /** Those of them for which the source redirects no client to the target. */
+  readonly hidden: readonly number[];
   /**
    * Slots to move that the target imports without seeing the source as their owner. Gossip does not change importing
    * slots.
@@ -253,7 +255,8 @@ function stagesOf({ source, target, slots }: MoveSlots, formers: ReadonlySet<str
     (slot) => migrating.get(slot) !== target.id || importing.get(slot) !== source.id,
   );
   const seenElsewhere = toMove.filter((slot) => importing.has(slot) && !seenAtSource.has(slot));
-  return { toMove, toClose, halfOpen, seenElsewhere, hasOpen: toClose.length + open.length > 0 };
+  const hidden = open.filter((slot) => !migrating.has(slot));
+  return { toMove, toClose, halfOpen, hidden, seenElsewhere, hasOpen: toClose.length + open.length > 0 };
 }
 
 /** Throws a TribError ("unsafe") if the target cannot take keys. The preflight lets empty slots pass, and an end may have failed over since. */

@@ -5,12 +5,13 @@
 
 import { ConnectionLost } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
-import type { TribEvent } from '../../context/events.ts';
+import { type TribEvent, warning } from '../../context/events.ts';
 import { KeysDropped } from '../../context/guards/stops.ts';
 import { TribError } from '../../core/errors.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
-import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
 import { sendAll, setSlots } from '../../transfer/slot-commands.ts';
@@ -121,6 +122,7 @@ async function moveBetween(step: MoveSlots, unreported: SlotSet, context: StepCo
       await sendAll(ends.target, setSlots(stages.seenElsewhere, 'NODE', step.source.id));
     // A failover drops open states. Setting them again makes keys on the target reachable.
     if (stages.halfOpen.length > 0) await openSlots(ends, stages.halfOpen, []);
+    if (step.formerIds !== undefined) await warnOfHiddenKeys(ends, stages.hidden, context);
     for (const end of [ends.source, ends.target]) await context.crashes.before(end);
     if (dialect !== undefined) return await moveAtomically(dialect, ends, stages.toMove, context);
     ({ cleared } = await beginClearing(ends, step, context));
@@ -130,6 +132,19 @@ async function moveBetween(step: MoveSlots, unreported: SlotSet, context: StepCo
     await outcomeIgnored(cleared);
     closeEnds(ends);
   }
+}
+
+/** The successor of a source has served these slots without the keys that had moved. */
+async function warnOfHiddenKeys(
+  { source, target }: Ends,
+  slots: readonly number[],
+  { emit }: StepContext,
+): Promise<void> {
+  const counts = await countKeys(target, slots);
+  const hidden = slots.filter((_, index) => counts[index] !== 0);
+  if (hidden.length === 0) return;
+  const message = `Since its failover, ${formatAddress(source.address)} has served slots ${formatRanges(rangesOf(hidden), ',')} without the keys that had moved. If a client has deleted such a key meanwhile, it is back.`;
+  emit(warning(message));
 }
 
 /** Starts removing stale bits on the target. This runs beside the move, unless the decoy slot itself is moved. */

@@ -92,11 +92,15 @@ export class Application {
     for (const write of writes) write.isSafe &&= write.timeMs >= sinceMs && write.node === last.node;
   }
 
-  /** A key that is deleted on the successor of a source returns if the target has it already. */
+  /** A key that is deleted on the successor of a source returns with the value that the target has already. */
   excuseDeletions(slots: readonly number[], shard: readonly Node[], sinceMs: number): void {
-    for (const write of slots.flatMap(keysOf).flatMap((key) => this.#writes.get(key) ?? []))
-      if (write.value === null && write.timeMs >= sinceMs && shard.includes(write.node as Node))
-        write.isSafe = false;
+    for (const key of slots.flatMap(keysOf)) {
+      const writes = this.#writes
+        .get(key)
+        ?.filter(({ timeMs, node }) => timeMs >= sinceMs && shard.includes(node as Node));
+      const last = writes?.findLastIndex(({ value }) => value === null) ?? -1;
+      for (const write of writes?.slice(0, last + 1) ?? []) write.isSafe = false;
+    }
   }
 
   /** For slots of which trib has reported a loss. */

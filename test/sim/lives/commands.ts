@@ -37,9 +37,12 @@ function usedSlotsOf(cluster: Cluster, master: Node): number[] {
   return usedSlots.filter((slot) => cluster.ownersOf(slot).includes(master));
 }
 
-function whyNotMember(cluster: Cluster, node: Node): string | undefined {
-  const { members } = cluster;
-  const isKnown = members.includes(node) && cluster.knowersOf(node.id).length === members.length;
+/** A node that trib has called unreachable learns of the new one later. */
+function whyNotMember(cluster: Cluster, node: Node, output = ''): string | undefined {
+  const knowers = cluster.knowersOf(node.id);
+  const knows = (member: Node) =>
+    knowers.includes(member) || output.includes(`${member.address} is unreachable`);
+  const isKnown = knowers.includes(node) && cluster.members.every(knows);
   return unless(isKnown, `not all nodes know ${node.address}`);
 }
 
@@ -125,7 +128,12 @@ const drain: Choice = ({ world, cluster, seed }) => {
 
 const addMaster: Choice = ({ world, cluster, seed }) => {
   const node = some(world, cluster.spares);
-  return node && { args: ['add-node', node.address, seed], whyNotDone: () => whyNotMember(cluster, node) };
+  return (
+    node && {
+      args: ['add-node', node.address, seed],
+      whyNotDone: (_, output) => whyNotMember(cluster, node, output),
+    }
+  );
 };
 
 const addReplica: Choice = ({ world, cluster, seed }) => {
@@ -136,7 +144,7 @@ const addReplica: Choice = ({ world, cluster, seed }) => {
       whyNotDone: (hadFailover, output) => {
         const told = /follows (\S+) instead/.exec(output)?.[1] ?? master.address;
         const follows = hadFailover || cluster.masterOf(node).address === told;
-        return whyNotMember(cluster, node) ?? unless(follows, `the node is no replica of ${told}`);
+        return whyNotMember(cluster, node, output) ?? unless(follows, `the node is no replica of ${told}`);
       },
     }
   );

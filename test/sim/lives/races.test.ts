@@ -5,6 +5,7 @@ import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import type { InProcessNode } from '../../../src/testing/in-process/node.ts';
 import type { TestNode } from '../../../src/testing/index.ts';
 import * as testing from '../../../src/testing/index.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { expectDone } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -70,6 +71,32 @@ it('A move does not vouch for a lost key that a client has created anew', async 
   const { code, text } = await runUnder(move, /\nMIGRATE\r/, () => freeze(target, 6000));
   expect([code, await successor.call('GET', 'b')]).toEqual([0, '!']);
   expect(text).toMatch(/cannot tell whether keys were lost.* 1 key in flight.*: b$/m);
+});
+
+it('A move that stops names the keys that no replica of its target has', async () => {
+  await using live = await startCluster(6, { engine, replicas: 1, version: 'valkey-8.1' });
+  await live.call(0, 'SET', 'b', 'value');
+  const replica = live.nodes[await replicaOf(live, 1)] as TestNode;
+  const move = ['reshard', live.seed, '--range', '3300-3301', '--to', live.idOf(1)];
+  const { code, text } = await runUnder(move, /\nMIGRATE\r/, () => freeze(replica, 12_000));
+  expect([code, text]).toEqual([1, expect.stringMatching(/no replica of \S+ has confirmed 1 key .*: b$/m)]);
+});
+
+it('A move warns that the successor of its source has served a slot without the keys that had moved', async () => {
+  const { source, move } = await start();
+  const { code, text } = await runUnder(move, /\nMIGRATE\r.*\nCOUNTKEYSINSLOT\r/s, () => source.kill());
+  expect([code, text]).toEqual([
+    0,
+    expect.stringContaining('served slots 3300 without the keys that had moved'),
+  ]);
+});
+
+it('A move is not refused for a run that ended while a busy master delayed its look for others', async () => {
+  const { source, target, move } = await start();
+  const ended = await RawConnection.open(target.port);
+  await ended.call('CLIENT', 'SETNAME', `trib:reshard:${'0'.repeat(16)}`);
+  const strike = () => Promise.all([freeze(source, 1200), sleep(100).then(() => ended.close())]);
+  expect((await runUnder(move, /\nSETNAME\r.*\nLIST\r/s, strike)).code).toBe(0);
 });
 
 it('A source keeps its slots while the replica of the target has not heard of them', async () => {
