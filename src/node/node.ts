@@ -303,8 +303,8 @@ class Node implements RunningNode {
     parts.dispatch.holds.close();
     parts.dispatch.keyWaiters.close();
     parts.sentinel?.close();
-    await parts.cluster?.close();
-    const portsClosed = parts.listener.close();
+    // Clients must be gone before anything is awaited: a write that is acknowledged now would not be saved.
+    const portsClosed = Promise.all([parts.cluster?.close(), parts.listener.close()]);
     parts.migration.close();
     parts.scripts.close();
     parts.replication.close();

@@ -99,6 +99,16 @@ it('A move is not refused for a run that ended while a busy master delayed its l
   expect((await runUnder(move, /\nSETNAME\r.*\nLIST\r/s, strike)).code).toBe(0);
 });
 
+it('A node executes no write after kill() has saved its keys', async () => {
+  const { source } = await start();
+  const { databases } = (source as InProcessNode).parts;
+  const client = await RawConnection.open(source.port);
+  const { network } = currentWorld() as World;
+  onTestFinished(network.watch((_, packet) => packet.includes('too late') && void source.kill()));
+  await expect(client.call('SET', '{b}2', 'too late')).rejects.toThrow();
+  expect(databases[0]?.countInSlot(3300)).toBe(1);
+});
+
 it('A source keeps its slots while the replica of the target has not heard of them', async () => {
   await using cluster = await testing.startCluster({ replicas: 1, version: 'redis-7.0' });
   const [source, target] = cluster.masters as [TestNode, TestNode];
