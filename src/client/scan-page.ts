@@ -3,13 +3,15 @@ import { BULK } from '../protocol/resp/write-request.ts';
 import type { Command, Reply } from './command.ts';
 
 const CR = 13;
+const LF = 10;
+const BACKSLASH = 92;
 const ZERO = 48;
 const head = /^\*2\r\n\$\d+\r\n(\d+)\r\n\*(\d+)\r\n/;
 const maxHeadBytes = 64;
 /** V8 does not copy a longer part of a string, so a name that is kept would keep its whole page in memory. */
 const longestCopied = 12;
 
-/** As the first command of a request, it may get its names in one Buffer, which only `namesIn` can read. */
+/** As the first command of a request, it may get its names in one Buffer, which only this file can read. */
 export function packedScan(command: Command): Command {
   return Object.assign([...command], { isPacked: true });
 }
@@ -42,4 +44,40 @@ export function namesIn(list: Reply | undefined): string[] {
     at = end + 3;
   }
   return names;
+}
+
+/** Names with a line feed after each. */
+export interface Lines {
+  readonly text: string;
+  readonly length: number;
+}
+
+/** The wanted names, if the reply is packed and none has to be escaped. Several times as fast as joining `namesIn`. */
+export function plainLinesIn(
+  list: Reply | undefined,
+  isWanted: (name: string) => boolean,
+): Lines | undefined {
+  if (!Buffer.isBuffer(list)) return undefined;
+  const [text, lines] = [list.latin1Slice(), Buffer.allocUnsafe(list.length)];
+  let [size, count] = [0, 0];
+  for (let at = 1; at < list.length; ) {
+    let length = 0;
+    while (list[at] !== CR) length = length * 10 + (list[at++] as number) - ZERO;
+    const [start, end] = [at + 2, at + 2 + length];
+    at = end + 3;
+    if (!isWanted(text.slice(start, end))) continue;
+    for (let from = start; from < end; from++) {
+      const byte = list[from] as number;
+      if (!isPlainByte(byte)) return undefined;
+      lines[size++] = byte;
+    }
+    lines[size++] = LF;
+    count++;
+  }
+  return { text: lines.latin1Slice(0, size), length: count };
+}
+
+/** Printable ASCII other than the backslash. */
+export function isPlainByte(byte: number): boolean {
+  return byte >= 0x20 && byte <= 0x7e && byte !== BACKSLASH;
 }

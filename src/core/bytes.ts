@@ -15,7 +15,11 @@ export class EndOfInputError extends BytesError {
   readonly missingBytes: number;
 
   constructor(wantedBytes: number, offset: number, leftBytes: number) {
+    // Most chunks of a stream end with one, and a stack trace is slow.
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
     super(`${wantedBytes} bytes wanted at ${offset}, ${leftBytes} left`);
+    Error.stackTraceLimit = stackTraceLimit;
     this.missingBytes = wantedBytes - leftBytes;
   }
 }

@@ -27,6 +27,8 @@ import type { KeyReplay } from './replay.ts';
 const minKeys = 1000;
 const shardsAtOnce = 6;
 const silenceMs = 20_000;
+/** The ledger is saved before each batch, which takes many calls to the disk. */
+const leastBatchBytes = 256 * 1024;
 /** What a key of a snapshot costs a host. trib cannot measure that: it sends no request for it. */
 const cost = { keyMs: 0.005, bytesPerMs: 200_000 };
 
@@ -100,15 +102,20 @@ async function* keysOf(node: Peer, { source, context }: Snapshotting): AsyncGene
   try {
     snapshot = await readSnapshot(client, { clock, silenceMs, signal });
     source.onRead(positionIn(await client.info('replication', {})));
-    let heldBytes = 0;
+    const keys: RdbKey[] = [];
+    let [heldBytes, batchBytes] = [0, 0];
     for await (const piece of snapshot.pieces) {
-      const keys: RdbKey[] = [];
+      const { length } = keys;
       for (const item of scanner.feed(piece)) if (item.kind === 'key') keys.push(item.key);
-      heldBytes = keys.length > 0 ? 0 : heldBytes + piece.length;
+      heldBytes = keys.length > length ? 0 : heldBytes + piece.length;
       if (heldBytes > maxDumpBytes) throw new RdbError('it has a very large key');
-      yield keys;
+      batchBytes += piece.length;
+      if (batchBytes < leastBatchBytes) continue;
+      batchBytes = 0;
+      yield keys.splice(0);
     }
     scanner.end();
+    yield keys;
   } catch (error) {
     if (!(error instanceof TribError || error instanceof RdbError)) throw error;
     const reason = messageOf(error).replace(/\.$/, '');

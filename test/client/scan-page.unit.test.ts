@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { encodeCommands } from '../../src/client/command.ts';
-import { namesIn, readPackedScan } from '../../src/client/scan-page.ts';
+import { namesIn, plainLinesIn, readPackedScan } from '../../src/client/scan-page.ts';
 
 it('A reply to SCAN is packed only if it is complete, and keeps every byte of its names', () => {
   const name = fc.oneof(
@@ -17,4 +17,11 @@ it('A reply to SCAN is packed only if it is complete, and keeps every byte of it
       expect(readPackedScan(bytes.subarray(0, cut % bytes.length))).toBeUndefined();
     }),
   );
+});
+
+it('Names become lines only if none of the wanted ones has to be escaped', () => {
+  const linesOf = (...names: string[]) =>
+    plainLinesIn(encodeCommands([names]).subarray(4), (name) => !name.startsWith('-'));
+  expect(linesOf('a b', '', '-\r\n', '~'.repeat(12))).toEqual({ text: 'a b\n\n~~~~~~~~~~~~\n', length: 3 });
+  for (const odd of ['\n', '\\', '\x7f', 'é']) expect(linesOf('a', `b${odd}`)).toBeUndefined();
 });

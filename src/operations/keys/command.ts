@@ -59,6 +59,10 @@ export class Keys extends TribCommand {
       maxLoadPercent,
     };
     const listsNames = !count && !byPrefix && biggest === undefined;
-    await showKeys(keys({ ...session.connection, ...request }), listsNames, session);
+    await showKeys(
+      (printLines) => keys({ ...session.connection, ...request, printLines }),
+      listsNames,
+      session,
+    );
   }
 }

@@ -1,15 +1,13 @@
 /** Converts the names of keys for JSON and for lines of text. Both forms tell the exact bytes. Pure. */
 import { isUtf8 } from 'node:buffer';
+import { isPlainByte } from '../../client/scan-page.ts';
 import { escapeKeyFully } from '../../core/escape.ts';
 import type { ListedKey } from '../../plan/key-reports.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 
-/** Printable ASCII without a backslash. For short names, a loop is faster than a regular expression. */
+/** For short names, a loop is faster than a regular expression. */
 function isPlain(name: string): boolean {
-  for (let at = 0; at < name.length; at++) {
-    const code = name.charCodeAt(at);
-    if (code < 0x20 || code > 0x7e || code === 0x5c) return false;
-  }
+  for (let at = 0; at < name.length; at++) if (!isPlainByte(name.charCodeAt(at))) return false;
   return true;
 }
 

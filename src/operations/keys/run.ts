@@ -32,6 +32,8 @@ export interface KeysOptions extends SeededOptions, ChosenKeys {
   /** A prefix has `depth` parts that end at `separator`; by default one, and ":". */
   readonly separator?: string | undefined;
   readonly depth?: number | undefined;
+  /** @internal Gets names that need no escaping, a line each. Their "keys-listed" event is empty. */
+  readonly printLines?: ((text: string) => void) | undefined;
 }
 
 type Result = Omit<KeyReport, 'mayRepeat'>;
@@ -67,11 +69,16 @@ function refuseWrongReport({ biggest = 1, depth = 1, separator }: KeysOptions): 
       throw new TribError('usage', `${name} takes a whole number from 1, not ${value}.`);
 }
 
-async function* list(scan: KeyScan, options: KeysOptions): AsyncGenerator<TribEvent, Result> {
+async function* list(
+  scan: KeyScan,
+  { count: onlyCounts, printLines }: KeysOptions,
+): AsyncGenerator<TribEvent, Result> {
   let count = 0;
-  for await (const names of scan.names()) {
+  for await (const names of scan.names(onlyCounts === true || printLines !== undefined)) {
     count += names.length;
-    if (names.length > 0 && !options.count) yield { type: 'keys-listed', keys: names.map(listedKey) };
+    if (names.length === 0 || onlyCounts) continue;
+    if ('text' in names) printLines?.(names.text);
+    yield { type: 'keys-listed', keys: 'text' in names ? [] : names.map(listedKey) };
   }
   return { count };
 }

@@ -9,12 +9,13 @@ import { escapedName } from './names.ts';
 
 type Events = AsyncIterable<TribEvent>;
 
-export function showKeys(given: Events, listsNames: boolean, session: Session): Promise<void> {
-  const events = whileRead(given);
-  if (session.mode === 'events') return showEvents(events, session);
-  return session.mode === 'json'
-    ? showJson(events, listsNames, session)
-    : showText(events, listsNames, session);
+/** Starts the operation. */
+type List = (printLines?: (text: string) => void) => Events;
+
+export function showKeys(list: List, listsNames: boolean, session: Session): Promise<void> {
+  if (session.mode === 'human') return showText(list, listsNames, session);
+  const events = whileRead(list());
+  return session.mode === 'json' ? showJson(events, listsNames, session) : showEvents(events, session);
 }
 
 async function* whileRead(events: Events): Events {
@@ -52,7 +53,7 @@ async function showJson(events: Events, listsNames: boolean, session: Session): 
   });
 }
 
-async function showText(events: Events, listsNames: boolean, session: Session): Promise<void> {
+async function showText(list: List, listsNames: boolean, session: Session): Promise<void> {
   const line = session.isTerminal && !session.isQuiet ? await progressLine(session) : undefined;
   const said = new Set<string>();
   const say = (mark: Mark, text: string): void => {
@@ -61,14 +62,15 @@ async function showText(events: Events, listsNames: boolean, session: Session): 
     if (!said.has(text)) session.writeError(`${marked(mark, text, session)}\n`);
     said.add(text);
   };
-  const print = (lines: readonly string[]): void => {
+  const write = (text: string): void => {
     line?.clear();
-    session.writeData(`${lines.join('\n')}\n`);
+    session.writeData(text);
   };
+  const print = (lines: readonly string[]): void => write(`${lines.join('\n')}\n`);
   try {
-    for await (const event of events) {
+    for await (const event of whileRead(list(write))) {
       line?.show(event);
-      if (event.type === 'keys-listed') print(event.keys.map(nameLine));
+      if (event.type === 'keys-listed' && event.keys.length > 0) print(event.keys.map(nameLine));
       if (event.type === 'note') say(event.severity, event.message);
       if (event.type === 'retrying') say('warning', `${event.reason} (trying again)`);
       if (event.type === 'keys-counted' && !listsNames)

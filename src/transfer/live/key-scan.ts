@@ -1,6 +1,7 @@
 /** Finds the keys that pass a filter, on several masters at once and through failovers, and reports the progress. */
 
 import { NoSuchDatabase } from '../../client/login.ts';
+import { type Lines, plainLinesIn } from '../../client/scan-page.ts';
 import type { Context } from '../../context/context.ts';
 import { keyProgress } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
@@ -9,7 +10,7 @@ import type { KeyFilter } from '../../core/key-filter.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { KeyName } from '../write/entries.ts';
 import type { Answer, DataSet } from './data-set.ts';
-import { KeyLister } from './list-keys.ts';
+import { KeyLister, namesOf, type Page } from './list-keys.ts';
 import type { KeyCommand } from './pipelines.ts';
 import { accepted } from './read-keys.ts';
 import { retryOn } from './retry-unavailable.ts';
@@ -58,14 +59,18 @@ export class KeyScan {
 
   /** Yields what `read` returns for each batch of keys. It is repeated after a failure, and so must only read. */
   batches<T>(read: (names: KeyName[]) => T | Promise<T>): AsyncGenerator<T, void> {
-    return interleave(this.#listers.map((lister) => this.#batchesOf(lister, read)));
+    return this.#pages(async (page) => read(await this.#lasting(namesOf(page))));
   }
 
-  /** Like `batches`, for callers that send nothing for each key. */
-  names(): AsyncGenerator<KeyName[], void> {
-    const throttle = this.#filter.noTtl ? undefined : this.#context.pace?.throttle;
+  /** Like `batches`, for callers that send nothing for each key. `takesLines`: plain names of database 0 may come as text. */
+  names(takesLines: boolean): AsyncGenerator<KeyName[] | Lines, void> {
+    if (this.#filter.noTtl) return this.batches((names) => names);
+    const throttle = this.#context.pace?.throttle;
     for (const lister of this.#listers) lister.isIdle = (master) => throttle?.trafficOn([master]) === 'none';
-    return this.batches((names) => names);
+    return this.#pages(
+      async (page) =>
+        (takesLines && page.db === 0 && plainLinesIn(page.list, page.isWanted)) || namesOf(page),
+    );
   }
 
   /** Those of the keys whose type and time to live pass the filter now. */
@@ -74,17 +79,18 @@ export class KeyScan {
     return this.#lasting(type === undefined ? names : await this.#withReply(names, ['TYPE'], type));
   }
 
-  async *#batchesOf<T>(
-    lister: KeyLister,
-    read: (names: KeyName[]) => T | Promise<T>,
-  ): AsyncGenerator<T, void> {
+  #pages<T>(read: (page: Page) => Promise<T>): AsyncGenerator<T, void> {
+    return interleave(this.#listers.map((lister) => this.#pagesOf(lister, read)));
+  }
+
+  async *#pagesOf<T>(lister: KeyLister, read: (page: Page) => Promise<T>): AsyncGenerator<T, void> {
     const { pace, signal } = this.#context;
     for (;;) {
       await pace?.untilContinued(signal);
-      const names = await retryOn([this.#data], this.#context, () => lister.next());
-      if (names === undefined) return;
+      const page = await retryOn([this.#data], this.#context, () => lister.nextPage());
+      if (page === undefined) return;
       this.#report();
-      yield await retryOn([this.#data], this.#context, async () => read(await this.#lasting(names)));
+      yield await retryOn([this.#data], this.#context, () => read(page));
     }
   }
 

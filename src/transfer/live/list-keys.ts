@@ -2,7 +2,7 @@
  * Lists the keys of a data set with SCAN. A key that exists all the time is listed at least once, because slots that
  * moved or failed over meanwhile are scanned again.
  */
-import { isTemporary, NotNow, ReplyError, refusal } from '../../client/command.ts';
+import { isTemporary, NotNow, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { namesIn, packedScan } from '../../client/scan-page.ts';
 import type { KeyFilter } from '../../core/key-filter.ts';
@@ -27,6 +27,19 @@ interface Scan {
   readonly db: number;
   readonly slots: SlotSet;
   cursor: string;
+}
+
+/** The names in one reply to SCAN, still to be filtered. */
+export interface Page {
+  readonly db: number;
+  readonly list: Reply | undefined;
+  readonly isWanted: (key: string) => boolean;
+}
+
+export function namesOf({ db, list, isWanted }: Page): KeyName[] {
+  return namesIn(list)
+    .filter(isWanted)
+    .map((key) => ({ db, key }));
 }
 
 export class KeyLister {
@@ -62,6 +75,11 @@ export class KeyLister {
 
   /** Some keys, possibly none; undefined at the end. Throws a TribError, after which it can be called again. */
   async next(): Promise<KeyName[] | undefined> {
+    const page = await this.nextPage();
+    return page && namesOf(page);
+  }
+
+  async nextPage(): Promise<Page | undefined> {
     if (this.#slots.size === 0) return undefined;
     const [scan] = this.#scans;
     const nowMs = this.#data.pool.clock.monotonicMs();
@@ -72,12 +90,12 @@ export class KeyLister {
     }
     if (scan === undefined) {
       this.#planPass();
-      return [];
+      return { db: 0, list: [], isWanted: () => false };
     }
     try {
-      const keys = await this.#advance(scan);
+      const page = await this.#advance(scan);
       if (scan.cursor === '0') this.#scans.shift();
-      return keys;
+      return page;
     } catch (error) {
       if (isTemporary(error)) this.#failed.addAll((this.#scans.shift() as Scan).slots);
       throw error;
@@ -108,8 +126,8 @@ export class KeyLister {
     ];
   }
 
-  async #advance(scan: Scan): Promise<KeyName[]> {
-    const { shard, db } = scan;
+  async #advance(scan: Scan): Promise<Page> {
+    const { shard, db, slots } = scan;
     const client = this.#data.pool.at(shard).in(this.#data.swap(db));
     const scanCount = this.scanned >= firstKeys && this.isIdle(client) ? idleCount : usualCount;
     const match = this.#scope.scanPattern;
@@ -129,12 +147,6 @@ export class KeyLister {
       throw new NotNow(`${formatAddress(shard.address)} has restarted or failed over.`);
     scan.cursor = String(reply[0]);
     this.scanned += scanCount;
-    return this.#wanted(namesIn(reply[1]), scan);
-  }
-
-  #wanted(keys: readonly string[], { db, slots }: Scan): KeyName[] {
-    const names: KeyName[] = [];
-    for (const key of keys) if (slots.has(keySlot(key)) && this.#scope.hasKey(key)) names.push({ db, key });
-    return names;
+    return { db, list: reply[1], isWanted: (key) => slots.has(keySlot(key)) && this.#scope.hasKey(key) };
   }
 }
