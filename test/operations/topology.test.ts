@@ -30,3 +30,12 @@ it('removes the replica of a master before that becomes a replica, so that only 
   for (const text of await textsOf(live, 'CONFIG', 'GET', 'cluster-replica-no-failover'))
     expect(text).toMatch(/no$/);
 });
+
+it('shows the shares that the masters get with the slots of pruned nodes', async () => {
+  await using live = await startCluster(4, { engine: 'bundled' });
+  const file = await fileOf(live, 'three.yaml', 'nodes: [{ address: n1, weight: 2 }, n2, n3]');
+  const shares = async (...flags: string[]) =>
+    (await expectDone('apply', file, '--dry-run', ...flags)).match(/(?<=its weight requires )\d+/g);
+  expect(await shares()).toEqual(['6144', '3072', '3072']);
+  expect(await shares('--prune')).toEqual(['8192']);
+});

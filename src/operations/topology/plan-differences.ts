@@ -12,9 +12,9 @@ import { type Found, type Roster, rosterOf, wantedMasterOf } from './plan-roster
 /** Tolerated deviation from a master's share, in percent: the default threshold of rebalance. */
 export const layoutThresholdPercent = 2;
 
-/** Throws a TribError ("usage") if the numbers of the layout cannot be met. */
-export function compareLayout(layout: Layout, found: Found): Comparison {
-  const roster = rosterOf(layout, found, false);
+/** `prune`: the shares include the slots of extra nodes. Throws a TribError ("usage") like `rosterOf`. */
+export function compareLayout(layout: Layout, found: Found, prune = false): Comparison {
+  const roster = rosterOf(layout, found, prune);
   const { cluster } = found;
   const differences: Difference[] = layout.nodes.flatMap((node) =>
     cluster === undefined || !isMember(node, roster, cluster)

@@ -99,7 +99,7 @@ export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEve
       return;
     }
     const { cluster } = found;
-    yield* compare(layout, found);
+    yield* compare(layout, found, prune);
     const plan = planApplyLayout({ ...found, cluster }, { layout, prune, options: moveOptions });
     const finished = yield* runPlan(plan, cluster, context);
     if (finished.outcome === 'done' && plan.steps.length > 0) {
@@ -111,9 +111,9 @@ export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEve
   });
 }
 
-async function* compare(layout: Layout, found: Found): AsyncGenerator<TribEvent, Comparison> {
+async function* compare(layout: Layout, found: Found, prune = false): AsyncGenerator<TribEvent, Comparison> {
   yield { type: 'surveyed', topology: found.cluster ?? apart(found) };
-  const comparison = compareLayout(layout, found);
+  const comparison = compareLayout(layout, found, prune);
   yield { type: 'compared', ...comparison };
   return comparison;
 }
