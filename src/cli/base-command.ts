@@ -2,6 +2,8 @@
 
 import { Command } from '@oclif/core/command';
 import type { Input } from '@oclif/core/interfaces';
+import type { TribEvent } from '../context/events.ts';
+import type { OperationOptions } from '../context/options.ts';
 import type { Sides } from './advised-access.ts';
 import {
   accessOf,
@@ -16,6 +18,7 @@ import type { FlagsOf } from './flags.ts';
 import type { HelpGroup } from './help.ts';
 import { outputFlags } from './output-flags.ts';
 import { failureOf, reportFailure } from './report-error.ts';
+import type { Setup } from './runner.ts';
 import { clusterOf, type NamedCluster, noCluster } from './seeds.ts';
 import { modeOfWords, processSession, type Session, writeCluster } from './session.ts';
 import { asksForHelp, translateUsageError } from './usage-error.ts';
@@ -98,5 +101,17 @@ export abstract class TribCommand extends BareCommand {
   /** Opens the session of a command that only reads, and whose arguments all name its cluster. */
   protected async readingSession(flags: SessionFlags, words: readonly string[]): Promise<Session> {
     return this.session(flags, await clusterOf(words, { onlyReads: true }));
+  }
+
+  /** Runs an operation with a Runner, whose options complete those in `own`. */
+  protected async operate<Options extends OperationOptions>(
+    session: Session,
+    setup: Setup,
+    operation: (options: Options) => AsyncIterable<TribEvent>,
+    own: NoInfer<Omit<Options, 'seeds'>>,
+  ): Promise<void> {
+    const { Runner } = await import('./runner.ts');
+    const runner = new Runner(session, setup);
+    await runner.run(operation({ ...runner.options, ...own } as OperationOptions as Options));
   }
 }

@@ -1,10 +1,12 @@
 /** Offers the nodes of a cluster in a list, on a terminal. */
+
 import { type ClusterNode, inOrder, nameOfId, nameOfNode, type Topology } from '../cluster/topology.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { shortId } from '../core/short-id.ts';
 import { Asker, type Choice } from './ask.ts';
 import type { Session } from './session.ts';
+import { onlyWord } from './words.ts';
 
 export function nodeChoices(topology: Topology, fits: (node: ClusterNode) => boolean): Choice[] {
   return inOrder(topology)
@@ -22,13 +24,29 @@ export function nodeChoices(topology: Topology, fits: (node: ClusterNode) => boo
     });
 }
 
-/** Returns the ID. Throws a TribError ("usage") with the text `none` if there is no choice. */
-export function chooseNode(
+/** An argument that names one node. */
+export interface NodeArgument {
+  /** The error without the argument, where the command cannot ask. */
+  readonly missing: string;
+  readonly usage: string;
+  readonly question: string;
+  /** Which nodes are offered; by default all. */
+  readonly fits?: (node: ClusterNode) => boolean;
+  /** The error if no node fits. */
+  readonly none: string;
+}
+
+/** Checks the arguments at once. The result returns the given node, or asks for one. Both throw a TribError ("usage"). */
+export function nodeIn(
+  words: readonly string[],
   session: Session,
-  question: string,
-  choices: readonly Choice[],
-  none: string,
-): Promise<string> {
-  if (choices.length === 0) throw new TribError('usage', none);
-  return new Asker(session).one(question, choices);
+  { missing, usage, question, fits = () => true, none }: NodeArgument,
+): (topology: Topology) => Promise<string> {
+  const given = words.length === 0 && session.canAsk ? undefined : onlyWord(words, missing, usage);
+  return async (topology) => {
+    if (given !== undefined) return given;
+    const choices = nodeChoices(topology, fits);
+    if (choices.length === 0) throw new TribError('usage', none);
+    return new Asker(session).one(question, choices);
+  };
 }

@@ -1,4 +1,5 @@
 /** Turns flags, addresses, profiles and the environment into the settings with which a command connects to nodes. */
+
 import { boolean, string } from '@oclif/core/flags';
 import type { SeededOptions } from '../context/options.ts';
 import { TribError } from '../core/errors.ts';
@@ -6,7 +7,7 @@ import { SOURCE_PASSWORD } from '../core/password-variables.ts';
 import { type Credentials, type Endpoint, formatAddress } from '../protocol/text/addresses.ts';
 import type { Side, Sides } from './advised-access.ts';
 import { passwordOf, sourcePasswordOf } from './environment.ts';
-import { type FlagsOf, seconds } from './flags.ts';
+import { type FlagsOf, inGroup, seconds } from './flags.ts';
 import { proxyOf } from './proxy-flags.ts';
 import type { NamedCluster } from './seeds.ts';
 import { type Settings, settingsIn } from './settings.ts';
@@ -16,24 +17,19 @@ import { tlsFlags, tlsOf } from './tls-flags.ts';
 /** Longest setTimeout delay. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
-export const passwordFlags = {
+export const passwordFlags = inGroup('GLOBAL', {
   pass: string({
     char: 'a',
     summary: 'Password for the nodes; safer in REDISCLI_AUTH or VALKEYCLI_AUTH.',
-    helpGroup: 'GLOBAL',
     helpValue: 'PASSWORD',
   }),
   'pass-command': string({
     summary: 'Shell command that prints the password; run again if a login is refused.',
-    helpGroup: 'GLOBAL',
     helpValue: 'COMMAND',
   }),
-  user: string({ summary: 'ACL user for the nodes.', helpGroup: 'GLOBAL', helpValue: 'NAME' }),
-  askpass: boolean({
-    summary: 'Prompt for the password; from a pipe, read it from the first line.',
-    helpGroup: 'GLOBAL',
-  }),
-};
+  user: string({ summary: 'ACL user for the nodes.', helpValue: 'NAME' }),
+  askpass: boolean({ summary: 'Prompt for the password; from a pipe, read it from the first line.' }),
+});
 
 export const connectionFlags = {
   ...passwordFlags,

@@ -70,6 +70,17 @@ function durationMs(flag: string, input: string, bareUnit: 'ms' | 's', minMs: nu
   throw new TribError('usage', `--${flag} takes a duration ${bounds}, not "${input}".`);
 }
 
+/** Lists the flags under one heading of the help. */
+export function inGroup<Flags extends Record<string, object>>(helpGroup: string, flags: Flags): Flags {
+  const entries = Object.entries(flags).map(([name, flag]) => [name, { ...flag, helpGroup }]);
+  return Object.fromEntries(entries);
+}
+
+/** A flag that accepts a risk. */
+export function riskFlag(summary: string) {
+  return boolean({ summary, helpGroup: 'SAFETY' });
+}
+
 /** For every command that changes a cluster. */
 export const changeFlags = {
   yes: boolean({ char: 'y', summary: 'Skip confirmation.' }),
@@ -100,10 +111,7 @@ export const planFlags = {
 
 /** For commands that give a node keys or make it a master. */
 export const evictionFlags = {
-  'allow-eviction': boolean({
-    summary: 'Proceed although a node will evict keys or exceed its maxmemory.',
-    helpGroup: 'SAFETY',
-  }),
+  'allow-eviction': riskFlag('Proceed although a node will evict keys or exceed its maxmemory.'),
 };
 
 /** For commands that read or write many keys. */
@@ -123,18 +131,14 @@ export const guardFlags = {
     min: 1,
     max: 86_400_000,
   }),
-  'ignore-lagging-replicas': boolean({
-    summary: 'Do not wait for the replicas of a target; if it fails, the keys that they lack are lost.',
-    helpGroup: 'SAFETY',
-  }),
+  'ignore-lagging-replicas': riskFlag(
+    'Do not wait for the replicas of a target; if it fails, the keys that they lack are lost.',
+  ),
 };
 
 /** For commands that promote, reset or join nodes, assign slots, or carry time series. */
 export const dataLossFlags = {
-  'allow-data-loss': boolean({
-    summary: 'Proceed although the plan discards data that no remaining node would have.',
-    helpGroup: 'SAFETY',
-  }),
+  'allow-data-loss': riskFlag('Proceed although the plan discards data that no remaining node would have.'),
 };
 
 export const copySetupFlags = {
@@ -146,17 +150,11 @@ export const copySetupFlags = {
 
 /** For commands that can make a new node a master. */
 export const downtimeFlags = {
-  'allow-downtime': boolean({
-    summary: 'Proceed although a new master lacks a user with which clients are logged in.',
-    helpGroup: 'SAFETY',
-  }),
+  'allow-downtime': riskFlag('Proceed although a new master lacks a user with which clients are logged in.'),
 };
 
 export const skipFlags = {
-  'skip-unreachable': boolean({
-    summary: 'Change the other nodes if some are down or refuse the login.',
-    helpGroup: 'SAFETY',
-  }),
+  'skip-unreachable': riskFlag('Change the other nodes if some are down or refuse the login.'),
 };
 
 /** For commands that start-up scripts run while the nodes are starting. */

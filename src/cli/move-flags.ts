@@ -3,28 +3,32 @@
 import { boolean, option } from '@oclif/core/flags';
 import { TribError } from '../core/errors.ts';
 import { bigKeysPolicies, defaultMoveOptions, engines, type MoveOptions } from '../plan/plan.ts';
-import { type FlagsOf, milliseconds, wholeNumber } from './flags.ts';
+import { type FlagsOf, inGroup, milliseconds, wholeNumber } from './flags.ts';
 
 export type MoveFlags = FlagsOf<typeof moveFlags>;
 
-export const moveFlags = {
+export const rateFlag = wholeNumber({
+  summary: 'Maximum number of keys per second.',
+  helpValue: 'KEYS',
+  min: 1,
+  max: 100_000_000,
+});
+
+export const moveFlags = inGroup('MOVING', {
   timeout: milliseconds({
     summary: 'Timeout of MIGRATE.',
-    helpGroup: 'MOVING',
     min: 1,
     max: 2_147_483_647,
     default: defaultMoveOptions.timeoutMs,
   }),
   pipeline: wholeNumber({
     summary: 'Number of keys in one MIGRATE; by default as many as --max-pause allows.',
-    helpGroup: 'MOVING',
     helpValue: 'N',
     min: 1,
     max: 100_000,
   }),
   'max-pause': milliseconds({
     summary: 'Limit on the time of one batch of keys; clients can wait two or three times as long.',
-    helpGroup: 'MOVING',
     min: 1,
     max: 60_000,
     default: defaultMoveOptions.maxPauseMs,
@@ -32,29 +36,18 @@ export const moveFlags = {
   'big-keys': option({
     summary:
       'Keys too big for --max-pause: move each alone, skip them (their slots stay open), or refuse to start.',
-    helpGroup: 'MOVING',
     options: bigKeysPolicies,
     default: defaultMoveOptions.bigKeys,
   })(),
-  rate: wholeNumber({
-    summary: 'Maximum number of keys per second.',
-    helpGroup: 'MOVING',
-    helpValue: 'KEYS',
-    min: 1,
-    max: 100_000_000,
-  }),
+  rate: rateFlag,
   engine: option({
     summary:
       'atomic: the servers migrate whole slots (Valkey 9, Redis 8.4). migrate: trib moves keys with MIGRATE. auto: atomic if all masters support it.',
-    helpGroup: 'MOVING',
     options: engines,
     default: defaultMoveOptions.engine,
   })(),
-  replace: boolean({
-    summary: 'Overwrite conflicting keys on the target.',
-    helpGroup: 'MOVING',
-  }),
-};
+  replace: boolean({ summary: 'Overwrite conflicting keys on the target.' }),
+});
 
 /** Throws a TribError ("usage") for conflicting flags. */
 export function moveOptionsOf(flags: MoveFlags): MoveOptions {

@@ -31,7 +31,7 @@ import type { Output, View } from './views/output.ts';
 import { accountNotes, preflightNotes } from './views/safety-notes.ts';
 import { viewFor } from './views/view.ts';
 
-interface Setup {
+export interface Setup {
   readonly output: Output;
   readonly flags?: ChangeFlags;
   /** Asked before the first change; ends with a question mark. Without it the plan is approved. */

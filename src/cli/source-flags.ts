@@ -3,48 +3,32 @@
 import { boolean, string } from '@oclif/core/flags';
 import { SOURCE_PASSWORD } from '../core/password-variables.ts';
 import type { FlagsOf } from './flags.ts';
+import { inGroup } from './flags.ts';
 
 export type SourceFlags = Partial<FlagsOf<typeof sourceFlags & typeof sourceTlsFlags>>;
 
-export const sourceFlags = {
-  'from-user': string({
-    summary: 'ACL user for the source.',
-    helpGroup: 'SOURCE',
-    helpValue: 'NAME',
-  }),
+export const sourceFlags = inGroup('SOURCE', {
+  'from-user': string({ summary: 'ACL user for the source.', helpValue: 'NAME' }),
   'from-pass': string({
     summary: `Password for the source; safer in ${SOURCE_PASSWORD}.`,
-    helpGroup: 'SOURCE',
     helpValue: 'PASSWORD',
   }),
   'from-pass-command': string({
     summary: 'Shell command that prints the password of the source.',
-    helpGroup: 'SOURCE',
     helpValue: 'COMMAND',
   }),
-  'from-askpass': boolean({ summary: 'Prompt for the password of the source.', helpGroup: 'SOURCE' }),
+  'from-askpass': boolean({ summary: 'Prompt for the password of the source.' }),
   'from-proxy': string({
     summary: 'SOCKS5 proxy for the source; --proxy does not apply to it.',
-    helpGroup: 'SOURCE',
     helpValue: 'URL',
   }),
-};
+});
 
-const helpGroup = 'SOURCE';
-
-export const sourceTlsFlags = {
-  'from-tls': boolean({ summary: 'Connect to the source with TLS, as a rediss:// address does.', helpGroup }),
-  'from-cacert': string({
-    summary: 'CA certificate to verify the source with.',
-    helpGroup,
-    helpValue: 'FILE',
-  }),
-  'from-cert': string({ summary: 'Client certificate for the source.', helpGroup, helpValue: 'FILE' }),
-  'from-key': string({ summary: 'Private key of that certificate.', helpGroup, helpValue: 'FILE' }),
-  'from-sni': string({
-    summary: 'Server name to request from the source (SNI).',
-    helpGroup,
-    helpValue: 'NAME',
-  }),
-  'from-insecure': boolean({ summary: 'Accept any certificate of the source.', helpGroup }),
-};
+export const sourceTlsFlags = inGroup('SOURCE', {
+  'from-tls': boolean({ summary: 'Connect to the source with TLS, as a rediss:// address does.' }),
+  'from-cacert': string({ summary: 'CA certificate to verify the source with.', helpValue: 'FILE' }),
+  'from-cert': string({ summary: 'Client certificate for the source.', helpValue: 'FILE' }),
+  'from-key': string({ summary: 'Private key of that certificate.', helpValue: 'FILE' }),
+  'from-sni': string({ summary: 'Server name to request from the source (SNI).', helpValue: 'NAME' }),
+  'from-insecure': boolean({ summary: 'Accept any certificate of the source.' }),
+});

@@ -20,10 +20,10 @@ export function refuseMore(words: readonly string[], usage: string): void {
   if (words.length > 0) throw wrongWords(`${counted(words.length, 'argument')} too many.`, usage);
 }
 
-/** Throws a TribError ("usage") if one of the `flags` of another action is given. */
-export function refuseFlagsOf(action: string, flags: object, given: ReadonlySet<string>): void {
-  const name = Object.keys(flags).find((one) => given.has(one));
-  if (name !== undefined) throw new TribError('usage', `--${name} only works with trib ${action}.`);
+/** Throws a TribError ("usage") if one of these flags is given. `subject`: what they work with. */
+export function refuseFlags(names: readonly string[], given: ReadonlySet<string>, subject: string): void {
+  const name = names.find((one) => given.has(one));
+  if (name !== undefined) throw new TribError('usage', `--${name} only works with ${subject}.`);
 }
 
 export function wrongWords(message: string, usage: string): TribError {

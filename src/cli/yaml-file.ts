@@ -72,6 +72,16 @@ export class YamlFile {
     return new TribError('usage', `${this.#name}, line ${this.#lines.linePos(at).line}: ${what}.`, { hint });
   }
 
+  /** Adds the line to the TribError of a parser. */
+  parsedAt<Result>(at: number, parse: () => Result, hint?: string): Result {
+    try {
+      return parse();
+    } catch (error) {
+      if (!(error instanceof TribError)) throw error;
+      throw this.wrong(at, error.message.replace(/\.$/, ''), hint ?? error.hint);
+    }
+  }
+
   /** Accepts quoted numbers, which spreadsheets and templates produce. */
   number(field: Field): unknown {
     const value = this.scalar(field);

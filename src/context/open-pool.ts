@@ -23,3 +23,12 @@ export function openPool(
     clock,
   );
 }
+
+/** For work that needs connections, but no events. */
+export async function withPool<T>(
+  options: OperationOptions,
+  work: (pool: ClientPool) => Promise<T>,
+): Promise<T> {
+  const pool = openPool(options);
+  return work(pool).finally(() => pool.close());
+}

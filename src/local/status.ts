@@ -2,7 +2,7 @@
 import type { Finding } from '../cluster/finding.ts';
 import { findProblems, hasErrors } from '../cluster/health.ts';
 import type { Topology } from '../cluster/topology.ts';
-import { openPool } from '../context/open-pool.ts';
+import { withPool } from '../context/open-pool.ts';
 import { TribError } from '../core/errors.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
 import type { GroupFinding } from '../sentinel/finding.ts';
@@ -48,8 +48,7 @@ export async function status(dir: string, given: Credentials | undefined): Promi
   if (running.length === 0) return unchecked;
   const credentials = cluster.password === undefined ? given : credentialsFor(dir, cluster.password, given);
   const tls = cluster.tls && readTls(tlsFilesOf(dir, cluster.tls)).settings;
-  const pool = openPool({ credentials, tls });
-  try {
+  return withPool({ credentials, tls }, async (pool) => {
     if (cluster.masterName === undefined) {
       const topology = await survey(pool, running.slice(0, 1).map(addressOf));
       const findings = findProblems(topology);
@@ -64,7 +63,5 @@ export async function status(dir: string, given: Credentials | undefined): Promi
       checkedGroup: { group, findings },
       ok: ended.length === 0 && !hasErrors(findings),
     };
-  } finally {
-    pool.close();
-  }
+  });
 }

@@ -1,7 +1,6 @@
 /** Parses the file of profiles (docs/command-line.md). Errors name the line, and never repeat a password. */
 import { join, resolve } from 'node:path';
 import { parseDuration } from '../../core/duration.ts';
-import { messageOf, TribError } from '../../core/errors.ts';
 import { type Endpoint, parseEndpoints } from '../../protocol/text/addresses.ts';
 import { homeFolder } from '../home-folders.ts';
 import { proxyOf } from '../proxy-flags.ts';
@@ -88,7 +87,7 @@ function addressesAt(file: YamlFile, field: Field): Endpoint[] {
   return (file.yaml.isSeq(list) ? list.items : [list]).flatMap((value) => {
     const at = file.startOf(value, field.at);
     const text = file.text({ ...field, at, value });
-    return atLine(file, at, () => parseEndpoints([text]));
+    return file.parsedAt(at, () => parseEndpoints([text]));
   });
 }
 
@@ -105,7 +104,7 @@ function settingAt(
     throw file.wrong(field.at, `"${name}" must be true or false`);
   }
   const text = file.text(field);
-  if (name === 'proxy') atLine(file, field.at, () => proxyOf('"proxy"', text));
+  if (name === 'proxy') file.parsedAt(field.at, () => proxyOf('"proxy"', text));
   if (kind === 'text') return text;
   if (kind === 'path') return resolve(folder, withHome(text));
   const ms = parseDuration(text, 's');
@@ -117,13 +116,4 @@ function settingAt(
 /** Expands ~ as a shell does. */
 export function withHome(path: string): string {
   return /^~(?:[/\\]|$)/.test(path) ? join(homeFolder() ?? '~', path.slice(1)) : path;
-}
-
-function atLine<Result>(file: YamlFile, at: number, parse: () => Result): Result {
-  try {
-    return parse();
-  } catch (error) {
-    if (!(error instanceof TribError)) throw error;
-    throw file.wrong(at, messageOf(error).replace(/\.$/, ''), error.hint);
-  }
 }

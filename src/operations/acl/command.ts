@@ -3,9 +3,8 @@ import { string as argument } from '@oclif/core/args';
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { planFlags, skipFlags } from '../../cli/flags.ts';
-import { Runner } from '../../cli/runner.ts';
 import { clusterOf } from '../../cli/seeds.ts';
-import { refuseFlagsOf, wrongWords } from '../../cli/words.ts';
+import { refuseFlags, wrongWords } from '../../cli/words.ts';
 import { diffOutput, output } from './lines.ts';
 import { aclDiff, aclSync } from './run.ts';
 
@@ -32,22 +31,22 @@ export class AclCommand extends TribCommand {
   static override flags = { ...syncFlags, yes: planFlags.yes };
 
   override async run(): Promise<void> {
-    const {
-      flags,
-      words: [action, ...words],
-      given,
-    } = await this.read(AclCommand);
+    const { flags, words, given } = await this.read(AclCommand);
+    const [action, ...addresses] = words;
     if (action === undefined) throw wrongWords('Missing the action: diff or sync.', AclCommand.usage);
     if (action === 'diff') {
-      refuseFlagsOf('acl sync', syncFlags, given);
-      const runner = new Runner(await this.readingSession(flags, words), { output: diffOutput });
-      return runner.run(aclDiff(runner.options));
+      refuseFlags(Object.keys(syncFlags), given, 'trib acl sync');
+      return this.operate(await this.readingSession(flags, addresses), { output: diffOutput }, aclDiff, {});
     }
     const { from, prune, rewrite, 'skip-unreachable': skipUnreachable } = flags;
     if (!from) throw wrongWords('Missing --from NODE, the node whose users are right.', AclCommand.usage);
-    const cluster = await clusterOf(words, { nodes: [from] });
+    const session = await this.session(flags, await clusterOf(addresses, { nodes: [from] }));
     const question = 'Do you want to change these users?';
-    const runner = new Runner(await this.session(flags, cluster), { output, flags, question });
-    await runner.run(aclSync({ ...runner.options, from, prune, rewrite, skipUnreachable }));
+    await this.operate(session, { output, flags, question }, aclSync, {
+      from,
+      prune,
+      rewrite,
+      skipUnreachable,
+    });
   }
 }

@@ -3,7 +3,6 @@
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, copySetupFlags, planFlags, waitForNodesFlags } from '../../cli/flags.ts';
-import { Runner } from '../../cli/runner.ts';
 import { impliedCluster, isProfileName, type NamedCluster, takeCluster } from '../../cli/seeds.ts';
 import { writeHeadline } from '../../cli/session.ts';
 import { refuseMore, wrongWords } from '../../cli/words.ts';
@@ -51,19 +50,15 @@ export class AddNode extends TribCommand {
     const [seed = newNode] = cluster.seeds;
     writeHeadline(session, `Adding node ${formatAddress(newNode)} to cluster ${formatAddress(seed)}`);
     // Asks for no approval, as redis-cli: existing data is not touched.
-    const runner = new Runner(session, { output, flags });
-    await runner.run(
-      addNode({
-        ...runner.options,
-        newNode,
-        ifNotExists: flags['if-not-exists'],
-        request: (topology) => {
-          // Scripts get redis-cli's message about uncovered slots.
-          if (session.isTerminal) refuseLoneNode(topology);
-          return { as: flags.replica ? 'replica' : 'master', masterId: flags['master-id'] };
-        },
-      }),
-    );
+    await this.operate(session, { output, flags }, addNode, {
+      newNode,
+      ifNotExists: flags['if-not-exists'],
+      request: (topology) => {
+        // Scripts get redis-cli's message about uncovered slots.
+        if (session.isTerminal) refuseLoneNode(topology);
+        return { as: flags.replica ? 'replica' : 'master', masterId: flags['master-id'] };
+      },
+    });
   }
 }
 

@@ -8,7 +8,6 @@ import {
   copySetupFlags,
   dataLossFlags,
   downtimeFlags,
-  type FlagsOf,
   guardFlags,
   planFlags,
   waitForNodesFlags,
@@ -22,7 +21,7 @@ import { Runner } from '../../cli/runner.ts';
 import { clusterOfFile, type NamedCluster, parseCluster } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
-import type { Layout } from '../../cluster/layout.ts';
+import { refuseFlags } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -38,6 +37,9 @@ import { output } from '../topology/lines.ts';
 import { applyLayout } from '../topology/run.ts';
 import { outputOf, withSlotsLeft } from './lines.ts';
 import { apply } from './run.ts';
+
+const planOnlyFlags = Object.keys({ ...sourceFlags, ...restartFlags });
+const topologyFlags = ['prune', 'plan', 'allow-few-masters', ...Object.keys(moveFlags)];
 
 export class Apply extends TribCommand {
   static override group = { name: 'nodes', position: 6 } as const;
@@ -74,47 +76,29 @@ export class Apply extends TribCommand {
     const text = await readNamedFile(file, { mayBePlan: true });
     if (!isPlan(text)) {
       if (named.seeds.length > 0 && named.profile === undefined) throw oneFile;
-      refuseFlags(
-        given,
-        Object.keys({ ...sourceFlags, ...restartFlags }),
-        `--FLAG only works with plans, and ${file} is a topology file`,
-      );
+      refuseFlags(planOnlyFlags, given, `plans, and ${file} is a topology file`);
       const layout = await parseTopologyFile(text, nameOfFile(file));
       const session = await this.session(flags, await clusterOfFile(named, layout.nodes));
       await refuseOtherCluster(layout.nodes, nameOfFile(file), session);
-      return applyTopology(layout, flags, session);
+      const question = 'Do you want to apply these changes?';
+      return this.operate(session, { output, flags, question }, applyLayout, {
+        layout,
+        prune: flags.prune,
+        serveAtOnce: true,
+        allowFewMasters: flags['allow-few-masters'],
+        moveOptions: moveOptionsOf(flags),
+      });
     }
     const plan = parsePlan(text);
-    const ofTopologies = ['prune', 'plan', 'allow-few-masters', ...Object.keys(moveFlags)];
-    refuseFlags(given, ofTopologies, `--FLAG only works with topology files, and ${file} is a plan`);
+    refuseFlags(topologyFlags, given, `topology files, and ${file} is a plan`);
     refuseOtherDatabase(plan, others);
     await applyPlan({ file, plan }, flags, await this.session(flags, ...(await clustersOfPlan(plan, named))));
   }
 }
 
-/** `why` contains FLAG as a placeholder for the name. Throws a TribError ("usage"). */
-function refuseFlags(given: ReadonlySet<string>, names: readonly string[], why: string): void {
-  const name = names.find((one) => given.has(one));
-  if (name !== undefined) throw new TribError('usage', `${why.replace('FLAG', name)}.`);
-}
-
 /** True for JSON with a "format" field, even if truncated. Topology files contain "nodes". */
 function isPlan(text: string): boolean {
   return /^\s*\{/.test(text) && (/"format"\s*:/.test(text) || !/\bnodes\b/.test(text));
-}
-
-function applyTopology(layout: Layout, flags: FlagsOf<typeof Apply.flags>, session: Session): Promise<void> {
-  const runner = new Runner(session, { output, flags, question: 'Do you want to apply these changes?' });
-  return runner.run(
-    applyLayout({
-      ...runner.options,
-      layout,
-      prune: flags.prune,
-      serveAtOnce: true,
-      allowFewMasters: flags['allow-few-masters'],
-      moveOptions: moveOptionsOf(flags),
-    }),
-  );
 }
 
 /** The cluster and the source of a plan: its own profiles, unless the command line names another for the cluster. */

@@ -2,7 +2,6 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { Runner } from '../../cli/runner.ts';
 import { takeCluster } from '../../cli/seeds.ts';
 import { wrongWords } from '../../cli/words.ts';
 import { output } from './lines.ts';
@@ -29,7 +28,6 @@ export class Backup extends TribCommand {
     if (dir === undefined || dir === '' || others.length > 0)
       throw wrongWords('Expected one DIR for the backup.', Backup.usage);
     const session = await this.session(flags, cluster);
-    const runner = new Runner(session, { output });
-    await runner.run(backup({ ...runner.options, dir, partial: flags.partial }));
+    await this.operate(session, { output }, backup, { dir, partial: flags.partial });
   }
 }

@@ -4,7 +4,6 @@ import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { milliseconds } from '../../cli/flags.ts';
 import { redact } from '../../cli/report-error.ts';
-import { Runner } from '../../cli/runner.ts';
 import { takeCluster } from '../../cli/seeds.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import { wrongWords } from '../../cli/words.ts';
@@ -80,10 +79,8 @@ export class Call extends TribCommand {
       writeWarning(text, session);
     }
     const only = (['masters', 'replicas', 'sentinels'] as const).find((name) => flags[name]) ?? 'all';
-    const runner = new Runner(session, { output: { isAllResult: true } });
-    await runner.run(
-      call({ ...runner.options, command, only, master: flags.master, timeoutMs: flags.timeout }),
-    );
+    const request = { command, only, master: flags.master, timeoutMs: flags.timeout } as const;
+    await this.operate(session, { output: { isAllResult: true } }, call, request);
   }
 }
 

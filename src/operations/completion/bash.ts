@@ -1,7 +1,7 @@
 /** Writes the completion script for bash. */
-import type { CommandWords, Completion, FlagWords } from './model.ts';
+import type { CommandWords, FlagWords } from './model.ts';
 
-export function bashCompletion({ commands }: Completion): string {
+export function bashCompletion(commands: readonly CommandWords[]): string {
   return [
     '# Completion of trib for bash. To use it: source <(trib completion bash)',
     '_trib() {',

@@ -1,7 +1,14 @@
 /** `trib completion`: prints a shell completion script. */
+
 import { string } from '@oclif/core/args';
 import { BareCommand } from '../../cli/base-command.ts';
-import type { CommandRow } from './model.ts';
+import { loadConfig } from '../../cli/oclif-config.ts';
+import { bashCompletion } from './bash.ts';
+import { fishCompletion } from './fish.ts';
+import { commandWords } from './model.ts';
+import { zshCompletion } from './zsh.ts';
+
+const writers = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion };
 
 export class Completion extends BareCommand {
   static override summary = 'Print a completion script for bash, zsh or fish.';
@@ -15,18 +22,14 @@ export class Completion extends BareCommand {
   static override args = {
     shell: string({
       summary: 'Shell that reads the script.',
-      options: ['bash', 'zsh', 'fish'],
+      options: Object.keys(writers),
       required: true,
     }),
   };
 
   override async run(): Promise<void> {
     const { args } = await this.parse(Completion);
-    const { completionScript } = await import('./script.ts');
-    const { loadConfig } = await import('../../cli/oclif-config.ts');
     const { commands } = await loadConfig(this.config.options.root);
-    // oclif declares fewer fields than its rows have.
-    const rows: readonly CommandRow[] = commands as readonly CommandRow[];
-    process.stdout.write(completionScript(args.shell, rows));
+    process.stdout.write(writers[args.shell as keyof typeof writers](commandWords(commands)));
   }
 }

@@ -1,8 +1,8 @@
 /** Writes the completion script for fish. */
 import { quoted } from '../../core/shell-words.ts';
-import type { CommandWords, Completion, FlagWords } from './model.ts';
+import type { CommandWords, FlagWords } from './model.ts';
 
-export function fishCompletion({ commands }: Completion): string {
+export function fishCompletion(commands: readonly CommandWords[]): string {
   return [
     '# Completion of trib for fish. To use it: trib completion fish > ~/.config/fish/completions/trib.fish',
     'complete -c trib -f',

@@ -1,8 +1,6 @@
 /** Extracts commands, flags and their values from oclif's command table, for the completion scripts. */
 
-export interface Completion {
-  readonly commands: readonly CommandWords[];
-}
+import type { Command } from '@oclif/core/command';
 
 export interface CommandWords {
   readonly name: string;
@@ -22,29 +20,10 @@ export interface FlagWords {
   readonly values: readonly string[];
 }
 
-/** The fields used from a command in oclif's manifest. */
-export interface CommandRow {
-  readonly id: string;
-  readonly hidden?: boolean;
-  readonly summary?: string;
-  readonly flags?: Readonly<Record<string, FlagRow>>;
-  readonly args?: Readonly<Record<string, { readonly options?: readonly string[] }>>;
-}
-
-interface FlagRow {
-  readonly name: string;
-  readonly type: 'boolean' | 'option';
-  readonly char?: string;
-  readonly hidden?: boolean;
-  readonly summary?: string;
-  readonly helpValue?: string | readonly string[];
-  readonly options?: readonly string[];
-}
-
-export function completionOf(rows: readonly CommandRow[]): Completion {
-  const commands = rows
+export function commandWords(commands: readonly Command.Loadable[]): CommandWords[] {
+  return commands
     .filter(({ hidden }) => hidden !== true)
-    .map(({ id, summary = '', flags = {}, args = {} }) => ({
+    .map(({ id, summary = '', flags, args }) => ({
       name: id,
       summary,
       flags: Object.values(flags)
@@ -53,23 +32,14 @@ export function completionOf(rows: readonly CommandRow[]): Completion {
       values: Object.values(args)[0]?.options ?? [],
     }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
-  return { commands };
 }
 
-function flagWords({ name, type, char, summary = '', helpValue, options: allowed = [] }: FlagRow): FlagWords {
+function flagWords(flag: Command.Flag.Cached): FlagWords {
+  const { name, char, summary = '' } = flag;
+  if (flag.type === 'boolean') return { name, char, summary, takes: 'nothing', values: [] };
+  const { helpValue, options = [] } = flag;
   // A path is allowed too, so oclif does not know these names.
-  const options = helpValue === 'SERVER' ? ['bundled', 'redis-server', 'valkey-server'] : allowed;
-  return {
-    name,
-    char,
-    summary,
-    takes: type === 'boolean' ? 'nothing' : takes(helpValue, options),
-    values: options,
-  };
-}
-
-function takes(helpValue: FlagRow['helpValue'], options: readonly string[]): FlagWords['takes'] {
-  if (options.length > 0) return 'value';
-  if (helpValue === 'FILE') return 'file';
-  return helpValue === 'DIR' ? 'folder' : 'anything';
+  const values = helpValue === 'SERVER' ? ['bundled', 'redis-server', 'valkey-server'] : options;
+  const text = helpValue === 'FILE' ? 'file' : helpValue === 'DIR' ? 'folder' : 'anything';
+  return { name, char, summary, takes: values.length > 0 ? 'value' : text, values };
 }

@@ -1,8 +1,8 @@
 /** Writes the completion script for zsh. */
 import { quoted } from '../../core/shell-words.ts';
-import type { CommandWords, Completion, FlagWords } from './model.ts';
+import type { CommandWords, FlagWords } from './model.ts';
 
-export function zshCompletion({ commands }: Completion): string {
+export function zshCompletion(commands: readonly CommandWords[]): string {
   return [
     '#compdef trib',
     `# Completion of trib for zsh. To use it: trib completion zsh > "\${fpath[1]}/_trib"`,

@@ -1,11 +1,11 @@
 /** `trib config`: compares the settings of all nodes, and changes one everywhere. */
+
 import { string } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { evictionFlags, planFlags, skipFlags } from '../../cli/flags.ts';
-import { Runner } from '../../cli/runner.ts';
+import { evictionFlags, planFlags, riskFlag, skipFlags } from '../../cli/flags.ts';
 import { takeCluster } from '../../cli/seeds.ts';
-import { refuseFlagsOf, wrongWords } from '../../cli/words.ts';
+import { refuseFlags, wrongWords } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { isSecretSetting } from '../../protocol/text/directives.ts';
 import { askSecret } from './ask-secret.ts';
@@ -14,10 +14,7 @@ import { configDiff, configSet } from './run.ts';
 
 const setFlags = {
   rewrite: boolean({ summary: 'Also save the setting in the configuration file of each node.' }),
-  'allow-downtime': boolean({
-    summary: 'Proceed although nodes will refuse writes or connections.',
-    helpGroup: 'SAFETY',
-  }),
+  'allow-downtime': riskFlag('Proceed although nodes will refuse writes or connections.'),
   ...evictionFlags,
   ...skipFlags,
   'dry-run': planFlags['dry-run'],
@@ -57,9 +54,10 @@ export class ConfigCommand extends TribCommand {
     if (action === undefined) throw wrongWords('Missing the action: diff or set.', usage);
     const only = (['masters', 'replicas'] as const).find((name) => flags[name]);
     if (action === 'diff') {
-      refuseFlagsOf('config set', setFlags, given);
-      const runner = new Runner(await this.readingSession(flags, words), { output: diffOutput });
-      return runner.run(configDiff({ ...runner.options, only }));
+      refuseFlags(Object.keys(setFlags), given, 'trib config set');
+      return this.operate(await this.readingSession(flags, words), { output: diffOutput }, configDiff, {
+        only,
+      });
     }
     // Before the cluster, whose errors repeat their words.
     if (words.some((word, at) => namesSecret(word) && (words[at + 1] || /[= ]/.test(word))))
@@ -74,13 +72,9 @@ export class ConfigCommand extends TribCommand {
     const session = await this.session(flags, cluster);
     const value = typed ?? (await askSecret(name));
     const question = 'Do you want to change this setting?';
-    const runner = new Runner(session, {
-      output: typed === undefined ? secretOutput : output,
-      flags,
-      question,
-    });
+    const setup = { output: typed === undefined ? secretOutput : output, flags, question };
     const request = { name, value, only, rewrite: flags.rewrite, skipUnreachable: flags['skip-unreachable'] };
-    await runner.run(configSet({ ...runner.options, ...request }));
+    await this.operate(session, setup, configSet, request);
   }
 }
 

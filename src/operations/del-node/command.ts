@@ -2,12 +2,11 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { chooseNode, nodeChoices } from '../../cli/choose-node.ts';
+import { nodeIn } from '../../cli/choose-node.ts';
 import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
-import { NothingToDo, Runner } from '../../cli/runner.ts';
+import { NothingToDo } from '../../cli/runner.ts';
 import { takeCluster } from '../../cli/seeds.ts';
-import { onlyWord } from '../../cli/words.ts';
 import { nodesMatching } from '../../cluster/find-node.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { output } from './lines.ts';
@@ -38,30 +37,20 @@ export class DelNode extends TribCommand {
     const { flags, words } = await this.read(DelNode);
     const { cluster, rest } = await takeCluster(words, 1);
     const session = await this.session(flags, cluster);
-    const given =
-      rest.length === 0 && session.canAsk
-        ? undefined
-        : onlyWord(rest, 'Missing NODE, the node to remove.', DelNode.usage);
-    const runner = new Runner(session, { output, flags, question: 'Do you want to remove this node?' });
-    await runner.run(
-      delNode({
-        ...runner.options,
-        ifExists: flags['if-exists'],
-        request: async (topology) => {
-          const nodes = nodeChoices(topology, () => true);
-          const node =
-            given ??
-            (await chooseNode(
-              session,
-              'Which node do you want to remove?',
-              nodes,
-              'The cluster has no nodes.',
-            ));
-          if (session.dialect !== undefined) endIfRemoved(topology, node);
-          return { nodeId: node, drain: flags.drain, options: moveOptionsOf(flags) };
-        },
-      }),
-    );
+    const nodeOf = nodeIn(rest, session, {
+      missing: 'Missing NODE, the node to remove.',
+      usage: DelNode.usage,
+      question: 'Which node do you want to remove?',
+      none: 'The cluster has no nodes.',
+    });
+    await this.operate(session, { output, flags, question: 'Do you want to remove this node?' }, delNode, {
+      ifExists: flags['if-exists'],
+      request: async (topology) => {
+        const nodeId = await nodeOf(topology);
+        if (session.dialect !== undefined) endIfRemoved(topology, nodeId);
+        return { nodeId, drain: flags.drain, options: moveOptionsOf(flags) };
+      },
+    });
   }
 }
 

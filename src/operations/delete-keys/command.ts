@@ -1,8 +1,8 @@
 /** `trib delete-keys`: deletes the keys that match a pattern. */
+
 import { TribCommand } from '../../cli/base-command.ts';
 import { guardFlags, planFlags } from '../../cli/flags.ts';
-import { moveFlags } from '../../cli/move-flags.ts';
-import { Runner } from '../../cli/runner.ts';
+import { rateFlag } from '../../cli/move-flags.ts';
 import { clusterOf } from '../../cli/seeds.ts';
 import { refuseStrayPattern } from '../../cli/words.ts';
 import { chosenKeysOf, filterFlags } from '../keys/flags.ts';
@@ -10,7 +10,6 @@ import { output } from './lines.ts';
 import { deleteKeys } from './run.ts';
 
 const { 'allow-eviction': _, ...guards } = guardFlags;
-const { helpGroup: _group, ...rate } = moveFlags.rate;
 
 export class DeleteKeysCommand extends TribCommand {
   static override group = { name: 'contents', position: 2 } as const;
@@ -22,7 +21,7 @@ export class DeleteKeysCommand extends TribCommand {
     "<%= config.bin %> delete-keys 127.0.0.1:7000 --match 'session:*'",
     "<%= config.bin %> delete-keys 127.0.0.1:7000 --match 'cache:*' --no-ttl --dry-run",
   ];
-  static override flags = { ...filterFlags, rate, ...guards, ...planFlags };
+  static override flags = { ...filterFlags, rate: rateFlag, ...guards, ...planFlags };
 
   override async run(): Promise<void> {
     const { flags, words, afterPatterns } = await this.read(DeleteKeysCommand);
@@ -30,7 +29,7 @@ export class DeleteKeysCommand extends TribCommand {
     const cluster = await clusterOf(words);
     const session = await this.session(flags, cluster);
     const request = { ...chosenKeysOf(flags, words), match: flags.match ?? [], keysPerSecond: flags.rate };
-    const runner = new Runner(session, { output, flags, question: 'Do you want to delete these keys?' });
-    await runner.run(deleteKeys({ ...runner.options, ...request }));
+    const question = 'Do you want to delete these keys?';
+    await this.operate(session, { output, flags, question }, deleteKeys, request);
   }
 }

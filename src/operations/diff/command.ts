@@ -2,7 +2,6 @@
 
 import { TribCommand } from '../../cli/base-command.ts';
 import { refuseOtherCluster } from '../../cli/profiles/own-cluster.ts';
-import { Runner } from '../../cli/runner.ts';
 import { clusterOfFile, takeProfile } from '../../cli/seeds.ts';
 import { TribError } from '../../core/errors.ts';
 import { diffOutput } from '../topology/lines.ts';
@@ -28,7 +27,6 @@ export class Diff extends TribCommand {
     const layout = await layoutIn(file);
     const session = await this.session(flags, await clusterOfFile(cluster, layout.nodes));
     await refuseOtherCluster(layout.nodes, file, session);
-    const runner = new Runner(session, { output: diffOutput });
-    await runner.run(diff({ ...runner.options, layout }));
+    await this.operate(session, { output: diffOutput }, diff, { layout });
   }
 }

@@ -1,12 +1,10 @@
 /** `trib drain`: moves all slots of a master to the others. */
 
 import { TribCommand } from '../../cli/base-command.ts';
-import { chooseNode, nodeChoices } from '../../cli/choose-node.ts';
+import { nodeIn } from '../../cli/choose-node.ts';
 import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
-import { Runner } from '../../cli/runner.ts';
 import { takeCluster } from '../../cli/seeds.ts';
-import { onlyWord } from '../../cli/words.ts';
 import { output } from './lines.ts';
 import { drain } from './run.ts';
 
@@ -26,26 +24,15 @@ export class Drain extends TribCommand {
     const { flags, words } = await this.read(Drain);
     const { cluster, rest } = await takeCluster(words, 1);
     const session = await this.session(flags, cluster);
-    const node =
-      rest.length === 0 && session.canAsk
-        ? undefined
-        : onlyWord(rest, 'Missing NODE, the master to drain.', Drain.usage);
-    const runner = new Runner(session, {
-      output,
-      flags,
-      question: 'Do you want to move these slots?',
+    const masterOf = nodeIn(rest, session, {
+      missing: 'Missing NODE, the master to drain.',
+      usage: Drain.usage,
+      question: 'Which master gives up its slots?',
+      fits: ({ slotCount }) => slotCount > 0,
+      none: 'No master has slots.',
     });
-    await runner.run(
-      drain({
-        ...runner.options,
-        request: async (topology) => {
-          const masters = nodeChoices(topology, ({ slotCount }) => slotCount > 0);
-          const nodeId =
-            node ??
-            (await chooseNode(session, 'Which master gives up its slots?', masters, 'No master has slots.'));
-          return { nodeId, options: moveOptionsOf(flags) };
-        },
-      }),
-    );
+    await this.operate(session, { output, flags, question: 'Do you want to move these slots?' }, drain, {
+      request: async (topology) => ({ nodeId: await masterOf(topology), options: moveOptionsOf(flags) }),
+    });
   }
 }

@@ -2,16 +2,23 @@
 
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { chooseNode, nodeChoices } from '../../cli/choose-node.ts';
+import { type NodeArgument, nodeIn } from '../../cli/choose-node.ts';
 import { consentGiven, dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
-import { Runner } from '../../cli/runner.ts';
 import { takeCluster } from '../../cli/seeds.ts';
-import { onlyWord, refuseMore } from '../../cli/words.ts';
+import { refuseMore } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { output, placementOutput } from './lines.ts';
 import { failover } from './run.ts';
 
 const usage = 'failover HOST:PORT REPLICA [--force|--takeover]';
+
+const replicaArgument: NodeArgument = {
+  missing: 'Missing REPLICA, the replica to promote.',
+  usage,
+  question: 'Which replica do you want to promote?',
+  fits: ({ role }) => role === 'replica',
+  none: 'The cluster has no replicas.',
+};
 
 export class Failover extends TribCommand {
   static override group = { name: 'nodes', position: 5 } as const;
@@ -57,58 +64,31 @@ export class Failover extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Failover);
-    const { cluster, rest } = await takeCluster(
-      words,
-      flags.spread || flags['away-from'] !== undefined ? 0 : 1,
-    );
-    const [replica, ...others] = rest;
-    refuseMore(others, usage);
     const awayFrom = flags['away-from'];
     const isPlacement = flags.spread || awayFrom !== undefined;
+    const { cluster, rest } = await takeCluster(words, isPlacement ? 0 : 1);
+    const [replica, ...others] = rest;
+    refuseMore(others, usage);
     if (isPlacement && replica !== undefined)
       throw new TribError('usage', '--away-from and --spread choose the replicas. Leave out REPLICA.');
     const session = await this.session(flags, cluster);
-    const runner = new Runner(session, {
-      output: isPlacement ? placementOutput(awayFrom) : output,
-      flags,
+    const setup = { output: isPlacement ? placementOutput(awayFrom) : output, flags };
+    await this.operate(session, setup, failover, {
+      waitsForSeed: !flags.force && !flags.takeover,
+      ofGroup: () => {
+        if (isPlacement)
+          throw new TribError('usage', '--away-from and --spread are only for clusters, not for Sentinels.');
+        if (flags.plan !== undefined)
+          throw new TribError('usage', 'A failover by Sentinels has no plan to save. Leave out --plan.');
+        return { replica, master: flags.master, force: flags.force || flags.takeover };
+      },
+      request: async (topology) => {
+        if (isPlacement) return awayFrom === undefined ? { spread: true } : { awayFrom };
+        if (flags.master !== undefined)
+          throw new TribError('usage', '--master is only for Sentinels; REPLICA says which master this is.');
+        const replicaId = await nodeIn(rest, session, replicaArgument)(topology);
+        return { replicaId, way: flags.takeover ? 'takeover' : flags.force ? 'force' : 'manual' };
+      },
     });
-    await runner.run(
-      failover({
-        ...runner.options,
-        waitsForSeed: !flags.force && !flags.takeover,
-        ofGroup: () => {
-          if (isPlacement)
-            throw new TribError(
-              'usage',
-              '--away-from and --spread are only for clusters, not for Sentinels.',
-            );
-          if (flags.plan !== undefined)
-            throw new TribError('usage', 'A failover by Sentinels has no plan to save. Leave out --plan.');
-          return { replica, master: flags.master, force: flags.force || flags.takeover };
-        },
-        request: async (topology) => {
-          if (isPlacement) return awayFrom === undefined ? { spread: true } : { awayFrom };
-          if (flags.master !== undefined)
-            throw new TribError(
-              'usage',
-              '--master is only for Sentinels; REPLICA says which master this is.',
-            );
-          const replicas = nodeChoices(topology, ({ role }) => role === 'replica');
-          const word =
-            rest.length === 0 && session.canAsk
-              ? await chooseNode(
-                  session,
-                  'Which replica do you want to promote?',
-                  replicas,
-                  'The cluster has no replicas.',
-                )
-              : onlyWord(rest, 'Missing REPLICA, the replica to promote.', usage);
-          return {
-            replicaId: word,
-            way: flags.takeover ? 'takeover' : flags.force ? 'force' : 'manual',
-          };
-        },
-      }),
-    );
   }
 }

@@ -4,7 +4,6 @@ import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
-import { Runner } from '../../cli/runner.ts';
 import { clusterOf } from '../../cli/seeds.ts';
 import { output } from './lines.ts';
 import { fix } from './run.ts';
@@ -50,17 +49,13 @@ export class Fix extends TribCommand {
     const { flags, words } = await this.read(Fix);
     const cluster = await clusterOf(words);
     const session = await this.session(flags, cluster);
-    const runner = new Runner(session, { output, flags, question: 'Do you want to apply these repairs?' });
-    await runner.run(
-      fix({
-        ...runner.options,
-        searchOwners: flags['search-multiple-owners'],
-        withUnreachable: flags['fix-with-unreachable-masters'],
-        rollBack: flags['roll-back'],
-        includeMoving: flags['fix-moving-slots'],
-        moveOptions: moveOptionsOf(flags),
-        judge: session.dialect?.judge,
-      }),
-    );
+    await this.operate(session, { output, flags, question: 'Do you want to apply these repairs?' }, fix, {
+      searchOwners: flags['search-multiple-owners'],
+      withUnreachable: flags['fix-with-unreachable-masters'],
+      rollBack: flags['roll-back'],
+      includeMoving: flags['fix-moving-slots'],
+      moveOptions: moveOptionsOf(flags),
+      judge: session.dialect?.judge,
+    });
   }
 }

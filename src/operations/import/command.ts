@@ -4,7 +4,6 @@ import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
-import { Runner } from '../../cli/runner.ts';
 import { clusterOf, isProfileName, parseCluster } from '../../cli/seeds.ts';
 import { databaseFlags, fromDbOf } from '../../cli/selection-flags.ts';
 import { writeHeadline } from '../../cli/session.ts';
@@ -16,7 +15,7 @@ import { defaultMoveOptions } from '../../plan/plan.ts';
 import { formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
 import { endingEarlierSyncs } from './earlier-syncs.ts';
 import { output } from './lines.ts';
-import { importKeys } from './run.ts';
+import { type ImportOptions, importKeys } from './run.ts';
 
 const { engine: _, ...importMoveFlags } = moveFlags;
 
@@ -73,16 +72,13 @@ export class Import extends TribCommand {
       `Importing data from ${formatAddress(source)} to cluster ${formatAddress(cluster.seeds[0] ?? source)}`,
     );
     const moveOptions = moveOptionsOf({ ...flags, engine: defaultMoveOptions.engine });
-    const runner = new Runner(session, { output, flags, question: 'Do you want to import these keys?' });
-    await runner.run(
-      endingEarlierSyncs(
-        importKeys({
-          ...runner.options,
-          ...{ source, fromDb, moveOptions },
-          fromMaster: flags['from-master'],
-          copy: flags.copy,
-        }),
-      ),
+    const setup = { output, flags, question: 'Do you want to import these keys?' };
+    const request = { source, fromDb, moveOptions, fromMaster: flags['from-master'], copy: flags.copy };
+    await this.operate(
+      session,
+      setup,
+      (options: ImportOptions) => endingEarlierSyncs(importKeys(options)),
+      request,
     );
   }
 }

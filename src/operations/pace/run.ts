@@ -2,7 +2,7 @@
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { PaceChange, RunningJob } from '../../context/jobs/messages.ts';
 import { askJobs, requireAccessToJobs } from '../../context/jobs/running-jobs.ts';
-import { openPool } from '../../context/open-pool.ts';
+import { withPool } from '../../context/open-pool.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { survey } from '../../survey/survey.ts';
 
@@ -20,8 +20,7 @@ const noLoadLimit = 'This job runs an older trib, which ignores --max-load. Use 
 
 /** The jobs after the change, oldest first. Throws a TribError if no seed answers, or the user may not ask. */
 export async function changePace({ seeds, change, ...options }: PaceOptions): Promise<readonly PacedJob[]> {
-  const pool = openPool(options);
-  try {
+  return withPool(options, async (pool) => {
     const masters = answeringMasters(await survey(pool, seeds));
     const answers = await askJobs(pool, masters, pool.clock, change);
     if (answers.length === 0 && masters[0]) await requireAccessToJobs(pool, masters[0], pool.clock);
@@ -31,7 +30,5 @@ export async function changePace({ seeds, change, ...options }: PaceOptions): Pr
       ...job,
       notes: ignoresLoad(job) ? [...notes, noLoadLimit] : notes,
     }));
-  } finally {
-    pool.close();
-  }
+  });
 }

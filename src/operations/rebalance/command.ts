@@ -11,7 +11,6 @@ import {
   seconds,
 } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
-import { Runner } from '../../cli/runner.ts';
 import { clusterOf } from '../../cli/seeds.ts';
 import { nodesMatching } from '../../cluster/find-node.ts';
 import { mastersOf, type Topology } from '../../cluster/topology.ts';
@@ -90,23 +89,16 @@ export class Rebalance extends TribCommand {
     }
     const measureMs = flags.measure === undefined ? undefined : flags.measure * 1000;
     const session = await this.session(flags, cluster);
-    const runner = new Runner(session, {
-      output,
-      flags,
-      // redis-cli and redis-trib.rb never ask here, and scripts rely on it: ask only on a terminal.
-      question: session.canAsk ? 'Do you want to proceed with the proposed rebalance plan?' : undefined,
+    // redis-cli and redis-trib.rb never ask here, and scripts rely on it: ask only on a terminal.
+    const question = session.canAsk ? 'Do you want to proceed with the proposed rebalance plan?' : undefined;
+    await this.operate(session, { output, flags, question }, rebalance, {
+      measureMs,
+      request: (topology) =>
+        requestOf(
+          flags,
+          session.dialect === undefined ? weights : [...weights, ...skipped(topology, weights)],
+        ),
     });
-    await runner.run(
-      rebalance({
-        ...runner.options,
-        measureMs,
-        request: (topology) =>
-          requestOf(
-            flags,
-            session.dialect === undefined ? weights : [...weights, ...skipped(topology, weights)],
-          ),
-      }),
-    );
   }
 }
 

@@ -2,7 +2,6 @@
 
 import { TribCommand } from '../../cli/base-command.ts';
 import { copySetupFlags, dataLossFlags, downtimeFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
-import { Runner } from '../../cli/runner.ts';
 import { takeCluster } from '../../cli/seeds.ts';
 import { refuseMore, wrongWords } from '../../cli/words.ts';
 import { takeEndpoint } from '../../protocol/text/addresses.ts';
@@ -36,17 +35,8 @@ export class ReplaceNode extends TribCommand {
     }
     const { endpoint: newNode, rest: more } = takeEndpoint(newWords);
     refuseMore(more, ReplaceNode.usage);
-    const runner = new Runner(await this.session(flags, cluster, { newNodes: [newNode] }), {
-      output,
-      flags,
-      question: 'Do you want to replace this node?',
-    });
-    await runner.run(
-      replaceNode({
-        ...runner.options,
-        newNode,
-        oldId: () => old,
-      }),
-    );
+    const session = await this.session(flags, cluster, { newNodes: [newNode] });
+    const question = 'Do you want to replace this node?';
+    await this.operate(session, { output, flags, question }, replaceNode, { newNode, oldId: () => old });
   }
 }

@@ -6,7 +6,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { nodeChoices } from '../../cli/choose-node.ts';
 import { dataLossFlags, type FlagsOf, guardFlags, parseWholeNumber, planFlags } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
-import { NothingToDo, Runner } from '../../cli/runner.ts';
+import { NothingToDo } from '../../cli/runner.ts';
 import { clusterOf } from '../../cli/seeds.ts';
 import { explainStray, warnOfStray } from '../../cli/words.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
@@ -74,24 +74,17 @@ export class Reshard extends TribCommand {
     const session = await this.session(flags, cluster);
     warnOfStray(stray, session);
     const asker = new Asker(session);
-    const runner = new Runner(session, {
-      output,
-      flags,
-      question: 'Do you want to proceed with the proposed reshard plan?',
+    const question = 'Do you want to proceed with the proposed reshard plan?';
+    await this.operate(session, { output, flags, question }, reshard, {
+      request: async (topology, idOf) => {
+        if (ranges !== undefined) {
+          const targetId = flags.to ?? (await askForTarget(topology, asker));
+          return { ranges, targetId, options: moveOptionsOf(flags) };
+        }
+        const request = await complete(topology, flags, asker, idOf);
+        return session.dialect === undefined ? request : withoutIdleSources(request, topology, idOf);
+      },
     });
-    await runner.run(
-      reshard({
-        ...runner.options,
-        request: async (topology, idOf) => {
-          if (ranges !== undefined) {
-            const targetId = flags.to ?? (await askForTarget(topology, asker));
-            return { ranges, targetId, options: moveOptionsOf(flags) };
-          }
-          const request = await complete(topology, flags, asker, idOf);
-          return session.dialect === undefined ? request : withoutIdleSources(request, topology, idOf);
-        },
-      }),
-    );
   }
 }
 

@@ -1,9 +1,8 @@
 /** `trib restart`: restarts all nodes, one at a time, while the cluster serves clients. */
-import { boolean } from '@oclif/core/flags';
+
 import { TribCommand } from '../../cli/base-command.ts';
-import { dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
+import { dataLossFlags, evictionFlags, planFlags, riskFlag } from '../../cli/flags.ts';
 import { restartFlags } from '../../cli/restart-flags.ts';
-import { Runner } from '../../cli/runner.ts';
 import { clusterOf } from '../../cli/seeds.ts';
 import { TribError } from '../../core/errors.ts';
 import { restartMeansOf } from './exec.ts';
@@ -23,10 +22,7 @@ export class Restart extends TribCommand {
   ];
   static override flags = {
     ...restartFlags,
-    'allow-downtime': boolean({
-      summary: 'Proceed although clients will get errors, as when a master has no replica.',
-      helpGroup: 'SAFETY',
-    }),
+    'allow-downtime': riskFlag('Proceed although clients will get errors, as when a master has no replica.'),
     ...evictionFlags,
     ...dataLossFlags,
     ...planFlags,
@@ -40,11 +36,7 @@ export class Restart extends TribCommand {
         hint: `For example:\n  --exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart "redis@$TRIB_NODE_PORT"'`,
       });
     const means = restartMeansOf(flags);
-    const runner = new Runner(await this.session(flags, cluster), {
-      output,
-      flags,
-      question: 'Do you want to restart these nodes?',
-    });
-    await runner.run(restart({ ...runner.options, ...means }));
+    const question = 'Do you want to restart these nodes?';
+    await this.operate(await this.session(flags, cluster), { output, flags, question }, restart, means);
   }
 }

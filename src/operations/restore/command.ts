@@ -4,7 +4,6 @@ import { existsSync } from 'node:fs';
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
-import { Runner } from '../../cli/runner.ts';
 import { clusterOf, isProfileName, type NamedCluster } from '../../cli/seeds.ts';
 import { selectionFlags, selectionOf } from '../../cli/selection-flags.ts';
 import { warnOfStrayPattern } from '../../cli/words.ts';
@@ -50,15 +49,13 @@ export class Restore extends TribCommand {
     const selection = selectionOf(flags);
     const session = await this.session(flags, cluster);
     warnOfStrayPattern(nodes, afterPatterns, session);
-    const request = {
+    await this.operate(session, { output, flags, question: 'Do you want to restore these keys?' }, restore, {
       dir,
       replace: flags.replace,
       ...selection,
       functions: flags.functions,
       partial: flags.partial,
-    };
-    const runner = new Runner(session, { output, flags, question: 'Do you want to restore these keys?' });
-    await runner.run(restore({ ...runner.options, ...request }));
+    });
   }
 }
 

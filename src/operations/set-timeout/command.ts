@@ -2,7 +2,6 @@
 
 import { TribCommand } from '../../cli/base-command.ts';
 import { changeFlags, consentGiven } from '../../cli/flags.ts';
-import { Runner } from '../../cli/runner.ts';
 import { takeCluster } from '../../cli/seeds.ts';
 import { onlyWord } from '../../cli/words.ts';
 import { parseDuration } from '../../core/duration.ts';
@@ -29,8 +28,9 @@ export class SetTimeout extends TribCommand {
     const { flags, words } = await this.read(SetTimeout);
     const { cluster, rest } = await takeCluster(words, 1);
     const timeoutMs = timeoutOf(onlyWord(rest, 'Missing MS, the timeout in milliseconds.', SetTimeout.usage));
-    const runner = new Runner(await this.session(flags, cluster), { output, flags });
-    await runner.run(setTimeoutOfNodes({ ...runner.options, timeoutMs }));
+    await this.operate(await this.session(flags, cluster), { output, flags }, setTimeoutOfNodes, {
+      timeoutMs,
+    });
   }
 }
 

@@ -1,6 +1,6 @@
 /** Measures the load of every slot of a cluster. Changes nothing. */
 import type { Topology } from '../../cluster/topology.ts';
-import { openPool } from '../../context/open-pool.ts';
+import { withPool } from '../../context/open-pool.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { measureLoad, type SlotLoad } from '../../survey/slot-load.ts';
 import { survey } from '../../survey/survey.ts';
@@ -12,11 +12,8 @@ export interface SlotHeat {
 
 /** Throws a TribError if no seed answers or masters do not count the load of their slots. */
 export async function slotHeat(options: SeededOptions, measureMs: number): Promise<SlotHeat> {
-  const pool = openPool(options);
-  try {
+  return withPool(options, async (pool) => {
     const topology = await survey(pool, options.seeds);
     return { topology, load: await measureLoad(pool, topology, pool.clock, measureMs) };
-  } finally {
-    pool.close();
-  }
+  });
 }

@@ -4,8 +4,9 @@ import { resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
 import { commandWithAccess } from '../../cli/advised-access.ts';
 import { TribCommand } from '../../cli/base-command.ts';
-import { changeFlags, guardFlags, milliseconds, wholeNumber } from '../../cli/flags.ts';
+import { changeFlags, guardFlags, milliseconds, riskFlag } from '../../cli/flags.ts';
 import { Journal } from '../../cli/journal.ts';
+import { rateFlag } from '../../cli/move-flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { clusterOf, noCluster } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
@@ -46,30 +47,22 @@ export class Sync extends TribCommand {
       summary: 'Only let the source accept writes again after a cutover.',
       exclusive: ['once', 'cutover', 'dry-run'],
     }),
-    rate: wholeNumber({
-      summary: 'Maximum number of keys per second.',
-      helpValue: 'KEYS',
-      min: 1,
-      max: 100_000_000,
-    }),
+    rate: rateFlag,
     'state-dir': string({
       summary: 'Folder for the progress; by default ~/.local/state/trib/sync.',
       helpValue: 'DIR',
     }),
-    'replace-target': boolean({
-      summary: 'Overwrite the keys and functions of the target, and delete those that the source lacks.',
-      helpGroup: 'SAFETY',
-    }),
+    'replace-target': riskFlag(
+      'Overwrite the keys and functions of the target, and delete those that the source lacks.',
+    ),
     'start-over': boolean({
       summary: 'Disregard an earlier sync or cutover to this target.',
       helpGroup: 'SAFETY',
       exclusive: ['release'],
     }),
-    'allow-data-loss': boolean({
-      summary:
-        'Also delete keys that the source has lost, or most keys of a target that was cut over to; accept losses of time series.',
-      helpGroup: 'SAFETY',
-    }),
+    'allow-data-loss': riskFlag(
+      'Also delete keys that the source has lost, or most keys of a target that was cut over to; accept losses of time series.',
+    ),
     ...syncFlags,
     ...guardFlags,
     ...changeFlags,

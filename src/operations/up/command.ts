@@ -68,17 +68,14 @@ export class Up extends BareCommand {
       max: 2_147_483_647,
     }),
     ...outputFlags,
-    pass: string({
-      char: 'a',
+    pass: {
+      ...passwordFlags.pass,
       summary: 'Password that the nodes require; safer in REDISCLI_AUTH or VALKEYCLI_AUTH.',
-      helpGroup: 'GLOBAL',
-      helpValue: 'PASSWORD',
-    }),
-    user: string({
+    },
+    user: {
+      ...passwordFlags.user,
       summary: 'User that gets the password and all rights; the default user is turned off.',
-      helpGroup: 'GLOBAL',
-      helpValue: 'NAME',
-    }),
+    },
     askpass: passwordFlags.askpass,
     ...nodeTlsFlags,
   };

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { TribEvent } from '../../context/events.ts';
-import { openPool } from '../../context/open-pool.ts';
+import { withPool } from '../../context/open-pool.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
@@ -129,16 +129,13 @@ async function* complete(
 }
 
 async function hasKeys({ nodes }: LocalCluster, options: OperationOptions): Promise<boolean> {
-  const pool = openPool(options);
-  try {
+  return withPool(options, async (pool) => {
     for (const node of serversIn(nodes)) {
       const view = isRunning(node) ? await askLocalServer(pool, addressOf(node)) : undefined;
       if (view !== undefined && (view.keyCount > 0 || (view.loading && view.role === 'master'))) return true;
     }
     return false;
-  } finally {
-    pool.close();
-  }
+  });
 }
 
 /** The nodes of a killed `trib up` may still be starting, or end because they were never told to run. */

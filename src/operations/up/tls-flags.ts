@@ -3,25 +3,20 @@
 import { resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
 import type { FlagsOf } from '../../cli/flags.ts';
+import { inGroup } from '../../cli/flags.ts';
 import { TribError } from '../../core/errors.ts';
 import type { TlsChoice } from '../../local/tls.ts';
 
-const helpGroup = 'TLS';
 const helpValue = 'FILE';
 
-export const nodeTlsFlags = {
+export const nodeTlsFlags = inGroup('TLS', {
   tls: boolean({
     summary: 'Accept only TLS; without the files below, trib generates a CA and a certificate.',
-    helpGroup,
   }),
-  cert: string({
-    summary: 'Certificate for all nodes, valid for servers and clients.',
-    helpGroup,
-    helpValue,
-  }),
-  key: string({ summary: 'Private key of the certificate.', helpGroup, helpValue }),
-  cacert: string({ summary: 'CA certificate that signed it.', helpGroup, helpValue }),
-};
+  cert: string({ summary: 'Certificate for all nodes, valid for servers and clients.', helpValue }),
+  key: string({ summary: 'Private key of the certificate.', helpValue }),
+  cacert: string({ summary: 'CA certificate that signed it.', helpValue }),
+});
 
 /** Throws a TribError ("usage") for conflicting flags. */
 export function tlsOfNodes({ tls, cacert, cert, key }: FlagsOf<typeof nodeTlsFlags>): TlsChoice | undefined {

@@ -4,7 +4,6 @@ import { existsSync } from 'node:fs';
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, loadFlags, milliseconds } from '../../cli/flags.ts';
-import { Runner } from '../../cli/runner.ts';
 import { clusterOf, isProfileName } from '../../cli/seeds.ts';
 import { scopeOf, sourceOf, syncFlags } from '../../cli/sync-flags.ts';
 import { warnOfStray, warnOfStrayPattern } from '../../cli/words.ts';
@@ -62,7 +61,6 @@ export class Verify extends TribCommand {
     const session = await this.session(flags, cluster, { source });
     if (words.length > 1) warnOfStray(afterFrom, session);
     warnOfStrayPattern(words, afterPatterns, session);
-    const runner = new Runner(session, { output, flags });
-    await runner.run(verify({ ...runner.options, ...request }));
+    await this.operate(session, { output, flags }, verify, request);
   }
 }

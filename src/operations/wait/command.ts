@@ -3,7 +3,6 @@
 import { option } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { milliseconds } from '../../cli/flags.ts';
-import { Runner } from '../../cli/runner.ts';
 import type { Output } from '../../cli/views/output.ts';
 import { conditions } from '../../cluster/readiness.ts';
 import { wait } from './run.ts';
@@ -44,7 +43,6 @@ export class Wait extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Wait);
     const session = await this.readingSession(flags, words);
-    const runner = new Runner(session, { output });
-    await runner.run(wait({ ...runner.options, for: flags.for, timeoutMs: flags.timeout }));
+    await this.operate(session, { output }, wait, { for: flags.for, timeoutMs: flags.timeout });
   }
 }
