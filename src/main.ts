@@ -84,13 +84,9 @@ async function ofRedisCli(words: readonly string[]): Promise<Translation> {
     const { clusterHelp } = await import('./cli/dialects/help.ts');
     process.stdout.write(clusterHelp());
   }
-  return inputAt === undefined ? translation : { ...translation, argv: argv.with(inputAt, await allInput()) };
-}
-
-async function allInput(): Promise<string> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of process.stdin) chunks.push(Buffer.from(chunk));
-  return Buffer.concat(chunks).toString();
+  if (inputAt === undefined) return translation;
+  const input = Buffer.concat((await process.stdin.toArray()).map((chunk) => Buffer.from(chunk)));
+  return { ...translation, argv: argv.with(inputAt, input.toString()) };
 }
 
 /** `trib help COMMAND` has more than `trib COMMAND --help`. */

@@ -6,12 +6,10 @@ import { inquire } from './inquire.ts';
 
 /** `flag` is the flag that requested the prompt. Throws a TribError ("usage") if no password is given. */
 export async function askPassword(question: string, flag: string): Promise<string> {
-  const password = process.stdin.isTTY === true ? await askOnTerminal(question) : await nextInputLine();
+  // Prompts on standard error, since standard output may be redirected.
+  const password = process.stdin.isTTY
+    ? String(await inquire({ type: 'password', message: question, mask: '*' }, process.stderr))
+    : await nextInputLine();
   if (password !== undefined && password !== '') return password.replace(/\r$/, '');
   throw new TribError('usage', `${flag} got no password from the terminal or a pipe.`);
-}
-
-/** Prompts on standard error, since standard output may be redirected. */
-async function askOnTerminal(question: string): Promise<string> {
-  return String(await inquire({ type: 'password', message: question, mask: '*' }, process.stderr));
 }

@@ -40,21 +40,11 @@ export class Asker {
   }
 
   async one(question: string, choices: readonly Choice[]): Promise<string> {
-    const answer = await inquire({
-      type: 'select',
-      message: printable(question),
-      choices: choices.map(printableChoice),
-    });
-    return String(answer);
+    return String(await inquire({ type: 'select', ...listOf(question, choices) }));
   }
 
   async some(question: string, choices: readonly Choice[]): Promise<string[]> {
-    const answer = await inquire({
-      type: 'checkbox',
-      message: printable(question),
-      choices: choices.map(printableChoice),
-      required: true,
-    });
+    const answer = await inquire({ type: 'checkbox', ...listOf(question, choices), required: true });
     return Array.isArray(answer) ? answer.map(String) : [];
   }
 
@@ -74,6 +64,7 @@ export class Asker {
   }
 }
 
-function printableChoice({ name, value }: Choice): Choice {
-  return { name: printable(name), value };
+function listOf(question: string, choices: readonly Choice[]): object {
+  const shown = choices.map(({ name, value }) => ({ name: printable(name), value }));
+  return { message: printable(question), choices: shown };
 }

@@ -2,6 +2,7 @@
 
 import { boolean, string } from '@oclif/core/flags';
 import type { SeededOptions } from '../context/options.ts';
+import { LONGEST_TIMER_MS } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { SOURCE_PASSWORD } from '../core/password-variables.ts';
 import { type Credentials, type Endpoint, formatAddress } from '../protocol/text/addresses.ts';
@@ -13,9 +14,6 @@ import type { NamedCluster } from './seeds.ts';
 import { type Settings, settingsIn } from './settings.ts';
 import type { SourceFlags } from './source-flags.ts';
 import { tlsFlags, tlsOf } from './tls-flags.ts';
-
-/** Longest setTimeout delay. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 export const passwordFlags = inGroup('GLOBAL', {
   pass: string({

@@ -10,8 +10,7 @@ export function passwordOf(env: NodeJS.ProcessEnv): string | undefined {
 
 /** The password for the source of an import, if any. */
 export function sourcePasswordOf(env: NodeJS.ProcessEnv): string | undefined {
-  const password = env[SOURCE_PASSWORD];
-  return password === '' ? undefined : password;
+  return env[SOURCE_PASSWORD] || undefined;
 }
 
 /** Passwords to remove from messages. */

@@ -20,7 +20,9 @@ const signals: Readonly<Record<string, NodeJS.Signals>> = {
   '\x1c': 'SIGQUIT',
 };
 
-const arrowStart = '\x1b[';
+/** Matches one key, since one read may contain several. An arrow key has three characters. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: arrow keys begin with one.
+const keyPattern = /\x1b\[.?|./gs;
 
 /** 1, 2, 5, 10, ... */
 const steps = Array.from({ length: 7 }, (_, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat();
@@ -36,7 +38,7 @@ export class PaceKeys {
   readonly #note: (message: string) => void;
   readonly #rate = new RateMeter(systemClock);
   readonly #onData = (bytes: Buffer): void => {
-    for (const key of keysIn(bytes.toString())) this.#pressed(key);
+    for (const [key] of bytes.toString().matchAll(keyPattern)) this.#pressed(key);
   };
   readonly #onContinue = (): void => this.#listen();
   #isByServers = false;
@@ -102,14 +104,6 @@ export class PaceKeys {
     this.#pace.change(change);
     if (this.#isByServers) for (const note of notesForServers(change)) this.#note(note);
   }
-}
-
-/** One read may contain several keys; an arrow key has three characters. */
-function keysIn(text: string): string[] {
-  const keys: string[] = [];
-  for (let at = 0; at < text.length; at += keys.at(-1)?.length ?? 1)
-    keys.push(text.startsWith(arrowStart, at) ? text.slice(at, at + 3) : (text[at] ?? ''));
-  return keys;
 }
 
 /** Returns false if the terminal was closed. */

@@ -3,6 +3,7 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import { ifThrown } from '../client/command.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { expectSystemError, ifSystemError } from '../core/expected-errors.ts';
 import { startIdOf } from '../core/platform.ts';
@@ -58,12 +59,7 @@ async function refuseOtherFile(file: string): Promise<void> {
   throw new TribError('usage', `${file} exists and is not a plan. Choose another file.`);
 }
 
-async function holdsPlan(file: string): Promise<boolean> {
-  try {
-    parsePlan(await readNamedFile(resolve(file), { mayBePlan: true }));
-    return true;
-  } catch (error) {
-    if (!(error instanceof TribError)) throw error;
-    return false;
-  }
+function holdsPlan(file: string): Promise<boolean> {
+  const plan = readNamedFile(resolve(file), { mayBePlan: true }).then(parsePlan);
+  return plan.then(() => true, ifThrown(TribError, false));
 }

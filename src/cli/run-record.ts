@@ -2,13 +2,16 @@
 
 import { seedsOf } from '../cluster/remedy.ts';
 import type { Topology } from '../cluster/topology.ts';
+import { countSlots } from '../cluster/topology.ts';
 import type { Finished, TribEvent } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
-import { advice } from '../core/advice.ts';
+import { advice, commandLine } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { SOURCE_PASSWORD } from '../core/password-variables.ts';
 import type { Plan, Step } from '../plan/plan.ts';
+import { withoutSlots } from '../plan/slots-of-plan.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { AtomicMigrationFailed } from '../steps/move-slots/atomic-failure.ts';
@@ -16,7 +19,6 @@ import { MoveStopped } from '../steps/move-slots/stop.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { KeysStay } from '../transfer/stuck-slot.ts';
 import { commandWithAccess } from './advised-access.ts';
-import { commandToContinue, slotsLeft, stepsLeft } from './continuation.ts';
 import type { Journal } from './journal.ts';
 import { isWorthResuming, slotsAtTarget } from './left-of-plan.ts';
 import type { Session } from './session.ts';
@@ -172,4 +174,32 @@ export class RunRecord {
     const fix = commandWithAccess(commandToContinue(plan, undefined, ['--replace'], 'fix'), sides);
     return howLines('To keep the values of the source', [fix], this.#session);
   }
+}
+
+/** The steps of a plan, without finished steps and moved slots. */
+function stepsLeft(plan: Plan, moved: SlotSet, finished: ReadonlySet<number>): Step[] {
+  return plan.steps.flatMap((step, index): Step | [] => {
+    if (finished.has(index)) return [];
+    return step.kind === 'move-slots' ? (withoutSlots(step, moved) ?? []) : step;
+  });
+}
+
+/** Number of slots left to move, without those in `moved`. */
+function slotsLeft(steps: readonly Step[], moved: SlotSet): number {
+  return countSlots(stepsOf(steps, 'move-slots').flatMap((step) => withoutSlots(step, moved)?.slots ?? []));
+}
+
+/**
+ * Applies the plan again, from its file or from the journal; finished steps are skipped. `journalCommand` is "fix" if
+ * the plan could not be saved.
+ */
+export function commandToContinue(
+  plan: Plan,
+  planFile: string | undefined,
+  flags: readonly string[],
+  journalCommand: 'resume' | 'fix' = 'resume',
+): string {
+  return planFile === undefined
+    ? commandLine`trib ${journalCommand} ${seedsOf(plan)} --yes ${flags}`
+    : commandLine`trib apply ${planFile} --yes ${flags}`;
 }

@@ -80,17 +80,15 @@ async function authoritiesOf({ cacert, cacertdir, insecure }: TlsFlags, prefix: 
     const texts = await Promise.all(
       names.map((name) => readFile(join(cacertdir, name)).catch(ifSystemError(undefined))),
     );
-    const found = texts.filter((text) => text !== undefined && holdsCertificate(text));
+    const found = texts.filter((text) => text !== undefined).filter(holdsCertificate);
     if (found.length === 0) throw new TribError('usage', `${cacertdir} contains no PEM certificates.`);
-    for (const text of found) if (text !== undefined) authorities.push(text);
+    authorities.push(...found);
   }
   return authorities;
 }
 
-async function read(file: string, flag: string): Promise<Buffer> {
-  try {
-    return await readFile(file);
-  } catch (error) {
+function read(file: string, flag: string): Promise<Buffer> {
+  return readFile(file).catch((error: unknown) => {
     throw new TribError('usage', `Cannot read the file of ${flag}: ${messageOf(error)}`);
-  }
+  });
 }

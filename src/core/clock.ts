@@ -23,7 +23,7 @@ const { after, every } = systemTimers;
 export const systemClock: Clock = { nowMs, monotonicMs, after, every };
 
 /** Longest setTimeout delay; afterLong re-arms for longer ones. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+export const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** Like Clock.after, for delays of any length. */
 export function afterLong(clock: Clock, delayMs: number, fn: () => void): Timer {

@@ -5,7 +5,7 @@
 
 import { readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Clock } from '../core/clock.ts';
+import { systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { unlessSystemError } from '../core/expected-errors.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
@@ -16,13 +16,13 @@ const pauseMs = 50;
 /** Throws a TribError ("interrupted") if `signal` is aborted while it waits. */
 export async function withLock<Result>(
   dir: string,
-  clock: Clock,
   work: () => Promise<Result>,
   signal?: AbortSignal,
 ): Promise<Result> {
   const own = join(dir, `trib-lock.${process.pid}.${startIdOf(process.pid) ?? ''}`);
   // Different pauses end a tie.
-  if (!(await poll(() => tryLock(dir, own), { clock, signal, pauseMs: pauseMs + (process.pid % pauseMs) })))
+  const polling = { clock: systemClock, signal, pauseMs: pauseMs + (process.pid % pauseMs) };
+  if (!(await poll(() => tryLock(dir, own), polling)))
     throw new TribError('interrupted', `Interrupted while another trib process was using ${dir}.`);
   try {
     return await work();

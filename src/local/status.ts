@@ -15,11 +15,6 @@ import { isRunning } from './process.ts';
 import { addressOf, type LocalCluster, type LocalNode, readState, sentinelsIn } from './state.ts';
 import { readTls, tlsFilesOf } from './tls.ts';
 
-interface CheckedGroup {
-  readonly group: Group;
-  readonly findings: readonly GroupFinding[];
-}
-
 export interface Status {
   readonly cluster: LocalCluster;
   readonly running: readonly LocalNode[];
@@ -28,7 +23,7 @@ export interface Status {
   readonly topology: Topology | undefined;
   readonly findings: readonly Finding[];
   /** For a master with Sentinels, in place of `topology` and `findings`. */
-  readonly checkedGroup?: CheckedGroup | undefined;
+  readonly checkedGroup?: { readonly group: Group; readonly findings: readonly GroupFinding[] } | undefined;
   /** All processes are running, and the cluster has no errors. */
   readonly ok: boolean;
 }

@@ -1,5 +1,7 @@
 /** A copy of all keys of a cluster or server, with their times to live. */
+
 import { systemClock } from '../core/clock.ts';
+import { groupBy } from '../core/collections.ts';
 import type { TestNode } from './node.ts';
 
 interface SavedKey {
@@ -27,14 +29,12 @@ export class Snapshot {
 
   /** @internal `ownerOf` receives keys as latin1 strings. */
   async restoreTo(ownerOf: (key: string) => TestNode): Promise<void> {
-    const byOwner = new Map<TestNode, (readonly (string | Buffer)[])[]>();
-    for (const { key, payload, expireAtMs } of this.#keys) {
-      const owner = ownerOf(key.toString('latin1'));
-      const expiry = expireAtMs < 0 ? ['0'] : [String(expireAtMs)];
-      const command = ['RESTORE', key, ...expiry, payload, 'REPLACE', ...(expireAtMs < 0 ? [] : ['ABSTTL'])];
-      byOwner.set(owner, [...(byOwner.get(owner) ?? []), command]);
-    }
-    await Promise.all([...byOwner].map(([owner, commands]) => owner.send(commands)));
+    const byOwner = groupBy(this.#keys, ({ key }) => ownerOf(key.toString('latin1')));
+    const restore = ({ key, payload, expireAtMs }: SavedKey) =>
+      expireAtMs < 0
+        ? ['RESTORE', key, 0, payload, 'REPLACE']
+        : ['RESTORE', key, expireAtMs, payload, 'REPLACE', 'ABSTTL'];
+    await Promise.all([...byOwner].map(([owner, keys]) => owner.send(keys.map(restore))));
   }
 }
 

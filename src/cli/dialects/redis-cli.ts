@@ -104,7 +104,10 @@ class Reader {
     if (word === '--cluster') this.#takeCommand();
     else if (word === '--help' || (word === '-h' && this.#isLast())) this.#wantsHelp = true;
     else if (word === '-x') this.#input = 'last';
-    else if (addressOptions.includes(word)) this.#takeAddressOption(word, this.#value(word));
+    else if (word === '-X') this.#input = { tag: this.#value(word) };
+    else if (word === '-h') this.#host = this.#value(word);
+    else if (word === '-p') this.#port = this.#value(word);
+    else if (word === '-u') this.#takeUrl(parseEndpoint(this.#value(word)));
     else if (word === weightOption) this.#takeWeights();
     else if (option !== undefined) {
       const value = option.valued ? this.#value(word) : true;
@@ -140,22 +143,6 @@ class Reader {
     if (this.#isLast()) throw new TribError('usage', 'Missing command after --cluster.', { hint });
     this.#name = this.#words[++this.#at] as string;
     this.#args = this.#bareWords();
-  }
-
-  #takeAddressOption(word: string, value: string): void {
-    switch (word) {
-      case '-h':
-        this.#host = value;
-        break;
-      case '-p':
-        this.#port = value;
-        break;
-      case '-X':
-        this.#input = { tag: value };
-        break;
-      case '-u':
-        this.#takeUrl(parseEndpoint(value));
-    }
   }
 
   #takeUrl({ host, port, credentials, tls }: Endpoint): void {

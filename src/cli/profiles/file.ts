@@ -3,7 +3,6 @@ import { chmodSync, existsSync, readFileSync, realpathSync, statSync } from 'nod
 import { dirname, join } from 'node:path';
 import type { Document } from 'yaml';
 import { advice } from '../../core/advice.ts';
-import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import { makeFolder } from '../../core/make-folder.ts';
@@ -74,7 +73,7 @@ export async function changeProfiles(
 ): Promise<void> {
   const folder = dirname(profileFile());
   writing(() => makeFolder(folder));
-  await withLock(folder, systemClock, async () => {
+  await withLock(folder, async () => {
     const { file, path } = await load((file, path) => ({ file, path }));
     change(file.document, [...profilesIn(file).keys()]);
     writing(() => write(path, textOf(file.document)));

@@ -5,10 +5,11 @@
 
 import type { Finding, FindingKind } from '../../cluster/finding.ts';
 import { describeRemedy } from '../../cluster/remedy.ts';
+import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import { inOrder, nameOfNode, namesOf, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { OpenSlot } from '../../protocol/text/nodes.ts';
 import { byProblem } from './advice.ts';
 import { labelled } from './marks.ts';
 import { nodeLines } from './node-lines.ts';
@@ -57,25 +58,14 @@ export function remedyLines(findings: readonly Finding[]): string[] {
 }
 
 function openSlotLines(topology: Topology): string[] {
-  const lines: string[] = [];
-  const open = new Set<number>();
   // Replicas may list copies of their master's open slots.
-  for (const node of inOrder(topology).filter(({ role }) => role === 'master')) {
-    for (const [state, slots] of [
-      ['migrating', node.migrating],
-      ['importing', node.importing],
-    ] as const) {
-      if (slots.length === 0) continue;
-      lines.push(`[WARNING] Node ${nameOfNode(node)} has slots in ${state} state ${numbers(slots)}.`);
-      for (const { slot } of slots) open.add(slot);
-    }
-  }
-  if (open.size > 0) {
-    lines.push(`[WARNING] The following slots are open: ${[...open].sort((a, b) => a - b).join(',')}.`);
-  }
-  return lines;
-}
-
-function numbers(slots: readonly OpenSlot[]): string {
-  return slots.map(({ slot }) => slot).join(',');
+  const masters = inOrder(topology).filter(({ role }) => role === 'master');
+  const lines = masters.flatMap((node) =>
+    (['migrating', 'importing'] as const).flatMap((state) => {
+      const slots = node[state].map(({ slot }) => slot).join(',');
+      return slots === '' ? [] : `[WARNING] Node ${nameOfNode(node)} has slots in ${state} state ${slots}.`;
+    }),
+  );
+  const open = [...new SlotSet(masters.flatMap(openSlotsOf))].join(',');
+  return open === '' ? [] : [...lines, `[WARNING] The following slots are open: ${open}.`];
 }

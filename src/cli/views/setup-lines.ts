@@ -15,15 +15,8 @@ export function verdictLines(
     marked('warning', `The ${noun}s of ${node} are unknown: ${reason}`, session),
   );
   const nodes = counted(compared, 'node');
-  if (differences.length > 0)
-    return [
-      ...lines,
-      marked(
-        'warning',
-        `${counted(differences.length, `${noun} differs`, `${noun}s differ`)} among ${nodes}.`,
-        session,
-      ),
-    ];
+  const differing = counted(differences.length, `${noun} differs`, `${noun}s differ`);
+  if (differences.length > 0) return [...lines, marked('warning', `${differing} among ${nodes}.`, session)];
   if (unknown.length === 0) return [marked('done', `The ${noun}s are the same on ${nodes}.`, session)];
   return compared > 1 ? [...lines, `The other ${nodes} have the same ${noun}s.`] : lines;
 }

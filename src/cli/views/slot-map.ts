@@ -74,6 +74,7 @@ export function slotMapLines(topology: Topology, paint: Paint): string[] {
 
 /** Masters with slots, ordered by their first slot. */
 export function mastersInMap(topology: Topology): ClusterNode[] {
+  const firstSlot = ({ slots }: ClusterNode): number => slots[0]?.first ?? SLOT_COUNT;
   return slotHolders(topology).sort((a, b) => firstSlot(a) - firstSlot(b));
 }
 
@@ -83,10 +84,6 @@ export function mapRows(cells: string | readonly string[], painted: (cell: strin
     const row = [...cells.slice(line * cellsInLine, (line + 1) * cellsInLine)];
     return `${String((line * SLOT_COUNT) / lineCount).padStart(5)}  ${row.map(painted).join('')}`;
   });
-}
-
-function firstSlot({ slots }: ClusterNode): number {
-  return slots[0]?.first ?? SLOT_COUNT;
 }
 
 function legend(

@@ -32,7 +32,7 @@ import {
   serialiseNodes,
   slotsText,
 } from '../../plan/backup-manifest.ts';
-import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { IsSentinel } from '../../survey/ask-node.ts';
 import { NotClustered } from '../../survey/outage.ts';
 import { BackupFolder, type SavedFile } from '../../transfer/backup/folder.ts';
@@ -69,12 +69,13 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
     const { shards, missing } = await chooseSources(topology, pool, clock);
     const reasons = [...missing.map(({ reason }) => `${reason}.`), ...whyNotWhole(topology)];
     if (reasons.length > 0 && options.partial !== true) throw notWhole(reasons);
+    const covered = SlotSet.fromRanges(shards.flatMap(({ master }) => master.slots));
     const finished = (outcome: Finished['outcome'], files: readonly BackupFile[]): Finished => ({
       type: 'finished',
       operation: 'backup',
       outcome,
       ok: outcome === 'done',
-      slots: coveredBy(shards).size,
+      slots: covered.size,
       keys: files.reduce((sum, { keys }) => sum + keys, 0),
       tookMs: Math.round(context.elapsedMs()),
     });
@@ -91,7 +92,7 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
       const manifest: BackupManifest = {
         createdAt,
         currentEpoch: Math.max(0, ...topology.nodes.map(({ view }) => view?.currentEpoch ?? 0)),
-        missingSlots: missingSlots(shards),
+        missingSlots: formatRanges(covered.complement().ranges(), ','),
         files,
       };
       const errors = findings.filter(({ severity }) => severity === 'error').length;
@@ -130,13 +131,8 @@ function whyNotWhole(topology: Topology): string[] {
   const holders = new Set(slotHolders(topology).map(({ id }) => id));
   const matters = ({ kind, nodes }: Finding): boolean =>
     kinds.includes(kind) || (kind === 'unreachable' && nodes.some((id) => holders.has(id)));
-  return [
-    ...new Set(
-      findProblems(topology)
-        .filter(matters)
-        .map(({ message }) => message),
-    ),
-  ];
+  const obstacles = findProblems(topology).filter(matters);
+  return [...new Set(obstacles.map(({ message }) => message))];
 }
 
 function notWhole(reasons: readonly string[]): TribError {
@@ -224,14 +220,4 @@ function ownership(topology: Topology): string {
   return slotOwners(topology)
     .map((owner) => owner?.id ?? '')
     .join();
-}
-
-function coveredBy(shards: readonly ShardSource[]): SlotSet {
-  return SlotSet.fromRanges(shards.flatMap(({ master }) => master.slots));
-}
-
-function missingSlots(shards: readonly ShardSource[]): string {
-  const covered = coveredBy(shards);
-  const missing = [...covered.complement()];
-  return formatRanges(rangesOf(missing), ',');
 }

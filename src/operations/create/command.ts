@@ -12,8 +12,8 @@ import { ifThrown } from '../../client/command.ts';
 import type { Layout } from '../../cluster/layout.ts';
 import { fewestMasters, masterCount } from '../../cluster/placement.ts';
 import { counted } from '../../core/counted.ts';
-import { TribError } from '../../core/errors.ts';
-import { type Address, type Endpoint, formatAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
+import { messageOf, TribError } from '../../core/errors.ts';
+import { type Endpoint, formatAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
 import { createOutput } from '../topology/lines.ts';
 import { isTopologyFile, layoutIn } from '../topology/read-file.ts';
 import { createFrom } from '../topology/run.ts';
@@ -87,7 +87,8 @@ export class Create extends TribCommand {
       host,
       port,
     }));
-    refuseTwice(nodes);
+    const twice = nodes.map(formatAddress).find((name, at, names) => names.indexOf(name) < at);
+    if (twice !== undefined) throw new TribError('usage', `${twice} was given more than once.`);
     if (session.dialect !== undefined)
       options.allowFewMasters ||= await acceptsFewMasters(nodes.length, flags, asker);
     const asks = asker.onTerminal && session.dialect === undefined && !flags.yes && !approvesAll(process.env);
@@ -136,18 +137,9 @@ async function askForNodes(asker: Asker): Promise<Endpoint[]> {
       parseEndpoints(text.split(/[\s,]+/));
       return undefined;
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return messageOf(error);
     }
   };
   const answer = await asker.text('Nodes of the cluster (host:port host:port ...):', problemWith);
   return parseEndpoints(answer.split(/[\s,]+/));
-}
-
-function refuseTwice(nodes: readonly Address[]): void {
-  const seen = new Set<string>();
-  for (const node of nodes) {
-    const name = formatAddress(node);
-    if (seen.has(name)) throw new TribError('usage', `${name} was given more than once.`);
-    seen.add(name);
-  }
 }

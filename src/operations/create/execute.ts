@@ -4,10 +4,11 @@ import { ifFailed } from '../../client/command.ts';
 import { ClientPool } from '../../client/pool.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
-import { replicasOf, slotHolders, type Topology } from '../../cluster/topology.ts';
+import { lineIn, replicasOf, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { type Context, joinLimits, stillWaiting } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
+import { filterAsync } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { runPlan } from '../../engine/run-plan.ts';
@@ -28,7 +29,10 @@ export async function* runCreatePlan(
   context: Context,
 ): AsyncGenerator<TribEvent, void> {
   const unwritable = await tooFewReplicas(context.pool, plan);
-  if (unwritable.length > 0) yield unwritableNote(unwritable);
+  if (unwritable.length > 0)
+    yield warning(
+      `Masters with fewer replicas than min-replicas-to-write will refuse every write (NOREPLICAS): ${unwritable.join(', ')}. Add replicas with trib add-node --replica, or lower that setting.`,
+    );
   const finished = yield* runPlan(plan, topology, context);
   if (finished.outcome !== 'done') {
     yield finished;
@@ -42,7 +46,10 @@ export async function* runCreatePlan(
   const findings = findProblems(made);
   yield { type: 'checked', topology: made, findings };
   const unreachable = await unreachableAnnounced(context, made);
-  if (unreachable.length > 0) yield announcedNote(unreachable);
+  if (unreachable.length > 0)
+    yield warning(
+      `Clients on this machine cannot reach the addresses that the nodes announce: ${unreachable.join(', ')}. To make them reachable, set cluster-announce-ip and cluster-announce-port.`,
+    );
   yield { ...finished, ok: !hasErrors(findings) };
 }
 
@@ -52,7 +59,7 @@ async function unreachableAnnounced({ pool }: Context, { nodes }: Topology): Pro
   const own = new ClientPool({ ...pool.options, connectTimeoutMs: announcedTimeoutMs }, pool.clock);
   const answers = await Promise.all(
     nodes.map(async ({ id, address, view }) => {
-      const line = view?.lines.find((candidate) => candidate.id === id);
+      const line = view && lineIn(view, id);
       if (line === undefined || line.ip === '') return [];
       const announced = { host: line.ip, port: line.port };
       if (formatAddress(announced) === formatAddress(address)) return [];
@@ -65,11 +72,6 @@ async function unreachableAnnounced({ pool }: Context, { nodes }: Topology): Pro
   );
   own.close();
   return answers.flat();
-}
-
-function announcedNote(addresses: readonly string[]): TribEvent {
-  const message = `Clients on this machine cannot reach the addresses that the nodes announce: ${addresses.join(', ')}. To make them reachable, set cluster-announce-ip and cluster-announce-port.`;
-  return warning(message);
 }
 
 /** Waits until masters with min-replicas-to-write have their replicas. Throws a TribError ("timeout"). */
@@ -101,17 +103,10 @@ export async function lackingReplicas(pool: ClientPool, topology: Topology): Pro
 
 /** The masters that the plan gives fewer replicas than their min-replicas-to-write. */
 async function tooFewReplicas(pool: ClientPool, { steps }: CreatePlan): Promise<string[]> {
-  const masters = stepsOf(steps, 'assign-slots').flatMap((step) => step.node);
-  const names = masters.map(async ({ id, address }) => {
-    const replicas = steps.filter((step) => step.kind === 'replicate' && step.master.id === id).length;
-    return (await askReplicaQuota(pool.at({ id, address }))).wanted > replicas
-      ? [formatAddress(address)]
-      : [];
+  const masters = stepsOf(steps, 'assign-slots').map(({ node }) => node);
+  const short = await filterAsync(masters, async (node) => {
+    const replicas = stepsOf(steps, 'replicate').filter(({ master }) => master.id === node.id);
+    return (await askReplicaQuota(pool.at(node))).wanted > replicas.length;
   });
-  return (await Promise.all(names)).flat();
-}
-
-function unwritableNote(names: readonly string[]): TribEvent {
-  const message = `Masters with fewer replicas than min-replicas-to-write will refuse every write (NOREPLICAS): ${names.join(', ')}. Add replicas with trib add-node --replica, or lower that setting.`;
-  return warning(message);
+  return short.map(({ address }) => formatAddress(address));
 }

@@ -179,3 +179,9 @@ function epochSteps(nodes: readonly ClusterNode[]): Step[] {
       return { kind: 'set-config-epoch', node: refTo(node), epoch };
     });
 }
+
+/** Adds the defaults, and leaves out all other options. */
+export function requestOf(options: Partial<CreateRequest>, replicas: number): CreateRequest {
+  const { waitServing = false, serveAtOnce = false, allowFewMasters = false } = options;
+  return { replicas, waitServing, serveAtOnce, allowFewMasters };
+}

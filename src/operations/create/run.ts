@@ -13,7 +13,7 @@ import { probeRights } from '../../survey/probe-rights.ts';
 import { surveyEach } from '../../survey/survey.ts';
 import { runCreatePlan } from './execute.ts';
 import { createIfMissing } from './if-missing.ts';
-import { type CreateRequest, castOf, planCreate, refuseTooFew } from './plan.ts';
+import { type CreateRequest, castOf, planCreate, refuseTooFew, requestOf } from './plan.ts';
 
 export interface CreateOptions
   extends OperationOptions,
@@ -31,12 +31,7 @@ export interface CreateOptions
  */
 export function create(options: CreateOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
-    const request = {
-      replicas: options.replicas ?? 0,
-      waitServing: options.waitServing ?? false,
-      serveAtOnce: options.serveAtOnce ?? false,
-      allowFewMasters: options.allowFewMasters ?? false,
-    };
+    const request = requestOf(options, options.replicas ?? 0);
     const { nodes: addresses, ifNotExists = false } = options;
     if (ifNotExists || options.waitForNodesMs !== undefined) refuseTooFew(addresses.length, request);
     await waitForNodes(addresses, context);
@@ -50,7 +45,8 @@ export function create(options: CreateOptions): AsyncGenerator<TribEvent, void> 
     }
     const topology = await surveyEach(context.pool, addresses);
     yield { type: 'surveyed', topology };
-    const promotes = request.serveAtOnce && request.replicas > 0 && (await mayPromote(context, topology));
+    const promotes =
+      request.serveAtOnce === true && request.replicas > 0 && (await mayPromote(context, topology));
     const plan = planCreate(topology, { ...request, mayPromote: promotes }, context.random);
     yield* runCreatePlan(plan, topology, context);
   });

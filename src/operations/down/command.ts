@@ -4,7 +4,6 @@ import { resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
 import { BareCommand } from '../../cli/base-command.ts';
 import { outputFlags } from '../../cli/output-flags.ts';
-import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { down } from '../../local/down.ts';
 import { defaultDir } from '../../local/state.ts';
@@ -30,7 +29,7 @@ export class Down extends BareCommand {
     const { flags } = await this.read(Down);
     const session = await this.session(flags);
     const dir = flags.dir === undefined ? defaultDir() : resolve(flags.dir);
-    const ended = await down(dir, systemClock, flags.purge);
+    const ended = await down(dir, flags.purge);
     if (ended === undefined && !flags['if-exists']) {
       throw new TribError('failed', `No cluster was started from ${dir}.`, {
         hint: 'Give the folder of trib up with --dir DIR.',

@@ -26,9 +26,7 @@ export function drain(options: DrainOptions): AsyncGenerator<TribEvent, void> {
     const finished = yield* runPlan(plan, topology, context);
     if (finished.outcome === 'done') {
       const now = await surveyNow(topology, context);
-      for (const message of whatFollows(topology, now, request.nodeId)) {
-        yield note(message);
-      }
+      yield* whatFollows(topology, now, request.nodeId).map(note);
     }
     yield finished;
   });

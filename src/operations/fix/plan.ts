@@ -58,7 +58,9 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   for (const slot of request.leave ?? []) doubtful.delete(slot);
   const verdicts = judgeAll(picture, doubtful);
   const emptied = emptiedHolders(picture, verdicts, strays);
-  const early = judgeAll(picture, straysOf(emptied, picture, strays, doubtful, request.leave));
+  const isOnEmptied = (slot: number): boolean => [...emptied].some((node) => picture.keysOn(slot, node) > 0);
+  const others = [...strays].filter((slot) => !doubtful.has(slot) && !request.leave?.has(slot));
+  const early = judgeAll(picture, new SlotSet(others.filter(isOnEmptied)));
   const onReplicas = slotsLeftOnReplicas(topology).map(
     ({ replica, master, slots }): Step => ({
       kind: 'close-on-replica',
@@ -138,23 +140,6 @@ function emptiedHolders(
       );
       return holdsStray || verdicts.some(({ gathers }) => gathers.includes(node));
     }),
-  );
-}
-
-function straysOf(
-  emptied: ReadonlySet<ClusterNode>,
-  picture: Picture,
-  strays: SlotSet,
-  doubtful: SlotSet,
-  leave: SlotSet | undefined,
-): SlotSet {
-  return new SlotSet(
-    [...strays].filter(
-      (slot) =>
-        !doubtful.has(slot) &&
-        leave?.has(slot) !== true &&
-        [...emptied].some((node) => picture.keysOn(slot, node) > 0),
-    ),
   );
 }
 

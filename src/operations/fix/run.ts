@@ -104,7 +104,7 @@ class Repair {
       this.#approved ??= topology;
       const finished = yield* this.#carryOut(plan, diagnosis, round === 1);
       if (finished !== undefined && finished.outcome !== 'done') {
-        yield { ...finished, ...this.#sums(), ok: finished.ok };
+        yield { ...finished, ...this.#sums() };
         return;
       }
       if (isRecovering(topology)) await untilRecovered(() => this.#survey(), this.#context);
@@ -211,7 +211,8 @@ class Repair {
     const unsearched = [...strays].filter((slot) => !doubtful.has(slot) && !moving.slots.has(slot));
     if (unsearched.length > 0 && !searched) yield strayNote(unsearched);
     if (this.#left.size > 0) yield leftNote(this.#left);
-    for (const reason of moving.reasons) yield movingNote(reason);
+    for (const reason of moving.reasons)
+      yield note(`${reason} They were skipped. To repair them anyway, add --fix-moving-slots.`);
     yield* await refusalNotes(this.#context.pool, topology);
     const ok = healthy && this.#left.size === 0 && plan.steps.length === 0;
     yield { type: 'finished', operation: 'fix', outcome: 'done', ok, ...this.#sums() };
@@ -269,20 +270,12 @@ function isOfMoves({ kind, slots }: Finding, moving: SlotSet): boolean {
   return slots.length > 0 && [...SlotSet.fromRanges(slots)].every((slot) => moving.has(slot));
 }
 
-function movingNote(reason: string): TribEvent {
-  const message = `${reason} They were skipped. To repair them anyway, add --fix-moving-slots.`;
-  return note(message);
-}
-
 /** Describes the slots that the plan repairs. */
 function fixingEvent(topology: Topology, plan: Plan): TribEvent {
   const touched = slotsOfPlan(plan);
   const inSteps = (kind: 'take-slots' | 'drop-claim'): SlotSet =>
     SlotSet.fromRanges(plan.steps.flatMap((step) => (step.kind === kind ? step.slots : [])));
-  const open = new SlotSet();
-  for (const { migrating, importing } of topology.nodes) {
-    for (const { slot } of [...migrating, ...importing]) if (touched.has(slot)) open.add(slot);
-  }
+  const open = new SlotSet(topology.nodes.flatMap(openSlotsOf).filter((slot) => touched.has(slot)));
   return {
     type: 'fixing',
     open: open.ranges(),

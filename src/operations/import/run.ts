@@ -56,10 +56,8 @@ export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, vo
     try {
       const behind = await masterBehind(sources, options.source, options.fromMaster);
       source = behind.server;
-      if (behind.name !== undefined) {
-        const message = `The keys come from ${formatAddress(source.address)}, the master of ${behind.name}.`;
-        yield note(message);
-      }
+      if (behind.name !== undefined)
+        yield note(`The keys come from ${formatAddress(source.address)}, the master of ${behind.name}.`);
       const found = await inspectSource(sources, source);
       await refuseReplica(sources, source);
       if (fromDb === undefined) {

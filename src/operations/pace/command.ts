@@ -7,12 +7,13 @@ import { clusterOf } from '../../cli/seeds.ts';
 import { writeJson } from '../../cli/session.ts';
 import { EVENTS_VERSION } from '../../context/events.ts';
 import { describeJob } from '../../context/jobs/job-text.ts';
+import type { RunningJob } from '../../context/jobs/messages.ts';
 import { longestPauseMs, maxKeysPerSecond, type PaceChange } from '../../context/jobs/messages.ts';
 import { advice } from '../../core/advice.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { changePace, type PacedJob } from './run.ts';
-import { paceText } from './text.ts';
 
 type Flags = FlagsOf<typeof Pace.flags>;
 
@@ -89,4 +90,17 @@ function linesOf(job: PacedJob): string[] {
       : [`  It gives way to the clients of ${givesWayOn.map(formatAddress).join(', ')}.\n`]),
     ...notes.map((note) => `  ${note}\n`),
   ];
+}
+
+/** "Paused; at most 2000 keys a second, pauses up to 5 ms, at most 15% of a busy master's time" */
+function paceText({ paused, keysPerSecond, maxPauseMs, maxLoadPercent }: RunningJob['limits']): string {
+  const rate =
+    keysPerSecond === null
+      ? 'No limit on keys a second'
+      : `At most ${counted(keysPerSecond, 'key')} a second`;
+  const pauses = maxPauseMs === null ? '' : `, pauses up to ${maxPauseMs} ms`;
+  const isLimited = maxLoadPercent !== null && maxLoadPercent < 100;
+  const load = isLimited ? `, at most ${maxLoadPercent}% of a busy master's time` : '';
+  const limits = `${rate}${pauses}${load}`;
+  return paused ? `Paused; ${limits.charAt(0).toLowerCase()}${limits.slice(1)}` : limits;
 }

@@ -11,7 +11,7 @@ import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { slotsAboveShare } from '../../plan/hot-slots.ts';
 import type { SlotLoads } from '../../plan/pick-slots.ts';
-import { type BalanceUnit, isLoadUnit, type RebalancePlan } from '../../plan/plan.ts';
+import { isLoadUnit, type RebalancePlan } from '../../plan/plan.ts';
 import { askMemory } from '../../survey/measure-room.ts';
 import { measureSlots } from '../../survey/measure-slots.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
@@ -37,27 +37,21 @@ export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, 
     const asked = await withIds(await options.request(topology), topology, context);
     const idle = topology.nodes.filter(({ id, role }) => role !== 'master' && asked.weights.has(id));
     // A script may give a weight to a node that has become a replica. Like redis-cli, continue.
-    for (const node of idle) {
-      const message = `${nameOfNode(node)} is a replica, so its weight is ignored.`;
-      yield warning(message);
-    }
+    for (const node of idle) yield warning(`${nameOfNode(node)} is a replica, so its weight is ignored.`);
     const weights = new Map([...asked.weights].filter(([id]) => idle.every((node) => node.id !== id)));
     const request = { ...asked, weights };
-    const { measureMs = defaultMeasureMs } = options;
-    if (isLoadUnit(request.by)) {
-      const message = `Measuring the load of every slot for ${measureMs / 1000} s.`;
-      yield note(message);
-    }
-    const loads = await loadsFor(request.by, topology, context, measureMs);
+    const { pool, clock, measureMs = defaultMeasureMs } = context;
+    const { by } = request;
+    let loads: SlotLoads | undefined;
+    if (isLoadUnit(by)) {
+      yield note(`Measuring the load of every slot for ${measureMs / 1000} s.`);
+      loads = (await measureLoad(pool, topology, clock, measureMs, by))[by];
+    } else if (by !== 'slots') loads = await measureSlots(pool, topology, by);
     // Weights from the operator may already stand for the sizes of the masters.
-    const byLimits = request.by === 'memory' && [...weights.values()].every((weight) => weight === 0);
-    const plan = planRebalance(
-      topology,
-      request,
-      loads,
-      byLimits ? await askMemory(context.pool, topology) : undefined,
-    );
-    if (loads !== undefined && isLoadUnit(request.by)) yield* loadNotes(plan, loads);
+    const byLimits = by === 'memory' && [...weights.values()].every((weight) => weight === 0);
+    const memory = byLimits ? await askMemory(pool, topology) : undefined;
+    const plan = planRebalance(topology, request, loads, memory);
+    if (loads !== undefined && isLoadUnit(by)) yield* loadNotes(plan, loads);
     yield yield* runPlan(plan, topology, context);
   });
 }
@@ -77,25 +71,10 @@ async function withIds(
   return { ...request, weights };
 }
 
-async function loadsFor(
-  by: BalanceUnit,
-  topology: Topology,
-  { pool, clock }: Context,
-  measureMs: number,
-): Promise<SlotLoads | undefined> {
-  if (by === 'slots') return undefined;
-  return isLoadUnit(by)
-    ? (await measureLoad(pool, topology, clock, measureMs, by))[by]
-    : measureSlots(pool, topology, by);
-}
-
 /** Reasons why the load cannot be balanced. */
 function* loadNotes({ shares }: RebalancePlan, loads: SlotLoads): Iterable<TribEvent> {
-  if (shares.every(({ before }) => before === 0)) {
-    const message =
-      'No slot had any load during the measurement. Try again under traffic, or measure longer.';
-    yield warning(message);
-  }
+  if (shares.every(({ before }) => before === 0))
+    yield warning('No slot had any load during the measurement. Try again under traffic, or measure longer.');
   for (const { slot, percent } of slotsAboveShare(shares, loads).slice(0, maxSlotsNamed)) {
     const message = `Slot ${slot} alone has ${Math.round(percent)}% of the load, more than a master's share. A slot cannot be split, so spread its keys over other slots.`;
     yield warning(message);

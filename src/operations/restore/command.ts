@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
-import { clusterOf, isProfileName, type NamedCluster } from '../../cli/seeds.ts';
+import { clusterOf, isProfileName } from '../../cli/seeds.ts';
 import { selectionFlags, selectionOf } from '../../cli/selection-flags.ts';
 import { warnOfStrayPattern } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
@@ -45,7 +45,14 @@ export class Restore extends TribCommand {
     if (dir === undefined || dir === '' || (isProfileName(dir) && !existsSync(dir))) {
       throw new TribError('usage', 'Expected DIR and HOST:PORT.', { hint: usage });
     }
-    const cluster = await clusterIn(nodes);
+    // Other commands begin with the address, so the error for a wrong one shows the order.
+    const cluster = await clusterOf(nodes).catch((cause: unknown) => {
+      if (!(cause instanceof TribError)) throw cause;
+      throw new TribError(cause.code, cause.message, {
+        hint: [cause.hint ?? [], usage].flat().join('\n'),
+        cause,
+      });
+    });
     const selection = selectionOf(flags);
     const session = await this.session(flags, cluster);
     warnOfStrayPattern(nodes, afterPatterns, session);
@@ -55,19 +62,6 @@ export class Restore extends TribCommand {
       ...selection,
       functions: flags.functions,
       partial: flags.partial,
-    });
-  }
-}
-
-/** Other commands begin with the address, so the error for a wrong one shows the order. */
-async function clusterIn(words: readonly string[]): Promise<NamedCluster> {
-  try {
-    return await clusterOf(words);
-  } catch (error) {
-    if (!(error instanceof TribError)) throw error;
-    throw new TribError(error.code, error.message, {
-      hint: [...(error.hint === undefined ? [] : [error.hint]), usage].join('\n'),
-      cause: error,
     });
   }
 }

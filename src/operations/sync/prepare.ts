@@ -2,7 +2,7 @@
 
 import { whyNoStream } from '../../client/replication-link.ts';
 import type { Context } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
+import { note, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Selection, savedSelection } from '../../core/selection.ts';
@@ -11,15 +11,17 @@ import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { canLockWrites } from '../../protocol/text/server-bugs.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
-import { isSourceLocked } from '../../sync/admit.ts';
+import { type Admission, admit, continuing, isSourceLocked } from '../../sync/admit.ts';
+import { Checkpoint } from '../../sync/checkpoint.ts';
 import { planCutover } from '../../sync/cutover-checks.ts';
 import type { Ends, SourceAddress } from '../../sync/ends.ts';
+import { inspect } from '../../sync/inspect.ts';
 import { workersWarning } from '../../sync/proof/queues.ts';
+import { refuseSourceLoss } from '../../sync/proof/source-loss.ts';
 import { defaultWatchMs, warnOfUsage, watchUsage } from '../../sync/watch-usage.ts';
 import { clocksBetween } from '../../transfer/clock-warnings.ts';
 import { emptyDatabase } from '../../transfer/live/from-db.ts';
 import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
-import { admitPlanned } from './admission.ts';
 
 export interface SyncOptions extends SeededOptions, SourceAddress, Selection {
   /** Default: "stopped", by `signal`. */
@@ -150,4 +152,28 @@ async function* warningsOf(step: SyncKeys, { source, target }: Ends): AsyncGener
     yield 'The source refuses writes: a cutover has locked it. --release ends that.';
   else if (step.readsStream && isStrict)
     yield 'A master of the source counts trib for min-replicas-to-write while none of its replicas keeps up.';
+}
+
+/** Throws a TribError ("unsafe"). */
+async function admitPlanned(step: SyncKeys, ends: Ends, context: Context): Promise<Admission> {
+  const { dryRun, approve } = context;
+  const warn = (message: string): void => context.emit(warning(message));
+  const checkpoint = new Checkpoint(step, ends);
+  for (const file of checkpoint.unreadable)
+    warn(`Cannot read ${file}, which may record a cutover. It is ignored.`);
+  const admission = await admit(step, ends, checkpoint);
+  const { start, saved, libraries } = admission;
+  if (libraries.length > 0)
+    warn(`On the target, function libraries will be replaced or deleted: ${libraries.join(', ')}.`);
+  // The step inspects the target anyway. Do it here too only for a dry run, a first run, or before asking about
+  // --replace-target.
+  const isNeeded = dryRun || (step.replaceTarget ? approve !== undefined : saved === undefined);
+  const inspection = { request: step, ends, checkpoint, admission };
+  const isContinued =
+    start === 'doubtful' && isNeeded ? await inspect(inspection, context) : start === 'continued';
+  if (!dryRun || !isContinued || !step.readsStream) return admission;
+  if (!context.allowDataLoss)
+    await refuseSourceLoss(saved?.feeds ?? [], [], { ends, checkpoint, signal: context.signal });
+  context.emit(note(continuing));
+  return admission;
 }

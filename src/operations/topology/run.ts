@@ -10,12 +10,12 @@ import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { withContext } from '../../engine/with-context.ts';
-import { type CreatePlan, defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
+import { defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 import type { Comparison } from '../../plan/reports.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { runCreatePlan } from '../create/execute.ts';
 import { createIfMissing } from '../create/if-missing.ts';
-import { type Cast, type CreateRequest, planCreateAs, weightedCast } from '../create/plan.ts';
+import { type Cast, type CreateRequest, planCreateAs, requestOf, weightedCast } from '../create/plan.ts';
 import { mayPromote } from '../create/run.ts';
 import { planApplyLayout } from './plan.ts';
 import { compareLayout } from './plan-differences.ts';
@@ -70,10 +70,7 @@ export function createFrom(options: CreateFromOptions): AsyncGenerator<TribEvent
       return;
     }
     const found = await surveyLayout(context, layout);
-    if (found.cluster === undefined) {
-      yield* make(found, context);
-      return;
-    }
+    if (found.cluster === undefined) return yield* make(found, context);
     const { differences } = yield* compare(options.layout, found);
     if (differences.length > 0) {
       throw new TribError(
@@ -94,10 +91,7 @@ export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEve
   return withContext(options, async function* (context) {
     await waitForNodes(addressesIn(layout), context);
     const found = await surveyLayout(context, layout);
-    if (found.cluster === undefined) {
-      yield* make(found, context);
-      return;
-    }
+    if (found.cluster === undefined) return yield* make(found, context);
     const { cluster } = found;
     yield* compare(layout, found, prune);
     const plan = planApplyLayout({ ...found, cluster }, { layout, prune, options: moveOptions });
@@ -123,28 +117,16 @@ async function* make(found: Found, context: Context & CreateFromOptions): AsyncG
   if (away !== undefined) throw new TribError('connect', away.reason, { hint: 'Is the node running?' });
   const topology = apart(found);
   yield { type: 'surveyed', topology };
-  const plan = await planFor(found, topology, context);
+  const { layout } = context;
+  const { holders, replicas } = rolesOf(layout, found);
+  const request = requestOf(
+    context,
+    layout.replicas ?? Math.floor(replicas.length / Math.max(1, holders.length)),
+  );
+  const promotes =
+    request.serveAtOnce === true && replicas.length > 0 && (await mayPromote(context, topology));
+  const plan = planCreateAs(topology, holders, replicas, { ...request, mayPromote: promotes });
   yield* runCreatePlan(plan, topology, context);
-}
-
-async function planFor(
-  found: Found,
-  topology: Topology,
-  context: Context & CreateFromOptions,
-): Promise<CreatePlan> {
-  const { holders, replicas } = rolesOf(context.layout, found);
-  return planCreateAs(topology, holders, replicas, {
-    ...requestOf(
-      context,
-      context.layout.replicas ?? Math.floor(replicas.length / Math.max(1, holders.length)),
-    ),
-    mayPromote: context.serveAtOnce === true && replicas.length > 0 && (await mayPromote(context, topology)),
-  });
-}
-
-function requestOf(options: CreateFromOptions, replicas: number): CreateRequest {
-  const { waitServing = false, serveAtOnce = false, allowFewMasters = false } = options;
-  return { replicas, waitServing, serveAtOnce, allowFewMasters };
 }
 
 function rolesOf(layout: Layout, found: Found): Pick<Roster, 'holders'> & Pick<Cast, 'replicas'> {

@@ -1,13 +1,16 @@
 /** `trib up`: starts a cluster on this machine. */
 
+import { accessSync, constants, statSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
 import { boolean, integer, string } from '@oclif/core/flags';
 import { BareCommand } from '../../cli/base-command.ts';
 import { passwordFlags } from '../../cli/connection.ts';
 import { milliseconds } from '../../cli/flags.ts';
 import { outputFlags } from '../../cli/output-flags.ts';
 import { TribError } from '../../core/errors.ts';
-import { engineOf } from './engine-flag.ts';
+import { unlessSystemError } from '../../core/expected-errors.ts';
 import { startAndShow } from './foreground.ts';
+import type { UpRequest } from './run.ts';
 import { nodeTlsFlags, tlsOfNodes } from './tls-flags.ts';
 
 export class Up extends BareCommand {
@@ -109,4 +112,27 @@ export class Up extends BareCommand {
       insisted: given,
     });
   }
+}
+
+/** Throws a TribError ("usage"). */
+function engineOf(word: string): Pick<UpRequest, 'engine' | 'program'> {
+  if (word === 'bundled' || word === 'redis-server') return { engine: word };
+  if (word === 'valkey-server') return { engine: 'redis-server', program: word };
+  if (basename(word) === word)
+    throw new TribError(
+      'usage',
+      `--engine takes bundled, redis-server, valkey-server or a path such as ./redis-server, not "${word}".`,
+    );
+  // Each node runs in a folder of its own.
+  const program = resolve(word);
+  if (!isExecutable(program)) throw new TribError('usage', `--engine: ${program} is not an executable file.`);
+  return { engine: 'redis-server', program };
+}
+
+function isExecutable(path: string): boolean {
+  const isFile = unlessSystemError(() => {
+    accessSync(path, constants.X_OK);
+    return statSync(path).isFile();
+  });
+  return isFile === true;
 }

@@ -11,13 +11,12 @@ import { commandLine } from '../../core/advice.ts';
 import { systemClock } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { systemRandom } from '../../core/random.ts';
 import { down } from '../../local/down.ts';
 import { removeIfEmpty, withLock } from '../../local/lock.ts';
 import { refuseUserName } from '../../local/password.ts';
 import { isRunning } from '../../local/process.ts';
 import type { RunningNode, Up } from '../../local/start.ts';
-import { defaultDir, engineName, ensureDir, type LocalCluster } from '../../local/state.ts';
+import { defaultDir, engineName, ensureDir, type LocalCluster, sentinelsIn } from '../../local/state.ts';
 import { stepStarted } from '../create/lines.ts';
 import { downText, localClusterData, upText } from './lines.ts';
 import { clusterToContinue } from './restart.ts';
@@ -51,7 +50,7 @@ export async function startAndShow(session: Session, flags: UpSettings): Promise
       const detach = flags.detach || belongsToOtherRun(former);
       return { ...(await start(session, { ...flags, dir, ownsDir, credentials }, signal)), detach };
     };
-    const made = await withLock(dir, systemClock, startOrContinue, signal);
+    const made = await withLock(dir, startOrContinue, signal);
     const tookMs = systemClock.monotonicMs() - startMs;
     const stop = made.detach
       ? commandLine`trib down ${flags.dir === undefined && !process.env['TRIB_DIR'] ? [] : ['--dir', dir]}`
@@ -92,7 +91,7 @@ async function start(
   let topology: Topology = { seed: { host: '127.0.0.1', port: request.firstPort }, nodes: [] };
   let group: UpSummary['group'];
   try {
-    const events = up(request, { clock: systemClock, random: systemRandom }, { signal });
+    const events = up(request, signal);
     for (;;) {
       const { value, done } = await events.next();
       if (done === true) return { ...value, topology, group };
@@ -113,7 +112,7 @@ function refuseOtherLayout(dir: string, former: LocalCluster, { insisted, ...fla
   const { nodeTimeoutMs, replicas = flags.replicas } = kept ?? former.inMemory ?? flags;
   // A half-made cluster lacks some of its nodes.
   const isComplete = starting === undefined;
-  const sentinels = nodes.filter(({ sentinel }) => sentinel === true).length;
+  const sentinels = sentinelsIn(nodes).length;
   const differs = {
     sentinel: masterName === undefined,
     sentinels: isComplete && flags.sentinels !== sentinels,
@@ -165,7 +164,7 @@ async function runUntilSignal(
   });
   if (!signal.aborted) await once(signal, 'abort');
   watch.cancel();
-  const ended = await down(dir, systemClock);
+  const ended = await down(dir);
   if (session.mode === 'human') session.write(downText(dir, ended));
   process.exitCode = exitCodeAfter(signal);
 }

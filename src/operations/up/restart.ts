@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { TribEvent } from '../../context/events.ts';
 import { withPool } from '../../context/open-pool.ts';
 import type { OperationOptions } from '../../context/options.ts';
-import type { Clock } from '../../core/clock.ts';
+import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { credentialsFor, requireSamePassword } from '../../local/password.ts';
@@ -69,27 +69,26 @@ export function clusterToContinue({
 export async function* restartCluster(
   { dir, ...given }: ClusterRequest,
   former: LocalCluster,
-  clock: Clock,
-  options: OperationOptions,
+  signal: AbortSignal,
 ): AsyncGenerator<TribEvent, Up | undefined> {
   if (former.nodes.length === 0) return undefined;
   const credentials = requireSameCredentials(dir, former, given.credentials);
   requireSameTls(dir, former, given.tls);
   const tls = former.tls && (await testTls(tlsFilesOf(dir, former.tls)));
   const isHalfMade = former.starting !== undefined;
-  if (isHalfMade) await untilStartedOrEnded(dir, former.nodes, clock, { credentials, tls: tls?.settings });
+  const access = { signal, credentials, tls: tls?.settings };
+  if (isHalfMade) await untilStartedOrEnded(dir, former.nodes, access);
   const running = former.nodes.filter(isRunning);
   const ended = former.nodes.filter((node) => !running.includes(node));
   const { engine, program, kept } = former;
   const { nodeTimeoutMs, replicas = given.replicas } = kept ?? former.inMemory ?? given;
-  const access = { ...options, credentials, tls: tls?.settings };
   const directives = kept === undefined ? [] : persistenceDirectives;
   const request = { engine, program, dir, nodeTimeoutMs, directives, credentials, tls };
   let cluster = former;
   const started: RunningNode[] = [];
   const restart = async (nodes: readonly LocalNode[]): Promise<void> => {
     if (nodes.length === 0) return;
-    const processes = await restartNodes(request, nodes, clock, (prepared) => {
+    const processes = await restartNodes(request, nodes, systemClock, (prepared) => {
       const now = new Map(prepared.map((node) => [node.port, savedNode(node)]));
       cluster = { ...cluster, nodes: cluster.nodes.map((node) => now.get(node.port) ?? node) };
       writeState(dir, cluster);
@@ -111,7 +110,7 @@ export async function* restartCluster(
     writeState(dir, cluster);
     return { cluster, processes: [...running.map(fromEarlierRun), ...started] };
   } catch (error) {
-    await stopProcesses(started, clock);
+    await stopProcesses(started, systemClock);
     throw error;
   }
 }
@@ -142,11 +141,10 @@ async function hasKeys({ nodes }: LocalCluster, options: OperationOptions): Prom
 async function untilStartedOrEnded(
   dir: string,
   nodes: readonly LocalNode[],
-  clock: Clock,
   access: NodeAccess,
 ): Promise<void> {
   for (const node of serversIn(nodes)) {
-    await waitUntilReady(fromEarlierRun(node), node.port, join(dir, node.dir), clock, access).catch(
+    await waitUntilReady(fromEarlierRun(node), node.port, join(dir, node.dir), systemClock, access).catch(
       (error: unknown) => {
         if (isRunning(node)) throw error;
       },

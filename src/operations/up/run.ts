@@ -5,11 +5,10 @@
 
 import { join } from 'node:path';
 import { type Finished, note, type TribEvent } from '../../context/events.ts';
-import type { OperationOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
-import type { Clock } from '../../core/clock.ts';
+import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import type { Random } from '../../core/random.ts';
+import { systemRandom } from '../../core/random.ts';
 import { removeCluster } from '../../local/down.ts';
 import type { Engine } from '../../local/engine.ts';
 import { formedCluster } from '../../local/formed.ts';
@@ -49,58 +48,49 @@ export interface UpRequest extends ClusterRequest {
   readonly keep: boolean;
 }
 
-interface Tools {
-  readonly clock: Clock;
-  readonly random: Random;
-}
-
 /**
  * Creates a cluster, or restarts the ended nodes of the one in the folder. Yields events, and returns when all nodes agree on all
  * 16384 slots and serve clients, and all replicas are connected. On failure, removes everything it created and throws
  * a TribError.
  */
-export async function* up(
-  request: UpRequest,
-  tools: Tools,
-  options: Omit<OperationOptions, 'credentials' | 'tls'>,
-): AsyncGenerator<TribEvent, Up> {
+export async function* up(request: UpRequest, signal: AbortSignal): AsyncGenerator<TribEvent, Up> {
   const { dir } = request;
   const former = clusterToContinue(request);
   if (former !== undefined) {
     const ownsDir = former.ownsDir || request.ownsDir;
-    const continued = yield* restartCluster(request, { ...former, ownsDir }, tools.clock, options);
+    const continued = yield* restartCluster(request, { ...former, ownsDir }, signal);
     if (continued !== undefined) return continued;
     yield note('The cluster was half made and has no keys, so it is made anew.');
-    await removeCluster(dir, readState(dir) ?? former, tools.clock);
+    await removeCluster(dir, readState(dir) ?? former);
   }
   requireNoCluster(dir);
   // Check the user's files before creating anything.
   if (request.tls === 'made') requireNoTlsFolder(dir);
   else if (request.tls !== undefined) await testTls(request.tls);
   const ownsDir = ensureDir(dir) || request.ownsDir || former?.ownsDir === true;
-  let saved = firstState({ ...request, ownsDir }, tools.clock);
+  let saved = firstState({ ...request, ownsDir });
   const save = (change: Partial<LocalCluster>): void => {
     saved = { ...saved, ...change };
     writeState(dir, saved);
   };
   try {
-    const processes = yield* startNew(request, tools, options, save);
+    const processes = yield* startNew(request, signal, save);
     save({ starting: undefined });
     return { cluster: saved, processes };
   } catch (error) {
     const cluster = readState(dir);
-    if (cluster !== undefined) await removeCluster(dir, cluster, tools.clock);
+    if (cluster !== undefined) await removeCluster(dir, cluster);
     throw error;
   }
 }
 
-function firstState(request: UpRequest, clock: Clock): LocalCluster {
+function firstState(request: UpRequest): LocalCluster {
   const { engine, program, ownsDir, nodeTimeoutMs, replicas, keep, credentials, tls } = request;
   const settings = { nodeTimeoutMs, replicas };
   return {
     version: 1,
     engine,
-    startedAtMs: clock.nowMs(),
+    startedAtMs: systemClock.nowMs(),
     program,
     ownsDir,
     masterName: request.sentinels === undefined ? undefined : MASTER_NAME,
@@ -115,18 +105,17 @@ function firstState(request: UpRequest, clock: Clock): LocalCluster {
 /** Returns the processes when they are ready. On failure, the caller removes what `save` was told of. */
 async function* startNew(
   request: UpRequest,
-  { clock, random }: Tools,
-  options: OperationOptions,
+  signal: AbortSignal,
   save: (change: Partial<LocalCluster>) => void,
 ): AsyncGenerator<TribEvent, RunningNode[]> {
   const { dir, credentials, replicas, sentinels } = request;
   const onStart = (processes: readonly RunningNode[]): void => save({ nodes: processes.map(savedNode) });
   if (request.tls === 'made') {
     onStart([]);
-    await makeTlsFiles(dir, clock, random);
+    await makeTlsFiles(dir, systemClock, systemRandom);
   }
   const tls = request.tls && readTls(tlsFilesOf(dir, request.tls));
-  const access = { ...options, credentials, tls: tls?.settings };
+  const access = { signal, credentials, tls: tls?.settings };
   const directives = request.keep ? persistenceDirectives : [];
   const common = {
     ...request,
@@ -135,16 +124,16 @@ async function* startNew(
     onFolders: (starting: readonly string[]) => save({ starting }),
   };
   if (sentinels !== undefined) {
-    const processes = await startGroup({ ...common, sentinels }, clock, random, onStart);
+    const processes = await startGroup({ ...common, sentinels }, systemClock, systemRandom, onStart);
     yield* untilGroupReady(processes, access);
     return processes;
   }
   const formed =
     request.engine === 'bundled'
-      ? (ports: readonly number[]) => formedCluster(ports, replicas, random)
+      ? (ports: readonly number[]) => formedCluster(ports, replicas, systemRandom)
       : undefined;
   const count = request.masters * (replicas + 1);
-  const processes = await startNodes({ ...common, count, formed }, clock, random, onStart);
+  const processes = await startNodes({ ...common, count, formed }, systemClock, systemRandom, onStart);
   const nodes = processes.map(addressOf);
   const events =
     formed === undefined

@@ -22,7 +22,7 @@ import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { isRunning } from '../../local/process.ts';
-import { addressOf, type LocalCluster } from '../../local/state.ts';
+import { addressOf, type LocalCluster, serversIn } from '../../local/state.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { isMasterAlready } from '../../protocol/text/server-replies.ts';
 import { askLocalServer } from '../../survey/sentinels.ts';
@@ -37,7 +37,7 @@ export function replaceEndedMasters(
   nodeTimeoutMs: number,
   options: OperationOptions,
 ): AsyncGenerator<TribEvent, void> {
-  const servers = cluster.nodes.filter(({ sentinel }) => sentinel !== true);
+  const servers = serversIn(cluster.nodes);
   const running = servers.filter(isRunning).map(addressOf);
   const hasEnded = (address: Address | undefined): boolean =>
     servers.some((node) => node.port === address?.port && !isRunning(node));

@@ -42,7 +42,7 @@ export async function showLive(
     scroll = Math.max(0, Math.min(maxScroll, scroll + rows));
     show();
   };
-  const screen = new Screen(process, {
+  const screen = new Screen({
     key: (keys) => {
       for (const [key] of keys.matchAll(keysIn)) onKey(key);
     },

@@ -3,38 +3,36 @@
  * ends, except after SIGKILL.
  */
 
-import type { ReadStream, WriteStream } from 'node:tty';
 import stringWidth from 'fast-string-width';
 import { printable } from '../../cli/style.ts';
 
 const enter = '\x1b[?1049h\x1b[?25l\x1b[?7l\x1b[H\x1b[2J';
 const leave = '\x1b[?7h\x1b[?25h\x1b[?1049l';
 
+interface Listeners {
+  /** Receives the characters of a key, such as "q" or "\x1b[A". */
+  key(key: string): void;
+  /** Must redraw. */
+  resize(): void;
+}
+
 export class Screen {
-  readonly #output: WriteStream;
-  readonly #input: ReadStream;
-  readonly #onKey: (key: string) => void;
-  readonly #onResize: () => void;
+  readonly #output = process.stdout;
+  readonly #input = process.stdin;
+  readonly #on: Listeners;
   readonly #restore = (): void => this.close();
   readonly #ignore = (): void => {};
-  readonly #onData = (data: Buffer): void => this.#onKey(data.toString('latin1'));
+  readonly #onData = (data: Buffer): void => this.#on.key(data.toString('latin1'));
   readonly #resized = (): void => {
     this.#shown = undefined;
-    this.#onResize();
+    this.#on.resize();
   };
   /** Undefined if the whole screen must be redrawn. */
   #shown: readonly string[] | undefined;
   #isOpen = false;
 
-  /** `on.key` receives the characters of a key, such as "q" or "\x1b[A". `on.resize` must redraw. */
-  constructor(
-    { stdin, stdout }: { readonly stdin: ReadStream; readonly stdout: WriteStream },
-    on: { readonly key: (key: string) => void; readonly resize: () => void },
-  ) {
-    this.#input = stdin;
-    this.#output = stdout;
-    this.#onKey = on.key;
-    this.#onResize = on.resize;
+  constructor(on: Listeners) {
+    this.#on = on;
   }
 
   get width(): number {

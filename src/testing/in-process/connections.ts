@@ -10,21 +10,10 @@ import type { Wire } from '../../node/clients/connections/wire.ts';
 
 /** The ports on which the nodes of one cluster listen, and the connections that they have opened. */
 export class PortBook<Node> {
-  readonly #nodes = new Map<number, Node>();
+  /** By the port on which they listen. */
+  readonly nodes = new Map<number, Node>();
   /** By both ports: the system gives one local port to several connections if their destinations differ. */
   readonly #callers = new Map<string, Node>();
-
-  add(port: number, node: Node): void {
-    this.#nodes.set(port, node);
-  }
-
-  delete(port: number): void {
-    this.#nodes.delete(port);
-  }
-
-  nodeAt(port: number): Node | undefined {
-    return this.#nodes.get(port);
-  }
 
   /** The result removes the entry. */
   addConnection(fromPort: number, toPort: number, caller: Node): () => void {
@@ -76,7 +65,7 @@ export class Connections<Node> implements Wire {
   }
 
   connect(port: number, open: () => Socket): Socket {
-    const peer = this.#book.nodeAt(port);
+    const peer = this.#book.nodes.get(port);
     if (this.#isHeld(peer)) {
       const socket = new Socket();
       this.#unanswered.add(socket);

@@ -137,7 +137,7 @@ export class InProcessNode extends TestNode {
     this.#running = undefined;
     this.#continue();
     await running.close();
-    for (const port of this.#listeningPorts()) this.#options.network.ports.delete(port);
+    for (const port of this.#listeningPorts()) this.#options.network.ports.nodes.delete(port);
   }
 
   async restart(options?: RestartOptions): Promise<void> {
@@ -240,7 +240,7 @@ export class InProcessNode extends TestNode {
         };
       },
     }).catch(nameWrongDirective);
-    for (const port of this.#listeningPorts()) ports.add(port, this);
+    for (const port of this.#listeningPorts()) ports.nodes.set(port, this);
   }
 
   /** @internal */
