@@ -3,7 +3,15 @@
 import { boolean, option } from '@oclif/core/flags';
 import { TribError } from '../core/errors.ts';
 import { bigKeysPolicies, defaultMoveOptions, engines, type MoveOptions } from '../plan/plan.ts';
-import { type FlagsOf, inGroup, milliseconds, wholeNumber } from './flags.ts';
+import {
+  dataLossFlags,
+  type FlagsOf,
+  guardFlags,
+  inGroup,
+  milliseconds,
+  planFlags,
+  wholeNumber,
+} from './flags.ts';
 
 export type MoveFlags = FlagsOf<typeof moveFlags>;
 
@@ -48,6 +56,9 @@ export const moveFlags = inGroup('MOVING', {
   })(),
   replace: boolean({ summary: 'Overwrite conflicting keys on the target.' }),
 });
+
+/** For commands whose plan moves slots. */
+export const movePlanFlags = { ...moveFlags, ...guardFlags, ...dataLossFlags, ...planFlags };
 
 /** Throws a TribError ("usage") for conflicting flags. */
 export function moveOptionsOf(flags: MoveFlags): MoveOptions {

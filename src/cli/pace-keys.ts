@@ -111,33 +111,24 @@ function setRaw(isRaw: boolean): boolean {
   return unlessSystemError(() => process.stdin.setRawMode(isRaw)) !== undefined;
 }
 
+/** With and without Shift, and the arrow keys. */
+const keysTo = {
+  pause: ['p', 'P', ' '],
+  raiseRate: ['+', '=', '\x1b[A'],
+  lowerRate: ['-', '_', '\x1b[B'],
+  raisePause: ['>', '.', '\x1b[C'],
+  lowerPause: ['<', ',', '\x1b[D'],
+};
+
 /** Returns undefined for other keys. `measured` is the current rate, used if no limit is set. */
 export function changeFor(key: string, limits: PaceLimits, measured: number): PaceChange | undefined {
   const { paused, keysPerSecond, maxPauseMs } = limits;
-  switch (key) {
-    case 'p':
-    case 'P':
-    case ' ':
-      return { paused: !paused };
-    case '+':
-    case '=':
-    case '\x1b[A':
-      return { keysPerSecond: keysPerSecond === null ? null : above(keysPerSecond, maxKeysPerSecond) };
-    case '-':
-    case '_':
-    case '\x1b[B':
-      return { keysPerSecond: below(keysPerSecond ?? Math.max(measured, 2)) };
-    case '>':
-    case '.':
-    case '\x1b[C':
-      return { maxPauseMs: above(maxPauseMs, longestPauseMs) ?? maxPauseMs };
-    case '<':
-    case ',':
-    case '\x1b[D':
-      return { maxPauseMs: below(maxPauseMs) };
-    default:
-      return undefined;
-  }
+  if (keysTo.pause.includes(key)) return { paused: !paused };
+  if (keysTo.raiseRate.includes(key))
+    return { keysPerSecond: keysPerSecond === null ? null : above(keysPerSecond, maxKeysPerSecond) };
+  if (keysTo.lowerRate.includes(key)) return { keysPerSecond: below(keysPerSecond ?? Math.max(measured, 2)) };
+  if (keysTo.raisePause.includes(key)) return { maxPauseMs: above(maxPauseMs, longestPauseMs) ?? maxPauseMs };
+  return keysTo.lowerPause.includes(key) ? { maxPauseMs: below(maxPauseMs) } : undefined;
 }
 
 /** Returns null above the highest step. */

@@ -1,8 +1,7 @@
 /** Records the progress of an operation, to report what is left and how to continue if it ends early. */
 
 import { seedsOf } from '../cluster/remedy.ts';
-import type { Topology } from '../cluster/topology.ts';
-import { countSlots } from '../cluster/topology.ts';
+import { countSlots, type Topology } from '../cluster/topology.ts';
 import type { Finished, TribEvent } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
 import { advice, commandLine } from '../core/advice.ts';

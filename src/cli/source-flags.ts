@@ -2,8 +2,7 @@
 
 import { boolean, string } from '@oclif/core/flags';
 import { SOURCE_PASSWORD } from '../core/password-variables.ts';
-import type { FlagsOf } from './flags.ts';
-import { inGroup } from './flags.ts';
+import { type FlagsOf, inGroup } from './flags.ts';
 
 export type SourceFlags = Partial<FlagsOf<typeof sourceFlags & typeof sourceTlsFlags>>;
 

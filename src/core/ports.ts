@@ -43,17 +43,15 @@ export async function portsFrom(first: number, count: number, hasBus = true): Pr
     );
   }
   const ports = Array.from({ length: count }, (_, index) => first + index);
+  const requireFree = async (port: number, what: string): Promise<void> => {
+    if (await isPortFree(port)) return;
+    throw new TribError('failed', `The ${what} ${port} on 127.0.0.1 is taken by another program.`, {
+      hint: 'Choose another --port, or --port 0 for free ones.',
+    });
+  };
   for (const port of ports) {
-    for (const [taken, what] of [
-      [port, 'port'],
-      [port + BUS_PORT_OFFSET, 'bus port'],
-    ] as const) {
-      if ((hasBus || taken === port) && !(await isPortFree(taken))) {
-        throw new TribError('failed', `The ${what} ${taken} on 127.0.0.1 is taken by another program.`, {
-          hint: 'Choose another --port, or --port 0 for free ones.',
-        });
-      }
-    }
+    await requireFree(port, 'port');
+    if (hasBus) await requireFree(port + BUS_PORT_OFFSET, 'bus port');
   }
   return ports;
 }

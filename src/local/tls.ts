@@ -98,23 +98,19 @@ export type Directives = readonly (readonly [string, string])[];
 
 /** Makes a node listen on 127.0.0.1; with `files`, for TLS only. */
 export function listenDirectives(port: number, files: TlsFiles | undefined): Directives {
-  return [
-    ...(files === undefined ? ([['port', String(port)]] as const) : tlsDirectives(port, files)),
-    ['bind', '127.0.0.1'],
-  ];
-}
-
-/** Clients need no certificate, because they authenticate with a password. Nodes always present theirs. */
-function tlsDirectives(port: number, files: TlsFiles): Directives {
+  const bind = ['bind', '127.0.0.1'] as const;
+  if (files === undefined) return [['port', String(port)], bind];
   return [
     ['port', '0'],
     ['tls-port', String(port)],
     ['tls-cluster', 'yes'],
     ['tls-replication', 'yes'],
+    // Clients need no certificate, because they authenticate with a password. Nodes always present theirs.
     ['tls-auth-clients', 'optional'],
     ['tls-ca-cert-file', files.cacert],
     ['tls-cert-file', files.cert],
     ['tls-key-file', files.key],
+    bind,
   ];
 }
 

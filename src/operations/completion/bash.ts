@@ -39,16 +39,9 @@ function valueCases({ name, flags }: CommandWords): string[] {
 }
 
 function replyOf({ takes, values }: FlagWords): string {
-  switch (takes) {
-    case 'value':
-      return `COMPREPLY=($(compgen -W '${values.join(' ')}' -- "$cur"));`;
-    case 'file':
-      return 'COMPREPLY=($(compgen -f -- "$cur"));';
-    case 'folder':
-      return 'COMPREPLY=($(compgen -d -- "$cur"));';
-    default:
-      return '';
-  }
+  if (takes === 'anything') return '';
+  const choices = takes === 'value' ? `-W '${values.join(' ')}'` : takes === 'file' ? '-f' : '-d';
+  return `COMPREPLY=($(compgen ${choices} -- "$cur"));`;
 }
 
 function wordsCase({ name, flags, values }: CommandWords): string {

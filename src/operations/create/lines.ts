@@ -63,20 +63,16 @@ function plannedNodeLines(
   return [`S: ${id} ${formatAddress(replica.node.address)}`, `   replicates ${replica.master.id}`];
 }
 
+/** Printed when the first step of a kind starts. */
+const firstStepLines: Partial<Record<Step['kind'], string[]>> = {
+  'set-config-epoch': ['>>> Nodes configuration updated', '>>> Assign a different config epoch to each node'],
+  meet: ['>>> Sending CLUSTER MEET messages to join the cluster'],
+  'wait-joined': ['Waiting for the cluster to join'],
+  'wait-serving': ['Waiting for the cluster to serve clients'],
+};
+
 export function stepStarted({ kind }: Step, first: boolean): string[] {
-  if (!first) return [];
-  switch (kind) {
-    case 'set-config-epoch':
-      return ['>>> Nodes configuration updated', '>>> Assign a different config epoch to each node'];
-    case 'meet':
-      return ['>>> Sending CLUSTER MEET messages to join the cluster'];
-    case 'wait-joined':
-      return ['Waiting for the cluster to join'];
-    case 'wait-serving':
-      return ['Waiting for the cluster to serve clients'];
-    default:
-      return [];
-  }
+  return (first && firstStepLines[kind]) || [];
 }
 
 export function preview(plan: CreatePlan): Preview {

@@ -3,8 +3,7 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { nodeIn } from '../../cli/choose-node.ts';
-import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
-import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
+import { moveOptionsOf, movePlanFlags } from '../../cli/move-flags.ts';
 import { NothingToDo } from '../../cli/runner.ts';
 import { takeCluster } from '../../cli/seeds.ts';
 import { nodesMatching } from '../../cluster/find-node.ts';
@@ -27,10 +26,7 @@ export class DelNode extends TribCommand {
     'if-exists': boolean({
       summary: 'Succeed if the node has left already, and finish removing it if needed.',
     }),
-    ...moveFlags,
-    ...guardFlags,
-    ...dataLossFlags,
-    ...planFlags,
+    ...movePlanFlags,
   };
 
   override async run(): Promise<void> {

@@ -2,8 +2,7 @@
 
 import { TribCommand } from '../../cli/base-command.ts';
 import { nodeIn } from '../../cli/choose-node.ts';
-import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
-import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
+import { moveOptionsOf, movePlanFlags } from '../../cli/move-flags.ts';
 import { takeCluster } from '../../cli/seeds.ts';
 import { output } from './lines.ts';
 import { drain } from './run.ts';
@@ -18,7 +17,7 @@ export class Drain extends TribCommand {
     '<%= config.bin %> drain 127.0.0.1:7000 8f30',
     '<%= config.bin %> drain 127.0.0.1:7000 127.0.0.1:7003 --yes',
   ];
-  static override flags = { ...moveFlags, ...guardFlags, ...dataLossFlags, ...planFlags };
+  static override flags = movePlanFlags;
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Drain);

@@ -2,8 +2,7 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
-import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
+import { moveOptionsOf, movePlanFlags } from '../../cli/move-flags.ts';
 import { clusterOf } from '../../cli/seeds.ts';
 import { output } from './lines.ts';
 import { fix } from './run.ts';
@@ -35,14 +34,11 @@ export class Fix extends TribCommand {
       summary:
         'Return half-moved slots to their owners with all keys; each is unavailable while its keys return.',
     }),
-    ...moveFlags,
+    ...movePlanFlags,
     replace: boolean({
       summary: 'If nodes hold different values for a key, keep the value on the node that serves the slot.',
       helpGroup: 'MOVING',
     }),
-    ...guardFlags,
-    ...dataLossFlags,
-    ...planFlags,
   };
 
   override async run(): Promise<void> {

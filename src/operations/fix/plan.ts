@@ -70,7 +70,9 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
     }),
   );
   const cancels = cancelFailedMigrations(topology, request.leave);
-  const steps = [...cancels, ...onReplicas, ...stepsFor([...verdicts, ...early], emptied)];
+  const groups = new Groups();
+  for (const verdict of [...verdicts, ...early]) addSlot(groups, verdict, emptied);
+  const steps = [...cancels, ...onReplicas, ...groups.steps()];
   // The last change may not have propagated yet, above all to replicas, which accept no notification.
   return planOf(topology, steps, request, doubtful.size + cancels.length + onReplicas.length > 0);
 }
@@ -141,12 +143,6 @@ function emptiedHolders(
       return holdsStray || verdicts.some(({ gathers }) => gathers.includes(node));
     }),
   );
-}
-
-function stepsFor(verdicts: readonly Verdict[], emptied: ReadonlySet<ClusterNode>): Step[] {
-  const groups = new Groups();
-  for (const verdict of verdicts) addSlot(groups, verdict, emptied);
-  return groups.steps();
 }
 
 /** Phases of a repair, in order. Steps of one phase run in parallel. */

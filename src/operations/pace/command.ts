@@ -7,8 +7,12 @@ import { clusterOf } from '../../cli/seeds.ts';
 import { writeJson } from '../../cli/session.ts';
 import { EVENTS_VERSION } from '../../context/events.ts';
 import { describeJob } from '../../context/jobs/job-text.ts';
-import type { RunningJob } from '../../context/jobs/messages.ts';
-import { longestPauseMs, maxKeysPerSecond, type PaceChange } from '../../context/jobs/messages.ts';
+import {
+  longestPauseMs,
+  maxKeysPerSecond,
+  type PaceChange,
+  type RunningJob,
+} from '../../context/jobs/messages.ts';
 import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';

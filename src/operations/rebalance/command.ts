@@ -2,15 +2,8 @@
 
 import { boolean, option, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import {
-  dataLossFlags,
-  decimalNumber,
-  type FlagsOf,
-  guardFlags,
-  planFlags,
-  seconds,
-} from '../../cli/flags.ts';
-import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
+import { decimalNumber, type FlagsOf, seconds } from '../../cli/flags.ts';
+import { moveOptionsOf, movePlanFlags } from '../../cli/move-flags.ts';
 import { clusterOf } from '../../cli/seeds.ts';
 import { nodesMatching } from '../../cluster/find-node.ts';
 import { mastersOf, type Topology } from '../../cluster/topology.ts';
@@ -66,10 +59,7 @@ export class Rebalance extends TribCommand {
     'use-empty-masters': boolean({ summary: 'Also move slots to masters that have none.' }),
     simulate: boolean({ summary: 'Same as --dry-run.' }),
     'auto-weights': boolean({ summary: 'Accepted for redis-trib.rb and ignored.' }),
-    ...moveFlags,
-    ...guardFlags,
-    ...dataLossFlags,
-    ...planFlags,
+    ...movePlanFlags,
   };
 
   override async run(): Promise<void> {

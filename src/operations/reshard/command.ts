@@ -4,8 +4,8 @@ import { custom, string } from '@oclif/core/flags';
 import { Asker } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { nodeChoices } from '../../cli/choose-node.ts';
-import { dataLossFlags, type FlagsOf, guardFlags, parseWholeNumber, planFlags } from '../../cli/flags.ts';
-import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
+import { type FlagsOf, parseWholeNumber } from '../../cli/flags.ts';
+import { moveOptionsOf, movePlanFlags } from '../../cli/move-flags.ts';
 import { NothingToDo } from '../../cli/runner.ts';
 import { clusterOf } from '../../cli/seeds.ts';
 import { explainStray, warnOfStray } from '../../cli/words.ts';
@@ -58,10 +58,7 @@ export class Reshard extends TribCommand {
       multipleNonGreedy: true,
       exclusive: ['from', 'slots'],
     }),
-    ...moveFlags,
-    ...guardFlags,
-    ...dataLossFlags,
-    ...planFlags,
+    ...movePlanFlags,
   };
 
   override async run(): Promise<void> {

@@ -28,8 +28,9 @@ export function planRestore(topology: Topology, request: RestoreRequest): PlainP
   const { files, chosen, rules = [] } = request;
   const allDatabases = !request.onlyDb0 && files.some(({ otherKeys }) => otherKeys > 0);
   const planned = (found: FoundFile): VerifiedFile => {
-    if (chosen !== undefined) return verifiedOnly(found, chosen.keys.get(found.file) ?? 0);
-    return verifiedOnly(found, found.keys + (allDatabases ? found.otherKeys : 0));
+    const { file, bytes, sha256, modifiedMs, slots } = found;
+    const keys = chosen ? (chosen.keys.get(file) ?? 0) : found.keys + (allDatabases ? found.otherKeys : 0);
+    return { file, bytes, sha256, modifiedMs, keys, ...(slots && { slots }) };
   };
   const masters = slotHolders(topology).map(refTo);
   const steps: Step[] = [];
@@ -55,9 +56,4 @@ export function planRestore(topology: Topology, request: RestoreRequest): PlainP
   if (rules.length > 0) steps.push({ kind: 'keep-rules', masters, rules });
   const options = { ...defaultMoveOptions, replace: request.replace };
   return plainPlan('restore', topology.seed, steps, options);
-}
-
-function verifiedOnly(found: FoundFile, keys: number): VerifiedFile {
-  const { file, bytes, sha256, modifiedMs, slots } = found;
-  return { file, bytes, sha256, modifiedMs, keys, ...(slots && { slots }) };
 }

@@ -15,7 +15,7 @@ export async function parseTopologyFile(text: string, name: string): Promise<Lay
     fields: [...topFields, ...nodeFields],
     hint: 'docs/topology-file.md describes the format.',
   };
-  return readYaml(text, name, format, layoutIn);
+  return readYaml(text, name, format, parseLayout);
 }
 
 /** A node of the file, with its position. */
@@ -27,7 +27,7 @@ interface Listed extends LayoutNode {
 const topFields = ['masters', 'replicas', 'nodes'];
 const nodeFields = ['address', 'zone', 'role', 'replica-of', 'weight'];
 
-function layoutIn(file: YamlFile): Layout {
+function parseLayout(file: YamlFile): Layout {
   const { contents } = file.document;
   if (contents === null) throw file.wrong(0, 'the file is empty');
   const top = file.fields(contents, topFields, 'the file');

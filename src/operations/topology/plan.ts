@@ -3,7 +3,7 @@
  * replicas get their masters, and unwanted nodes leave. Pure.
  */
 
-import { isAt, type Layout, type LayoutNode } from '../../cluster/layout.ts';
+import { isAt, type Layout } from '../../cluster/layout.ts';
 import {
   answeringNodes,
   type ClusterNode,
@@ -165,7 +165,8 @@ function replicaSteps(
   const drained = new Set(roster.holders.filter(({ weight }) => weight === 0).map(({ node }) => node.id));
   const takers = transfers.filter(({ source }) => drained.has(source.id)).map(({ target }) => target.id);
   return layout.nodes.flatMap((node): Replicate[] => {
-    const [own, master] = [roster.nodeOf(node), masterNodeOf(node, roster)];
+    const wanted = wantedMasterOf(roster, node);
+    const [own, master] = [roster.nodeOf(node), wanted && roster.nodeOf(wanted)];
     if (own === undefined || master === undefined) return [];
     const follows = masterAfterFailovers(own, roster);
     const wanders = drained.has(own.id) || (own.masterId !== undefined && drained.has(own.masterId));
@@ -179,11 +180,6 @@ function replicaSteps(
       },
     ];
   });
-}
-
-function masterNodeOf(node: LayoutNode, roster: Roster): ClusterNode | undefined {
-  const master = wantedMasterOf(roster, node);
-  return master === undefined ? undefined : roster.nodeOf(master);
 }
 
 /** Master of the node after the failovers; undefined if it has none. */

@@ -2,8 +2,7 @@
 
 import { resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
-import type { FlagsOf } from '../../cli/flags.ts';
-import { inGroup } from '../../cli/flags.ts';
+import { type FlagsOf, inGroup } from '../../cli/flags.ts';
 import { TribError } from '../../core/errors.ts';
 import type { TlsChoice } from '../../local/tls.ts';
 
