@@ -20,7 +20,9 @@ const signals: Readonly<Record<string, NodeJS.Signals>> = {
   '\x1c': 'SIGQUIT',
 };
 
-const arrowStart = '\x1b[';
+/** Matches one key, since one read may contain several. An arrow key has three characters. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: arrow keys begin with one.
+const keyPattern = /\x1b\[.?|./gs;
 
 /** 1, 2, 5, 10, ... */
 const steps = Array.from({ length: 7 }, (_, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat();
@@ -36,7 +38,7 @@ export class PaceKeys {
   readonly #note: (message: string) => void;
   readonly #rate = new RateMeter(systemClock);
   readonly #onData = (bytes: Buffer): void => {
-    for (const key of keysIn(bytes.toString())) this.#pressed(key);
+    for (const [key] of bytes.toString().matchAll(keyPattern)) this.#pressed(key);
   };
   readonly #onContinue = (): void => this.#listen();
   #isByServers = false;
@@ -104,46 +106,29 @@ export class PaceKeys {
   }
 }
 
-/** One read may contain several keys; an arrow key has three characters. */
-function keysIn(text: string): string[] {
-  const keys: string[] = [];
-  for (let at = 0; at < text.length; at += keys.at(-1)?.length ?? 1)
-    keys.push(text.startsWith(arrowStart, at) ? text.slice(at, at + 3) : (text[at] ?? ''));
-  return keys;
-}
-
 /** Returns false if the terminal was closed. */
 function setRaw(isRaw: boolean): boolean {
   return unlessSystemError(() => process.stdin.setRawMode(isRaw)) !== undefined;
 }
 
+/** With and without Shift, and the arrow keys. */
+const keysTo = {
+  pause: ['p', 'P', ' '],
+  raiseRate: ['+', '=', '\x1b[A'],
+  lowerRate: ['-', '_', '\x1b[B'],
+  raisePause: ['>', '.', '\x1b[C'],
+  lowerPause: ['<', ',', '\x1b[D'],
+};
+
 /** Returns undefined for other keys. `measured` is the current rate, used if no limit is set. */
 export function changeFor(key: string, limits: PaceLimits, measured: number): PaceChange | undefined {
   const { paused, keysPerSecond, maxPauseMs } = limits;
-  switch (key) {
-    case 'p':
-    case 'P':
-    case ' ':
-      return { paused: !paused };
-    case '+':
-    case '=':
-    case '\x1b[A':
-      return { keysPerSecond: keysPerSecond === null ? null : above(keysPerSecond, maxKeysPerSecond) };
-    case '-':
-    case '_':
-    case '\x1b[B':
-      return { keysPerSecond: below(keysPerSecond ?? Math.max(measured, 2)) };
-    case '>':
-    case '.':
-    case '\x1b[C':
-      return { maxPauseMs: above(maxPauseMs, longestPauseMs) ?? maxPauseMs };
-    case '<':
-    case ',':
-    case '\x1b[D':
-      return { maxPauseMs: below(maxPauseMs) };
-    default:
-      return undefined;
-  }
+  if (keysTo.pause.includes(key)) return { paused: !paused };
+  if (keysTo.raiseRate.includes(key))
+    return { keysPerSecond: keysPerSecond === null ? null : above(keysPerSecond, maxKeysPerSecond) };
+  if (keysTo.lowerRate.includes(key)) return { keysPerSecond: below(keysPerSecond ?? Math.max(measured, 2)) };
+  if (keysTo.raisePause.includes(key)) return { maxPauseMs: above(maxPauseMs, longestPauseMs) ?? maxPauseMs };
+  return keysTo.lowerPause.includes(key) ? { maxPauseMs: below(maxPauseMs) } : undefined;
 }
 
 /** Returns null above the highest step. */

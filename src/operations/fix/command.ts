@@ -2,9 +2,7 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
-import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
-import { Runner } from '../../cli/runner.ts';
+import { moveOptionsOf, movePlanFlags } from '../../cli/move-flags.ts';
 import { clusterOf } from '../../cli/seeds.ts';
 import { output } from './lines.ts';
 import { fix } from './run.ts';
@@ -36,31 +34,24 @@ export class Fix extends TribCommand {
       summary:
         'Return half-moved slots to their owners with all keys; each is unavailable while its keys return.',
     }),
-    ...moveFlags,
+    ...movePlanFlags,
     replace: boolean({
       summary: 'If nodes hold different values for a key, keep the value on the node that serves the slot.',
       helpGroup: 'MOVING',
     }),
-    ...guardFlags,
-    ...dataLossFlags,
-    ...planFlags,
   };
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Fix);
     const cluster = await clusterOf(words);
     const session = await this.session(flags, cluster);
-    const runner = new Runner(session, { output, flags, question: 'Do you want to apply these repairs?' });
-    await runner.run(
-      fix({
-        ...runner.options,
-        searchOwners: flags['search-multiple-owners'],
-        withUnreachable: flags['fix-with-unreachable-masters'],
-        rollBack: flags['roll-back'],
-        includeMoving: flags['fix-moving-slots'],
-        moveOptions: moveOptionsOf(flags),
-        judge: session.dialect?.judge,
-      }),
-    );
+    await this.operate(session, { output, flags, question: 'Do you want to apply these repairs?' }, fix, {
+      searchOwners: flags['search-multiple-owners'],
+      withUnreachable: flags['fix-with-unreachable-masters'],
+      rollBack: flags['roll-back'],
+      includeMoving: flags['fix-moving-slots'],
+      moveOptions: moveOptionsOf(flags),
+      judge: session.dialect?.judge,
+    });
   }
 }

@@ -58,7 +58,9 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   for (const slot of request.leave ?? []) doubtful.delete(slot);
   const verdicts = judgeAll(picture, doubtful);
   const emptied = emptiedHolders(picture, verdicts, strays);
-  const early = judgeAll(picture, straysOf(emptied, picture, strays, doubtful, request.leave));
+  const isOnEmptied = (slot: number): boolean => [...emptied].some((node) => picture.keysOn(slot, node) > 0);
+  const others = [...strays].filter((slot) => !doubtful.has(slot) && !request.leave?.has(slot));
+  const early = judgeAll(picture, new SlotSet(others.filter(isOnEmptied)));
   const onReplicas = slotsLeftOnReplicas(topology).map(
     ({ replica, master, slots }): Step => ({
       kind: 'close-on-replica',
@@ -68,7 +70,9 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
     }),
   );
   const cancels = cancelFailedMigrations(topology, request.leave);
-  const steps = [...cancels, ...onReplicas, ...stepsFor([...verdicts, ...early], emptied)];
+  const groups = new Groups();
+  for (const verdict of [...verdicts, ...early]) addSlot(groups, verdict, emptied);
+  const steps = [...cancels, ...onReplicas, ...groups.steps()];
   // The last change may not have propagated yet, above all to replicas, which accept no notification.
   return planOf(topology, steps, request, doubtful.size + cancels.length + onReplicas.length > 0);
 }
@@ -139,29 +143,6 @@ function emptiedHolders(
       return holdsStray || verdicts.some(({ gathers }) => gathers.includes(node));
     }),
   );
-}
-
-function straysOf(
-  emptied: ReadonlySet<ClusterNode>,
-  picture: Picture,
-  strays: SlotSet,
-  doubtful: SlotSet,
-  leave: SlotSet | undefined,
-): SlotSet {
-  return new SlotSet(
-    [...strays].filter(
-      (slot) =>
-        !doubtful.has(slot) &&
-        leave?.has(slot) !== true &&
-        [...emptied].some((node) => picture.keysOn(slot, node) > 0),
-    ),
-  );
-}
-
-function stepsFor(verdicts: readonly Verdict[], emptied: ReadonlySet<ClusterNode>): Step[] {
-  const groups = new Groups();
-  for (const verdict of verdicts) addSlot(groups, verdict, emptied);
-  return groups.steps();
 }
 
 /** Phases of a repair, in order. Steps of one phase run in parallel. */
