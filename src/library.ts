@@ -47,13 +47,8 @@ function withSeeds<Options extends SeededOptions>(
       credentials: options.credentials ?? given.find((seed) => seed.credentials)?.credentials,
       tls: options.tls ?? (given.some((seed) => seed.tls) ? tlsSettings({}) : undefined),
     };
-    yield* operation({ ...options, ...parsed } as Options);
+    yield* operation({ ...membersOf(options), ...parsed } as Options);
   };
-}
-
-/** Keeps the methods and getters of options that are an instance of a class, which `withSeeds` ignores. */
-function withMembers<Options extends object>(operation: Operation<Options>): Operation<Options> {
-  return (options) => operation(membersOf(options));
 }
 
 function inDatabaseOfUrl<Options extends { readonly seeds: unknown; readonly database?: number | undefined }>(
@@ -65,14 +60,14 @@ function inDatabaseOfUrl<Options extends { readonly seeds: unknown; readonly dat
   };
 }
 
-export const aclDiff = withMembers(withSeeds(runAclDiff));
-export const aclSync = withMembers(withSeeds(runAclSync));
+export const aclDiff = withSeeds(runAclDiff);
+export const aclSync = withSeeds(runAclSync);
 export const addNode = withSeeds(runAddNode);
 export const backup = withSeeds(runBackup);
 export const call = withSeeds(runCall);
 export const check = withSeeds(runCheck);
-export const configDiff = withMembers(withSeeds(runConfigDiff));
-export const configSet = withMembers(withSeeds(runConfigSet));
+export const configDiff = withSeeds(runConfigDiff);
+export const configSet = withSeeds(runConfigSet);
 export const surveyCluster = withSeeds(runSurveyCluster);
 export const delNode = withSeeds(runDelNode);
 export const deleteKeys = inDatabaseOfUrl(withSeeds(runDeleteKeys));

@@ -82,6 +82,10 @@ describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
       0,
       ['10'],
     ]);
+    const events = [];
+    for await (const event of trib.setTimeoutOfNodes(Object.assign(new Options(), { timeoutMs: 9000 })))
+      events.push(event);
+    expect(events.at(-1)).toMatchObject({ outcome: 'planned' });
   });
 
   it('keeps a value that somebody has set since the plan', async () => {
