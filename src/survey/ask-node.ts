@@ -8,6 +8,7 @@ import { isWaitedFor } from '../client/waiting.ts';
 import { isFailing } from '../cluster/merge.ts';
 import { syncingReplicas } from '../cluster/refused-writes.ts';
 import type { NodeView, Replication } from '../cluster/topology.ts';
+import { getOrAdd } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import {
@@ -72,6 +73,9 @@ const questions: readonly Command[] = [
   ['INFO', 'keyspace'],
   ['INFO', 'persistence'],
 ];
+
+/** By the kind of a view, which a thousand nodes can share. */
+const listsFailing = new WeakMap<object, boolean>();
 
 /** Most changes do not need a replica, and it may load for minutes. */
 const replicaWaitMs = 5000;
@@ -148,7 +152,9 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
     keyCount: infoKeyCount(info),
     loadedPercent: loadedPercentIn(info),
     uptimeSeconds: infoNumber(info, 'uptime_in_seconds'),
-    ...(lines.some(isFailing) && { failedSeconds: failedSecondsIn(nodes, info) }),
+    ...(getOrAdd(listsFailing, kind, () => lines.some(isFailing)) && {
+      failedSeconds: failedSecondsIn(nodes, info),
+    }),
     masterLinkUp: linkStatus === undefined ? undefined : linkStatus === 'up',
     replication: replicationIn(info),
     version: versionText(info),

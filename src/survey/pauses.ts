@@ -51,17 +51,25 @@ export async function askPause(
     const isByClient = (info.get('paused_reason') ?? 'client_pause') === 'client_pause';
     return isByClient && leftMs > briefMs ? { leftMs } : undefined;
   }
-  let number = 0;
-  while (slots?.has(keySlot(keyPrefix + number)) === false) number++;
   try {
     const isHeld =
-      (await holdsProbe(client, keyPrefix + number, clock)) ??
+      (await holdsProbe(client, probeKeyIn(slots), clock)) ??
       (infoNumber(info, 'blocked_clients') !== 0 && (await holdsClients(client)));
     return isHeld ? {} : undefined;
   } catch (error) {
     // It has failed since it answered.
     if (isTemporary(error)) return undefined;
     throw error;
+  }
+}
+
+/** The slots of the keys tried so far. A master with few slots needs thousands of tries. */
+const probeSlots: number[] = [];
+
+function probeKeyIn(slots: SlotSet | undefined): string {
+  for (let number = 0; ; number++) {
+    probeSlots[number] ??= keySlot(keyPrefix + number);
+    if (slots?.has(probeSlots[number] as number) !== false) return keyPrefix + number;
   }
 }
 
