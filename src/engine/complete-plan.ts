@@ -1,14 +1,19 @@
 /** Adds what planners leave to the engine: accepted risks, protective steps, and records for resuming the plan. */
 
-import type { Topology } from '../cluster/topology.ts';
+import { ifFailed } from '../client/command.ts';
+import type { ClientPool } from '../client/pool.ts';
+import { nodeById, type Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
-import { newFollowers, withHeldFollowers } from '../plan/hold-followers.ts';
+import { filterAsync } from '../core/collections.ts';
+import { emptiedShards, newFollowers, withHeldFollowers } from '../plan/hold-followers.ts';
 import { membersToPin, withEmptyTaker, withPinnedMembers } from '../plan/pin-members.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { NodeRef, Plan } from '../plan/plan.ts';
 import { withShards } from '../plan/shards.ts';
-import { describeStep } from '../plan/steps/kinds.ts';
+import { describeStep, stepsOf } from '../plan/steps/kinds.ts';
+import { nameOfServer } from '../protocol/text/server-replies.ts';
 import { nodesToHold } from '../steps/replica-failover.ts';
 import { pinnable } from '../steps/replica-migration.ts';
+import { readsFormatOf } from '../transfer/readable/format.ts';
 import { withLibraries } from './preflight/applications.ts';
 import { hasJoined } from './preflight/ask-setups.ts';
 import { withRules } from './preflight/compactions.ts';
@@ -38,7 +43,8 @@ export async function completePlan(
       step.kind !== 'copy-libraries' && !(step.kind === 'copy-setup' && hasJoined(step.target, topology)),
   );
   const listed = topology.listed === undefined ? [] : [topology.seed, ...topology.listed];
-  const members = await pinnable(membersToPin(given, topology), context.pool);
+  const unfit = await unfitToFollow(given, topology, context.pool);
+  const members = await pinnable(membersToPin(given, topology, unfit), context.pool);
   // The last slot of a held node moves separately.
   const always = withEmptyTaker(members, given, topology);
   const { held: followers, unheld } = await nodesToHold(newFollowers(given, topology), always, context);
@@ -56,6 +62,25 @@ export async function completePlan(
       : await inspector.inspect(plan, topology)),
     unheld,
   };
+}
+
+/** IDs of the emptied masters whose shard could follow a newer release. It would repeat full synchronizations without end. */
+async function unfitToFollow({ steps }: Plan, topology: Topology, pool: ClientPool): Promise<string[]> {
+  const releaseOf = ({ id }: NodeRef): string | undefined => {
+    const view = nodeById(topology, id)?.view;
+    return view && nameOfServer(view);
+  };
+  const pairs = emptiedShards(steps, topology).flatMap(({ node, emptiedId }) =>
+    stepsOf(steps, 'move-slots')
+      .filter(({ source, target }) => source.id === emptiedId && releaseOf(target) !== releaseOf(node))
+      .map(({ target }) => ({ node, emptiedId, target })),
+  );
+  const unfit = await filterAsync(
+    pairs,
+    async ({ node, target }) =>
+      (await readsFormatOf(pool.at(target), pool.at(node)).catch(ifFailed(true))) === false,
+  );
+  return unfit.map(({ emptiedId }) => emptiedId);
 }
 
 /** The steps come first, so that the files of the nodes get no temporary setting. */

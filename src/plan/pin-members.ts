@@ -1,6 +1,7 @@
 /**
  * Keeps the members of a shard from following its last slot, if the plan removes them or gives them a master
- * afterwards. Each would cost the new owner a fork and a copy of all its data, only to discard it. Pure.
+ * afterwards, or if they could not read that data. Each would cost the new owner a fork and a copy of all its data, only
+ * to discard it. Pure.
  */
 
 import { nodeById, type Topology } from '../cluster/topology.ts';
@@ -8,7 +9,12 @@ import { type EmptiedMember, emptiedShards } from './hold-followers.ts';
 import type { Plan } from './plan.ts';
 import { type Step, stepsOf } from './steps/kinds.ts';
 
-export function membersToPin({ steps }: Plan, topology: Topology): EmptiedMember[] {
+/** `unfit`: the emptied masters with a member that cannot read the data of a target. */
+export function membersToPin(
+  { steps }: Plan,
+  topology: Topology,
+  unfit: readonly string[] = [],
+): EmptiedMember[] {
   // A resumed plan has its steps already.
   const isComplete = steps.some(
     (step) =>
@@ -19,7 +25,9 @@ export function membersToPin({ steps }: Plan, topology: Topology): EmptiedMember
     ...stepsOf(steps, 'forget').map(({ id }) => id),
     ...stepsOf(steps, 'replicate').map(({ node }) => node.id),
   ]);
-  return emptiedShards(steps, topology).filter(({ node }) => placed.has(node.id));
+  return emptiedShards(steps, topology).filter(
+    ({ node, emptiedId }) => placed.has(node.id) || unfit.includes(emptiedId),
+  );
 }
 
 /** The plan with `members` pinned from before its first move until after its last. */

@@ -130,6 +130,22 @@ it('Keys move atomically to a newer Redis', needs('redis-8.6', 'redis-8.8'), asy
   expect(await first.text('XLEN', 'c')).toBe('1');
 });
 
+it(
+  'An emptied master does not follow a release that it cannot read',
+  needs('redis-server', 'redis-8.8'),
+  async () => {
+    const { addresses, first, create } = await start(['redis-server', 'redis-8.8', 'redis-8.8']);
+    const [source = '', target = ''] = addresses;
+    await create();
+    await first.call(...hash);
+    const { code, stdout } = await trib(['reshard', source, '--range', '0-5460', '--to', target, '--yes']);
+    expect([code, stdout]).toEqual([0, expect.not.stringContaining('full synchronization')]);
+    expect(await first.text('INFO', 'replication')).toContain('role:master');
+    expect(String(await first.call('CONFIG', 'GET', 'cluster-allow-replica-migration'))).toContain('yes');
+    expect(await trib(['check', source])).toMatchObject({ code: 0 });
+  },
+);
+
 it('create refuses replicas of the other family', needs('redis-7.4', 'valkey-9'), async () => {
   const { addresses, expectRefused } = await start([
     ...Array(3).fill('redis-7.4'),
