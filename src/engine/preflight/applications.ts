@@ -6,17 +6,12 @@ import { listOf } from '../../core/counted.ts';
 import { type Plan, refTo, type Step } from '../../plan/plan.ts';
 import { canRewrite } from '../../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
-import { type Facts, type Flow, forEach, type Objection, type Rule, type Server } from './facts.ts';
+import { type Facts, type Flow, hasSource, type Server, type WithSource } from './facts.ts';
 import { differencesOf } from './newcomers.ts';
-
-type ServerFlow = Flow & { readonly source: Server };
-
-function hasSource(flow: Flow): flow is ServerFlow {
-  return flow.source !== undefined;
-}
+import { forEach, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
 
 /** Replicas get their functions from their master, and a restore loads those of its files. */
-function flowsWithoutFunctions({ flows }: Facts): ServerFlow[] {
+function flowsWithoutFunctions({ flows }: Facts): WithSource<Flow>[] {
   return flows
     .filter(hasSource)
     .filter(({ step }) => step.kind === 'move-slots' || step.kind === 'import-keys');
@@ -60,17 +55,17 @@ export const functionsRule: Rule = {
   judge: (facts) => forEach(flowsWithoutFunctions(facts), judgeFunctions),
 };
 
-function judgeFunctions({ source, target }: ServerFlow): Objection[] {
+function judgeFunctions({ source, target }: WithSource<Flow>): Objection[] {
   const [wanted, present] = [source.libraries, target.libraries];
-  if (wanted === 'unknown') return [unknown('function libraries', source, 'FUNCTION LIST')];
+  if (wanted === 'unknown') return [unread('function libraries', source, 'FUNCTION LIST')];
   if (wanted === 'unsupported' || wanted.size === 0) return [];
-  if (present === 'unknown') return [unknown('function libraries', target, 'FUNCTION LIST')];
+  if (present === 'unknown') return [unread('function libraries', target, 'FUNCTION LIST')];
   return [...wanted].flatMap(([name, code]): Objection[] => {
     if (present === 'unsupported')
-      return [{ outcome: 'warning', message: `${target.name} is too old for the function library ${name}.` }];
+      return [warning(`${target.name} is too old for the function library ${name}.`)];
     if ((present.get(name) ?? code) === code) return [];
     const message = `The function library ${name} differs between ${source.name} and ${target.name}.`;
-    return [{ outcome: 'warning', message, remedy: 'Load the right one with FUNCTION LOAD REPLACE.' }];
+    return [warning(message, 'Load the right one with FUNCTION LOAD REPLACE.')];
   });
 }
 
@@ -93,7 +88,7 @@ export function isHandOver({ operation, steps }: Plan): boolean {
 }
 
 function judgeUsers(
-  { source, target }: ServerFlow,
+  { source, target }: WithSource<Flow>,
   { plan, newcomers, usersInUse, options }: Facts,
 ): Objection[] {
   const [newSource, newcomer] = [source, target].map(({ id }) =>
@@ -101,8 +96,8 @@ function judgeUsers(
   );
   // The users of a node that has yet to join are no model for the members.
   if (newSource !== undefined) return [];
-  if (source.users === undefined) return [unknown('ACL users', source, 'ACL LIST')];
-  if (target.users === undefined) return [unknown('ACL users', target, 'ACL LIST')];
+  if (source.users === undefined) return [unread('ACL users', source, 'ACL LIST')];
+  if (target.users === undefined) return [unread('ACL users', target, 'ACL LIST')];
   const isSameVersion = brandedVersion(source.info) === brandedVersion(target.info);
   // The rule "setup" has those that a new node can get.
   const covered = newcomer === undefined ? [] : differencesOf(newcomer).users;
@@ -118,11 +113,10 @@ function judgeUsers(
   if (isHandOver(plan) && inUse.length > 0 && !options.allowDowntime) {
     const sync = advice`trib acl sync HOST:PORT --from ${source.name} ${canRewrite(source.info) ? ['--rewrite'] : []}`;
     return [
-      {
-        outcome: 'refused',
-        message: `${target.name} would refuse the login of the ${listOf('ACL user', inUse)}, with which clients are logged in.`,
-        remedy: `To lock them out, add --allow-downtime. Otherwise copy the users first: ${sync}`,
-      },
+      refused(
+        `${target.name} would refuse the login of the ${listOf('ACL user', inUse)}, with which clients are logged in.`,
+        `To lock them out, add --allow-downtime. Otherwise copy the users first: ${sync}`,
+      ),
     ];
   }
   const messages = [
@@ -146,12 +140,9 @@ function judgeUsers(
     source.id === '' || newcomer !== undefined
       ? `Applications may be refused on ${target.name} until you run ACL SETUSER there.`
       : `Applications may be refused on ${target.name}. If the users of ${from} are the right ones, copy them to all members of the cluster: ${advice`trib acl sync HOST:PORT --from ${from}`}`;
-  return messages.map((message) => ({ outcome: 'warning', message, remedy }));
+  return messages.map((message) => warning(message, remedy));
 }
 
-function unknown(what: string, { name }: Server, command: string): Objection {
-  return {
-    outcome: 'unknown',
-    message: `The ${what} of ${name} are unknown, because it refuses ${command}.`,
-  };
+function unread(what: string, { name }: Server, command: string): Objection {
+  return unknown(`The ${what} of ${name} are unknown, because it refuses ${command}.`);
 }

@@ -1,7 +1,6 @@
 /** Collects the facts about modules and search indexes that a plan concerns. Only reads. */
 
 import { ifFailed } from '../../client/command.ts';
-import type { NodeClient } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { findIndexGaps, indexesOn, type ModuleHost, warningOfGap } from '../../cluster/search-indexes.ts';
 import { mastersOf, replicasOf } from '../../cluster/topology.ts';
@@ -9,9 +8,16 @@ import { getOrAdd } from '../../core/collections.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import type { End } from '../../plan/steps/step-kind.ts';
 import { addedModules } from '../../protocol/modules/loaded.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
 import { askIndexGaps, askModuleHost } from '../../survey/search-indexes.ts';
-import { type Facts, type Follower, isWritten, type ModuleFacts, serversOf } from './facts.ts';
+import {
+  type Connect,
+  type Facts,
+  type Follower,
+  isWritten,
+  keyOfEnd,
+  type ModuleFacts,
+  serversOf,
+} from './facts.ts';
 
 type Known = Pick<Facts, 'plan' | 'topology' | 'flows' | 'outlook'>;
 /** Returns each server that answers once. */
@@ -21,13 +27,12 @@ type Ask = (ends: readonly (End | undefined)[]) => Promise<ModuleHost[]>;
 export async function askModuleFacts(
   known: Known,
   answers: (end: End) => boolean,
-  connect: (end: End) => NodeClient,
+  connect: Connect,
 ): Promise<ModuleFacts> {
-  const nameOf = ({ id, address }: End): string => id || formatAddress(address);
-  const loaded = new Map(serversOf(known.flows).map((server) => [nameOf(server), server.loadedModules]));
+  const loaded = new Map(serversOf(known.flows).map((server) => [keyOfEnd(server), server.loadedModules]));
   const asked = new Map<string, Promise<ModuleHost>>();
   const askOne = (end: End): Promise<ModuleHost> =>
-    getOrAdd(asked, nameOf(end), () => askModuleHost(connect(end), end.id, loaded.get(nameOf(end))));
+    getOrAdd(asked, keyOfEnd(end), () => askModuleHost(connect(end), end.id, loaded.get(keyOfEnd(end))));
   const ask: Ask = (ends) =>
     Promise.all(new Set(ends.flatMap((end) => (end && answers(end) ? askOne(end) : []))));
   // Check a new master too: it gets no keys in this plan, but will get them next.

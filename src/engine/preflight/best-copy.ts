@@ -8,7 +8,7 @@ import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { type DataLoss, findDataLoss, mayDiscardKeys } from '../../plan/data-loss.ts';
 import { describeStep, type NodeRef, nameOfRef } from '../../plan/plan.ts';
-import type { Objection, Rule } from './facts.ts';
+import { type Objection, type Rule, refusedUnless, unknown } from './rule.ts';
 
 export const bestCopyRule: Rule = {
   name: 'best-copy',
@@ -16,19 +16,16 @@ export const bestCopyRule: Rule = {
   judge({ plan, topology, options, unheld = [] }) {
     if (!mayDiscardKeys(plan) && unheld.length === 0) return undefined;
     const remedy = `To see the copies and how to keep them: ${advice`trib check ${seedsOf(topology)}`}. To discard the keys, add --allow-data-loss.`;
-    const losses = findDataLoss(plan, topology).map((loss): Objection => {
-      const message = describeLoss(loss, topology);
-      return options.allowDataLoss === true
-        ? { outcome: 'warning', message }
-        : { outcome: 'refused', message, remedy };
-    });
+    const losses = findDataLoss(plan, topology).map((loss) =>
+      refusedUnless(options.allowDataLoss, describeLoss(loss, topology), remedy),
+    );
     return [...losses, ...unheld.map(describeUnheld)];
   },
 };
 
 function describeUnheld(node: NodeRef): Objection {
   const message = `${nameOfRef(node)} refuses CONFIG, so trib cannot keep it from being elected before it has the data of its new master.`;
-  return { outcome: 'unknown', message };
+  return unknown(message);
 }
 
 function describeLoss({ step, node, keys, oldCopy }: DataLoss, topology: Topology): string {

@@ -10,8 +10,9 @@ import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 import { aboutRules, lossesOf, maxRulesShown } from '../../transfer/series/texts.ts';
-import type { Facts, Flow, Objection, Rule } from './facts.ts';
+import type { Facts, Flow } from './facts.ts';
 import { mayHaveRules } from './find-rules.ts';
+import { type Objection, type Rule, refusedUnless, unknown, warning } from './rule.ts';
 
 /** The commands that the script in transfer/series/create-rules.ts needs. */
 const commandsOfTarget = 'eval type ts.info ts.get ts.range ts.add ts.del ts.createrule ts.deleterule'.split(
@@ -34,12 +35,10 @@ export function hasRules(flow: Flow): boolean {
   return droppedBy(flow).length > 0;
 }
 
-const lateRules: Objection = {
-  outcome: 'warning',
-  message:
-    'Atomic migration drops the compaction rules of time series. They are missing until the last step of the plan, and rules that clients create meanwhile are lost.',
-  remedy: 'To keep them throughout, use --engine migrate.',
-};
+const lateRules = warning(
+  'Atomic migration drops the compaction rules of time series. They are missing until the last step of the plan, and rules that clients create meanwhile are lost.',
+  'To keep them throughout, use --engine migrate.',
+);
 
 export const compactionsRule: Rule = {
   name: 'compactions',
@@ -55,18 +54,16 @@ export const compactionsRule: Rule = {
     const split = all.filter((rule) => !isWhole(rule));
     const leftOut = aboutRules(split, 'may be left out, because only one of the two time series is selected');
     const loss = ({ message, remedy }: { message: string; remedy: string }): Objection =>
-      options.allowDataLoss === true
-        ? { outcome: 'warning', message }
-        : { outcome: 'refused', message, remedy };
+      refusedUnless(options.allowDataLoss, message, remedy);
     return [
       ...unread.map(({ reason, losesRules }): Objection => {
         const message = `It is unknown whether time series have compaction rules, which a copy would lack: ${reason}`;
         const remedy =
           'Allow TS.INFO on the source. To copy the series without their rules, add --allow-data-loss.';
-        return losesRules ? loss({ message, remedy }) : { outcome: 'unknown', message };
+        return losesRules ? loss({ message, remedy }) : unknown(message);
       }),
       ...lossesOf(all.filter(isWhole), restore === undefined).map(loss),
-      ...(split.length === 0 ? [] : [{ outcome: 'warning' as const, message: leftOut }]),
+      ...(split.length === 0 ? [] : [warning(leftOut)]),
       ...(flows.some((flow) => flow.way === 'atomic' && hasRules(flow)) ? [lateRules] : []),
     ];
   },

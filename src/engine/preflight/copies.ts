@@ -6,16 +6,16 @@ import { inPieces } from '../../plan/hold-followers.ts';
 import type { FullSync } from '../../plan/predict-roles.ts';
 import { kindOf, stepsOf } from '../../plan/steps/kinds.ts';
 import { isBundledNode } from '../../protocol/text/server-replies.ts';
-import type { Facts, Rule } from './facts.ts';
+import type { Facts } from './facts.ts';
+import { note, type Rule } from './rule.ts';
 
 export const copiesRule: Rule = {
   name: 'copies',
-  holds: 'No master has to fork.',
   judge(facts) {
     // The masters of a new cluster have nothing to copy.
     if (facts.plan.operation === 'create') return undefined;
     const messages = [...describeFullSyncs(facts.outlook.fullSyncs), ...describeForks(facts)];
-    return messages.length === 0 ? undefined : messages.map((message) => ({ outcome: 'note', message }));
+    return messages.map((message) => note(message));
   },
 };
 

@@ -1,5 +1,6 @@
-/** Defines the facts that the rules of the preflight judge, and the form of a rule. */
+/** Defines the facts that the rules of the preflight judge. */
 
+import type { NodeClient } from '../../client/node-client.ts';
 import type { Users } from '../../cluster/acl-users.ts';
 import type { IndexGap, ModuleHost } from '../../cluster/search-indexes.ts';
 import type { Setup } from '../../cluster/setup.ts';
@@ -7,15 +8,15 @@ import type { Topology } from '../../cluster/topology.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import type { NodeRef, Plan, Step } from '../../plan/plan.ts';
 import type { Prediction } from '../../plan/predict-roles.ts';
-import type { RuleResult } from '../../plan/reports.ts';
 import type { StepOf } from '../../plan/steps/kinds.ts';
-import type { Way } from '../../plan/steps/step-kind.ts';
+import type { End, Way } from '../../plan/steps/step-kind.ts';
 import type { CompactionRule } from '../../protocol/modules/compaction.ts';
 import type { Modules } from '../../protocol/modules/loaded.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
 import type { DeniedCommand } from '../../survey/probe-rights.ts';
+import type { RewriteRisk } from '../../survey/rewrite-risk.ts';
 
 export interface Facts {
   readonly plan: Plan;
@@ -30,7 +31,7 @@ export interface Facts {
   readonly newcomers?: readonly NewcomerFacts[];
   /** The users with which applications are logged in to the masters. Only asked if a node may lack one. */
   readonly usersInUse?: readonly string[];
-  readonly rewriteRisks?: readonly Objection[];
+  readonly rewriteRisks?: readonly RewriteRisk[];
   readonly modules?: ModuleFacts;
   /** Replicas that change their shard, and that the plan cannot bar from elections meanwhile. */
   readonly unheld?: readonly NodeRef[];
@@ -168,16 +169,18 @@ export interface Denial extends DeniedCommand {
 /** "fallback": MIGRATE, after the servers have refused an atomic migration. */
 export type Purpose = 'atomic migration' | 'fallback' | 'transactions';
 
-export type Objection = Omit<RuleResult, 'rule'>;
+/** `purpose` names a connection of its own. */
+export type Connect = (end: End, purpose?: string) => NodeClient;
 
-export interface Rule {
-  readonly name: string;
-  /** What holds if the rule has no objection. */
-  readonly holds: string;
-  /** Code of the error after a refusal; default "unsafe". */
-  readonly code?: 'auth';
-  /** Pure. Undefined if the rule does not concern the plan. */
-  judge(facts: Facts): readonly Objection[] | undefined;
+/** Identifies a server, also one outside the cluster. */
+export function keyOfEnd({ id, address }: End): string {
+  return id || formatAddress(address);
+}
+
+export type WithSource<R extends Route> = R & { readonly source: Server };
+
+export function hasSource<R extends Route>(route: R): route is WithSource<R> {
+  return route.source !== undefined;
 }
 
 /** True if the target is a master that the step writes keys to. */
@@ -188,12 +191,4 @@ export function isWritten({ way }: Route): boolean {
 /** The sources and targets, each once. */
 export function serversOf(routes: readonly Route[]): Server[] {
   return [...new Set(routes.flatMap(({ source, target }) => [source ?? target, target]))];
-}
-
-/** Applies a judgement to each item; undefined if there is none. */
-export function forEach<T>(
-  items: readonly T[],
-  judge: (item: T) => readonly Objection[],
-): Objection[] | undefined {
-  return items.length === 0 ? undefined : items.flatMap(judge);
 }

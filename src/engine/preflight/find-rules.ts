@@ -14,7 +14,7 @@ import { keysIn } from '../../survey/slot-keys.ts';
 import { swapDatabase } from '../../transfer/live/from-db.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 import { onNode, rulesFrom } from '../../transfer/series/read-rules.ts';
-import { type Compactions, isWritten, type Route, type Server } from './facts.ts';
+import { type Compactions, type Connect, isWritten, type Route, type Server } from './facts.ts';
 
 const scanCount = 1000;
 
@@ -27,11 +27,7 @@ export class RuleFinder {
   readonly #scans = new Map<string, Promise<Compactions>>();
 
   /** The databases of the rules are those of the target. Throws a TribError. */
-  async find(
-    route: Route,
-    topology: Topology,
-    connect: (server: Server) => NodeClient,
-  ): Promise<Compactions | undefined> {
+  async find(route: Route, topology: Topology, connect: Connect): Promise<Compactions | undefined> {
     const { source, target, step } = route;
     if (source === undefined || !isWritten(route) || !mayHaveRules(source)) return undefined;
     const imports = (nodeById(topology, source.id)?.importing.length ?? 0) > 0;

@@ -1,7 +1,6 @@
 /** Collects the facts about a plan from its servers and files. Changes nothing. */
 
 import { spareConnections } from '../../client/allowance.ts';
-import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
@@ -11,7 +10,6 @@ import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { outsidersOf } from '../../plan/steps/kinds.ts';
 import { type End, idsOf } from '../../plan/steps/step-kind.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
 import { askSourceInfo, poolOfSource } from '../../transfer/source.ts';
@@ -21,9 +19,11 @@ import { askNewcomers, askRewriteRisks, askSetupFacts, askUsersInUse } from './a
 import { chooseDialect } from './choose-engine.ts';
 import { hasRules } from './compactions.ts';
 import {
+  type Connect,
   type Denial,
   type Facts,
   type Flow,
+  keyOfEnd,
   type Load,
   type Route,
   type Server,
@@ -42,8 +42,6 @@ import { mayDropImport } from './serving.ts';
 const outdatedGrowth = 1.05;
 const outdatedBytes = 500_000;
 
-type Connect = (end: End, purpose?: string) => NodeClient;
-
 export class Inspector {
   readonly #context: Context;
   /** Measuring can take a second, so the second preflight uses the result of the first if it still holds. */
@@ -60,7 +58,7 @@ export class Inspector {
     const sources = poolOfSource(pool, this.#context);
     const external = new Map<string, Peer>();
     const connect: Connect = (end, purpose) =>
-      end.id === '' ? sources.at(external.get(nameOf(end)) ?? end, purpose) : pool.at(end, purpose);
+      end.id === '' ? sources.at(external.get(keyOfEnd(end)) ?? end, purpose) : pool.at(end, purpose);
     const outsiders = idsOf(outsidersOf(plan.steps, topology));
     const answers = ({ id }: End): boolean =>
       id === '' || outsiders.includes(id) || nodeById(topology, id)?.view !== undefined;
@@ -69,8 +67,8 @@ export class Inspector {
       const dialect = await chooseDialect(present, topology, pool);
       const planned = routesOf(present, topology, dialect === undefined ? 'migrate' : 'atomic');
       for (const { source } of planned)
-        if (source?.id === '' && !external.has(nameOf(source)))
-          external.set(nameOf(source), await serverOfPlan(sources, source.address, source.externalId));
+        if (source?.id === '' && !external.has(keyOfEnd(source)))
+          external.set(keyOfEnd(source), await serverOfPlan(sources, source.address, source.externalId));
       // A refused login to the source must name the flags of the source.
       if (plan.operation === 'import')
         for (const source of external.values()) await askSourceInfo(sources, source);
@@ -157,7 +155,7 @@ function askRoutes(
 ): Promise<Route[]> {
   const servers = new Map<string, Promise<Server>>();
   const ask = (end: End): Promise<Server> =>
-    getOrAdd(servers, nameOf(end), () => askServer(connect(end), end.id, planned));
+    getOrAdd(servers, keyOfEnd(end), () => askServer(connect(end), end.id, planned));
   return Promise.all(
     planned
       .filter(({ target }) => answers(target))
@@ -170,7 +168,7 @@ function askRoutes(
 }
 
 async function askDenials(needs: readonly Need[], connect: Connect): Promise<Denial[]> {
-  const denials = [...groupBy(needs, ({ node }) => nameOf(node)).values()].map(async (own) => {
+  const denials = [...groupBy(needs, ({ node }) => keyOfEnd(node)).values()].map(async (own) => {
     const { node } = own.at(-1) as Need;
     const commands = [...new Set(own.flatMap((need) => need.commands))];
     const keys = [...new Set(own.flatMap((need) => need.keys ?? []))];
@@ -182,8 +180,4 @@ async function askDenials(needs: readonly Need[], connect: Connect): Promise<Den
     });
   });
   return (await Promise.all(denials)).flat();
-}
-
-function nameOf({ id, address }: End): string {
-  return id || formatAddress(address);
 }

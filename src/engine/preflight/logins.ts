@@ -16,7 +16,8 @@ import { type CopyUsers, commandsFor } from '../../plan/steps/copy-users.ts';
 import type { SetConfig } from '../../plan/steps/set-config.ts';
 import { allows, commandsIn, parentOf, rulesAbout } from '../../protocol/text/acl-rules.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
-import type { Objection, Rule, SetupFacts } from './facts.ts';
+import type { SetupFacts } from './facts.ts';
+import { type Objection, type Rule, refused, refusedUnless, unknown, warning } from './rule.ts';
 
 export const loginsRule: Rule = {
   name: 'logins',
@@ -39,7 +40,7 @@ function judgePassword({ targets, password }: SetupFacts): Objection[] {
   if (password === 'nopass' || cutOff.length === 0) return [];
   const message = `With a masteruser but no masterauth, ${namesOf(cutOff.map(({ node }) => node))} could no longer replicate.`;
   const remedy = "First set masterauth to the password of that user, or masteruser to ''.";
-  return [{ outcome: 'refused', message, remedy }];
+  return [refused(message, remedy)];
 }
 
 /** Any node of a shard can become its master. */
@@ -58,9 +59,7 @@ function judgeLogin(
     const remedy = isUser
       ? 'If that user has another password, add --allow-downtime, and set masterauth right afterwards.'
       : passwordRemedy(login.user || 'default');
-    return [
-      isUser && step.downtime ? { outcome: 'warning', message } : { outcome: 'refused', message, remedy },
-    ];
+    return [refusedUnless(isUser && step.downtime, message, remedy)];
   });
 }
 
@@ -94,26 +93,20 @@ function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Ob
       ),
     ];
     return [
-      ...messages.map((message): Objection => ({ outcome: 'refused', message, remedy })),
+      ...messages.map((message) => refused(message, remedy)),
       ...logins
         .filter((login) => changed.includes(userOf(login)) && serves(target, login) && !serves(source, login))
         .map((login) => cutOff(login, target, all, remedy)),
-      ...changes.remove.map(
-        (name): Objection => ({
-          outcome: 'warning',
-          message: `Deleting the user ${name} closes its connections.`,
-        }),
-      ),
+      ...changes.remove.map((name) => warning(`Deleting the user ${name} closes its connections.`)),
       ...(changes.save === 'aclfile' && dropsPassword(userOf(target.login), source, target)
         ? [unsavedLogin]
         : []),
       ...changes.replace.flatMap((name) => openLogin(name, source, target)),
       ...copied.flatMap((name) => changedRights(name, source, target)),
-      ...target.denied.map(
-        (part): Objection => ({
-          outcome: 'unknown',
-          message: `${nameOfRef(target.node)} does not let trib read its ${part}, so it is unknown whether replicas can still log in.`,
-        }),
+      ...target.denied.map((part) =>
+        unknown(
+          `${nameOfRef(target.node)} does not let trib read its ${part}, so it is unknown whether replicas can still log in.`,
+        ),
       ),
     ];
   });
@@ -127,13 +120,11 @@ function cutOff(login: Login, target: Setup, all: readonly Setup[], remedy: stri
     isBare(target) &&
     target.info.get('connected_slaves') === '0' &&
     all.filter(isBare).length * 2 <= all.length;
-  if (!isRepair) return { outcome: 'refused', message, remedy };
-  return {
-    outcome: 'warning',
+  if (!isRepair) return refused(message, remedy);
+  return warning(
     message,
-    remedy:
-      'Afterwards, give the nodes a masteruser and a masterauth that fit these users, with trib config set.',
-  };
+    'Afterwards, give the nodes a masteruser and a masterauth that fit these users, with trib config set.',
+  );
 }
 
 /** A node that has lost its users in a restart has a default user without a password. */
@@ -142,15 +133,13 @@ function openLogin(user: string, source: Setup, target: Setup): Objection[] {
   const message = `Anyone could log in as the user ${user}, which has no password on ${nameOfRef(source.node)}.`;
   const remedy =
     "Copy from a node that has the password. To remove it on purpose, set requirepass to '' with trib config set.";
-  return [user === 'default' ? { outcome: 'refused', message, remedy } : { outcome: 'warning', message }];
+  return [refusedUnless(user !== 'default', message, remedy)];
 }
 
 /** ACL SAVE does not save masterauth, and no command shows what the configuration file has. */
-const unsavedLogin: Objection = {
-  outcome: 'warning',
-  message:
-    'The replication user loses a password. A node whose configuration file still has it as masterauth cannot replicate after a restart: set masterauth with --rewrite.',
-};
+const unsavedLogin = warning(
+  'The replication user loses a password. A node whose configuration file still has it as masterauth cannot replicate after a restart: set masterauth with --rewrite.',
+);
 
 function dropsPassword(user: string, source: Setup, target: Setup): boolean {
   const passwordsOn = ({ users }: Setup) => rulesAbout('passwords', users.get(user) ?? []);

@@ -20,7 +20,7 @@ import { readKeysOf } from '../../transfer/backup/validate.ts';
 import { swapDatabase } from '../../transfer/live/from-db.ts';
 import { Scope as KeyScope } from '../../transfer/live/scope.ts';
 import { earliestClock } from '../../transfer/server-clock.ts';
-import type { LargeKey, Load, Route, Server } from './facts.ts';
+import type { Connect, LargeKey, Load, Route, Server } from './facts.ts';
 import { tableBytesOfKey } from './key-overhead.ts';
 
 /** Number of keys whose size is queried for a whole plan; beyond it they are a sample. */
@@ -36,7 +36,7 @@ export interface Scope {
   /** Number of steps that share the effort. */
   readonly steps: number;
   readonly clock: Clock;
-  readonly connect: (server: Server) => NodeClient;
+  readonly connect: Connect;
 }
 
 /** Measuring takes time, so it is thorough only if the result can decide something, or in a dry run. */

@@ -6,12 +6,30 @@
 import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
+import { coreTypes } from '../../core/key-filter.ts';
 import { databasesOfStep, fromDbOfStep } from '../../plan/steps/import-keys.ts';
+import {
+  addedModules,
+  doubtfulModules,
+  lackingModules,
+  type Modules,
+  namesOfModules,
+  possibleOwners,
+  readsType,
+} from '../../protocol/modules/loaded.ts';
+import { objectOfPayload } from '../../protocol/rdb/raw-object.ts';
+import { VECTOR_SET } from '../../protocol/rdb/vector-sets.ts';
 import { familyOfVersion, LAST_SHARED_VERSION } from '../../protocol/rdb/version.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { infoDatabases } from '../../protocol/text/info.ts';
-import { brandedVersion, isAccessDenied } from '../../protocol/text/server-replies.ts';
+import { rdbVersionOf } from '../../protocol/text/releases.ts';
+import {
+  brandedVersion,
+  isAccessDenied,
+  isBundledNode,
+  versionOf,
+} from '../../protocol/text/server-replies.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { keysIn } from '../../survey/slot-keys.ts';
 import {
@@ -20,11 +38,10 @@ import {
   findNewerKey,
   lacksFieldExpiry,
 } from '../../transfer/readable/format.ts';
-import { isWritten, type Mismatch, type Route, type Server } from './facts.ts';
-import { ModuleTypes } from './module-types.ts';
+import { askReadsValue } from '../../transfer/readable/module-probe.ts';
+import { type Connect, isWritten, type Mismatch, type Route, type Server, type WithSource } from './facts.ts';
 
-type Connect = (server: Server) => NodeClient;
-type Pair = Route & { readonly source: Server };
+type Pair = WithSource<Route>;
 
 const scanCount = 1000;
 
@@ -74,22 +91,59 @@ async function compareTypes(
   connect: Connect,
 ): Promise<Mismatch[]> {
   const { source, target } = pair;
-  const types = new ModuleTypes(source, target, nodeById(topology, target.id)?.slots ?? [], connect);
+  const [from, to] = [modulesOf(source), modulesOf(target)];
   const checksHashes = lacksFieldExpiry(source.info, target.info);
-  if (!types.mayDiffer && !checksHashes) return [];
+  if (doubtfulModules(from, to).length === 0 && !checksHashes) return [];
+  const seen = new Set(['none', ...coreTypes]);
+  const untested: string[] = [];
+  // The first key of each type is tested: by the table of modules, or else by a probe.
+  const findUnreadable = async (
+    client: NodeClient,
+    keys: readonly TypedKey[],
+  ): Promise<Mismatch | undefined> => {
+    for (const { key, type } of keys) {
+      if (seen.has(type)) continue;
+      seen.add(type);
+      const expected = readsType(type, from, to);
+      const reads = expected || ((await probe(client, key, target, topology, connect)) ?? expected);
+      if (reads === undefined) untested.push(type);
+      if (reads !== false) continue;
+      const modules = namesOfModules(doubtfulModules(possibleOwners(type, from), to));
+      return { kind: 'key', key, type, modules };
+    }
+    const hashes = keys.filter(({ type }) => checksHashes && type === 'hash').map(({ key }) => key);
+    const key = hashes[await findNewerKey(client, hashes)];
+    return key && { kind: 'key', key, type: 'hash', modules: [] };
+  };
   const slots = slotsOf(pair, topology);
   for (const database of databases) {
     const client = connect(source).in(database);
     for await (const keys of typedKeys(client, slots)) {
       if (keys === 'denied') return [{ kind: 'unknown types' }];
-      const unreadable = await types.findUnreadable(client, keys);
+      const unreadable = await findUnreadable(client, keys);
       if (unreadable !== undefined) return [unreadable];
-      const hashes = keys.filter(({ type }) => checksHashes && type === 'hash').map(({ key }) => key);
-      const key = hashes[await findNewerKey(client, hashes)];
-      if (key !== undefined) return [{ kind: 'key', key, type: 'hash', modules: [] }];
     }
   }
-  return types.doubts();
+  if (untested.length > 0) return [{ kind: 'untested types', types: untested.sort() }];
+  const modules = namesOfModules(lackingModules(addedModules(from), to));
+  return modules.length === 0 ? [] : [{ kind: 'modules', modules }];
+}
+
+/** Of the built-in modules only vector sets have a type, and a bundled node reads it without listing it. */
+function modulesOf({ info, loadedModules }: Server): Modules {
+  const hasVectorSets = isBundledNode(info) || loadedModules.some(({ name }) => name === VECTOR_SET);
+  return [...addedModules(loadedModules), ...(hasVectorSets ? [{ name: VECTOR_SET, version: 1 }] : [])];
+}
+
+/** Asks the target whether it reads the value of this key. Undefined if that cannot be tested. */
+async function probe(source: NodeClient, key: Buffer, target: Server, topology: Topology, connect: Connect) {
+  const slots = nodeById(topology, target.id)?.slots ?? [];
+  // DUMP of a large key blocks its server, so it is sent only if the target can take the probe.
+  if (slots.length === 0 || addedModules(modulesOf(target)).length === 0) return undefined;
+  const [payload] = await source.pipeline([['DUMP', key]], { repeatable: true });
+  const object = Buffer.isBuffer(payload) ? objectOfPayload(payload) : undefined;
+  const payloadVersion = rdbVersionOf(versionOf(target.info));
+  return object && askReadsValue(connect(target), { slots, payloadVersion }, object);
 }
 
 /** Undefined for a replica, which gets all keys. */

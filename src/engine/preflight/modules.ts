@@ -12,16 +12,16 @@ import {
   lackingModules,
   namesOfModules,
 } from '../../protocol/modules/loaded.ts';
-import { type Facts, type Follower, forEach, isWritten, type Objection, type Rule } from './facts.ts';
+import { type Facts, type Follower, isWritten } from './facts.ts';
+import { forEach, type Objection, type Rule, warning } from './rule.ts';
 
 export const unknownModulesRule: Rule = {
   name: 'unknown-modules',
-  holds: 'trib knows the modules of the sources.',
   judge({ flows }) {
     const modules = flows.filter(isWritten).flatMap(({ source }) => source?.loadedModules ?? []);
     const names = [...new Set(namesOfModules(modules.filter((module) => !isKnown(module))))].sort();
     if (names.length === 0) return undefined;
-    return [{ outcome: 'warning', message: limitsOfUnknown(listOf('module', names)) }];
+    return [warning(limitsOfUnknown(listOf('module', names)))];
   },
 };
 
@@ -48,7 +48,7 @@ function judgePresent({ master, replica }: Follower): Objection[] {
   const names = namesOfModules(lackingModules(addedModules(master.modules), replica.modules));
   if (names.length === 0) return [];
   const message = `The replica ${namesOfHosts([replica])} lacks the ${listOf('module', names)} of its master ${namesOfHosts([master])}. It cannot copy the keys or indexes of a module that it lacks, and may exit when it gets them.`;
-  return [{ outcome: 'warning', message, remedy: 'Load the same modules on both.' }];
+  return [warning(message, 'Load the same modules on both.')];
 }
 
 function judgeNew({ master, replica }: Follower, { plan }: Facts): Objection[] {

@@ -10,8 +10,9 @@ import { stepsOf } from '../../plan/steps/kinds.ts';
 import { shownValue } from '../../plan/steps/set-config.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { isSecretSetting } from '../../protocol/text/directives.ts';
-import { type Facts, forEach, type NewcomerFacts, type Objection, type Rule } from './facts.ts';
+import type { Facts, NewcomerFacts } from './facts.ts';
 import { changedRights } from './logins.ts';
+import { forEach, note, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
 
 /** The settings for persistence, memory, replication and failovers, and those that applications rely on. */
 const copiedSettings = [
@@ -95,16 +96,14 @@ function lackingUsers(
   const inUse = lacking
     .filter((name) => name === 'default' || !isOpen(newcomer.setup, name))
     .filter((name) => (isUnknown ? name !== 'default' : usersInUse.includes(name)));
-  if (!willServe || inUse.length === 0 || options.allowDowntime)
-    return [{ outcome: 'warning', message, remedy }];
+  if (!willServe || inUse.length === 0 || options.allowDowntime) return [warning(message, remedy)];
   return [
-    {
-      outcome: 'refused',
-      message: isUnknown
+    refused(
+      isUnknown
         ? `${message} trib sees no application, so it cannot tell which users their clients need.`
         : `${message} It would refuse the clients that are logged in as ${inUse.join(', ')}.`,
-      remedy: `${remedy} To lock these clients out, add --allow-downtime.`,
-    },
+      `${remedy} To lock these clients out, add --allow-downtime.`,
+    ),
   ];
 }
 
@@ -116,22 +115,19 @@ function otherSettings(newcomer: NewcomerFacts): Objection[] {
       : `${name} ${shownValue(settingOf(setup, name))} instead of ${shownValue(settingOf(model, name))}`,
   );
   const message = `${nameOfRef(setup.node)} has other settings than ${nameOfRef(model.node)}: ${texts.join('; ')}.`;
-  return texts.length === 0 ? [] : [{ outcome: 'warning', message, remedy }];
+  return texts.length === 0 ? [] : [warning(message, remedy)];
 }
 
 function uncopied({ model, setup }: NewcomerFacts, { settings }: CopySetup): Objection[] {
   const names = diffSettings([model, setup]).flatMap(({ name }) => (settings.includes(name) ? [] : name));
   const message = `${nameOfRef(setup.node)} also differs from ${nameOfRef(model.node)} in the ${listOf('setting', names)}, which trib does not copy.`;
-  return names.length === 0 ? [] : [{ outcome: 'note', message }];
+  return names.length === 0 ? [] : [note(message)];
 }
 
 function unread({ model, setup }: NewcomerFacts, { options }: Facts): Objection[] {
   return (options.copySetup === true ? [model, setup] : []).flatMap(({ node, denied }) =>
     denied
       .filter((part) => part !== 'categories')
-      .map((part) => ({
-        outcome: 'unknown' as const,
-        message: `${nameOfRef(node)} does not let trib read its ${part}, so none are copied.`,
-      })),
+      .map((part) => unknown(`${nameOfRef(node)} does not let trib read its ${part}, so none are copied.`)),
   );
 }

@@ -2,7 +2,8 @@
 import { byteCount } from '../../core/byte-count.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { requestLimits } from '../../protocol/text/request-limit.ts';
-import { type Flow, forEach, isWritten, type Objection, type Rule } from './facts.ts';
+import { type Flow, isWritten } from './facts.ts';
+import { forEach, type Objection, type Rule, unknown } from './rule.ts';
 
 const maxKeysNamed = 10;
 
@@ -29,17 +30,17 @@ function ofFallback(objection: Objection): Objection {
 }
 
 function unknownLimits({ way, source, target }: Flow): Objection[] {
-  const unknown: string[] = [];
+  const messages: string[] = [];
   if (target.settings === undefined)
-    unknown.push(
+    messages.push(
       `proto-max-bulk-len and client-query-buffer-limit of ${target.name} are unknown, because it refuses CONFIG GET.`,
     );
   const blocked = way === 'import' ? target : source;
   if (blocked !== undefined && blocked.settings === undefined)
-    unknown.push(
+    messages.push(
       `The node timeout of ${blocked.name} is unknown, because it refuses CONFIG GET. trib assumes 15 s; if it is shorter, a large key can cause a failover.`,
     );
-  return unknown.map((message) => ({ outcome: 'unknown', message }));
+  return messages.map((message) => unknown(message));
 }
 
 export function oversized({ target, largeKeys }: Flow): Objection[] {

@@ -7,17 +7,17 @@ import { predictRoles, rolesOf } from '../../plan/predict-roles.ts';
 import { demotions, losingReplicas, weakenings } from '../../plan/resilience.ts';
 import { askMigration } from '../../steps/replica-migration.ts';
 import { askReplicaQuota } from '../../survey/replica-quota.ts';
-import type { Outlook, Rule } from './facts.ts';
+import type { Outlook } from './facts.ts';
+import { type Rule, warning } from './rule.ts';
 
 export const resilienceRule: Rule = {
   name: 'resilience',
-  holds: 'The cluster keeps its masters and replicas.',
   judge({ plan, topology, outlook: { roles, minReplicas } }) {
     const before = rolesOf(topology);
     // A drain is meant to take the last slot, and reports the new roles itself.
     const demoted = plan.operation === 'drain' ? [] : demotions(before, roles);
     const messages = [...demoted, ...weakenings(before, roles, minReplicas)];
-    return messages.length === 0 ? undefined : messages.map((message) => ({ outcome: 'warning', message }));
+    return messages.map((message) => warning(message));
   },
 };
 

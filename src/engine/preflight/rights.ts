@@ -7,7 +7,8 @@ import { kindOf } from '../../plan/steps/kinds.ts';
 import type { Right } from '../../plan/steps/step-kind.ts';
 import { replicatesSetSlot, versionOf } from '../../protocol/text/server-replies.ts';
 import { needsOfRules } from './compactions.ts';
-import type { Denial, Flow, Objection, Purpose, Rule } from './facts.ts';
+import type { Denial, Flow, Purpose } from './facts.ts';
+import { note, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
 
 export interface Need extends Right {
   /** Keys for which it must allow them. */
@@ -109,7 +110,7 @@ function without(purpose: Purpose, denials: readonly Denial[]): Objection[] {
   if (own.length === 0) return [];
   const nodes = [...new Set(own.map(({ node }) => node))].sort().join(', ');
   const names = namesOf([...new Set(own.map(({ command }) => command))]);
-  return [{ outcome: 'note', message: `trib may not run ${names} on ${nodes}, so ${effects[purpose]}.` }];
+  return [note(`trib may not run ${names} on ${nodes}, so ${effects[purpose]}.`)];
 }
 
 function namesOf(commands: readonly string[]): string {
@@ -122,32 +123,25 @@ function objectionTo(denials: readonly [Denial, ...Denial[]]): Objection {
   const names = namesOf(commands);
   switch (why) {
     case 'command':
-      return {
-        outcome: 'refused',
-        message: `The user may not run ${names} on ${node} (NOPERM).`,
-        remedy: `Add to its ACL rules: ${commands.map((command) => `+${command}`).join(' ')}`,
-      };
+      return refused(
+        `The user may not run ${names} on ${node} (NOPERM).`,
+        `Add to its ACL rules: ${commands.map((command) => `+${command}`).join(' ')}`,
+      );
     case 'key':
-      return {
-        outcome: 'refused',
-        message: `The user may not run ${names} on ${node} for all keys of the plan (NOPERM).`,
-        remedy: 'Add to its ACL rules: ~*',
-      };
+      return refused(
+        `The user may not run ${names} on ${node} for all keys of the plan (NOPERM).`,
+        'Add to its ACL rules: ~*',
+      );
     case 'pattern':
-      return {
-        outcome: 'warning',
-        message: `The user may run ${names} on ${node} only for some keys; any other key stops the operation.`,
-      };
+      return warning(
+        `The user may run ${names} on ${node} only for some keys; any other key stops the operation.`,
+      );
     case 'disabled':
-      return {
-        outcome: 'refused',
-        message: `${node} has disabled or renamed ${names}, which the plan needs.`,
-        remedy: 'Remove that rename-command from its configuration.',
-      };
+      return refused(
+        `${node} has disabled or renamed ${names}, which the plan needs.`,
+        'Remove that rename-command from its configuration.',
+      );
     case 'no reply':
-      return {
-        outcome: 'unknown',
-        message: `It is unknown whether ${node} allows ${names}: it did not reply.`,
-      };
+      return unknown(`It is unknown whether ${node} allows ${names}: it did not reply.`);
   }
 }

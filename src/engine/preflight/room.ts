@@ -8,16 +8,8 @@ import { byteCount } from '../../core/byte-count.ts';
 import { groupBy } from '../../core/collections.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { MemoryEstimate } from '../../plan/reports.ts';
-import {
-  type Facts,
-  type Flow,
-  forEach,
-  isWritten,
-  type Objection,
-  type Rule,
-  type Server,
-  serversOf,
-} from './facts.ts';
+import { type Facts, type Flow, isWritten, type Server, serversOf } from './facts.ts';
+import { forEach, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
 
 export const roomRule: Rule = {
   name: 'room',
@@ -86,9 +78,7 @@ function growthOf(flows: readonly Flow[]): number {
 
 function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Facts): Objection[] {
   if (!info.has('maxmemory'))
-    return [
-      { outcome: 'unknown', message: `The memory limit of ${name} is unknown: INFO does not report it.` },
-    ];
+    return [unknown(`The memory limit of ${name} is unknown: INFO does not report it.`)];
   const { usedBytes, limitBytes, policy, evicts } = memoryOf(info);
   const neededBytes = usedBytes + growthOf(flows);
   const addsNothing = flows.every((flow) => isWritten(flow) && flow.keys === 0);
@@ -97,14 +87,14 @@ function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Fa
   const effect = `${evicts ? 'evict keys' : 'refuse writes'} (${policy})`;
   const excess = `${name} needs about ${byteCount(neededBytes)}, but its maxmemory is ${byteCount(limitBytes)}`;
   if (flows.every((flow) => changesNothing(flow, neededBytes)))
-    return [{ outcome: 'warning', message: `${excess}: as a master it will ${effect}.` }];
+    return [warning(`${excess}: as a master it will ${effect}.`)];
   const { plan } = facts;
   if (mayEvict(plan, id) && (evicts || plan.options.allowEviction === true)) {
     const keys = flows.reduce((sum, flow) => sum + flow.keys, 0);
     const share = Math.min(1, (neededBytes - limitBytes) / Math.max(1, growthOf(flows)));
     const count =
       evicts && keys > 0 ? `, about ${Math.ceil(keys * share)} if they are as large as the new ones` : '';
-    return [{ outcome: 'warning', message: `${excess}: it will ${effect}${count}.` }];
+    return [warning(`${excess}: it will ${effect}${count}.`)];
   }
   const canRollBack =
     nodeById(facts.topology, id)?.importing.length && flows.some(({ step }) => step.kind === 'move-slots');
@@ -115,7 +105,7 @@ function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Fa
       ? [`To undo the half-done moves: ${advice`trib fix ${seedsOf(plan)} --roll-back`}.`]
       : []),
   ].join(' ');
-  return [{ outcome: 'refused', message: `${excess}: it would ${effect}.`, remedy }];
+  return [refused(`${excess}: it would ${effect}.`, remedy)];
 }
 
 /** Replicas ignore maxmemory, so that of a full master is somewhat above it. */
@@ -131,5 +121,5 @@ function changesNothing({ way, source, target }: Flow, neededBytes: number): boo
 
 function roughEstimate({ source, target }: Flow): Objection {
   const message = `The sizes of the keys are unknown, because ${source?.name} refuses MEMORY USAGE. They fit on ${target.name} if they are of average size.`;
-  return { outcome: 'unknown', message };
+  return unknown(message);
 }

@@ -8,7 +8,7 @@ import { bestCopyRule } from './best-copy.ts';
 import { compactionsRule } from './compactions.ts';
 import { connectionsRule } from './connections.ts';
 import { copiesRule } from './copies.ts';
-import type { Facts, Rule } from './facts.ts';
+import type { Facts } from './facts.ts';
 import { indexesRule } from './indexes.ts';
 import { loginsRule } from './logins.ts';
 import { replicaModulesRule, unknownModulesRule } from './modules.ts';
@@ -18,6 +18,7 @@ import { largeKeysRule } from './request-size.ts';
 import { resilienceRule } from './resilience.ts';
 import { rightsRule } from './rights.ts';
 import { estimateMemory, roomRule } from './room.ts';
+import type { Rule } from './rule.ts';
 import { serverBugsRule } from './server-bugs.ts';
 import { masterauthRule, replicasRule, writesRule } from './serving.ts';
 import { rewriteRule, savedRule, settingRule } from './settings.ts';
@@ -82,7 +83,8 @@ export function refuseObjections(results: readonly RuleResult[], effect: string)
 
 function resultsOf({ name, holds, judge }: Rule, facts: Facts): RuleResult[] {
   const objections = judge(facts);
-  if (objections?.length === 0) return [{ rule: name, outcome: 'passed', message: holds }];
+  if (objections?.length === 0 && holds !== undefined)
+    return [{ rule: name, outcome: 'passed', message: holds }];
   // Several steps may concern the same node.
   const distinct = new Map(objections?.map((objection) => [objection.message, objection]));
   return [...distinct.values()].map((objection) => ({ rule: name, ...objection }));

@@ -8,17 +8,9 @@ import { leftUnprotected } from '../../plan/resilience.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
 import { brandedVersion, needsReplicasToWrite, versionOf } from '../../protocol/text/server-replies.ts';
-import {
-  type Facts,
-  type Flow,
-  forEach,
-  isWritten,
-  type Objection,
-  type Route,
-  type Rule,
-  type Server,
-} from './facts.ts';
+import { type Facts, type Flow, isWritten, type Route, type Server } from './facts.ts';
 import { setupFor } from './newcomers.ts';
+import { forEach, note, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
 
 export const writesRule: Rule = {
   name: 'writes',
@@ -66,25 +58,19 @@ function judgeImport(flow: Flow, { plan }: Facts): Objection[] {
   const { name, info } = flow.target;
   const risk = `${name} has min-replicas-to-write. If it lost a replica during an atomic migration, ${brandedVersion(info)} would drop the remaining keys`;
   return flow.way === 'atomic'
-    ? [{ outcome: 'refused', message: `${risk}.`, remedy: 'Use --engine migrate.' }]
-    : [{ outcome: 'note', message: `${risk}, so the slots move with MIGRATE.` }];
+    ? [refused(`${risk}.`, 'Use --engine migrate.')]
+    : [note(`${risk}, so the slots move with MIGRATE.`)];
 }
 
 function refusalsOf(server: Server, ignored: readonly string[], { plan }: Facts): Objection[] {
   const { name, info, settings, address } = server;
   const refusals = writeRefusalsOf(info, settings ?? new Map(), address, seedsOf(plan))
     .filter(({ code }) => !ignored.includes(code))
-    .map(
-      ({ reason, remedy }): Objection => ({
-        outcome: 'refused',
-        message: `${name} refuses writes: ${reason}.`,
-        remedy: describeRemedy(remedy),
-      }),
-    );
+    .map(({ reason, remedy }) => refused(`${name} refuses writes: ${reason}.`, describeRemedy(remedy)));
   const dependsOnSettings = info.get('rdb_last_bgsave_status') === 'err' || needsReplicasToWrite(info);
   if (settings !== undefined || refusals.length > 0 || !dependsOnSettings) return refusals;
   const message = `It is unknown whether ${name} accepts writes, because it refuses CONFIG GET.`;
-  return [...refusals, { outcome: 'unknown', message }];
+  return [unknown(message)];
 }
 
 function hasOnlineReplica(info: InfoFields): boolean {
@@ -114,25 +100,21 @@ export const replicasRule: Rule = {
     const names = lacking.flatMap(({ id, name }) => (warnedOf.includes(id) ? [] : name)).sort();
     if (names.length === 0) return undefined;
     const message = `${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} no live replica.`;
-    return [{ outcome: 'note', message }];
+    return [note(message)];
   },
 };
 
 export const masterauthRule: Rule = {
   name: 'masterauth',
-  holds: 'New replicas have a password for their masters.',
-  judge({ flows, plan }) {
-    const objections = flows
+  judge: ({ flows, plan }) =>
+    flows
       .filter(({ target }) => !setupFor(target.id, plan)?.settings.includes('masterauth'))
       .filter(({ way }) => way === 'replicate' || way === 'take-over')
       .filter(({ source, target }) => source?.hasPassword === true && target.lacksMasterauth)
-      .map(
-        ({ source, target }): Objection => ({
-          outcome: 'warning',
-          message: `${target.name} cannot copy the data of ${source?.name}, which requires a password.`,
-          remedy: `Set masterauth on ${target.name}.`,
-        }),
-      );
-    return objections.length === 0 ? undefined : objections;
-  },
+      .map(({ source, target }) =>
+        warning(
+          `${target.name} cannot copy the data of ${source?.name}, which requires a password.`,
+          `Set masterauth on ${target.name}.`,
+        ),
+      ),
 };

@@ -13,7 +13,7 @@ import { isLoopback } from '../../protocol/text/addresses.ts';
 import { canonicalValue, numberIn } from '../../protocol/text/directives.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import { canRewrite, whyNoRewrite } from '../../protocol/text/server-bugs.ts';
-import type { Objection, Rule } from './facts.ts';
+import { type Objection, type Rule, refused, refusedUnless, warning } from './rule.ts';
 
 /** `effect` follows the name of the node. */
 interface Risk {
@@ -146,25 +146,17 @@ export const settingRule: Rule = {
         value !== before(name).toLowerCase() &&
         check?.(setup, (other) => (other === name ? value : before(other)), topology);
       if (!risk) return [];
-      const message = `${nameOfRef(setup.node)} ${risk.effect}.`;
-      if (accepted[risk.of]) return [{ outcome: 'warning', message }];
-      return [
-        {
-          outcome: 'refused',
-          message,
-          remedy: `To accept that, run trib config set with --allow-${risk.of}.`,
-        },
-      ];
+      const remedy = `To accept that, run trib config set with --allow-${risk.of}.`;
+      return [refusedUnless(accepted[risk.of], `${nameOfRef(setup.node)} ${risk.effect}.`, remedy)];
     });
   },
 };
 
 function lockedByCutover({ node }: Setup): Objection {
-  return {
-    outcome: 'refused',
-    message: `A cutover has locked ${nameOfRef(node)} with this setting.`,
-    remedy: 'Only trib sync with --release should let it accept writes again.',
-  };
+  return refused(
+    `A cutover has locked ${nameOfRef(node)} with this setting.`,
+    'Only trib sync with --release should let it accept writes again.',
+  );
 }
 
 export const savedRule: Rule = {
@@ -184,15 +176,13 @@ export const savedRule: Rule = {
       canRewrite(info)
         ? '. To save it, add --rewrite'
         : `: ${whyNoRewrite(info) ?? 'there is no configuration file'}`;
-    return [...groupBy(unsaved, whyUnsaved)].map(([why, some]) => ({
-      outcome: 'warning',
-      message: `${namesOf(some.map(({ node }) => node))} will forget the change at a restart${effect}${why}.`,
-    }));
+    return [...groupBy(unsaved, whyUnsaved)].map(([why, some]) =>
+      warning(`${namesOf(some.map(({ node }) => node))} will forget the change at a restart${effect}${why}.`),
+    );
   },
 };
 
 export const rewriteRule: Rule = {
   name: 'rewrite',
-  holds: 'CONFIG REWRITE writes files that load.',
-  judge: ({ rewriteRisks = [] }) => (rewriteRisks.length === 0 ? undefined : rewriteRisks),
+  judge: ({ rewriteRisks }) => rewriteRisks,
 };
