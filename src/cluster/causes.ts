@@ -23,7 +23,7 @@ import {
 import { describeAbsence, describeState, isAlone, isUp, stateOf, strangerAt } from './node-state.ts';
 import { keysDiscarded, type Outage, type Recovery, writesAtRisk } from './recovery.ts';
 import { listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';
-import { argumentFor, type Remedy, seedsOf } from './remedy.ts';
+import { alternative, argumentFor, inspect, type Remedy, seedsOf } from './remedy.ts';
 import { mayHaveMoved } from './separation.ts';
 import { splitFindings } from './split-causes.ts';
 import {
@@ -43,7 +43,7 @@ export function findCauses(topology: Topology, recovery: Recovery): Finding[] {
   for (const outage of recovery.outages) {
     const finding = outageFinding(topology, recovery, outage);
     const acts = finding.remedies?.some(
-      ({ action, alternative }) => !alternative && (action === 'run' || action === 'save'),
+      (remedy) => !remedy.alternative && ['run', 'save'].includes(remedy.action),
     );
     (acts === true && !lost.includes(outage) ? urgent : others).push(finding);
   }
@@ -134,7 +134,7 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
         return [
           saveRemedy(node),
           lossyFix(topology, recovery, text, counted(keysOf(node), 'key')),
-          { action: 'inspect', text: 'Load the saved keys', command: restore },
+          inspect('Load the saved keys', restore),
         ];
       }
       if (node.masterId !== master.id) return [saveRemedy(node)];
@@ -257,7 +257,7 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
     discards: lossesOf(topology, lost).join(', and '),
     command: `${fixLine(topology, recovery)}${hasOldCopies ? ' --allow-data-loss' : ''}`,
   };
-  return [...remedies, { ...giveUp, alternative: true }];
+  return [...remedies, alternative(giveUp)];
 }
 
 function chainFindings(topology: Topology, recovery: Recovery): Finding[] {

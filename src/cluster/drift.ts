@@ -8,8 +8,8 @@ import { groupBy } from '../core/collections.ts';
 import { listOf } from '../core/counted.ts';
 import { compareUsers, shareDefaultPassword } from './acl-users.ts';
 import { type Finding, finding } from './finding.ts';
-import { type Remedy, seedsOf } from './remedy.ts';
-import { answeringNodes, type ClusterNode, namesOf, type Topology } from './topology.ts';
+import { inspect, type Remedy, seedsOf } from './remedy.ts';
+import { answeringNodes, type ClusterNode, type NodeView, namesOf, type Topology } from './topology.ts';
 import { shortVersion } from './versions.ts';
 
 export const comparedSettings = [
@@ -41,65 +41,56 @@ export function isOfTemporarySetting({ message }: Pick<Finding, 'message'>): boo
   return /cluster-allow-replica-migration|cluster-replica-no-failover/.test(message);
 }
 
+/** "1 on A, B; 2 on C". Undefined if the nodes that have a value all have the same. */
+export function describeValues<Node>(
+  nodes: readonly Node[],
+  valueIn: (node: Node) => string | number | undefined,
+  names: (nodes: readonly Node[]) => string,
+): string | undefined {
+  const groups = [...grouped(nodes, valueIn)];
+  return groups.length < 2 ? undefined : groups.map(([value, its]) => `${value} on ${names(its)}`).join('; ');
+}
+
+interface Configured {
+  readonly view: Pick<NodeView, 'settings'> | undefined;
+}
+
+/** True if the master would refuse the masterauth of the replica. A separate masteruser may have another password. */
+export function lacksPasswordOf(replica: Configured, master: Configured): boolean {
+  const [own, password] = [replica.view?.settings, master.view?.settings?.get('requirepass')];
+  return (
+    own !== undefined && Boolean(password) && !own.get('masteruser') && own.get('masterauth') !== password
+  );
+}
+
 function differing(name: string, nodes: readonly ClusterNode[], seeds: string): Finding[] {
-  const groups = grouped(nodes, ({ view }) => view?.settings?.get(name));
-  if (groups.size < 2) return [];
-  const values = [...groups].map(([value, its]) => `${value} on ${namesOf(its)}`);
-  const remedy: Remedy = {
-    action: 'inspect',
-    // Unequal limits may be intended, and a lower one would evict keys.
-    text:
-      name === 'maxmemory'
-        ? 'If that is not intended, set a limit above what every node uses'
-        : 'Set it everywhere',
-    command: commandLine`trib config set ${seeds} ${name} VALUE`,
-  };
-  return [
-    {
-      ...drift(`Setting ${name} is not the same everywhere: ${values.join('; ')}.`, nodes),
-      remedies: [remedy],
-    },
-  ];
+  const values = describeValues(nodes, ({ view }) => view?.settings?.get(name), namesOf);
+  if (values === undefined) return [];
+  // Unequal limits may be intended, and a lower one would evict keys.
+  const text =
+    name === 'maxmemory'
+      ? 'If that is not intended, set a limit above what every node uses'
+      : 'Set it everywhere';
+  const remedy = inspect(text, commandLine`trib config set ${seeds} ${name} VALUE`);
+  return [drift(`Setting ${name} is not the same everywhere: ${values}.`, nodes, remedy)];
 }
 
 function differingPasswords(nodes: readonly ClusterNode[], seeds: string): Finding[] {
-  const setting = (name: string): Remedy[] => [
-    {
-      action: 'inspect',
-      text: 'Set it everywhere; trib asks for the password',
-      command: commandLine`trib config set ${seeds} ${name}`,
-    },
-  ];
+  const set = (name: string): Remedy =>
+    inspect('Set it everywhere; trib asks for the password', commandLine`trib config set ${seeds} ${name}`);
   const found: Finding[] = [];
   const passwords = grouped(nodes, ({ view }) => view?.settings?.get('requirepass'));
   if (passwords.size > 1 && !shareDefaultPassword(nodes.map(({ view }) => view?.users))) {
     const [first = []] = passwords.values();
     const others = nodes.filter((node) => !first.includes(node));
-    const names = namesOf(others);
-    found.push({
-      ...drift(`Setting requirepass of ${names} is not that of ${namesOf(first)}.`, nodes),
-      remedies: setting('requirepass'),
-    });
+    const message = `Setting requirepass of ${namesOf(others)} is not that of ${namesOf(first)}.`;
+    found.push(drift(message, nodes, set('requirepass')));
   }
-  // Replicas that authenticate as a separate user (masteruser) may use another password.
-  const cannotFollow = nodes.filter(({ view }) => {
-    const settings = view?.settings;
-    const password = settings?.get('requirepass') ?? '';
-    return (
-      password !== '' &&
-      (settings?.get('masteruser') ?? '') === '' &&
-      settings?.get('masterauth') !== password
-    );
-  });
+  const cannotFollow = nodes.filter((node) => lacksPasswordOf(node, node));
   if (cannotFollow.length > 0) {
-    found.push({
-      ...drift(
-        `Setting masterauth of ${namesOf(cannotFollow)} is not the password of the nodes: they cannot replicate from a new master after a failover.`,
-        cannotFollow,
-      ),
-      // masterauth follows requirepass, and no single one suits different passwords.
-      remedies: setting(passwords.size > 1 ? 'requirepass' : 'masterauth'),
-    });
+    const message = `Setting masterauth of ${namesOf(cannotFollow)} is not the password of the nodes: they cannot replicate from a new master after a failover.`;
+    // masterauth follows requirepass, and no single one suits different passwords.
+    found.push(drift(message, cannotFollow, set(passwords.size > 1 ? 'requirepass' : 'masterauth')));
   }
   return found;
 }
@@ -112,17 +103,9 @@ function differingUsers(all: readonly ClusterNode[], seeds: string): Finding[] {
       ({ view }) => view?.users && `${view.version} ${view.isBundled} ${[...view.users].join('\n')}`,
     ).values(),
   ];
-  const remedies: Remedy[] = [
-    {
-      action: 'inspect',
-      text: 'ACL SETUSER is not replicated. Compare the users',
-      command: commandLine`trib acl diff ${seeds}`,
-    },
-    {
-      action: 'inspect',
-      text: 'Copy them from the node where they are right',
-      command: commandLine`trib acl sync ${seeds} --from NODE`,
-    },
+  const remedies = [
+    inspect('ACL SETUSER is not replicated. Compare the users', commandLine`trib acl diff ${seeds}`),
+    inspect('Copy them from the node where they are right', commandLine`trib acl sync ${seeds} --from NODE`),
   ];
   const compared = new Set<string>();
   return kinds.flatMap((models) => {
@@ -145,28 +128,24 @@ function differingUsers(all: readonly ClusterNode[], seeds: string): Finding[] {
         ...(changed.length === 0
           ? []
           : [`${listOf('ACL user', changed)}: different on ${namesOf(nodes)} than on ${namesOf(models)}.`]),
-      ].map((message) => ({ ...drift(message, nodes), remedies }));
+      ].map((message) => drift(message, nodes, ...remedies));
     });
   });
 }
 
 function mixedVersions(nodes: readonly ClusterNode[]): Finding[] {
-  const groups = grouped(nodes, ({ view }) => shortVersion(view));
-  if (groups.size < 2) return [];
-  const versions = [...groups].map(([version, its]) => `${version} on ${namesOf(its)}`);
-  return [{ ...drift(`Nodes run different versions: ${versions.join('; ')}.`, nodes), severity: 'note' }];
+  const versions = describeValues(nodes, ({ view }) => shortVersion(view), namesOf);
+  if (versions === undefined) return [];
+  return [finding('configuration-drift', 'note', `Nodes run different versions: ${versions}.`, nodes)];
 }
 
 /** Groups nodes by value, leaving out nodes without one. */
-function grouped(
-  nodes: readonly ClusterNode[],
-  value: (node: ClusterNode) => string | undefined,
-): Map<string | undefined, ClusterNode[]> {
-  const groups = groupBy(nodes, value);
+function grouped<Node>(nodes: readonly Node[], valueIn: (node: Node) => unknown): Map<unknown, Node[]> {
+  const groups = groupBy(nodes, valueIn);
   groups.delete(undefined);
   return groups;
 }
 
-function drift(message: string, nodes: readonly ClusterNode[]): Finding {
-  return finding('configuration-drift', 'warning', message, nodes);
+function drift(message: string, nodes: readonly ClusterNode[], ...remedies: Remedy[]): Finding {
+  return { ...finding('configuration-drift', 'warning', message, nodes), remedies };
 }

@@ -5,7 +5,7 @@
 import { hasSynced } from './copies.ts';
 import { type Finding, finding } from './finding.ts';
 import { isUp } from './node-state.ts';
-import { type Remedy, redisCli } from './remedy.ts';
+import { inspect, redisCli } from './remedy.ts';
 import { isGettingCopy } from './sync-failure.ts';
 import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from './topology.ts';
 
@@ -25,7 +25,8 @@ export function findIneligibleReplicas(topology: Topology): Finding[] {
     const message = `No replica replaces master ${nameOfNode(master)} automatically: ${list}.`;
     const barred = replicas.find(isBarred);
     // A replica that is allowed to replace a failed master does so at once, whatever its data.
-    const remedies = barred !== undefined && isUp(master) ? [allowRemedy(barred)] : [];
+    const allow = barred && isUp(master) && redisCli(barred, 'config', 'set', noFailover, 'no');
+    const remedies = allow ? [inspect('If that is not intended, allow it', allow)] : [];
     return [{ ...finding('no-automatic-failover', 'warning', message, [master, ...replicas]), remedies }];
   });
 }
@@ -49,9 +50,4 @@ function whyIneligible(topology: Topology, replica: ClusterNode): string | undef
   return downSeconds > limitSeconds
     ? `has been without it for ${downSeconds} s, longer than cluster-replica-validity-factor allows`
     : undefined;
-}
-
-function allowRemedy(barred: ClusterNode): Remedy {
-  const command = redisCli(barred, 'config', 'set', noFailover, 'no');
-  return { action: 'inspect', text: 'If that is not intended, allow it', command };
 }

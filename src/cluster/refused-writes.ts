@@ -8,7 +8,7 @@ import { commandLine } from '../core/advice.ts';
 import { type InfoFields, infoKeyCount, infoNumber, infoVolatileKeys } from '../protocol/text/info.ts';
 import { type Finding, finding } from './finding.ts';
 import { memoryOf } from './memory.ts';
-import { type Remedy, redisCli, seedsOf } from './remedy.ts';
+import { inspect, type Remedy, redisCli, seedsOf } from './remedy.ts';
 import { type ClusterNode, mastersOf, type NodeView, nameOfNode, type Topology } from './topology.ts';
 import { isLocked } from './write-lock.ts';
 
@@ -68,21 +68,19 @@ export function writeObstaclesOf({ view, address }: Master, seed: string): Obsta
   // The pause is part of the lock.
   if (pause === undefined || isLocked(settings ?? new Map())) return found;
   const left = pause.leftMs === undefined ? '' : ` for another ${Math.ceil(pause.leftMs / 1000)} s`;
-  const remedy: Remedy = {
-    action: 'inspect',
-    text: 'Unless a failover or a cutover is running, end the pause',
-    command: redisCli({ address }, 'client', 'unpause'),
-  };
+  const remedy = inspect(
+    'Unless a failover or a cutover is running, end the pause',
+    redisCli({ address }, 'client', 'unpause'),
+  );
   return [
     ...found,
     { severity: 'error', predicate: `holds writes: it is paused${left} (CLIENT PAUSE)`, remedy },
   ];
 }
 
-const saveFailureRemedy: Remedy = {
-  action: 'inspect',
-  text: 'See its log and the free space of its disk. The next BGSAVE that succeeds ends it',
-};
+const saveFailureRemedy = inspect(
+  'See its log and the free space of its disk. The next BGSAVE that succeeds ends it',
+);
 
 /** Why a master refuses writes. */
 export function writeRefusalsOf(
@@ -104,10 +102,7 @@ export function writeRefusalsOf(
     found.push({
       code: 'MISCONF',
       reason: 'it cannot write to its append only file (MISCONF)',
-      remedy: {
-        action: 'inspect',
-        text: 'See its log and the free space of its disk. The node tries again every second',
-      },
+      remedy: inspect('See its log and the free space of its disk. The node tries again every second'),
     });
   }
   const { good, wanted } = replicaQuota(info, settings);
@@ -115,11 +110,10 @@ export function writeRefusalsOf(
     found.push({
       code: 'NOREPLICAS',
       reason: 'the cutover of trib sync has locked it (NOREPLICAS)',
-      remedy: {
-        action: 'inspect',
-        text: 'Its data has moved to another cluster. Release it only if no application writes to it by mistake',
-        command: commandLine`trib sync --from ${seed} --release`,
-      },
+      remedy: inspect(
+        'Its data has moved to another cluster. Release it only if no application writes to it by mistake',
+        commandLine`trib sync --from ${seed} --release`,
+      ),
     });
   } else if (good < wanted) {
     found.push({
@@ -127,17 +121,15 @@ export function writeRefusalsOf(
       reason: `${good} of the ${wanted} replicas that min-replicas-to-write requires are in sync (NOREPLICAS)`,
       remedy:
         good + syncingReplicas(info) >= wanted
-          ? {
-              action: 'inspect',
-              text: 'Wait until its replicas have their first copy',
-              command: commandLine`trib wait ${seed} --for replicas`,
-            }
-          : {
-              action: 'inspect',
-              text: 'Start its replicas again, or add one',
-              command: commandLine`trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${nameOfNode({ address })}`,
-            },
-      inGroup: { action: 'inspect', text: 'Start its replicas and let them synchronize, or add one' },
+          ? inspect(
+              'Wait until its replicas have their first copy',
+              commandLine`trib wait ${seed} --for replicas`,
+            )
+          : inspect(
+              'Start its replicas again, or add one',
+              commandLine`trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${nameOfNode({ address })}`,
+            ),
+      inGroup: inspect('Start its replicas and let them synchronize, or add one'),
     });
   }
   const full = whyFull(info);
@@ -145,12 +137,11 @@ export function writeRefusalsOf(
     found.push({
       code: 'OOM',
       reason: `it has reached maxmemory, and its maxmemory-policy ${full} (OOM)`,
-      remedy: {
-        action: 'inspect',
-        text: 'Raise maxmemory, or move slots to other masters',
-        command: commandLine`trib rebalance ${seed} --by memory`,
-      },
-      inGroup: { action: 'inspect', text: 'Raise maxmemory, or delete keys' },
+      remedy: inspect(
+        'Raise maxmemory, or move slots to other masters',
+        commandLine`trib rebalance ${seed} --by memory`,
+      ),
+      inGroup: inspect('Raise maxmemory, or delete keys'),
     });
   }
   return found;

@@ -4,7 +4,7 @@ import { formatAddress } from '../protocol/text/addresses.ts';
 import { secondsGone } from './copy-age.ts';
 import type { Finding } from './finding.ts';
 import { isUp, stateOf } from './node-state.ts';
-import { argumentFor, type Remedy, redisCli, seedsOf, waitRemedy } from './remedy.ts';
+import { alternative, argumentFor, inspect, type Remedy, redisCli, seedsOf, waitRemedy } from './remedy.ts';
 import { peersOf } from './sides.ts';
 import { syncRemedies } from './sync-failure.ts';
 import {
@@ -28,7 +28,6 @@ export function remediesFor(
   if (finding.remedies !== undefined) return finding.remedies;
   const seed = seedsOf(topology);
   const node = nodeById(topology, finding.nodes[0] ?? '');
-  const inspect = (text: string, command: string): Remedy => ({ action: 'inspect', text, command });
   if (node === undefined)
     return finding.kind === 'uncovered-slots'
       ? [...forgottenShard(finding, topology), fix('Assign them to the masters')]
@@ -49,7 +48,7 @@ export function remediesFor(
       const text = 'If it has just returned, wait: the others accept it within twice the node timeout';
       return [
         { action: 'wait', text },
-        { ...open, text: `Otherwise open its bus port ${node.busPort} to them`, alternative: true },
+        alternative({ ...open, text: `Otherwise open its bus port ${node.busPort} to them` }),
       ];
     }
     case 'broken-link':
@@ -76,11 +75,7 @@ export function remediesFor(
     case 'replica-behind':
       return [
         waitRemedy(topology, 'Wait for it', '--for', 'replicas'),
-        {
-          action: 'inspect',
-          text: 'If it does not catch up, check the load and the network of its host',
-          alternative: true,
-        },
+        alternative(inspect('If it does not catch up, check the load and the network of its host')),
       ];
     case 'master-without-replica':
       return slotHolders(topology).every(isUp)
@@ -128,24 +123,11 @@ export function remediesFor(
 
 /** A node that was reset does not know that it had a cluster, whose other nodes may be down. */
 function loneRemedies({ unanswered = [] }: Topology, name: string): Remedy[] {
-  const create: Remedy = {
-    action: 'inspect',
-    text: 'Create a cluster',
-    command: commandLine`trib create ${name} HOST:PORT HOST:PORT ...`,
-  };
-  const add: Remedy = {
-    action: 'inspect',
-    text: 'Or add it to one',
-    command: commandLine`trib add-node ${name} EXISTING_HOST:PORT`,
-    alternative: true,
-  };
+  const create = inspect('Create a cluster', commandLine`trib create ${name} HOST:PORT HOST:PORT ...`);
+  const add = alternative(inspect('Or add it to one', commandLine`trib add-node ${name} EXISTING_HOST:PORT`));
   if (unanswered.length === 0) return [create, add];
   const text = `Nothing answers at ${unanswered.map(formatAddress).join(', ')}. If a cluster ran there, start the node with the newest data on disk, and check again`;
-  return [
-    { action: 'start', text },
-    { ...create, text: 'Otherwise create a cluster', alternative: true },
-    add,
-  ];
+  return [{ action: 'start', text }, alternative({ ...create, text: 'Otherwise create a cluster' }), add];
 }
 
 /** A master that all others have forgotten leaves no trace but its slots, and deletes its keys once they are assigned. */
@@ -167,51 +149,39 @@ export function listRemedy(topology: Topology, text: string): Remedy {
 /** A replica without a link to its master refuses to send a snapshot. */
 export function saveRemedy(node: ClusterNode): Remedy {
   const { host, port } = node.address;
-  const save = { action: 'save', nodes: [node.id] } as const;
-  return node.view?.masterLinkUp === false
-    ? {
-        ...save,
-        text: `Save the keys of ${nameOfNode(node)}, and copy the RDB file out of its folder`,
-        command: redisCli(node, 'save'),
-      }
-    : {
-        ...save,
-        text: `Save the keys of ${nameOfNode(node)}`,
-        command: redisCli(node, '--rdb', `${host}-${port}.rdb`),
-      };
+  const isUnlinked = node.view?.masterLinkUp === false;
+  return {
+    action: 'save',
+    nodes: [node.id],
+    text: `Save the keys of ${nameOfNode(node)}${isUnlinked ? ', and copy the RDB file out of its folder' : ''}`,
+    command: isUnlinked ? redisCli(node, 'save') : redisCli(node, '--rdb', `${host}-${port}.rdb`),
+  };
 }
 
 /** Brings back a node that is not up. Not for a master that is gone and still has slots. */
 export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
   const [name, nodes] = [nameOfNode(node), [node.id]];
-  const inspect = (text: string): Remedy => ({ action: 'inspect', text, nodes });
+  const onNode = (text: string, command?: string): Remedy[] => [
+    { action: 'inspect', text, nodes, ...(command !== undefined && { command }) },
+  ];
   switch (stateOf(topology, node)) {
     case 'up':
       return node.view?.countFailure === undefined ? [] : [{ ...checkAgain(topology), text: 'Check again' }];
     case 'loading':
       return [{ action: 'wait', text: `Wait until ${name} has loaded its data`, nodes }];
     case 'busy':
-      return [
-        {
-          ...inspect('Wait for the script, or end it (FUNCTION KILL for a function)'),
-          command: redisCli(node, 'script', 'kill'),
-        },
-      ];
+      return onNode(
+        'Wait for the script, or end it (FUNCTION KILL for a function)',
+        redisCli(node, 'script', 'kill'),
+      );
     case 'max-clients':
-      return [inspect(`Close some clients of ${name}, then raise its maxclients`)];
+      return onNode(`Close some clients of ${name}, then raise its maxclients`);
     case 'denied':
-      return [inspect(`Give ${name} the password and the ACL users of the other nodes`)];
+      return onNode(`Give ${name} the password and the ACL users of the other nodes`);
     case 'stale':
-      return [
-        {
-          ...inspect('Let it answer'),
-          command: redisCli(node, 'config', 'set', 'replica-serve-stale-data', 'yes'),
-        },
-      ];
+      return onNode('Let it answer', redisCli(node, 'config', 'set', 'replica-serve-stale-data', 'yes'));
     case 'not-clustered':
-      return [
-        inspect(`Save the data of ${name}, and restart it with cluster-enabled yes and its nodes.conf`),
-      ];
+      return onNode(`Save the data of ${name}, and restart it with cluster-enabled yes and its nodes.conf`);
     case 'unreachable-from-here':
       return [
         {
@@ -229,7 +199,7 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
           : '';
       const start: Remedy[] = [...saves, { action: 'start', text: `Start ${name} again${caveat}`, nodes }];
       return isRemovable(topology, node)
-        ? [...start, { ...removal(topology, node, 'Or remove it'), alternative: true }]
+        ? [...start, alternative(removal(topology, node, 'Or remove it'))]
         : start;
     }
     case 'replaced':

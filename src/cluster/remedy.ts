@@ -41,6 +41,14 @@ export function seedsOf(
   );
 }
 
+export function inspect(text: string, command?: string): Remedy {
+  return command === undefined ? { action: 'inspect', text } : { action: 'inspect', text, command };
+}
+
+export function alternative(remedy: Remedy): Remedy {
+  return { ...remedy, alternative: true };
+}
+
 export function waitRemedy(topology: Topology, text: string, ...flags: string[]): Remedy {
   return { action: 'wait', text, command: commandLine`trib wait ${seedsOf(topology)} ${flags}` };
 }

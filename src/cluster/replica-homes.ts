@@ -2,6 +2,8 @@
  * Picks a master for a replica that needs one: the one with the fewest replicas that answer, preferably on another host.
  * Pure. Source: redis-cli.c clusterManagerNodeWithLeastReplicas, which may pick a master that is leaving.
  */
+
+import { minBy } from '../core/collections.ts';
 import { type ClusterNode, homeAddressOf, mastersOf, replicasOf, type Topology } from './topology.ts';
 
 export interface HomeRequest {
@@ -31,16 +33,8 @@ export function homeFor(
     replicasOf(topology, id).filter(
       ({ id, view, refusal }) => !except.has(id) && (view ?? refusal) !== undefined,
     ).length + (promised?.get(id) ?? 0);
-  let best: ClusterNode | undefined;
-  for (const node of serving.length > 0 && !mayBeEmpty ? serving : able) {
-    if (best === undefined || isBetter(node, best)) best = node;
-  }
-  return best;
-
-  function isBetter(node: ClusterNode, other: ClusterNode): boolean {
-    const [count, otherCount] = [replicaCount(node), replicaCount(other)];
-    if (count !== otherCount) return count < otherCount;
-    if (serving.includes(node) !== serving.includes(other)) return serving.includes(node);
-    return homeAddressOf(node).host !== host && homeAddressOf(other).host === host;
-  }
+  // Fewer replicas count most, then slots, then another host.
+  const costOf = (node: ClusterNode): number =>
+    4 * replicaCount(node) + 2 * Number(node.slotCount === 0) + Number(homeAddressOf(node).host === host);
+  return minBy(serving.length > 0 && !mayBeEmpty ? serving : able, costOf);
 }

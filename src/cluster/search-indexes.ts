@@ -5,7 +5,7 @@ import { hiddenByInfo } from '../protocol/modules/index-definition.ts';
 import { moduleNamed } from '../protocol/modules/known.ts';
 import { type Modules, searchModuleIn } from '../protocol/modules/loaded.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { describeRemedies, type Remedy } from './remedy.ts';
+import { describeRemedies, inspect, type Remedy } from './remedy.ts';
 
 /** A server with its modules. */
 export interface ModuleHost {
@@ -66,28 +66,22 @@ export function remediesOfGap({ indexes, masters, definitions }: IndexGap): Reme
   const bare = masters.filter(({ modules }) => searchModuleIn(modules) === undefined);
   // The command that creates an index depends on the module.
   if (bare.length > 0)
-    return [
-      {
-        action: 'inspect',
-        text: `Load the search module on ${namesOfHosts(bare)}, and create each index there`,
-      },
-    ];
+    return [inspect(`Load the search module on ${namesOfHosts(bare)}, and create each index there`)];
   const module = searchModuleIn(masters.flatMap(({ modules }) => modules));
   const create = (module && moduleNamed(module.name, module.version)?.createsMissingIndex) ?? 'FT.CREATE';
   const advised = indexes.slice(0, maxAdvised);
-  const remedies = advised.map((index): Remedy => {
+  const remedies = advised.map((index) => {
     const definition = definitions?.get(index);
-    return {
-      action: 'inspect',
-      text: definition ? `Create ${index}` : `Create ${index} with the arguments of its FT.CREATE`,
-      command: commandLine`trib call HOST:PORT --masters ${create} ${index} ${definition ?? 'ARGUMENTS'}`,
-    };
+    return inspect(
+      definition ? `Create ${index}` : `Create ${index} with the arguments of its FT.CREATE`,
+      commandLine`trib call HOST:PORT --masters ${create} ${index} ${definition ?? 'ARGUMENTS'}`,
+    );
   });
-  if (indexes.length > maxAdvised) remedies.push({ action: 'inspect', text: 'Do the same for the others' });
+  if (indexes.length > maxAdvised) remedies.push(inspect('Do the same for the others'));
   const text = advised.some((index) => definitions?.get(index))
     ? `Add any ${hiddenByInfo} yourself, because FT.INFO does not show them`
     : 'Then add any aliases and synonyms';
-  return [...remedies, { action: 'inspect', text }];
+  return [...remedies, inspect(text)];
 }
 
 export function warningOfGap(gap: IndexGap): string {

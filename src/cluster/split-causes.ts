@@ -8,7 +8,7 @@ import { fixRemedy, lossyFix } from './fix-remedies.ts';
 import { isUp, loadingMasters } from './node-state.ts';
 import type { Recovery } from './recovery.ts';
 import { saveRemedy } from './remedies.ts';
-import type { Remedy } from './remedy.ts';
+import { alternative, inspect, type Remedy } from './remedy.ts';
 import { type ClusterNode, namesOf, nodeById, replicasOf, slotHolders, type Topology } from './topology.ts';
 
 export function splitFindings(topology: Topology, recovery: Recovery): Finding[] {
@@ -43,14 +43,13 @@ export function splitFindings(topology: Topology, recovery: Recovery): Finding[]
     : 'The cluster is split, and both sides may have taken writes';
   const message = `${headline}: ${sides.join('; ')}. They claim the same slots. If they join, the masters with the lower epoch delete their keys: ${holdings(losers)}.`;
   const join = lossyFix(topology, recovery, 'Join them', `up to ${counted(keys, 'key')}`);
-  const separate: Remedy = {
-    action: 'inspect',
-    text: 'To keep both clusters, send no CLUSTER MEET. On each node, run CLUSTER FORGET for every node of the other cluster, all within 60 s',
-  };
+  const separate = inspect(
+    'To keep both clusters, send no CLUSTER MEET. On each node, run CLUSTER FORGET for every node of the other cluster, all within 60 s',
+  );
   const next: Remedy[] = isPartitioned
     ? [connect]
     : areTwoClusters
-      ? [separate, { ...join, text: 'Or join them', alternative: true }]
+      ? [separate, alternative({ ...join, text: 'Or join them' })]
       : [join];
   return [
     {

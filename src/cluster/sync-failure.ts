@@ -1,6 +1,7 @@
 /** Tells why a replica does not finish its synchronization, from the settings and counters of both servers. Pure. */
 import { infoNumber } from '../protocol/text/info.ts';
-import { type Remedy, redisCli, waitRemedy } from './remedy.ts';
+import { lacksPasswordOf } from './drift.ts';
+import { alternative, inspect, type Remedy, redisCli, waitRemedy } from './remedy.ts';
 import { type ClusterNode, nodeById, replicasOf, type Topology } from './topology.ts';
 
 /** Counters run since the start of a server, so a few attempts prove nothing. */
@@ -25,53 +26,36 @@ export function isGettingCopy(topology: Topology, replica: ClusterNode): boolean
 export function syncRemedies(topology: Topology, replica: ClusterNode): Remedy[] {
   const master = nodeById(topology, replica.masterId ?? '');
   const reason = master && knownReason(topology, replica, master);
-  if (reason !== undefined) return [{ action: 'inspect', ...reason }];
+  if (reason !== undefined) return [reason];
   return [
     waitRemedy(topology, 'Wait for it', '--for', 'replicas'),
-    { action: 'inspect', text: 'If this persists, see the log of the replica', alternative: true },
+    alternative(inspect('If this persists, see the log of the replica')),
   ];
 }
 
-function knownReason(
-  topology: Topology,
-  replica: ClusterNode,
-  master: ClusterNode,
-): Pick<Remedy, 'text' | 'command'> | undefined {
+function knownReason(topology: Topology, replica: ClusterNode, master: ClusterNode): Remedy | undefined {
   const info = master.view?.info ?? new Map<string, string>();
   const settings = replica.view?.settings;
-  const password = master.view?.settings?.get('requirepass') ?? '';
   const login = redisCli(replica, 'config', 'set', 'masterauth', 'PASSWORD');
-  if (
-    password !== '' &&
-    settings !== undefined &&
-    !settings.get('masteruser') &&
-    settings.get('masterauth') !== password
-  )
-    return { text: 'Its masterauth is not the password of its master. Set it', command: login };
+  if (lacksPasswordOf(replica, master))
+    return inspect('Its masterauth is not the password of its master. Set it', login);
   if (info.get('rdb_last_bgsave_status') === 'err')
-    return { text: 'The last snapshot of its master failed. Check the log, disk and memory of the master' };
+    return inspect('The last snapshot of its master failed. Check the log, disk and memory of the master');
   const syncs = infoNumber(info, 'sync_full') ?? 0;
   // Servers before Redis 7.4 lack this counter.
   const drops = infoNumber(info, 'client_output_buffer_limit_disconnections');
   const raise = redisCli(master, 'config', 'set', 'client-output-buffer-limit', 'replica BYTES 0 0');
   const started = `Its master has started ${syncs} full synchronizations`;
   if (syncs >= minAttempts && (drops ?? 0) >= minAttempts - 1)
-    return {
-      text: `${started} and closed ${drops} connections at the output buffer limit. Raise it`,
-      command: raise,
-    };
+    return inspect(`${started} and closed ${drops} connections at the output buffer limit. Raise it`, raise);
   // A replica that has received only the newline of each second is at its first attempt. Backups count as others.
   const isFirst =
     drops !== undefined && Number(replica.view?.info?.get('total_net_repl_input_bytes')) < usualSyncSeconds;
   if (!isFirst && syncs >= minAttempts * replicasOf(topology, master.id).length) {
+    const ifGrowing = `${started}. If that number grows`;
     return drops === undefined
-      ? {
-          text: `${started}. If that number grows, see its log, and raise repl-timeout or the output buffer limit`,
-          command: raise,
-        }
-      : {
-          text: `${started}. If that number grows, check repl-timeout, and the log, disk and memory of the replica`,
-        };
+      ? inspect(`${ifGrowing}, see its log, and raise repl-timeout or the output buffer limit`, raise)
+      : inspect(`${ifGrowing}, check repl-timeout, and the log, disk and memory of the replica`);
   }
   const isRefused =
     replica.view?.replication.syncing === false &&
@@ -79,6 +63,6 @@ function knownReason(
     info.has('errorstat_WRONGPASS') &&
     settings?.get('masterauth') !== '';
   return isRefused
-    ? { text: 'Its master has refused logins. Check masteruser and masterauth', command: login }
+    ? inspect('Its master has refused logins. Check masteruser and masterauth', login)
     : undefined;
 }

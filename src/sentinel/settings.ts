@@ -1,8 +1,8 @@
 /** Finds settings that differ between Sentinels, and passwords with which a server could not follow a new master. Pure. */
 
+import { describeValues, lacksPasswordOf } from '../cluster/drift.ts';
 import { redisCli } from '../cluster/remedy.ts';
 import { advice, inMessage } from '../core/advice.ts';
-import { groupBy } from '../core/collections.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { found, type GroupFinding } from './finding.ts';
 import {
@@ -32,28 +32,23 @@ function differing(group: Group, watched: WatchedMaster): GroupFinding[] {
   const { name } = watched;
   const watchers = watchersOf(group, name);
   return compared.flatMap(([setting, valueIn]) => {
-    const byValue = groupBy(watchers, ({ view }) => valueIn(view));
-    if (byValue.size < 2) return [];
-    const values = [...byValue].map(([value, its]) => `${value} on ${namesOf(sentinelsOf(its))}`);
-    const message = `The Sentinels of ${name} have different values of ${setting}: ${values.join('; ')}.`;
+    const values = describeValues(
+      watchers,
+      ({ view }) => valueIn(view),
+      (its) => namesOf(sentinelsOf(its)),
+    );
+    if (values === undefined) return [];
+    const message = `The Sentinels of ${name} have different values of ${setting}: ${values}.`;
     const cure = `${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} ${setting} VALUE`} sets it everywhere.`;
     return [found('configuration-drift', 'warning', watched, message, sentinelsOf(watchers), cure)];
   });
 }
 
-/** After a failover each server must be able to follow any other. A separate masteruser may have another password. */
+/** After a failover each server must be able to follow any other. */
 function wrongPasswords(watched: WatchedMaster): GroupFinding[] {
-  const servers = serversOf(watched).filter(({ view }) => view?.settings !== undefined);
-  const setting = (server: (typeof servers)[number], name: string): string =>
-    server.view?.settings?.get(name) ?? '';
+  const servers = serversOf(watched);
   return servers.flatMap((server) => {
-    if (setting(server, 'masteruser') !== '') return [];
-    const closed = servers.filter(
-      (other) =>
-        other !== server &&
-        setting(other, 'requirepass') !== '' &&
-        setting(other, 'requirepass') !== setting(server, 'masterauth'),
-    );
+    const closed = servers.filter((other) => other !== server && lacksPasswordOf(server, other));
     if (closed.length === 0) return [];
     const isNow = server.role === 'replica' && closed.includes(watched.master);
     const when = isNow ? '' : ' after a failover';
