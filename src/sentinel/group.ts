@@ -17,13 +17,9 @@ export interface ListedSentinel {
 /** A master or replica in the list of a Sentinel. */
 export interface ListedServer {
   readonly address: Address;
+  readonly flags: readonly string[];
   /** The run ID in its last INFO, and the age of that reply. Undefined if the Sentinel has had none. */
   readonly seen?: { readonly runId: string; readonly agoMs: number } | undefined;
-}
-
-/** A replica in the list of a Sentinel. */
-export interface ListedReplica extends ListedServer {
-  readonly flags: readonly string[];
   /** Milliseconds since it last answered a PING of the Sentinel. */
   readonly silentMs: number;
 }
@@ -31,9 +27,6 @@ export interface ListedReplica extends ListedServer {
 /** What one Sentinel reports about one master. */
 export interface MasterView extends ListedServer {
   readonly name: string;
-  readonly flags: readonly string[];
-  /** Milliseconds since the master last answered a PING of the Sentinel. */
-  readonly silentMs: number;
   readonly configEpoch: number;
   readonly quorum: number;
   readonly downAfterMs: number;
@@ -41,7 +34,7 @@ export interface MasterView extends ListedServer {
   readonly parallelSyncs: number;
   /** Without the Sentinel itself. */
   readonly sentinels: readonly ListedSentinel[];
-  readonly replicas: readonly ListedReplica[];
+  readonly replicas: readonly ListedServer[];
 }
 
 export interface SentinelView {
@@ -161,20 +154,21 @@ export function latestView(watchers: readonly Watcher[]): MasterView | undefined
   return minBy(watchers, ({ view }) => -view.configEpoch)?.view;
 }
 
-/** Addresses of all masters and replicas that the Sentinels list. */
-export function listedServers(sentinels: readonly SentinelNode[]): Address[] {
-  const found = new Map<string, Address>();
-  for (const { view } of sentinels)
-    for (const { address, replicas } of view?.masters ?? [])
-      for (const one of [address, ...replicas.map((replica) => replica.address)])
-        found.set(formatAddress(one), one);
-  return [...found.values()];
+/** What all these Sentinels report about all their masters. */
+export function masterViewsOf(sentinels: readonly SentinelNode[]): MasterView[] {
+  return sentinels.flatMap(({ view }) => view?.masters ?? []);
+}
+
+/** Addresses of the masters and replicas in these views, each once. */
+export function listedServers(views: readonly MasterView[]): Address[] {
+  const listed = views.flatMap((master) => [master, ...master.replicas]);
+  return [...new Map(listed.map(({ address }) => [formatAddress(address), address])).values()];
 }
 
 /** The latest that any Sentinel has heard from the server at an address. */
 export function lastSeen(sentinels: readonly SentinelNode[], address: Address): ListedServer['seen'] {
-  return sentinels
-    .flatMap(({ view }) => (view?.masters ?? []).flatMap((master) => [master, ...master.replicas]))
+  return masterViewsOf(sentinels)
+    .flatMap((master) => [master, ...master.replicas])
     .flatMap((listed) => (sameAddress(listed.address, address) && listed.seen) || [])
     .sort((a, b) => a.agoMs - b.agoMs)[0];
 }
@@ -183,7 +177,7 @@ export function groupOf(seed: Address, given: readonly SentinelNode[], answers: 
   const isSeed = ({ address }: SentinelNode): boolean => sameAddress(address, seed);
   const others = given.filter((sentinel) => !isSeed(sentinel)).sort(byAddress);
   const sentinels = [...given.filter(isSeed), ...others];
-  const names = new Set(sentinels.flatMap(({ view }) => (view?.masters ?? []).map(({ name }) => name)));
+  const names = new Set(masterViewsOf(sentinels).map(({ name }) => name));
   const masters = [...names].sort().flatMap((name) => masterOf(name, sentinels, answers) ?? []);
   return { seed, sentinels, masters };
 }
@@ -200,16 +194,13 @@ function masterOf(
     const answer = answers.get(formatAddress(address)) ?? { view: undefined, silence: 'it was not queried' };
     return { id: answer.view?.runId ?? lastSeen(sentinels, address)?.runId ?? '', address, role, ...answer };
   };
-  const listed = new Map(
-    watchers
-      .flatMap(({ view }) => [view.address, ...view.replicas.map(({ address }) => address)])
-      .map((address) => [formatAddress(address), address]),
+  const replicas = listedServers(watchers.map(({ view }) => view)).filter(
+    (address) => formatAddress(address) !== formatAddress(latest.address),
   );
-  listed.delete(formatAddress(latest.address));
   return {
     name,
     configEpoch: latest.configEpoch,
     master: server(latest.address, 'master'),
-    replicas: [...listed.values()].map((address) => server(address, 'replica')).sort(byAddress),
+    replicas: replicas.map((address) => server(address, 'replica')).sort(byAddress),
   };
 }

@@ -4,16 +4,8 @@ import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { describeLack, divergedReplicas } from './copies.ts';
-import {
-  type Group,
-  latestView,
-  nameOf,
-  namesOf,
-  type Server,
-  type WatchedMaster,
-  watchersOf,
-} from './group.ts';
-import { candidatesIn, divergence, whyNotPromoted } from './servers.ts';
+import { type Group, nameOf, namesOf, type Server, type WatchedMaster } from './group.ts';
+import { candidatesIn, describeUnfit, divergence } from './servers.ts';
 import { leaderOf } from './switch.ts';
 
 /** Replicas that may be promoted. Throws a TribError ("unsafe"). */
@@ -24,7 +16,6 @@ export function candidatesFor(
   force: boolean,
 ): Server[] {
   const { name, master } = watched;
-  const view = latestView(watchersOf(group, name));
   const leader = leaderOf(group, name);
   if (leader !== undefined)
     throw new TribError('unsafe', `A failover of ${name} is in progress.`, {
@@ -35,13 +26,14 @@ export function candidatesFor(
       hint: 'The Sentinels replace it themselves if a majority agrees. To promote a replica now, add --force. Writes that it has not received are lost.',
     });
   const candidates = candidatesIn(group, watched);
-  const reasons = (chosen === undefined ? watched.replicas : [chosen]).flatMap((replica) =>
-    candidates.includes(replica) ? [] : [`${nameOf(replica)}: ${whyNotPromoted(replica, view, watched)}`],
-  );
-  if (chosen !== undefined && reasons.length > 0)
-    throw new TribError('unsafe', `The Sentinels would not promote ${reasons.join('')}.`);
+  if (chosen !== undefined && !candidates.includes(chosen))
+    throw new TribError(
+      'unsafe',
+      `The Sentinels would not promote ${describeUnfit(group, watched, [chosen])}.`,
+    );
   if (candidates.length > 0) return candidates;
-  throw new TribError('unsafe', `No replica of ${name} can be promoted. ${reasons.join('; ')}`.trim());
+  const reasons = describeUnfit(group, watched, watched.replicas);
+  throw new TribError('unsafe', `No replica of ${name} can be promoted. ${reasons}`.trim());
 }
 
 /**

@@ -21,18 +21,15 @@ import {
 /** With fewer Sentinels, the failure of one prevents every failover. */
 const fewest = 3;
 
+const checksOfMaster = [votes, disagreements, strangers, stale, tooFew, atRisk];
+
 export function findSentinelProblems(group: Group): GroupFinding[] {
   return [
     ...sameIds(group),
     ...inTilt(group),
-    ...group.masters.flatMap((watched) => [
-      ...votes(group, watched),
-      ...disagreements(group, watched),
-      ...strangers(group, watched),
-      ...stale(group, watched),
-      ...tooFew(group, watched),
-      ...atRisk(group, watched),
-    ]),
+    ...group.masters.flatMap((watched) =>
+      checksOfMaster.flatMap((check) => check(watched, watchersOf(group, watched.name), group)),
+    ),
   ];
 }
 
@@ -53,9 +50,8 @@ export function resetRemedy({ sentinels }: Group, name: string): string {
 }
 
 /** Failovers need the votes of a majority, and the agreement of `quorum` Sentinels that the master is down. */
-function votes(group: Group, watched: WatchedMaster): GroupFinding[] {
+function votes(watched: WatchedMaster, watchers: readonly Watcher[], group: Group): GroupFinding[] {
   const { name } = watched;
-  const watchers = watchersOf(group, name);
   const voters = votersOf(watchers);
   const majority = majorityOf(voters);
   const verb = watchers.length === 1 ? 'answers' : 'answer';
@@ -82,9 +78,8 @@ function votes(group: Group, watched: WatchedMaster): GroupFinding[] {
   return [...findings, found('no-quorum', 'error', watched, message, sentinelsOf(unmet), cure)];
 }
 
-function disagreements(group: Group, watched: WatchedMaster): GroupFinding[] {
+function disagreements(watched: WatchedMaster, watchers: readonly Watcher[]): GroupFinding[] {
   const { name, master } = watched;
-  const watchers = watchersOf(group, name);
   const opinionOf = ({ address, configEpoch }: MasterView): string =>
     `${formatAddress(address)} (epoch ${configEpoch})`;
   const byOpinion = groupBy(watchers, ({ view }) => opinionOf(view));
@@ -97,9 +92,8 @@ function disagreements(group: Group, watched: WatchedMaster): GroupFinding[] {
   return [found('disagreement', 'error', watched, message, sentinelsOf(watchers), cure)];
 }
 
-function strangers(group: Group, watched: WatchedMaster): GroupFinding[] {
+function strangers(watched: WatchedMaster, watchers: readonly Watcher[]): GroupFinding[] {
   const { name, master } = watched;
-  const watchers = watchersOf(group, name);
   return watchers.flatMap(({ sentinel }) => {
     const others = watchers.filter(
       (other) => other.sentinel !== sentinel && !other.view.sentinels.some(({ id }) => id === sentinel.id),
@@ -139,9 +133,8 @@ function inTilt({ sentinels }: Group): GroupFinding[] {
 }
 
 /** Sentinels that others list, but that do not answer or no longer watch the master. They still count as voters. */
-function stale(group: Group, watched: WatchedMaster): GroupFinding[] {
+function stale(watched: WatchedMaster, watchers: readonly Watcher[], group: Group): GroupFinding[] {
   const { name } = watched;
-  const watchers = watchersOf(group, name);
   const listed = new Map(watchers.flatMap(({ view }) => view.sentinels.map((one) => [one.id, one] as const)));
   return group.sentinels.flatMap((sentinel) => {
     const isListed = listed.delete(sentinel.id);
@@ -153,9 +146,9 @@ function stale(group: Group, watched: WatchedMaster): GroupFinding[] {
   });
 }
 
-function tooFew(group: Group, watched: WatchedMaster): GroupFinding[] {
+function tooFew(watched: WatchedMaster, watchers: readonly Watcher[], group: Group): GroupFinding[] {
   const { name, master } = watched;
-  const voters = votersOf(watchersOf(group, name));
+  const voters = votersOf(watchers);
   if (voters >= fewest) return [];
   const { host, port } = master.address;
   const message = `Only ${counted(voters, 'Sentinel')} ${voters === 1 ? 'watches' : 'watch'} ${name}. If ${voters === 1 ? 'it' : 'one'} fails, no replica can be promoted.`;
@@ -163,9 +156,8 @@ function tooFew(group: Group, watched: WatchedMaster): GroupFinding[] {
   return [found('few-sentinels', 'warning', watched, message, group.sentinels, cure)];
 }
 
-function atRisk(group: Group, watched: WatchedMaster): GroupFinding[] {
+function atRisk(watched: WatchedMaster, watchers: readonly Watcher[], group: Group): GroupFinding[] {
   const { name } = watched;
-  const watchers = watchersOf(group, name);
   const voters = votersOf(watchers);
   if (voters < fewest || group.sentinels.every(({ address }) => isLoopback(address.host))) return [];
   return [...groupBy(watchers, ({ sentinel }) => sentinel.address.host)].flatMap(([host, there]) => {

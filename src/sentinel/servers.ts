@@ -19,9 +19,9 @@ import {
 import { found, type GroupFinding } from './finding.ts';
 import {
   type Group,
+  type ListedServer,
   lastSeen,
   latestView,
-  type MasterView,
   nameOf,
   namesOf,
   type Server,
@@ -38,6 +38,7 @@ const validDownAfters = 10;
 export function findServerProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   return [
     ...betterCopies(group, watched),
+    ...failoverNote(group, watched),
     ...masterProblems(group, watched),
     ...oldCopies(watched),
     ...refusedWrites(group, watched),
@@ -53,7 +54,7 @@ function isDown(flags: readonly string[]): boolean {
 /** Sentinels send a PING every second. Some time passes until they report a server as down. */
 const usualSilenceMs = 2500;
 
-function isMissed({ flags, silentMs }: Pick<MasterView, 'flags' | 'silentMs'>): boolean {
+function isMissed({ flags, silentMs }: ListedServer): boolean {
   return isDown(flags) || silentMs > usualSilenceMs;
 }
 
@@ -66,21 +67,24 @@ function reasonOf({ silence = '', ...server }: Server): string {
   return reason;
 }
 
+function failoverNote(group: Group, watched: WatchedMaster): GroupFinding[] {
+  if (leaderOf(group, watched.name) === undefined) return [];
+  return [
+    found('failover', 'note', watched, `A failover of ${watched.name} is in progress.`, [watched.master]),
+  ];
+}
+
 function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   const { name, master } = watched;
   const watchers = watchersOf(group, name);
   const ofMaster = watchers.filter(({ view }) => sameAddress(view.address, master.address));
   const suspecting = ofMaster.filter(({ view }) => isDown(view.flags));
-  const failingOver = leaderOf(group, name) !== undefined;
   const own = `Master ${name} (${nameOf(master)})`;
   const wait = advice`trib wait ${formatAddress(group.seed)}`;
-  const notes = failingOver
-    ? [found('failover', 'note', watched, `A failover of ${name} is in progress.`, [master])]
-    : [];
   if (master.view === undefined && !ofMaster.some(({ view }) => isMissed(view))) {
     const message = `${own} cannot be reached from here (${reasonOf(master)}), although the Sentinels reach it. Clients get this address from them.`;
     const cure = `If clients cannot reach it either, announce another address: set replica-announce-ip on each server, then name the master by it on each Sentinel: ${advice`sentinel remove ${name}`} and ${advice`sentinel monitor ${name} HOST PORT QUORUM`}.`;
-    return [...notes, found('unreachable-address', 'error', watched, message, [master], cure)];
+    return [found('unreachable-address', 'error', watched, message, [master], cure)];
   }
   if (master.view === undefined) {
     const canReplace =
@@ -89,7 +93,6 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
       ? `The Sentinels replace it: ${wait}.${candidatesIn(group, watched).some(isOfUnknownAge) ? ' Copy its files before you start it again: they may choose a replica with older data, which it then copies.' : ''}`
       : 'The Sentinels cannot replace it; the other problems give the reason. Start it again only with its data: a master that returns empty empties its replicas.';
     return [
-      ...notes,
       found('master-down', 'error', watched, `${own} does not answer (${reasonOf(master)}).`, [master], cure),
     ];
   }
@@ -97,13 +100,13 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
     const { master: other } = master.view;
     const message = `${own} is a replica of ${other === undefined ? 'another server' : formatAddress(other)}.`;
     const cure = `The Sentinels promote a replica if this lasts: ${wait}.`;
-    return [...notes, found('wrong-role', 'error', watched, message, [master], cure)];
+    return [found('wrong-role', 'error', watched, message, [master], cure)];
   }
-  if (suspecting.length === 0) return notes;
+  if (suspecting.length === 0) return [];
   const by = namesOf(sentinelsOf(suspecting));
   const message = `${own} answers, but is down according to ${by}.`;
   const cure = `Open its port to these Sentinels. If it requires a password, they need it: ${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} auth-pass PASSWORD`}.`;
-  return [...notes, found('reported-down', 'error', watched, message, [master], cure)];
+  return [found('reported-down', 'error', watched, message, [master], cure)];
 }
 
 /** Unlike the nodes of a cluster, Sentinels promote such a replica. */
@@ -180,16 +183,17 @@ function refusedWrites(group: Group, watched: WatchedMaster): GroupFinding[] {
 
 /** Replicas that the Sentinels could promote now. */
 export function candidatesIn(group: Group, watched: WatchedMaster): Server[] {
-  const latest = latestView(watchersOf(group, watched.name));
-  return watched.replicas.filter((replica) => whyNotPromoted(replica, latest, watched) === undefined);
+  return watched.replicas.filter((replica) => whyNotPromoted(group, watched, replica) === undefined);
+}
+
+/** "A: it does not answer; B: its replica-priority is 0", for replicas that are no candidates. */
+export function describeUnfit(group: Group, watched: WatchedMaster, replicas: readonly Server[]): string {
+  return replicas.map((one) => `${nameOf(one)}: ${whyNotPromoted(group, watched, one)}`).join('; ');
 }
 
 /** Why the Sentinels would not promote a replica; undefined if they would. */
-export function whyNotPromoted(
-  replica: Server,
-  view: MasterView | undefined,
-  watched: WatchedMaster,
-): string | undefined {
+function whyNotPromoted(group: Group, watched: WatchedMaster, replica: Server): string | undefined {
+  const view = latestView(watchersOf(group, watched.name));
   const listed = view?.replicas.find(({ address }) => sameAddress(address, replica.address));
   if (replica.view === undefined) return 'it does not answer';
   if (listed === undefined) return 'the Sentinels do not list it';
@@ -214,12 +218,8 @@ function candidateProblems(group: Group, watched: WatchedMaster): GroupFinding[]
     return [found('master-without-replica', 'warning', watched, message, [master], cure)];
   }
   if (candidatesIn(group, watched).length > 0) return [];
-  const latest = latestView(watchersOf(group, name));
-  const reasons = replicas.map(
-    (replica) => `${nameOf(replica)}: ${whyNotPromoted(replica, latest, watched)}`,
-  );
   const severity = master.view === undefined ? 'error' : 'warning';
-  const message = `No replica of ${name} can be promoted. ${reasons.join('; ')}.`;
+  const message = `No replica of ${name} can be promoted. ${describeUnfit(group, watched, replicas)}.`;
   const isByPriority = replicas.every(({ view }) => view?.priority === 0);
   const chosen = replicas.find((replica) => !isOfUnknownAge(replica));
   const cure =

@@ -6,7 +6,8 @@ import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { describeServer, OtherServer } from '../client/proof.ts';
 import type { Clock } from '../core/clock.ts';
-import { messageOf, TribError } from '../core/errors.ts';
+import { groupBy } from '../core/collections.ts';
+import { TribError } from '../core/errors.ts';
 import { shortId } from '../core/short-id.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../protocol/text/info.ts';
@@ -26,6 +27,7 @@ import {
   lastSeen,
   listedServers,
   type MasterView,
+  masterViewsOf,
   type SentinelNode,
   type Server,
   type ServerView,
@@ -81,16 +83,15 @@ export async function surveyGroup(
     );
     sentinels.push(...answers);
   }
-  const servers = await Promise.all(
-    listedServers(sentinels).map(
-      async (address) =>
-        [
-          formatAddress(address),
-          await serverOrSilence(pool, address, timeoutMs, { sentinels, startMs }),
-        ] as const,
-    ),
-  );
-  return groupOf(first.address, sentinels.map(withListedId(sentinels)), new Map(servers));
+  const servers = listedServers(masterViewsOf(sentinels)).map(async (address) => {
+    const check = (info: InfoFields) => refuseUnlisted(address, info, { sentinels, startMs }, pool.clock);
+    const answer = await askView(pool.whoeverIsAt(address), timeoutMs, check).then(
+      (view) => ({ view, silence: undefined }),
+      unanswered,
+    );
+    return [formatAddress(address), answer] as const;
+  });
+  return groupOf(first.address, withListedIds(sentinels), new Map(await Promise.all(servers)));
 }
 
 /** The group as the first reachable seed lists it, without querying other nodes. Throws a TribError. */
@@ -125,7 +126,9 @@ export async function refuseOtherGroups(
     // Sentinels that watch the same servers may not know each other.
     return (
       group.sentinels.some((one) => one.id === other.id && one.id !== '') ||
-      listedServers([other]).some((listed) => servers.some((one) => sameAddress(one.address, listed)))
+      listedServers(masterViewsOf([other])).some((listed) =>
+        servers.some((one) => sameAddress(one.address, listed)),
+      )
     );
   };
   const others = seeds.filter((seed) => !group.sentinels.some(({ address }) => sameAddress(address, seed)));
@@ -136,20 +139,17 @@ export async function refuseOtherGroups(
 
 /** Sentinels that answered. Several seeds may be names of the same one. */
 function onceEach(found: readonly SentinelNode[]): SentinelNode[] {
-  const byRunId = new Map<string, SentinelNode>();
-  for (const sentinel of found)
-    if (sentinel.view !== undefined && !byRunId.has(sentinel.view.runId))
-      byRunId.set(sentinel.view.runId, sentinel);
-  return [...byRunId.values()];
+  const answering = found.filter(({ view }) => view !== undefined);
+  return [...groupBy(answering, ({ view }) => view?.runId).values()].map(([first]) => first);
 }
 
 /** Redis 6.0 does not report its own ID, but other Sentinels do. */
-function withListedId(sentinels: readonly SentinelNode[]): (sentinel: SentinelNode) => SentinelNode {
-  const listed = sentinels.flatMap(({ view }) => (view?.masters ?? []).flatMap((master) => master.sentinels));
-  return (sentinel) =>
-    sentinel.id !== ''
-      ? sentinel
-      : { ...sentinel, id: listed.find(({ address }) => sameAddress(address, sentinel.address))?.id ?? '' };
+function withListedIds(sentinels: readonly SentinelNode[]): SentinelNode[] {
+  const listed = masterViewsOf(sentinels).flatMap((master) => master.sentinels);
+  return sentinels.map((sentinel) => ({
+    ...sentinel,
+    id: sentinel.id || (listed.find(({ address }) => sameAddress(address, sentinel.address))?.id ?? ''),
+  }));
 }
 
 /** Listed Sentinels that were not queried yet, once each. */
@@ -159,10 +159,8 @@ function unasked(sentinels: readonly SentinelNode[]): ListedSentinel[] {
     sentinels.filter(({ id }) => id === '').map(({ address }) => formatAddress(address)),
   );
   const next = new Map<string, ListedSentinel>();
-  for (const { view } of sentinels)
-    for (const { sentinels: listed } of view?.masters ?? [])
-      for (const one of listed)
-        if (!ids.has(one.id) && !addresses.has(formatAddress(one.address))) next.set(one.id, one);
+  for (const one of masterViewsOf(sentinels).flatMap((master) => master.sentinels))
+    if (!ids.has(one.id) && !addresses.has(formatAddress(one.address))) next.set(one.id, one);
   return [...next.values()];
 }
 
@@ -173,18 +171,14 @@ function noSeedAnswers(found: readonly SentinelNode[]): TribError {
   });
 }
 
-async function askOrSilence(pool: ClientPool, address: Address, timeoutMs: number): Promise<SentinelNode> {
-  try {
-    return await askSentinel(pool, address, timeoutMs);
-  } catch (error) {
-    return { id: '', address, view: undefined, silence: silenceOf(error) };
-  }
+function askOrSilence(pool: ClientPool, address: Address, timeoutMs: number): Promise<SentinelNode> {
+  return askSentinel(pool, address, timeoutMs).catch((error) => ({ id: '', address, ...unanswered(error) }));
 }
 
 /** Throws errors other than a lost connection, a timeout or a refusal of this node. */
-function silenceOf(error: unknown): string {
+function unanswered(error: unknown): Pick<Server, 'silence'> & { readonly view: undefined } {
   if (!(error instanceof TribError) || error.code === 'auth' || error instanceof ProxyGone) throw error;
-  return messageOf(error);
+  return { view: undefined, silence: error.message };
 }
 
 /** Throws a TribError. */
@@ -232,10 +226,7 @@ function masterView(
   const number = (name: string): number => instanceNumber(fields, name);
   return {
     name: fields.get('name') ?? '',
-    address: instanceAddress(fields),
-    flags: instanceFlags(fields),
-    seen: seenIn(fields),
-    silentMs: silentMs(fields),
+    ...listedServer(fields),
     configEpoch: number('config-epoch'),
     quorum: number('quorum'),
     downAfterMs: number('down-after-milliseconds'),
@@ -246,24 +237,19 @@ function masterView(
       address: instanceAddress(one),
       flags: instanceFlags(one),
     })),
-    replicas: parseInstances(replicas).map((one) => ({
-      address: instanceAddress(one),
-      flags: instanceFlags(one),
-      seen: seenIn(one),
-      silentMs: silentMs(one),
-    })),
+    replicas: parseInstances(replicas).map(listedServer),
   };
 }
 
-/** A Sentinel that never had a reply from a server counts from when it learned of it: after a failover, for instance. */
-function silentMs(fields: InstanceFields): number {
-  const hasReplied = instanceNumber(fields, 'info-refresh') > 0;
-  return hasReplied ? instanceNumber(fields, 'last-ok-ping-reply') : Number.POSITIVE_INFINITY;
-}
-
-function seenIn(fields: InstanceFields): ListedServer['seen'] {
+function listedServer(fields: InstanceFields): ListedServer {
   const [runId, agoMs] = [fields.get('runid') ?? '', instanceNumber(fields, 'info-refresh')];
-  return runId === '' ? undefined : { runId, agoMs };
+  return {
+    address: instanceAddress(fields),
+    flags: instanceFlags(fields),
+    seen: runId === '' ? undefined : { runId, agoMs },
+    // A Sentinel that never had a reply from a server counts from when it learned of it: after a failover, for instance.
+    silentMs: agoMs > 0 ? instanceNumber(fields, 'last-ok-ping-reply') : Number.POSITIVE_INFINITY,
+  };
 }
 
 /** The lists of Sentinels, which are not older than the monotonic time `startMs`. */
@@ -316,20 +302,6 @@ export function peerOfSentinel({ address, view }: SentinelNode): Peer {
   return { id: view?.runId ?? '', address };
 }
 
-async function serverOrSilence(
-  pool: ClientPool,
-  address: Address,
-  timeoutMs: number,
-  listing: Listing,
-): Promise<Pick<Server, 'view' | 'silence'>> {
-  try {
-    const check = (info: InfoFields): void => refuseUnlisted(address, info, listing, pool.clock);
-    return { view: await askView(pool.whoeverIsAt(address), timeoutMs, check), silence: undefined };
-  } catch (error) {
-    return { view: undefined, silence: silenceOf(error) };
-  }
-}
-
 /** Queries a master or replica. Throws a TribError. */
 export function askServer(pool: ClientPool, server: Peer, timeoutMs = surveyTimeoutMs): Promise<ServerView> {
   return askView(pool.at(server), timeoutMs);
@@ -351,17 +323,14 @@ async function askView(
     timeoutMs,
   });
   const ping = replies[serverQuestions.length];
-  const [replication = '', keyspace = '', server = ''] = serverQuestions.map((question, index) =>
-    textOf(address, question, replies[index] ?? null),
-  );
-  const info = parseInfo(replication);
-  const serverInfo = parseInfo(server);
-  client.noteRunId(serverInfo.get('run_id'));
-  check?.(serverInfo);
+  const sections = serverQuestions.map((question, at) => textOf(address, question, replies[at] ?? null));
+  const info = parseInfo(sections.join('\n'));
+  client.noteRunId(info.get('run_id'));
+  check?.(info);
   const isMaster = info.get('role') === 'master';
   const { source, downSeconds, syncing, offset, id, former } = replicationIn(info);
   return {
-    runId: serverInfo.get('run_id') ?? '',
+    runId: info.get('run_id') ?? '',
     role: isMaster ? 'master' : 'replica',
     master: source,
     linkUp: isMaster ? undefined : info.get('master_link_status') === 'up',
@@ -371,11 +340,11 @@ async function askView(
     offset,
     replicationId: id,
     former: former && { replicationId: former.id, endOffset: former.offset + 1 },
-    uptimeSeconds: infoNumber(serverInfo, 'uptime_in_seconds'),
+    uptimeSeconds: infoNumber(info, 'uptime_in_seconds'),
     priority: infoNumber(info, 'slave_priority'),
-    keyCount: infoKeyCount(parseInfo(keyspace)),
-    version: versionText(serverInfo),
-    brand: versionOf(serverInfo).brand,
+    keyCount: infoKeyCount(info),
+    version: versionText(info),
+    brand: versionOf(info).brand,
     settings: maskedSettingsOf(replies.slice(serverQuestions.length + 1)),
   };
 }

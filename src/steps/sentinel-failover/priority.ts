@@ -1,4 +1,4 @@
-/** Makes Sentinels prefer one replica. */
+/** Makes Sentinels prefer one replica for the time of a failover. */
 
 import type { Peer } from '../../client/peer.ts';
 import { type StepContext, stillWaiting } from '../../context/context.ts';
@@ -9,7 +9,8 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { instanceAddress, instanceNumber, parseInstances } from '../../protocol/text/sentinel.ts';
 import { nameOf, type Server } from '../../sentinel/group.ts';
 import { prioritiesFor, priorityOf } from '../../sentinel/promotion.ts';
-import type { ServerSettings } from './settings.ts';
+import { restoreDirective, setDirective } from '../temporary-settings.ts';
+import { rewriteConfig } from './settings.ts';
 
 /** A Sentinel reads the priorities of replicas every ten seconds. */
 const priorityTimeoutMs = 25_000;
@@ -22,18 +23,20 @@ interface Rivals {
   readonly sentinel: Peer;
 }
 
-/** Returns false if the operator interrupts. Throws a TribError. */
+/** Adds the servers whose priority it changes to `changed`. Returns false if the operator interrupts. Throws a TribError. */
 export async function prefer(
   chosen: Server,
   { name, candidates, sentinel }: Rivals,
-  settings: ServerSettings,
+  changed: Server[],
   context: StepContext,
 ): Promise<boolean> {
   const { pool, clock, signal } = context;
   const changes = prioritiesFor(chosen, candidates);
   if (changes.size === 0) return true;
-  for (const [server, priority] of changes)
-    await settings.set(server, priorityName, String(priorityOf(server)), String(priority));
+  for (const [server, priority] of changes) {
+    changed.push(server);
+    await setDirective(server, priorityName, String(priority), context);
+  }
   const example = `the Sentinels read the new priority of ${nameOf(chosen)} within ten seconds`;
   stillWaiting(context, example);
   const isPreferred = async (): Promise<boolean> => {
@@ -58,4 +61,15 @@ export async function prefer(
   if (await poll(isPreferred, { clock, signal, timeoutMs: priorityTimeoutMs, pauseMs: 100 })) return true;
   if (signal.aborted) return false;
   throw new TribError('timeout', `${nameOf(sentinel)} did not read the priority of the replicas.`);
+}
+
+/** Warns of each priority that could not be restored, and then returns false. */
+export async function restorePriorities(changed: readonly Server[], context: StepContext): Promise<boolean> {
+  const restoring = changed.map(async (server) => {
+    if (!(await restoreDirective(server, priorityName, String(priorityOf(server)), context))) return false;
+    // Sentinels save the configuration during a failover.
+    await rewriteConfig(server, `the changed ${priorityName}`, context);
+    return true;
+  });
+  return !(await Promise.all(restoring)).includes(false);
 }

@@ -18,9 +18,8 @@ import { missingServers } from '../../sentinel/readiness.ts';
 import { leaderOf } from '../../sentinel/switch.ts';
 import { peerOfSentinel, surveyGroup } from '../../survey/sentinels.ts';
 import { KeptData } from './kept-data.ts';
-import { prefer } from './priority.ts';
+import { prefer, restorePriorities } from './priority.ts';
 import { promote } from './promotion.ts';
-import { ServerSettings } from './settings.ts';
 
 /** Returns the step if the operator interrupts before anything is promoted. Throws a TribError. */
 export async function sentinelFailover(
@@ -49,13 +48,13 @@ export async function sentinelFailover(
     context,
   );
   emit({ type: 'failover-started', master: name });
-  const settings = new ServerSettings(context);
+  const reordered: Server[] = [];
   const kept = new KeptData(watched, step.kept ?? [], context);
   let isRestored = false;
   let isPromoted = false;
   try {
     await kept.protect();
-    if (chosen !== undefined && !(await prefer(chosen, { name, candidates, sentinel }, settings, context))) {
+    if (chosen !== undefined && !(await prefer(chosen, { name, candidates, sentinel }, reordered, context))) {
       emit(note('Nothing was promoted.'));
       return step;
     }
@@ -83,7 +82,7 @@ export async function sentinelFailover(
     );
   } finally {
     if (!isPromoted) kept.warnOfDetached();
-    isRestored = await settings.restore();
+    isRestored = await restorePriorities(reordered, context);
   }
   if (isRestored) return 'done';
   throw new TribError('failed', 'The failover is done, but a replica-priority is not as it was; see above.');

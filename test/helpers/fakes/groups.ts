@@ -3,7 +3,7 @@ import { formatAddress } from '../../../src/protocol/text/addresses.ts';
 import {
   type Group,
   groupOf,
-  type ListedReplica,
+  type ListedServer,
   type MasterView,
   type SentinelNode,
   type SentinelView,
@@ -37,7 +37,7 @@ const idOf = (port: number): string => `id-${port}`;
 export function groupWith(changes: GroupChanges = {}): Group {
   const { replicas = replicaPorts, ports = sentinelPorts, flags = {}, silent = [], hosts = {} } = changes;
   const place = (port: number): { host: string; port: number } => ({ host: hosts[port] ?? host, port });
-  const listed: ListedReplica[] = replicas.map((port) => ({
+  const listed: ListedServer[] = replicas.map((port) => ({
     address: place(port),
     flags: flags[port] ?? ['slave'],
     silentMs: 500,
