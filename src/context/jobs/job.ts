@@ -57,7 +57,7 @@ export class Job {
     if (this.isAnnounced) return;
     const { pool, clock } = this.#context;
     this.#startedAt = new Date(clock.nowMs()).toISOString();
-    this.#listener = new JobListener(pool, clock, (question) => this.#answer(question));
+    this.#listener = new JobListener(pool, (question) => this.#answer(question));
     await this.#listener.listen(answeringMasters(topology));
   }
 

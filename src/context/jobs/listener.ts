@@ -6,8 +6,8 @@ import { ifFailed, isTemporary } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { Subscription } from '../../client/subscription.ts';
-import type { Clock, Timer } from '../../core/clock.ts';
-import { type Answer, encodeAnswer, jobsChannel, parseQuestion, type Question } from './messages.ts';
+import type { Timer } from '../../core/clock.ts';
+import { type Answer, encodeMessage, jobsChannel, parseQuestion, type Question } from './messages.ts';
 
 const timeoutMs = 5000;
 /** Pause before an unreachable node is tried again. */
@@ -17,16 +17,14 @@ const maxRemembered = 100;
 
 export class JobListener {
   readonly #pool: ClientPool;
-  readonly #clock: Clock;
   readonly #answer: (question: Question) => Answer;
   readonly #subscriptions = new Map<string, Subscription>();
   readonly #timers = new Set<Timer>();
   readonly #answered = new Set<string>();
   #closed = false;
 
-  constructor(pool: ClientPool, clock: Clock, answer: (question: Question) => Answer) {
+  constructor(pool: ClientPool, answer: (question: Question) => Answer) {
     this.#pool = pool;
-    this.#clock = clock;
     this.#answer = answer;
   }
 
@@ -47,7 +45,7 @@ export class JobListener {
     if (this.#closed || !client.allowance.take(client)) return;
     try {
       const subscription = await Subscription.open(client, {
-        clock: this.#clock,
+        clock: this.#pool.clock,
         channel: jobsChannel,
         timeoutMs,
         onMessage: (message) => this.#onQuestion(node, String(message)),
@@ -63,7 +61,7 @@ export class JobListener {
 
   #listenLater(node: Peer): void {
     if (this.#closed) return;
-    const timer = this.#clock.after(retryMs, () => {
+    const timer = this.#pool.clock.after(retryMs, () => {
       this.#timers.delete(timer);
       void this.#listenAt(node);
     });
@@ -76,7 +74,7 @@ export class JobListener {
     this.#answered.add(question.answerTo);
     const [oldest = ''] = this.#answered;
     if (this.#answered.size > maxRemembered) this.#answered.delete(oldest);
-    const command = ['PUBLISH', question.answerTo, encodeAnswer(this.#answer(question))];
+    const command = ['PUBLISH', question.answerTo, encodeMessage(this.#answer(question))];
     this.#pool.at(node).call(command, { timeoutMs }).catch(ifFailed(null));
   }
 }

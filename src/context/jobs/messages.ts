@@ -66,8 +66,8 @@ export interface Answer {
 export const longestPauseMs = 60_000;
 export const maxKeysPerSecond = 100_000_000;
 
-export function encodeQuestion(question: Question): string {
-  return JSON.stringify({ v: MESSAGE_VERSION, ...question });
+export function encodeMessage(message: Question | Answer): string {
+  return JSON.stringify({ v: MESSAGE_VERSION, ...message });
 }
 
 /** Undefined if the text is not a question. */
@@ -80,10 +80,6 @@ export function parseQuestion(text: string): Question | undefined {
   });
   const answerTo = v.pipe(v.string(), v.startsWith(answersPrefix));
   return parseMessage(text, v.object({ answerTo, change: v.exactOptional(change) }));
-}
-
-export function encodeAnswer(answer: Answer): string {
-  return JSON.stringify({ v: MESSAGE_VERSION, ...answer });
 }
 
 /** Undefined if the text is not an answer. */

@@ -35,8 +35,7 @@ export async function findExternalMigrations(
   const known = new SlotSet(ofJobs.flatMap(({ slots }) => [...slots]));
   const isExplained = [...slotsInDoubt(first)].every((slot) => known.has(slot));
   const movers = isExplained ? [] : await findMovers(context.pool, first, known);
-  const masters = answeringMasters(first);
-  const isSilent = !isExplained && (await hasSilentJob(context.pool, masters, context.clock));
+  const isSilent = !isExplained && (await hasSilentJob(context.pool, answeringMasters(first)));
   const topology = isExplained ? first : await resurvey();
   const groups = [
     ...ofJobs,

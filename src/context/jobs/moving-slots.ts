@@ -4,13 +4,12 @@
  */
 
 import { ifFailed } from '../../client/command.ts';
-import type { ClientPool } from '../../client/pool.ts';
-import { type OpenSlots, openSlotsIn } from '../../cluster/open-slots.ts';
+import { openSlotsIn } from '../../cluster/open-slots.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
-import type { Clock } from '../../core/clock.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import type { JobContext } from './job.ts';
 import type { RunningJob } from './messages.ts';
 import { keepsMoving } from './other-tools.ts';
 import { askJobs } from './running-jobs.ts';
@@ -23,42 +22,25 @@ export interface MovingSlots {
   readonly job: RunningJob | null;
 }
 
+/** Those of jobs first. */
 export async function movingSlots(
-  { pool, clock }: { readonly pool: ClientPool; readonly clock: Clock },
+  { pool }: Pick<JobContext, 'pool'>,
   topology: Topology,
 ): Promise<MovingSlots[]> {
   const open = openSlotsIn(topology);
   if (open.length === 0) return [];
-  const masters = answeringMasters(topology);
-  const answers = await askJobs(pool, masters, clock);
-  const found: MovingSlots[] = [];
-  const unknown: OpenSlots[] = [];
-  for (const group of open) {
-    const answer = answers.find(({ slots }) => {
-      const left = SlotSet.fromRanges(slots);
-      return group.slots.some((slot) => left.has(slot));
-    });
-    if (answer === undefined) unknown.push(group);
-    else found.push(...described(group, topology, answer.job));
-  }
-  // A job may have finished these slots while it was queried.
-  const watching = unknown.map(async (group) => {
-    const ends = [group.sourceId, group.targetId]
-      .flatMap((id) => nodeById(topology, id) ?? [])
-      .filter(({ view }) => view);
-    const isMoving = ends.length === 2 && (await keepsMoving(pool, ends, group.slots).catch(ifFailed(false)));
-    return isMoving ? described(group, topology, null) : [];
+  const answers = await askJobs(pool, answeringMasters(topology));
+  const moves = open.map(async ({ sourceId, targetId, slots }): Promise<MovingSlots[]> => {
+    const [source, target] = [nodeById(topology, sourceId), nodeById(topology, targetId)];
+    if (source === undefined || target === undefined) return [];
+    const job = answers.find((answer) => new SlotSet(slots).within(answer.slots).size > 0)?.job ?? null;
+    const move = { source: source.address, target: target.address, slots: rangesOf(slots), job };
+    if (job !== null) return [move];
+    // A job may have finished these slots while it was queried.
+    const canWatch = source.view !== undefined && target.view !== undefined;
+    return canWatch && (await keepsMoving(pool, [source, target], slots).catch(ifFailed(false)))
+      ? [move]
+      : [];
   });
-  return [...found, ...(await Promise.all(watching)).flat()];
-}
-
-function described(
-  { sourceId, targetId, slots }: OpenSlots,
-  topology: Topology,
-  job: RunningJob | null,
-): MovingSlots[] {
-  const [source, target] = [sourceId, targetId].map((id) => nodeById(topology, id)?.address);
-  return source === undefined || target === undefined
-    ? []
-    : [{ source, target, slots: rangesOf(slots), job }];
+  return (await Promise.all(moves)).flat().sort((a, b) => Number(a.job === null) - Number(b.job === null));
 }

@@ -10,15 +10,14 @@ import { Conflict } from './conflict.ts';
 import type { JobContext } from './job.ts';
 import { describeJob } from './job-text.ts';
 import type { Answer } from './messages.ts';
-import { askJobs } from './running-jobs.ts';
+import { askJobs, runningJobs } from './running-jobs.ts';
 
 /** Other jobs that change slots of the cluster. Never throws. */
 export async function otherSlotJobs(
-  { pool, clock, jobId }: JobContext,
+  { pool, jobId }: JobContext,
   topology: Topology,
 ): Promise<readonly Answer[]> {
-  const masters = answeringMasters(topology);
-  const answers = await askJobs(pool, masters, clock);
+  const answers = await askJobs(pool, answeringMasters(topology));
   return answers.filter(({ job, slots }) => job.id !== jobId && slots.length > 0);
 }
 
@@ -30,11 +29,10 @@ export async function refuseBesideJobs(context: JobContext, topology: Topology):
 
 /** Throws a TribError ("unsafe") if a sync writes to the cluster: it would repeat the deletions of an import there. */
 export async function refuseBesideSync({ pool, clock }: JobContext, topology: Topology): Promise<void> {
-  const sync = (await askJobs(pool, answeringMasters(topology), clock)).find(
-    ({ job }) => job.operation === 'sync',
-  );
+  const jobs = await runningJobs(pool, answeringMasters(topology));
+  const sync = jobs.find(({ operation }) => operation === 'sync');
   if (sync === undefined) return;
-  throw new TribError('unsafe', `*** ${describeJob(sync.job, clock.nowMs())}`, {
+  throw new TribError('unsafe', `*** ${describeJob(sync, clock.nowMs())}`, {
     hint: 'Nothing was changed. An import deletes the keys on its source, and a sync from there would delete them in the cluster too. Stop the sync, or add --copy.',
   });
 }

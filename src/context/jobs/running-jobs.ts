@@ -7,14 +7,14 @@ import { ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { Subscription } from '../../client/subscription.ts';
-import { type Clock, within } from '../../core/clock.ts';
+import { within } from '../../core/clock.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
 import { TribError } from '../../core/errors.ts';
 import { systemRandom } from '../../core/random.ts';
 import {
   type Answer,
   answersPrefix,
-  encodeQuestion,
+  encodeMessage,
   jobsChannel,
   type PaceChange,
   parseAnswer,
@@ -23,32 +23,28 @@ import {
 
 /** A job whose host has lost its network may still be subscribed, but does not answer. */
 const answerTimeoutMs = 1000;
+const countCommand = ['PUBSUB', 'NUMSUB', jobsChannel];
 
 /**
  * The jobs that run on a cluster, oldest first. If there are none, this takes one short command per node. `nodes`:
  * the masters; jobs listen on all of them. Never throws: misses unreachable jobs, and all jobs if the user may not
  * access the channel.
  */
-export async function runningJobs(
-  pool: ClientPool,
-  nodes: readonly Peer[],
-  clock: Clock,
-): Promise<readonly RunningJob[]> {
-  return (await askJobs(pool, nodes, clock)).map(({ job }) => job);
+export async function runningJobs(pool: ClientPool, nodes: readonly Peer[]): Promise<readonly RunningJob[]> {
+  return (await askJobs(pool, nodes)).map(({ job }) => job);
 }
 
 /** Like `runningJobs`, with the full answers. With `change`, each job first changes its pace. */
 export async function askJobs(
   pool: ClientPool,
   nodes: readonly Peer[],
-  clock: Clock,
   change?: PaceChange,
 ): Promise<readonly Answer[]> {
-  const counts = await countAll(pool, nodes, clock);
+  const counts = await countListeners(pool, nodes);
   const most = Math.max(0, ...counts);
   const node = nodes[counts.indexOf(most)];
   if (most === 0 || node === undefined) return [];
-  const answers = await exchange(pool, node, clock, most, change).catch(ifFailed([] as Answer[]));
+  const answers = await exchange(pool, node, most, change).catch(ifFailed([] as Answer[]));
   return answers.sort((a, b) => compareTexts(a.job.startedAt, b.job.startedAt));
 }
 
@@ -56,18 +52,16 @@ export async function askJobs(
  * True if a job listens but does not answer: it is suspended, or its host has lost its network. A killed job does not
  * listen.
  */
-export async function hasSilentJob(pool: ClientPool, nodes: readonly Peer[], clock: Clock): Promise<boolean> {
-  const answers = await askJobs(pool, nodes, clock);
-  return Math.max(0, ...(await countAll(pool, nodes, clock))) > answers.length;
+export async function hasSilentJob(pool: ClientPool, nodes: readonly Peer[]): Promise<boolean> {
+  const answers = await askJobs(pool, nodes);
+  return Math.max(0, ...(await countListeners(pool, nodes))) > answers.length;
 }
 
 /** Throws a TribError ("auth") if `node` does not let this user count the jobs, or ask those that there are. */
-export async function requireAccessToJobs(pool: ClientPool, node: Peer, clock: Clock): Promise<void> {
+export async function requireAccessToJobs(pool: ClientPool, node: Peer): Promise<void> {
   try {
-    const reply = await pool
-      .at(node)
-      .callOrFail(['PUBSUB', 'NUMSUB', jobsChannel], { timeoutMs: answerTimeoutMs });
-    if (Array.isArray(reply) && Number(reply[1]) > 0) await exchange(pool, node, clock, 1, undefined);
+    const reply = await pool.at(node).callOrFail(countCommand, { timeoutMs: answerTimeoutMs });
+    if (Array.isArray(reply) && Number(reply[1]) > 0) await exchange(pool, node, 1);
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
     if (error.code !== 'auth') return;
@@ -77,26 +71,19 @@ export async function requireAccessToJobs(pool: ClientPool, node: Peer, clock: C
   }
 }
 
-function countAll(pool: ClientPool, nodes: readonly Peer[], clock: Clock): Promise<number[]> {
-  return Promise.all(nodes.map((node) => countListeners(pool, node, clock)));
-}
-
-/** 0 if the node does not answer. */
-async function countListeners(pool: ClientPool, node: Peer, clock: Clock): Promise<number> {
-  const asking = pool.at(node).call(['PUBSUB', 'NUMSUB', jobsChannel], { waitMs: answerTimeoutMs });
-  // A reply timeout would close the connection, and fail the other commands on it.
-  const reply = await within(clock, answerTimeoutMs, asking.catch(ifFailed(null)));
-  return Array.isArray(reply) ? Number(reply[1]) || 0 : 0;
+/** For each node; 0 if it does not answer. */
+function countListeners(pool: ClientPool, nodes: readonly Peer[]): Promise<number[]> {
+  const counts = nodes.map(async (node) => {
+    const asking = pool.at(node).call(countCommand, { waitMs: answerTimeoutMs });
+    // A reply timeout would close the connection, and fail the other commands on it.
+    const reply = await within(pool.clock, answerTimeoutMs, asking.catch(ifFailed(null)));
+    return Array.isArray(reply) ? Number(reply[1]) || 0 : 0;
+  });
+  return Promise.all(counts);
 }
 
 /** The answers of `count` jobs, or of those that answer in time. Throws a TribError. */
-async function exchange(
-  pool: ClientPool,
-  node: Peer,
-  clock: Clock,
-  count: number,
-  change: PaceChange | undefined,
-): Promise<Answer[]> {
+async function exchange(pool: ClientPool, node: Peer, count: number, change?: PaceChange): Promise<Answer[]> {
   const answerTo = answersPrefix + systemRandom.hex(24);
   const answers = new Map<string, Answer>();
   let complete = (): void => {};
@@ -104,7 +91,7 @@ async function exchange(
     complete = resolve;
   });
   const subscription = await Subscription.open(pool.at(node, 'answers of jobs'), {
-    clock,
+    clock: pool.clock,
     channel: answerTo,
     timeoutMs: answerTimeoutMs,
     onMessage: (message) => {
@@ -114,9 +101,9 @@ async function exchange(
     },
     onLost: complete,
   });
-  const timer = clock.after(answerTimeoutMs, complete);
+  const timer = pool.clock.after(answerTimeoutMs, complete);
   try {
-    const question = encodeQuestion({ answerTo, ...(change === undefined ? {} : { change }) });
+    const question = encodeMessage({ answerTo, ...(change === undefined ? {} : { change }) });
     const asking = pool.at(node).callOrFail(['PUBLISH', jobsChannel, question], { waitMs: answerTimeoutMs });
     await Promise.race([all, asking.then(() => all)]);
   } finally {

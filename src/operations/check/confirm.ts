@@ -47,7 +47,7 @@ export async function confirmedFindings(
   if (doubtful.length > 0)
     findings = confirmed(findings, findProblems(await survey(pool, seeds, { reportDenied: true })));
   if (findings.some(isOfTemporarySetting)) {
-    const jobs = await runningJobs(pool, answeringMasters(topology), clock);
+    const jobs = await runningJobs(pool, answeringMasters(topology));
     if (jobs.length > 0) findings = findings.filter((finding) => !isOfTemporarySetting(finding));
   }
   if (hasErrors(findings)) return findings;

@@ -22,8 +22,8 @@ const noLoadLimit = 'This job runs an older trib, which ignores --max-load. Use 
 export async function changePace({ seeds, change, ...options }: PaceOptions): Promise<readonly PacedJob[]> {
   return withPool(options, async (pool) => {
     const masters = answeringMasters(await survey(pool, seeds));
-    const answers = await askJobs(pool, masters, pool.clock, change);
-    if (answers.length === 0 && masters[0]) await requireAccessToJobs(pool, masters[0], pool.clock);
+    const answers = await askJobs(pool, masters, change);
+    if (answers.length === 0 && masters[0]) await requireAccessToJobs(pool, masters[0]);
     const ignoresLoad = ({ limits }: RunningJob): boolean =>
       change?.maxLoadPercent !== undefined && limits.maxLoadPercent === null;
     return answers.map(({ job, notes }) => ({

@@ -203,7 +203,7 @@ class Watcher {
   async #askJobs(topology: Topology): Promise<void> {
     const masters = mastersOf(topology).filter(({ id }) => this.#pulses.of(id));
     const before = this.#jobs;
-    this.#jobs = await runningJobs(this.#pool, masters, this.#pool.clock);
+    this.#jobs = await runningJobs(this.#pool, masters);
     if (before.length > this.#jobs.length) this.#surveySoon();
   }
 

@@ -3,7 +3,7 @@ import { changeFor } from '../../../src/cli/pace-keys.ts';
 import { notesForServers } from '../../../src/context/jobs/job.ts';
 import {
   answersPrefix,
-  encodeQuestion,
+  encodeMessage,
   parseAnswer,
   parseQuestion,
 } from '../../../src/context/jobs/messages.ts';
@@ -78,8 +78,8 @@ describe('Messages between jobs', () => {
 
   it('preserve a question', () => {
     const question = { answerTo, change: { paused: true, keysPerSecond: null, maxPauseMs: 3 } };
-    expect(parseQuestion(encodeQuestion(question))).toEqual(question);
-    expect(parseQuestion(encodeQuestion({ answerTo }))).toEqual({ answerTo });
+    expect(parseQuestion(encodeMessage(question))).toEqual(question);
+    expect(parseQuestion(encodeMessage({ answerTo }))).toEqual({ answerTo });
   });
 
   it.each([

@@ -21,7 +21,7 @@ describeOn(allEngines, (engine) => {
     await fill(live);
     const pool = testPool();
     const nodes = (await live.topology()).nodes;
-    const ask = (): Promise<readonly RunningJob[]> => runningJobs(pool as ClientPool, nodes, systemClock);
+    const ask = (): Promise<readonly RunningJob[]> => runningJobs(pool as ClientPool, nodes);
     expect(await ask()).toEqual([]);
 
     const pace = new Pace(undefined, systemClock);

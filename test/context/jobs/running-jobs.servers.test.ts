@@ -31,7 +31,7 @@ describeOn(['redis-server', 'valkey-9'], (engine) => {
     await until(() => events.some(({ type }) => type === 'slots-counted'), 'the move to begin');
     for (const asking of [undefined, credentials]) {
       const pool = testPool({ credentials: asking });
-      expect(await runningJobs(pool, nodes, systemClock)).toEqual([]);
+      expect(await runningJobs(pool, nodes)).toEqual([]);
       pool.close();
     }
     pace.change({ paused: false });
