@@ -161,7 +161,6 @@ function losesAllSlots(
     if (step.kind === 'take-over' && now(step.master).id === id) return nodeById(topology, id)?.slots ?? [];
     return step.kind === 'move-slots' && now(step.source).id === id ? step.slots : [];
   });
-  const left = SlotSet.fromRanges(nodeById(topology, id)?.slots ?? []);
-  for (const slot of SlotSet.fromRanges(given)) left.delete(slot);
-  return left.size === 0;
+  const owned = SlotSet.fromRanges(nodeById(topology, id)?.slots ?? []);
+  return owned.within(given).equals(owned);
 }

@@ -9,6 +9,7 @@
  */
 
 import { nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
+import { groupBy, sumOf } from '../core/collections.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Plan } from './plan.ts';
 import { type Step, stepsOf } from './steps/kinds.ts';
@@ -75,17 +76,13 @@ export function emptiedShards(steps: readonly Step[], topology: Topology): Empti
 
 function emptiedMasters(steps: readonly Step[], topology: Topology): string[] {
   const moves = stepsOf(steps, 'move-slots');
-  const given = new Map<string, number>();
-  for (const { source, slots } of moves) {
+  return [...groupBy(moves, ({ source }) => source.id)].flatMap(([id, own]) => {
+    const master = nodeById(topology, id);
+    if (master === undefined || moves.some(({ target }) => target.id === id)) return [];
     // An earlier run of the plan may have moved some of them.
-    const owned = SlotSet.fromRanges(nodeById(topology, source.id)?.slots ?? []);
-    const left = [...SlotSet.fromRanges(slots)].filter((slot) => owned.has(slot));
-    given.set(source.id, (given.get(source.id) ?? 0) + left.length);
-  }
-  return [...given]
-    .filter(([id, count]) => count >= (nodeById(topology, id)?.slotCount ?? Number.POSITIVE_INFINITY))
-    .filter(([id]) => !moves.some(({ target }) => target.id === id))
-    .map(([id]) => id);
+    const owned = SlotSet.fromRanges(master.slots);
+    return sumOf(own, ({ slots }) => owned.within(slots).size) >= master.slotCount ? id : [];
+  });
 }
 
 type Following = Extract<Step, { readonly kind: 'replicate' | 'take-over' }>;

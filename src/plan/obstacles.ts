@@ -1,6 +1,5 @@
 /** Finds cluster problems that make a change unsafe. Pure. */
 
-import type { Finding } from '../cluster/finding.ts';
 import { findProblems } from '../cluster/health.ts';
 import { seedsOf } from '../cluster/remedy.ts';
 import { type ClusterNode, mastersOf, nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
@@ -32,7 +31,7 @@ const none = (): boolean => false;
  */
 export function refuseNewMembers(topology: Topology, doing: string, leaving = ''): void {
   const there = (id: string): boolean => id !== leaving && holdsSlots(topology, id);
-  refuse(doing, messagesOf(obstacles(topology, { there, known: none, closed: every })));
+  refuse(doing, obstacles(topology, { there, known: none, closed: every }));
 }
 
 /**
@@ -41,7 +40,7 @@ export function refuseNewMembers(topology: Topology, doing: string, leaving = ''
  */
 export function refuseUnwritable(topology: Topology, doing: string): void {
   const there = (id: string): boolean => holdsSlots(topology, id);
-  refuse(doing, messagesOf(obstacles(topology, { there, known: none, closed: none })));
+  refuse(doing, obstacles(topology, { there, known: none, closed: none }));
 }
 
 /** Throws a TribError ("unsafe") if slots cannot be moved. `doing`: "resharding". */
@@ -59,8 +58,7 @@ export function refuseTransfers(
   involved: readonly ClusterNode[],
   doing: string,
 ): void {
-  const blocking = whyNotMoved(topology, transfers, involved);
-  refuse(doing, blocking);
+  refuse(doing, whyNotMoved(topology, transfers, involved));
   const open = mastersOf(topology).flatMap((node) => openBesides(node, transfers));
   if (open.length > 0)
     refuse(doing, [...open, `Finish or cancel that move first: ${advice`trib fix ${seedsOf(topology)}`}`]);
@@ -78,16 +76,16 @@ export function whyNotMoved(
 ): string[] {
   const ends = new Set(moves.flatMap(({ source, target }) => [source.id, target.id]));
   const known = new Set([...ends, ...involved.map(({ id }) => id)]);
-  const found = obstacles(topology, {
+  return obstacles(topology, {
     there: (id) => ends.has(id) || holdsSlots(topology, id),
     known: (id) => known.has(id),
     closed: (id) => !isPartOf(topology, id, moves),
   });
-  return messagesOf(found);
 }
 
-function obstacles(topology: Topology, { there, known, closed }: Needs): Finding[] {
-  return findProblems(topology).filter(({ kind, severity, nodes }) => {
+/** The messages of all findings that stand in the way, followed by their remedies. */
+function obstacles(topology: Topology, { there, known, closed }: Needs): string[] {
+  const findings = findProblems(topology).filter(({ kind, severity, nodes }) => {
     if (severity !== 'error') return false;
     switch (kind) {
       case 'master-unavailable':
@@ -112,10 +110,6 @@ function obstacles(topology: Topology, { there, known, closed }: Needs): Finding
         return true;
     }
   });
-}
-
-/** All messages, followed by the remedies. */
-function messagesOf(findings: readonly Finding[]): string[] {
   const remedies = new Set(findings.flatMap(({ cure }) => cure ?? []));
   return [...findings.map(({ message }) => message), ...remedies];
 }

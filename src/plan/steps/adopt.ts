@@ -23,10 +23,7 @@ export const adoptKind: StepKind<Adopt> = {
   whyNot({ node, slots }, topology) {
     const wanted = SlotSet.fromRanges(slots);
     return answeringMasters(topology)
-      .filter(
-        (master) =>
-          master.id !== node.id && [...SlotSet.fromRanges(master.slots)].some((slot) => wanted.has(slot)),
-      )
+      .filter((master) => master.id !== node.id && wanted.within(master.slots).size > 0)
       .map((master) => `${nameOfNode(master)} serves some of the slots ${formatRanges(slots, ',')} now.`);
   },
   rights: ({ node }) =>

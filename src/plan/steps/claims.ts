@@ -3,9 +3,9 @@
  * has too, and other nodes are notified.
  */
 import * as v from 'valibot';
-import { nodeById, slotOwners } from '../../cluster/topology.ts';
+import { namesOf, nodeById, slotOwners } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { notMaster, ownedByOthers } from './open-slots.ts';
+import { notMaster } from './open-slots.ts';
 import { idsOf, type NodeRef, nameOfRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
 import { carriesNoKeys, keepsKeysAndRoles } from './traits.ts';
 
@@ -42,10 +42,15 @@ export const takeSlotsKind: StepKind<TakeSlots> = {
   describe: ({ node, slots, target }) =>
     `assign the unassigned slots ${formatRanges(slots, ',')} to ${nameOfRef(node)}${target === undefined ? '' : `, migrating to ${nameOfRef(target)}`}`,
   needs: endsOf,
-  whyNot: (step, topology) => [
-    ...notMaster(nodeById(topology, step.node.id)),
-    ...ownedByOthers(SlotSet.fromRanges(step.slots), endsOf(step), slotOwners(topology)),
-  ],
+  whyNot(step, topology) {
+    const owners = slotOwners(topology);
+    // Unassigned slots are fine.
+    const others = [
+      ...new Set([...SlotSet.fromRanges(step.slots)].flatMap((slot) => owners[slot] ?? [])),
+    ].filter(({ id, view }) => view !== undefined && !idsOf(endsOf(step)).includes(id));
+    const taken = others.length === 0 ? [] : [`Some of its slots belong to ${namesOf(others)} now.`];
+    return [...notMaster(nodeById(topology, step.node.id)), ...taken];
+  },
   rights: (step) => [
     ...on(endsOf(step), 'cluster|setslot'),
     ...on([step.node], 'cluster|addslots', 'cluster|delslots', 'cluster|bumpepoch'),

@@ -1,6 +1,7 @@
 /** Plans the steps that promote a replica. */
 import * as v from 'valibot';
-import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
+import { followsAnother } from './replicate.ts';
 import { isBlank, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 /**
@@ -33,11 +34,7 @@ export const failoverKind: StepKind<Failover> = {
     `promote ${nameOfRef(replica)} to replace its master ${nameOfRef(master)}${way === 'manual' ? '' : ` (${way})`}`,
   // The master may be unreachable: --force is for that case.
   needs: ({ replica }) => [replica],
-  whyNot({ replica, master }, topology) {
-    const found = nodeById(topology, replica.id);
-    if (found?.masterId === undefined || found.masterId === master.id) return [];
-    return [`${nameOfNode(found)} is a replica of another master now.`];
-  },
+  whyNot: ({ replica, master }, topology) => followsAnother(nodeById(topology, replica.id), master.id),
   rights: ({ replica }) => on([replica], 'cluster|failover'),
   routes: ({ replica, master }, topology) =>
     nodeById(topology, replica.id)?.masterId === undefined
@@ -64,9 +61,8 @@ export const takeOverKind: StepKind<TakeOver> = {
     `make ${nameOfRef(node)} a replica of ${nameOfRef(master)}, wait until it is synchronized, then promote it`,
   needs: ({ node, master }, topology) => (hasTakenOver(topology, node.id) ? [] : [node, master]),
   whyNot({ node, master }, topology) {
-    const found = nodeById(topology, node.id);
-    if (found?.masterId !== undefined && found.masterId !== master.id)
-      return [`${nameOfNode(found)} is a replica of another master now.`];
+    const moved = followsAnother(nodeById(topology, node.id), master.id);
+    if (moved.length > 0) return moved;
     const old = nodeById(topology, master.id);
     const bothServe = hasTakenOver(topology, node.id) && old?.role === 'master' && old.slotCount > 0;
     return bothServe ? [`${nameOfRef(node)} and ${nameOfRef(master)} both have slots now.`] : [];

@@ -1,6 +1,6 @@
 /** Plans the steps that open slots between two masters, and close slots on one. */
 import * as v from 'valibot';
-import { type ClusterNode, nameOfNode, namesOf, nodeById } from '../../cluster/topology.ts';
+import { type ClusterNode, nameOfNode, nodeById } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { type NodeRef, nameOfRef, on, type StepKind, slotsAreSettled } from './step-kind.ts';
 import { keepsKeysAndRoles } from './traits.ts';
@@ -77,21 +77,4 @@ export const closeOnReplicaKind: StepKind<CloseOnReplica> = {
 /** A reason if the node has become a replica. Unreachable nodes are reported elsewhere. */
 export function notMaster(node: ClusterNode | undefined): string[] {
   return node?.role === 'replica' ? [`${nameOfNode(node)} is no longer a master.`] : [];
-}
-
-/** A reason if another master than the `allowed` ones owns some of the slots. Unassigned slots are fine. */
-export function ownedByOthers(
-  slots: Iterable<number>,
-  allowed: readonly NodeRef[],
-  owners: readonly (ClusterNode | undefined)[],
-): string[] {
-  const ids = new Set(allowed.map(({ id }) => id));
-  const others = new Map<string, ClusterNode>();
-  for (const slot of slots) {
-    const owner = owners[slot];
-    if (owner?.view !== undefined && !ids.has(owner.id)) others.set(owner.id, owner);
-  }
-  if (others.size === 0) return [];
-  const names = namesOf([...others.values()]);
-  return [`Some of its slots belong to ${names} now.`];
 }

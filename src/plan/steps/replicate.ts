@@ -36,13 +36,8 @@ export const replicateKind: StepKind<Replicate> = {
   whyNot({ node, master, formerMasterId, passingMasterIds = [], drainedBefore = false }, topology) {
     const found = nodeById(topology, node.id);
     if (found === undefined) return [];
-    if (
-      found.masterId !== undefined &&
-      ![master.id, formerMasterId, ...passingMasterIds].includes(found.masterId)
-    ) {
-      return [`${nameOfNode(found)} is a replica of another master now.`];
-    }
-    if (drainedBefore) return [];
+    const moved = followsAnother(found, master.id, formerMasterId, ...passingMasterIds);
+    if (moved.length > 0 || drainedBefore) return moved;
     const used = found.masterId === undefined && (found.slotCount > 0 || (found.view?.keyCount ?? 0) > 0);
     return used ? [`${nameOfNode(found)} has slots or keys now, so it cannot become a replica.`] : [];
   },
@@ -63,4 +58,10 @@ export const replicateKind: StepKind<Replicate> = {
 
 function follows({ node, master }: Replicate, topology: Topology): boolean {
   return nodeById(topology, node.id)?.masterId === master.id;
+}
+
+/** A reason if the node is a replica of none of these masters. */
+export function followsAnother(node: ClusterNode | undefined, ...masterIds: string[]): string[] {
+  if (node?.masterId === undefined || masterIds.includes(node.masterId)) return [];
+  return [`${nameOfNode(node)} is a replica of another master now.`];
 }
