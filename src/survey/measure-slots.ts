@@ -7,12 +7,12 @@ import { type Command, type Reply, ReplyError, refusal } from '../client/command
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { mastersOf, type Topology } from '../cluster/topology.ts';
-import { inChunks } from '../core/collections.ts';
+import { inChunks, sumOf } from '../core/collections.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { isRedirection } from '../protocol/text/server-replies.ts';
 import { databasesOf } from './databases.ts';
-import { countKeys, keysIn, listKeys } from './slot-keys.ts';
+import { countKeysBySlot, keysIn, listKeys } from './slot-keys.ts';
 
 /** Number of keys whose size is queried per slot. */
 const sampledKeys = 16;
@@ -32,48 +32,36 @@ export async function measureSlots(
       if (view === undefined || view.keyCount === 0) return;
       const client = pool.at(node);
       const own = [...SlotSet.fromRanges(slots)];
-      for (const database of await databasesOf(client))
-        for (const batch of inChunks(own, batchSlots))
-          await measureBatch(client.in(database), database, batch, unit, loads);
+      for (const database of await databasesOf(client)) {
+        for (const batch of inChunks(own, batchSlots)) {
+          const counts = await countKeysBySlot(client.in(database), batch, [database]);
+          const measured = unit === 'keys' ? counts : await estimateBytes(client.in(database), counts);
+          for (const [slot, load] of measured) loads[slot] = (loads[slot] ?? 0) + load;
+        }
+      }
     }),
   );
   return loads;
 }
 
-/** Adds to `loads`. The client has the database selected. */
-async function measureBatch(
+/** `counts`: the number of keys by slot, in the database that the client has selected. */
+async function estimateBytes(
   client: NodeClient,
-  database: number,
-  slots: readonly number[],
-  unit: 'keys' | 'memory',
-  loads: Float64Array,
-): Promise<void> {
-  const counts = await countKeys(client, slots, [database]);
-  const full = slots.flatMap((slot, index) => {
-    const keys = counts[index] ?? 0;
-    if (unit === 'keys') loads[slot] = (loads[slot] ?? 0) + keys;
-    return keys > 0 ? [{ slot, keys }] : [];
-  });
-  if (unit === 'keys' || full.length === 0) return;
+  counts: ReadonlyMap<number, number>,
+): Promise<[slot: number, bytes: number][]> {
   const samples = await askAll(
     client,
-    full.map(({ slot }) => listKeys(slot, sampledKeys)),
+    [...counts.keys()].map((slot) => listKeys(slot, sampledKeys)),
   );
-  const sampled = full.flatMap((entry, index) => keysIn(samples[index]).map((key) => ({ ...entry, key })));
   const sizes = await askAll(
     client,
-    sampled.map(({ key }) => ['MEMORY', 'USAGE', key]),
+    samples.flatMap(keysIn).map((key) => ['MEMORY', 'USAGE', key]),
   );
-  const sums = new Map<number, { bytes: number; samples: number; keys: number }>();
-  for (const [index, { slot, keys }] of sampled.entries()) {
-    const size = sizes[index];
-    // The key has been deleted meanwhile.
-    if (typeof size !== 'number') continue;
-    const sum = sums.get(slot) ?? { bytes: 0, samples: 0, keys };
-    sums.set(slot, { bytes: sum.bytes + size, samples: sum.samples + 1, keys });
-  }
-  for (const [slot, { bytes, samples: count, keys }] of sums)
-    loads[slot] = (loads[slot] ?? 0) + (bytes / count) * keys;
+  return [...counts].map(([slot, keys], index) => {
+    // A key that has been deleted meanwhile has no size.
+    const known = sizes.splice(0, keysIn(samples[index]).length).filter((size) => typeof size === 'number');
+    return [slot, known.length === 0 ? 0 : (sumOf(known) / known.length) * keys];
+  });
 }
 
 async function askAll(client: NodeClient, commands: readonly Command[]): Promise<Reply[]> {

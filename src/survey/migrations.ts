@@ -2,6 +2,7 @@
 import { type Command, type Reply, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { MeasuredMigration } from '../cluster/topology.ts';
+import { sumOf } from '../core/collections.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import {
@@ -21,12 +22,9 @@ export function migrationQuestions(version: ServerVersion | undefined): readonly
 }
 
 /** Counts the keys in the slots of a migration on its source. */
-type CountKeys = (client: NodeClient, migration: SlotMigration) => Promise<number>;
-
-export const keysInMigration: CountKeys = async (client, { slots }) => {
-  const counts = await countKeys(client, [...SlotSet.fromRanges(slots)]);
-  return counts.reduce((sum, count) => sum + count, 0);
-};
+export async function keysInMigration(client: NodeClient, { slots }: SlotMigration): Promise<number> {
+  return sumOf(await countKeys(client, [...SlotSet.fromRanges(slots)]));
+}
 
 /** Running and stuck migrations; undefined if the node denies the query. Throws a TribError if it stops answering. */
 export async function readMigrations(

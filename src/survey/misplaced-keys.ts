@@ -6,11 +6,12 @@ import type { ClientPool } from '../client/pool.ts';
 import { migrationsIn } from '../cluster/migrations.ts';
 import { answeringMasters } from '../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../cluster/topology.ts';
+import { filterAsync, sumOf } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { infoKeyCount } from '../protocol/text/info.ts';
 import { fetchOwnNode, isMaster } from './cluster-nodes.ts';
-import { countKeys } from './slot-keys.ts';
+import { countKeys, countKeysBySlot } from './slot-keys.ts';
 
 /** Each costs a command for every slot. */
 const maxSearched = 3;
@@ -23,8 +24,10 @@ export async function askMisplacedSlots(pool: ClientPool, topology: Topology): P
       (view?.keyCount ?? 0) > 0 && (slotCount === 0 || view?.replication.former !== undefined),
   );
   try {
-    const hasMore = await Promise.all(suspects.map((node) => hasMoreThanItsSlots(pool, node)));
-    const searched = suspects.filter((_, index) => hasMore[index]).slice(0, maxSearched);
+    const searched = (await filterAsync(suspects, (node) => hasMoreThanItsSlots(pool, node))).slice(
+      0,
+      maxSearched,
+    );
     return new SlotSet((await Promise.all(searched.map((node) => foreignSlots(pool, node)))).flat());
   } catch (error) {
     // A master has failed since it answered, or the user may not count keys.
@@ -38,16 +41,15 @@ async function hasMoreThanItsSlots(pool: ClientPool, node: ClusterNode): Promise
   const client = pool.at(node);
   const counts = await countKeys(client, [...SlotSet.fromRanges(node.slots)]);
   const total = infoKeyCount(await client.info('keyspace'));
-  return counts.reduce((sum, count) => sum + count, 0) < Math.min(total, node.view?.keyCount ?? 0);
+  return sumOf(counts) < Math.min(total, node.view?.keyCount ?? 0);
 }
 
 async function foreignSlots(pool: ClientPool, node: ClusterNode): Promise<number[]> {
   const client = pool.at(node);
   const owned = SlotSet.fromRanges(node.slots);
-  const others = [...owned.complement()];
-  const counts = await countKeys(client, others);
+  const counts = await countKeysBySlot(client, [...owned.complement()]);
   // A move or a failover may have begun since the survey.
   const now = await fetchOwnNode(client);
   if (!isMaster(now) || now.importing.length > 0 || !SlotSet.fromRanges(now.slots).equals(owned)) return [];
-  return others.filter((_, index) => counts[index] !== 0);
+  return [...counts.keys()];
 }

@@ -14,7 +14,7 @@ import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import { NodesTextError, parseNodes } from '../protocol/text/nodes.ts';
 import { isMaxClients, sentinelHostsIn } from '../protocol/text/server-replies.ts';
 import { fetchNodes } from './cluster-nodes.ts';
-import { countKeys } from './slot-keys.ts';
+import { countKeysBySlot } from './slot-keys.ts';
 
 /** A server runs without cluster mode. */
 export class NotClustered extends TribError {}
@@ -97,8 +97,7 @@ export async function withKeysBySlot(pool: ClientPool, topology: Topology): Prom
   const count = async (node: ClusterNode): Promise<ClusterNode> => {
     if (!unplaced.has(node) || node.view === undefined) return node;
     try {
-      const counts = await countKeys(pool.at(node), slots);
-      const keysBySlot = new Map([...counts.entries()].filter(([, keys]) => keys > 0));
+      const keysBySlot = await countKeysBySlot(pool.at(node), slots);
       return { ...node, view: { ...node.view, keysBySlot } };
     } catch (error) {
       if (!(error instanceof TribError) || error.code === 'auth') throw error;

@@ -5,12 +5,12 @@
 import type { ClientPool } from '../client/pool.ts';
 import { answeringMasters, type SlotFacts, slotsInDoubt } from '../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../cluster/topology.ts';
-import { getOrAdd, inChunks } from '../core/collections.ts';
+import { getOrAdd, inChunks, sumOf } from '../core/collections.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { countHiddenKeys } from './hidden-keys.ts';
-import { countKeys } from './slot-keys.ts';
+import { countKeysBySlot } from './slot-keys.ts';
 
 /** Slots per pipeline. */
 const chunkSlots = 2048;
@@ -43,33 +43,17 @@ async function countOn(
   const total = node.view?.keyCount ?? 0;
   // Keys may have arrived since the survey.
   if (total === 0 && doubtful.size === 0) return found;
+  const count = async (slots: SlotSet): Promise<void> => {
+    for (const chunk of inChunks([...slots], chunkSlots))
+      for (const [slot, keys] of await countKeysBySlot(pool.at(node), chunk)) found.set(slot, keys);
+  };
   const first = doubtful.copy();
-  if (search) for (const slot of SlotSet.fromRanges(node.slots)) first.add(slot);
-  const counted = await countSlots(pool, node, [...first], found);
+  if (search) first.addAll(SlotSet.fromRanges(node.slots));
+  await count(first);
+  if (!search) return found;
   // Under writes, the count can reach the total of the survey although keys are hidden.
-  if (search && node.view !== undefined && hasTrait(versionFrom(node.view), 'hides-unowned-keys'))
+  if (node.view !== undefined && hasTrait(versionFrom(node.view), 'hides-unowned-keys'))
     return new Map([...found, ...(await countHiddenKeys(pool, node))]);
-  if (!search || counted >= total) return found;
-  const rest = [...first.complement()];
-  await countSlots(pool, node, rest, found);
+  if (sumOf(found.values()) < total) await count(first.complement());
   return found;
-}
-
-/** Adds to `found`; returns the total number of keys. */
-async function countSlots(
-  pool: ClientPool,
-  node: ClusterNode,
-  slots: readonly number[],
-  found: Map<number, number>,
-): Promise<number> {
-  let sum = 0;
-  for (const chunk of inChunks(slots, chunkSlots)) {
-    const counts = await countKeys(pool.at(node), chunk);
-    for (const [index, slot] of chunk.entries()) {
-      const count = counts[index] ?? 0;
-      if (count > 0) found.set(slot, count);
-      sum += count;
-    }
-  }
-  return sum;
 }

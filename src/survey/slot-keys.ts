@@ -18,6 +18,16 @@ export async function countKeys(
   return slots.map((_, index) => counts.reduce((sum, replies) => sum + Number(replies[index]), 0));
 }
 
+/** Like `countKeys`, by slot and without the empty ones. */
+export async function countKeysBySlot(
+  client: NodeClient,
+  slots: readonly number[],
+  databases?: readonly number[],
+): Promise<Map<number, number>> {
+  const counts = await countKeys(client, slots, databases);
+  return new Map(slots.flatMap((slot, index) => (counts[index] ? [[slot, counts[index]]] : [])));
+}
+
 /** Counts the keys of the selected database only. */
 function countKeysIn(slot: number): Command {
   return ['CLUSTER', 'COUNTKEYSINSLOT', slot];

@@ -84,10 +84,7 @@ export async function measureLoad(
       .filter(({ view }) => view !== undefined)
       .map(async (node) => {
         const client = pool.at(node);
-        const read = async (): Promise<{
-          readonly atMs: number;
-          readonly counters: ReadonlyMap<number, SlotCounters>;
-        }> => {
+        const read = async () => {
           const atMs = clock.monotonicMs();
           const counters = await readCounters(client, node.slots, needed);
           if ('why' in counters) throw withoutCounters(node, needed, counters);

@@ -45,23 +45,16 @@ const maxNames = 20;
 export class Holdable {
   readonly #pool: ClientPool;
   readonly #clock: ServerClock;
-  readonly #masters: readonly Master[];
-  readonly #formats: readonly ServerFormat[];
+  readonly #formats: readonly ServerFormat<Master>[];
   readonly #payloadVersion: number;
   readonly #found = new Map<string, Concerned>();
   readonly #unknownTypes = new Set<string>();
   /** Results by database number or module type ID. */
   readonly #asked = new Map<number | string, Promise<Obstacle | undefined>>();
 
-  private constructor(
-    pool: ClientPool,
-    clock: ServerClock,
-    masters: readonly Master[],
-    formats: readonly ServerFormat[],
-  ) {
+  private constructor(pool: ClientPool, clock: ServerClock, formats: readonly ServerFormat<Master>[]) {
     this.#pool = pool;
     this.#clock = clock;
-    this.#masters = masters;
     this.#formats = formats;
     this.#payloadVersion = commonPayloadVersion(formats);
   }
@@ -72,7 +65,7 @@ export class Holdable {
       masters.map((master) => pool.at(master)),
       clock,
     );
-    return new Holdable(pool, serverClock, masters, await formatsOf(pool, masters));
+    return new Holdable(pool, serverClock, await formatsOf(pool, masters));
   }
 
   /** Returns a promise only if a node must be queried. This is rare, and there are many keys. */
@@ -169,7 +162,7 @@ export class Holdable {
     const type = readModuleName(new ByteReader(object.body));
     if (moduleOfType(type) === undefined) this.#unknownTypes.add(type);
     for (const { node, name, payloadVersion } of this.#formats) {
-      const slots = this.#masters.find((master) => master.id === node.id)?.slots ?? [];
+      const { slots } = node;
       if ((await askReadsValue(this.#pool.at(node), { slots, payloadVersion }, object)) !== false) continue;
       return {
         reason: `${name} does not have the type ${type}, which comes with a module, or has an older version of it`,

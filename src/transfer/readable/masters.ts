@@ -1,4 +1,6 @@
 /** Finds the serialization formats that the masters of a cluster accept, by version. */
+
+import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { LAST_SHARED_VERSION, REDIS_8_VERSION, VALKEY_RDB_VERSION } from '../../protocol/rdb/version.ts';
@@ -8,8 +10,8 @@ import { isNewerThanKnown, rdbVersionOf } from '../../protocol/text/releases.ts'
 import { brandedVersion, isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
 import { askWrittenVersion } from './format.ts';
 
-export interface ServerFormat {
-  readonly node: Peer;
+export interface ServerFormat<Node = Peer> {
+  readonly node: Node;
   /** "127.0.0.1:7000 (Redis 7.0.15)" */
   readonly name: string;
   /** Newest payload version that RESTORE accepts. */
@@ -18,17 +20,17 @@ export interface ServerFormat {
 }
 
 /** Throws a TribError. */
-export async function formatsOf(pool: ClientPool, nodes: readonly Peer[]): Promise<ServerFormat[]> {
+export async function formatsOf<Node extends Peer>(
+  pool: ClientPool,
+  nodes: readonly Node[],
+): Promise<ServerFormat<Node>[]> {
   const formats = await Promise.all(
     nodes.map(async (node) => {
       const info = await pool.at(node).info('server');
-      const payloadVersion = (await readsAllFormats(pool, node, info))
-        ? VALKEY_RDB_VERSION
-        : await ownVersion(pool, node, info);
       return {
         node,
         name: `${formatAddress(node.address)} (${brandedVersion(info)})`,
-        payloadVersion,
+        payloadVersion: await askNewestVersion(pool.at(node), info),
         isBundled: isBundledNode(info),
       };
     }),
@@ -37,24 +39,22 @@ export async function formatsOf(pool: ClientPool, nodes: readonly Peer[]): Promi
   return shareValkeyFormat ? formats : formats.map(inRedisFamily);
 }
 
-/** A server that is newer than the table of releases reads at least the last format in it. */
-async function ownVersion(pool: ClientPool, node: Peer, info: InfoFields): Promise<number> {
+async function askNewestVersion(client: NodeClient, info: InfoFields): Promise<number> {
+  if (isBundledNode(info)) {
+    // With times to live for hash fields it reads all formats, although its version is one of an older Redis.
+    const reply = await client.callOrFail(['COMMAND', 'INFO', 'hexpire'], { repeatable: true });
+    if (Array.isArray(reply) && Array.isArray(reply[0])) return VALKEY_RDB_VERSION;
+  }
   const version = versionOf(info);
-  const written = isNewerThanKnown(version) ? await askWrittenVersion(pool.at(node), info) : undefined;
+  // A server that is newer than the table of releases reads at least the last format in it.
+  const written = isNewerThanKnown(version) ? await askWrittenVersion(client, info) : undefined;
   return written ?? rdbVersionOf(version);
 }
 
 /** Versions can only be compared within a family. */
-function inRedisFamily(format: ServerFormat): ServerFormat {
+function inRedisFamily<Node>(format: ServerFormat<Node>): ServerFormat<Node> {
   if (format.payloadVersion < VALKEY_RDB_VERSION) return format;
   return { ...format, payloadVersion: format.isBundled ? REDIS_8_VERSION : LAST_SHARED_VERSION };
-}
-
-/** True for a bundled node that supports hash fields with a time to live. Its version is one of an older Redis. */
-async function readsAllFormats(pool: ClientPool, node: Peer, info: InfoFields): Promise<boolean> {
-  if (!isBundledNode(info)) return false;
-  const reply = await pool.at(node).callOrFail(['COMMAND', 'INFO', 'hexpire'], { repeatable: true });
-  return Array.isArray(reply) && Array.isArray(reply[0]);
 }
 
 /** Newest version that all masters accept: slots may move to any of them during a restore. */

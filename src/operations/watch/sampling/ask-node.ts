@@ -9,6 +9,7 @@ import { messageOf } from '../../../core/errors.ts';
 import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../../../protocol/text/info.ts';
 import { hasTrait } from '../../../protocol/text/releases.ts';
 import { versionFrom } from '../../../protocol/text/server-replies.ts';
+import { replicationIn } from '../../../survey/ask-node.ts';
 import type { DataSize, NoPulse, Pulse } from './sample.ts';
 
 const pulseSections = ['stats', 'replication'];
@@ -46,22 +47,16 @@ export async function askNode(pool: ClientPool, node: Asked, withSize: boolean):
 }
 
 function pulseOf(info: InfoFields, atMs: number): Pulse {
-  const link = info.get('master_link_status');
-  const host = info.get('master_host');
-  const port = infoNumber(info, 'master_port');
+  const { source, syncing, offset } = replicationIn(info);
   const isMaster = info.get('role') === 'master';
+  const whileUnlinked = syncing ? 'syncing' : 'down';
+  const link = info.get('master_link_status') === 'up' ? 'up' : whileUnlinked;
   return {
     atMs,
     role: isMaster ? 'master' : 'replica',
-    master: isMaster || host === undefined || port === undefined ? undefined : { host, port },
-    link: isMaster
-      ? undefined
-      : link === 'up'
-        ? 'up'
-        : info.get('master_sync_in_progress') === '1'
-          ? 'syncing'
-          : 'down',
-    offset: infoNumber(info, isMaster ? 'master_repl_offset' : 'slave_repl_offset'),
+    master: source,
+    link: isMaster ? undefined : link,
+    offset,
     commands: infoNumber(info, 'total_commands_processed'),
     opsPerSecond: infoNumber(info, 'instantaneous_ops_per_sec'),
     // A server keeps the connection of a MIGRATE for 10 s.

@@ -12,11 +12,15 @@ import {
   slotOwners,
   type Topology,
 } from '../../../cluster/topology.ts';
+import { sumOf } from '../../../core/collections.ts';
 import type { Sample } from './sample.ts';
 
-export interface MoveState {
+interface Ends {
   readonly sourceId: string;
   readonly targetId: string;
+}
+
+export interface MoveState extends Ends {
   /** "servers": an atomic slot migration. */
   readonly by: 'migrate' | 'servers';
   /** Number of open slots, or of slots in the migration. */
@@ -35,9 +39,7 @@ export interface MoveState {
 }
 
 /** A finished move. */
-export interface EndedMove {
-  readonly sourceId: string;
-  readonly targetId: string;
+export interface EndedMove extends Ends {
   readonly slotsMoved: number;
 }
 
@@ -47,9 +49,7 @@ interface Mark {
   readonly keysMoved: number;
 }
 
-interface Course {
-  readonly sourceId: string;
-  readonly targetId: string;
+interface Course extends Ends {
   readonly slotsMoved: number;
   readonly marks: readonly Mark[];
   /** Time when a slot or key last moved or a slot was opened. */
@@ -79,26 +79,19 @@ export function nextMoves(
   sample: Sample,
 ): { readonly moves: readonly MoveState[]; readonly log: MoveLog; readonly ended: readonly EndedMove[] } {
   const { changed, ...known } = nextOwners(before, sample.topology);
-  const pairs = new Map<string, Pick<Course, 'sourceId' | 'targetId'>>(before?.courses);
+  const pairs = new Map<string, Ends>(before?.courses);
   for (const { sourceId, targetId } of [...changed, ...sample.openSlots, ...sample.migrations])
     pairs.set(`${sourceId} ${targetId}`, { sourceId, targetId });
   const courses = new Map<string, Course>();
   const moves: MoveState[] = [];
   const ended: EndedMove[] = [];
   for (const [name, { sourceId, targetId }] of pairs) {
-    const isHere = (move: { readonly sourceId: string; readonly targetId: string }): boolean =>
-      move.sourceId === sourceId && move.targetId === targetId;
+    const ends = { sourceId, targetId };
+    const isHere = (move: Ends): boolean => move.sourceId === sourceId && move.targetId === targetId;
     const closed = changed.filter(isHere).map(({ slot }) => slot);
     const open = new Map(sample.openSlots.filter(isHere).map(({ slot, keys }) => [slot, keys]));
     const migrations = sample.migrations.filter(isHere);
-    const course = nextCourse(
-      before?.courses.get(name),
-      { sourceId, targetId },
-      closed,
-      open,
-      migrations,
-      sample,
-    );
+    const course = nextCourse(before?.courses.get(name), ends, closed, open, migrations, sample);
     if (open.size + migrations.length === 0 && sample.atMs - course.activeMs > endsAfterMs) {
       if (course.slotsMoved > 0) ended.push(course);
       continue;
@@ -111,7 +104,7 @@ export function nextMoves(
 
 function nextCourse(
   before: Course | undefined,
-  pair: Pick<Course, 'sourceId' | 'targetId'>,
+  pair: Ends,
   closed: readonly number[],
   open: ReadonlyMap<number, number>,
   migrations: readonly MeasuredMigration[],
@@ -124,7 +117,7 @@ function nextCourse(
   // Servers report the progress of a migration, so its slots must not count again when they change their owner.
   const sent = migrations.map(({ keysSent }) => keysSent).filter((keys) => keys !== undefined);
   const last = before?.marks.at(-1)?.keysMoved ?? 0;
-  const keysMoved = sent.length > 0 ? sent.reduce((sum, keys) => sum + keys, 0) : last + moved;
+  const keysMoved = sent.length > 0 ? sumOf(sent) : last + moved;
   const isActive =
     before === undefined ||
     closed.length > 0 ||
@@ -152,18 +145,12 @@ function moveState(course: Course, migrations: readonly MeasuredMigration[], now
   const keysPerSecond =
     seconds > 0 ? Math.max(0, (last?.keysMoved ?? 0) - (first?.keysMoved ?? 0)) / seconds : 0;
   const [migration] = migrations;
-  const keysLeft =
-    migration === undefined
-      ? [...course.open.values()].reduce((sum, keys) => sum + keys, 0)
-      : leftOf(migrations);
+  const keysLeft = migration === undefined ? sumOf(course.open.values()) : leftOf(migrations);
   return {
     sourceId: course.sourceId,
     targetId: course.targetId,
     by: migration === undefined ? 'migrate' : 'servers',
-    slots:
-      migration === undefined
-        ? course.open.size
-        : migrations.reduce((sum, { slots }) => sum + countSlots(slots), 0),
+    slots: migration === undefined ? course.open.size : sumOf(migrations, ({ slots }) => countSlots(slots)),
     slotsMoved: course.slotsMoved,
     keysLeft,
     keysPerSecond,
@@ -182,10 +169,8 @@ function leftOf(migrations: readonly MeasuredMigration[]): number | undefined {
   return left;
 }
 
-interface Changed {
+interface Changed extends Ends {
   readonly slot: number;
-  readonly sourceId: string;
-  readonly targetId: string;
 }
 
 /** `changed`: slots that moved between masters, except those that a promoted replica inherited. */
