@@ -2,7 +2,7 @@
 import { groupBy } from '../core/collections.ts';
 import { whyNotTogether } from '../protocol/text/bus-versions.ts';
 import { type ServerVersion, versionFrom } from '../protocol/text/server-replies.ts';
-import type { ClusterNode } from './topology.ts';
+import type { ClusterNode, NodeView } from './topology.ts';
 
 export interface Mixture {
   /** The nodes of each kind of server. */
@@ -13,18 +13,15 @@ export interface Mixture {
 
 /** Undefined if all servers are compatible. Ignores nodes that do not answer. */
 export function badMixtureOf(nodes: readonly ClusterNode[]): Mixture | undefined {
-  const known = nodes.flatMap((node) =>
-    node.view === undefined ? [] : [{ node, ...versionFrom(node.view) }],
+  const known = nodes.filter(
+    (node): node is ClusterNode & { readonly view: NodeView } => node.view !== undefined,
   );
-  const groups = [...groupBy(known, nameOf)];
+  const groups = [...groupBy(known, ({ view }) => nameOf(versionFrom(view)))];
   for (const [index, [name, group]] of groups.entries()) {
     for (const [otherName, other] of groups.slice(index + 1)) {
-      const why = whyNotTogether(group[0], other[0]);
-      if (why === undefined) continue;
-      return {
-        nodes: [group.map(({ node }) => node), other.map(({ node }) => node)],
-        effect: `${name} and ${otherName} cannot be in one cluster: ${why}`,
-      };
+      const why = whyNotTogether(versionFrom(group[0].view), versionFrom(other[0].view));
+      if (why !== undefined)
+        return { nodes: [group, other], effect: `${name} and ${otherName} cannot be in one cluster: ${why}` };
     }
   }
   return undefined;

@@ -8,7 +8,7 @@ import type { ClusterNode, Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import { integer, parseFile, tryParseJson } from '../core/schema.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
-import { formatRanges, isSlot, type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
+import { isSlot, type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import type { OpenSlot } from '../protocol/text/nodes.ts';
 
@@ -191,8 +191,4 @@ export function fileNameOf({ id, address }: Pick<ClusterNode, 'id' | 'address'>)
 /** Undefined unless the name is like those of `fileNameOf`. */
 export function masterIdOfFile(name: string): string | undefined {
   return /^redis-node-.+-([0-9a-f]{40})\.rdb$/.exec(name)?.[1];
-}
-
-export function slotsText(node: Pick<ClusterNode, 'slots'>): string {
-  return formatRanges(node.slots, ',');
 }

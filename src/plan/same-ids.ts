@@ -3,6 +3,7 @@
  * them as one node with a changing address. Pure.
  */
 import type { NodeView } from '../cluster/topology.ts';
+import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 
@@ -10,12 +11,10 @@ type Identity = Pick<NodeView, 'id' | 'address' | 'runId'>;
 
 /** Throws a TribError: "unsafe" for clones, "usage" for one server given by two addresses. */
 export function refuseSameIds(views: readonly Identity[]): void {
-  for (const view of views) {
-    const same = views.filter(({ id }) => id === view.id);
-    const [first, ...others] = same;
-    const [other] = others;
-    if (first === undefined || other === undefined) continue;
-    if (others.some((candidate) => areClones(first, candidate))) throw clonesFound(same);
+  for (const same of groupBy(views, ({ id }) => id).values()) {
+    const [first, other] = same;
+    if (other === undefined) continue;
+    if (same.some((candidate) => areClones(first, candidate))) throw clonesFound(same);
     throw new TribError(
       'usage',
       `${formatAddress(first.address)} and ${formatAddress(other.address)} are the same node.`,

@@ -30,7 +30,6 @@ import {
   NODES_FILE,
   serialiseManifest,
   serialiseNodes,
-  slotsText,
 } from '../../plan/backup-manifest.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { IsSentinel } from '../../survey/ask-node.ts';
@@ -192,7 +191,7 @@ async function saveShard(
   return {
     file,
     ...saved,
-    slots: slotsText(master),
+    slots: formatRanges(master.slots, ','),
     configEpoch: master.configEpoch,
     master: { id: master.id, address: nameOfNode(master) },
     savedFrom: { id: from.id, address: nameOfNode(from) },
