@@ -4,12 +4,12 @@
  */
 
 import { ifFailed } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
 import { openSlotsIn } from '../../cluster/open-slots.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { JobContext } from './job.ts';
 import type { RunningJob } from './messages.ts';
 import { keepsMoving } from './other-tools.ts';
 import { askJobs } from './running-jobs.ts';
@@ -24,7 +24,7 @@ export interface MovingSlots {
 
 /** Those of jobs first. */
 export async function movingSlots(
-  { pool }: Pick<JobContext, 'pool'>,
+  { pool }: { readonly pool: ClientPool },
   topology: Topology,
 ): Promise<MovingSlots[]> {
   const open = openSlotsIn(topology);
