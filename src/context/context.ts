@@ -21,6 +21,8 @@ export interface Context extends OperationOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly emit: (event: TribEvent) => void;
+  /** Resolves when the caller has handled the emitted events. */
+  readonly handled: () => Promise<void>;
   /** Aborted when the caller aborts or stops reading the events: finish work in progress, start nothing new. */
   readonly signal: AbortSignal;
   /** How long nodes may take to know each other, to agree and to serve clients. */

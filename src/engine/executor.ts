@@ -4,9 +4,7 @@
  */
 
 import { ConnectionBroke } from '../client/command.ts';
-import { Channel } from '../context/channel.ts';
 import type { StepContext } from '../context/context.ts';
-import type { TribEvent } from '../context/events.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
@@ -54,37 +52,31 @@ type Outcome = 'done' | 'already';
 /** Limit for one step. */
 const maxFailovers = 5;
 
-/**
- * Yields events. When a step fails, waits for the concurrent ones, then throws a TribError. Temporary settings are
- * always restored.
- */
-export async function* execute(
-  plan: Plan,
-  base: Omit<StepContext, 'failovers'>,
-): AsyncGenerator<TribEvent, void> {
+/** When a step fails, waits for the concurrent ones, then throws a TribError. Temporary settings are always restored. */
+export async function execute(plan: Plan, base: Omit<StepContext, 'failovers'>): Promise<void> {
   const pieces = inPieces(plan);
   const changed = new TemporarySettings();
   const masters = new MasterTracker(plan, base);
-  // The next steps begin only when the caller has handled the events of those before.
-  const channel = new Channel<TribEvent>();
-  const context = { ...base, emit: channel.emit, failovers: masters };
+  const context = { ...base, failovers: masters };
   try {
     for (let index = 0; index < pieces.length; ) {
       const group = groupAt(pieces, index);
       const steps = group.map(({ step }) => step);
       changed.begin(steps);
-      const leftOfGroup = yield* channel.until(runGroup(group, plan.steps.length, masters, context));
+      const leftOfGroup = await runGroup(group, plan.steps.length, masters, context);
+      // The caller may abort in response to an event.
+      await context.handled();
       index += group.length;
       const left = [...leftOfGroup, ...pieces.slice(index).map(({ step }) => step)];
       if (leftOfGroup.length > 0 || (context.signal.aborted && left.length > 0)) {
-        yield* channel.until(changed.setBack(context));
-        yield { type: 'interrupted', left };
+        await changed.setBack(context);
+        context.emit({ type: 'interrupted', left });
         return;
       }
       changed.end(steps);
     }
   } catch (error) {
-    yield* channel.until(changed.setBack(context));
+    await changed.setBack(context);
     throw error;
   } finally {
     masters.close();

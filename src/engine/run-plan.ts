@@ -36,7 +36,10 @@ interface RunContext extends Context {
   readonly includeMoving?: boolean;
 }
 
-/** Yields all events but the last, which it returns, so that the operation can survey the cluster again before it. */
+/**
+ * Returns the last event, so that the operation can survey the cluster again before it. The events of the steps go to
+ * `context.emit`: thousands come at once, and each generator that passed them on would cost time.
+ */
 export async function* runPlan(
   given: Plan,
   topology: Topology,
@@ -98,8 +101,13 @@ export async function* runPlan(
     const restarts = restartsOf(plan, present.topology, inspector);
     const atomic = atomicOf(present);
     const rulesInTransit = present.flows.some((flow) => flow.compactions) ? new RulesInTransit() : undefined;
-    const running = { ...context, moveOptions: plan.options, guards, restarts, atomic, rulesInTransit };
-    yield* tally.record(execute(plan, running));
+    const emit = (event: TribEvent): void => {
+      tally.add(event);
+      context.emit(event);
+    };
+    const running = { ...context, emit, moveOptions: plan.options, guards, restarts, atomic, rulesInTransit };
+    // The keys are counted before an error is thrown.
+    await execute(plan, running).catch((error: unknown) => (tally.failure = error));
     yield* unsettledRules(rulesInTransit?.pending ?? [], plan).map(warning);
 
     const failure = withLosses(

@@ -40,19 +40,7 @@ export class Tally {
     return !this.#isInterrupted && this.failure === undefined;
   }
 
-  /** Passes the events on, and keeps an error in `failure`: the keys are counted before it is thrown. */
-  async *record(events: AsyncIterable<TribEvent>): AsyncGenerator<TribEvent, void> {
-    try {
-      for await (const event of events) {
-        this.#add(event);
-        yield event;
-      }
-    } catch (error) {
-      this.failure = error;
-    }
-  }
-
-  #add(event: TribEvent): void {
+  add(event: TribEvent): void {
     switch (event.type) {
       case 'keys-moved':
         this.sentBySlot.set(event.slot, (this.sentBySlot.get(event.slot) ?? 0) + event.keys);

@@ -32,7 +32,7 @@ export async function* withContext<Options extends OperationOptions>(
   refuseWrongLoad(options);
   const left = new AbortController();
   const channel = new Channel<TribEvent>();
-  const context = openContext(options, channel.emit, left.signal);
+  const context = openContext(options, channel, left.signal);
   const { job, pool } = context;
   const events = withEmitted(operation(context), channel);
   let topology: Topology | undefined;
@@ -75,6 +75,7 @@ async function* withEmitted(
       yield next.value;
     }
   } finally {
+    channel.close();
     await events.return();
   }
 }
@@ -102,7 +103,7 @@ function refuseWrongLoad({ maxLoadPercent: percent = 100 }: OperationOptions): v
 
 function openContext<Options extends OperationOptions>(
   options: Options,
-  emit: Context['emit'],
+  { emit, handled }: Channel<TribEvent>,
   left: AbortSignal,
 ): Context & Options {
   const {
@@ -137,6 +138,7 @@ function openContext<Options extends OperationOptions>(
     signal,
     joinTimeoutMs,
     emit,
+    handled,
     elapsedMs,
   };
 }

@@ -171,20 +171,16 @@ class Repair {
     const context = first
       ? this.#context
       : { ...this.#context, approve: undefined, savePlan: undefined, allowDataLoss: undefined };
-    const events = runPlan(plan, topology, context);
     let began = false;
+    const emit = (event: TribEvent): void => {
+      if (event.type === 'step-started' && !began) context.emit(fixingEvent(topology, plan));
+      began ||= event.type === 'step-started';
+      if (event.type === 'slot-moved') this.#slots++;
+      if (event.type === 'keys-moved') this.#keys += event.keys;
+      context.emit(event);
+    };
     try {
-      for (;;) {
-        const { value, done } = await events.next();
-        if (done === true) return value;
-        if (value.type === 'step-started' && !began) {
-          began = true;
-          yield fixingEvent(topology, plan);
-        }
-        if (value.type === 'slot-moved') this.#slots++;
-        if (value.type === 'keys-moved') this.#keys += value.keys;
-        yield value;
-      }
+      return yield* runPlan(plan, topology, { ...context, emit });
     } catch (error) {
       if (!(error instanceof KeysDiffer)) throw error;
       for (const { slot, database, keys, nodes } of error.found) {

@@ -20,17 +20,13 @@ export function setTimeoutOfNodes(options: SetTimeoutOptions): AsyncGenerator<Tr
     yield { type: 'surveyed', topology };
     const plan = planSetTimeout(topology, options.timeoutMs);
     const unsaved: string[] = [];
-    const running = runPlan(plan, topology, context);
-    for (;;) {
-      const { value, done } = await running.next();
-      if (done === true) {
-        if (unsaved.length > 0) yield noteOf(unsaved);
-        yield value;
-        return;
-      }
-      if (value.type === 'replied' && value.reply === notSaved) unsaved.push(formatAddress(value.node));
-      yield value;
-    }
+    const emit = (event: TribEvent): void => {
+      if (event.type === 'replied' && event.reply === notSaved) unsaved.push(formatAddress(event.node));
+      context.emit(event);
+    };
+    const finished = yield* runPlan(plan, topology, { ...context, emit });
+    if (unsaved.length > 0) yield noteOf(unsaved);
+    yield finished;
   });
 }
 

@@ -1,8 +1,9 @@
 /** Copies a cluster or server to another cluster while applications write to it, and releases it after a cutover. */
 
 import { findProblems } from '../../cluster/health.ts';
-import { slotHolders } from '../../cluster/topology.ts';
-import { type Finished, finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
+import { slotHolders, type Topology } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import { finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { expectSystemError } from '../../core/expected-errors.ts';
@@ -11,7 +12,7 @@ import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
-import { defaultMoveOptions, plainPlan, refTo } from '../../plan/plan.ts';
+import { defaultMoveOptions, type Plan, plainPlan, refTo } from '../../plan/plan.ts';
 import { releaseCutovers } from '../../sync/checkpoint.ts';
 import { type SourceAddress, withEnds } from '../../sync/ends.ts';
 import { Scope } from '../../transfer/live/scope.ts';
@@ -36,25 +37,26 @@ export function sync(options: SyncOptions): AsyncGenerator<TribEvent, void> {
     const step = await withEnds(request, context, (ends) => planSync(options, masters, ends, context));
     const moving = { ...defaultMoveOptions, replace: true, keysPerSecond: options.keysPerSecond };
     const plan = plainPlan('sync', topology.seed, [step], moving);
-    // The checkpoint takes the place of a saved plan.
-    yield* withResultLast(runPlan(plan, topology, { ...context, savePlan: undefined }));
+    yield* runWithResultLast(plan, topology, context);
   });
 }
 
 /** The account can still find a loss, so the success is reported after it. */
-async function* withResultLast(
-  running: AsyncGenerator<TribEvent, Finished>,
+async function* runWithResultLast(
+  plan: Plan,
+  topology: Topology,
+  context: Context,
 ): AsyncGenerator<TribEvent, void> {
-  const events = (async function* () {
-    yield yield* running;
-  })();
   let result: (TribEvent & { type: 'synced' }) | undefined;
+  const emit = (event: TribEvent): void => {
+    if (event.type === 'synced') result = event;
+    else context.emit(event);
+  };
   try {
-    for await (const event of events) {
-      if (event.type === 'finished' && result !== undefined) yield result;
-      if (event.type === 'synced') result = event;
-      else yield event;
-    }
+    // The checkpoint takes the place of a saved plan.
+    const finished = yield* runPlan(plan, topology, { ...context, emit, savePlan: undefined });
+    if (result !== undefined) yield result;
+    yield finished;
   } catch (error) {
     const message =
       'The source refuses writes. To release it, run the command with --release instead of --cutover.';

@@ -29,6 +29,7 @@ export function stepContext(pool: ClientPool, given: Partial<StepContext> = {}):
     pool,
     clock: pool.clock,
     emit: () => {},
+    handled: async () => {},
     signal: new AbortController().signal,
     random,
     jobId,
