@@ -192,10 +192,10 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
       ];
     case 'down': {
       const saves = fileRemedies(topology, node);
-      // Nothing shows any more whether the replica that has replaced it had all its writes.
+      // Nothing shows any more whether a replica has replaced it, and with all its writes.
       const caveat =
         node.role === 'master' && saves.length === 0
-          ? ', after you have copied its files: it overwrites any writes that its replica has missed'
+          ? ', after you have copied its files: they may have writes that no other node has'
           : '';
       const start: Remedy[] = [...saves, { action: 'start', text: `Start ${name} again${caveat}`, nodes }];
       return isRemovable(topology, node)
