@@ -1,23 +1,21 @@
 /** Tells how two values differ for an application, regardless of their encodings and of the servers that wrote them. */
-import { ByteReader } from '../../core/bytes.ts';
 import { withoutCachedCount } from './hyperloglog.ts';
 import { unlessMalformed } from './malformed.ts';
-import { decodeObject, type RawObject } from './raw-object.ts';
+import { STRING } from './objects.ts';
+import { bytesOf, decodeObject, type RawObject } from './raw-object.ts';
 import { isSameValue } from './same-value.ts';
 import { lagOf } from './stream-counter.ts';
-import { readBytes } from './strings.ts';
 import type { RdbStream, RdbValue } from './values.ts';
 
 export type ValueDifference = 'type' | 'value' | 'field-ttl' | 'groups';
 
 /** The type of a stream before Redis 7.0, which has no counters and therefore no lag. */
 const UNCOUNTED_STREAM = 15;
-const STRING = 0;
 
 /** True for two strings that differ at most in the count that a HyperLogLog caches. */
 export function isSameHyperLogLog(a: RawObject, b: RawObject): boolean {
   if (a.type !== STRING || b.type !== STRING) return false;
-  const registersOf = ({ body }: RawObject): Buffer => withoutCachedCount(readBytes(new ByteReader(body)));
+  const registersOf = (object: RawObject): Buffer => withoutCachedCount(bytesOf(object));
   return unlessMalformed(false, () => registersOf(a).equals(registersOf(b)));
 }
 

@@ -8,49 +8,21 @@ import { readString } from './strings.ts';
 /** Maximum size of a Map or Set in V8. */
 export const MAX_MAP_SIZE = 2 ** 24;
 
-/** A set of any size, spread over several Sets. */
-class DistinctTexts {
-  readonly #setSize: number;
-  readonly #sets: Set<string>[] = [];
-
-  constructor(setSize: number) {
-    this.#setSize = setSize;
-  }
-
-  /** Throws a BytesError for a duplicate. */
-  add(text: string): void {
-    for (const set of this.#sets) if (set.has(text)) throw new BytesError('duplicate element');
-    const last = this.#sets.at(-1);
-    if (last !== undefined && last.size < this.#setSize) last.add(text);
-    else this.#sets.push(new Set([text]));
-  }
-}
-
-/** Reads `count` strings. Throws BytesError. */
-export function readDistinctTexts(reader: ByteReader, count: number, setSize: number): string[] {
-  const distinct = new DistinctTexts(setSize);
-  const texts: string[] = [];
-  for (let left = count; left > 0; left--) {
-    const text = readString(reader);
-    distinct.add(text);
-    texts.push(text);
-  }
-  return texts;
-}
-
-/** Reads `count` strings, each followed by a value. Throws BytesError. */
-export function readDistinctPairs<V>(
+/** Reads `count` items that each begin with a string; `itemOf` reads the rest. Throws BytesError. */
+export function readDistinct<Item>(
   reader: ByteReader,
   count: number,
   setSize: number,
-  readValue: (reader: ByteReader) => V,
-): (readonly [string, V])[] {
-  const distinct = new DistinctTexts(setSize);
-  const pairs: (readonly [string, V])[] = [];
-  for (let left = count; left > 0; left--) {
+  itemOf: (text: string) => Item,
+): Item[] {
+  const seen: Set<string>[] = [];
+  const items: Item[] = [];
+  while (items.length < count) {
     const text = readString(reader);
-    distinct.add(text);
-    pairs.push([text, readValue(reader)]);
+    for (const set of seen) if (set.has(text)) throw new BytesError('duplicate element');
+    if (items.length % setSize === 0) seen.push(new Set());
+    seen.at(-1)?.add(text);
+    items.push(itemOf(text));
   }
-  return pairs;
+  return items;
 }

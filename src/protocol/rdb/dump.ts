@@ -5,7 +5,7 @@
  */
 import { ByteReader, BytesError, type ByteWriter } from '../../core/bytes.ts';
 import { Crc64 } from './crc64.ts';
-import { type RdbSource, readObject, typeOf, writeObject } from './objects.ts';
+import { isExpiringHash, MODULE_VALUE, type RdbSource, readObject, typeOf, writeObject } from './objects.ts';
 import type { RdbValue } from './values.ts';
 import {
   byteOfType,
@@ -27,26 +27,21 @@ export function writeDump(
   format: ExpiringHashFormat = 'valkey',
 ): void {
   const start = writer.length;
-  writer.u8(byteOfType(typeOf(value, format)));
+  const type = typeOf(value, format);
+  writer.u8(byteOfType(type));
   writeObject(writer, value, compress, format);
-  writeDumpFooter(writer, start, payloadVersion(value, format));
+  writeDumpFooter(writer, start, payloadVersion(type, format));
 }
 
-/** Servers refuse payloads of later versions than their own. */
-function payloadVersion(value: RdbSource, format: ExpiringHashFormat): number {
-  if (isVectorSet(value)) return versionOfFormat.redis;
-  return hasExpiries(value) ? versionOfFormat[format] : RDB_VERSION_WRITTEN;
-}
-
-function isVectorSet(value: RdbSource): boolean {
-  return typeof value === 'object' && 'type' in value && value.type === 'vectorset';
+/** Servers refuse payloads of later versions than their own. The only module values are vector sets. */
+function payloadVersion(type: number, format: ExpiringHashFormat): number {
+  if (type === MODULE_VALUE) return versionOfFormat.redis;
+  return isExpiringHash(type) ? versionOfFormat[format] : RDB_VERSION_WRITTEN;
 }
 
 /** True if the format of the payload depends on the server that reads it. */
 export function hasExpiries(value: RdbSource): boolean {
-  return (
-    typeof value === 'object' && 'type' in value && value.type === 'hash' && value.expiries !== undefined
-  );
+  return isExpiringHash(typeOf(value));
 }
 
 /** Appends the version, and the checksum of everything since `start`. */

@@ -2,8 +2,9 @@
  * Reads and writes hashes with field expiry: types 24 and 25 of Redis 7.4 and 8, 22 and 23 of the release candidates of
  * 7.4, and Valkey 9's own type 22. Source: Redis and Valkey rdb.c rdbSaveObject, rdbLoadObject.
  */
-import { type ByteReader, BytesError, type ByteWriter } from '../../core/bytes.ts';
-import { EmptyCollectionError } from './empty.ts';
+
+import type { ByteReader, ByteWriter } from '../../core/bytes.ts';
+import { hashOf } from './hashes.ts';
 import { readLength, writeLength } from './lengths.ts';
 import { ListpackReader } from './listpack.ts';
 import { readBytes, readString, writeString } from './strings.ts';
@@ -25,10 +26,8 @@ class FieldCollector {
   }
 
   finish(packed: boolean): RdbHash {
-    const [entries, expiries, size] = [this.#entries, this.#expiries, this.#count];
-    if (entries.size !== size) throw new BytesError('a hash with a duplicate field');
-    if (size === 0) throw new EmptyCollectionError('an empty hash');
-    return { type: 'hash', size, entries, packed, ...(expiries.size > 0 && { expiries }) };
+    const hash = hashOf(this.#entries, this.#count, packed);
+    return this.#expiries.size === 0 ? hash : { ...hash, expiries: this.#expiries };
   }
 }
 

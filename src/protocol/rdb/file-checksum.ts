@@ -5,11 +5,9 @@
 import { Crc64 } from './crc64.ts';
 import { RdbError } from './errors.ts';
 import { opcodes } from './opcodes.ts';
-import { MAGIC_BYTES, versionInMagic } from './version.ts';
+import { FIRST_VERSION_WITH_CHECKSUM, MAGIC_BYTES, versionInMagic } from './version.ts';
 
 const CHECKSUM_BYTES = 8;
-/** Files of older versions end with the EOF opcode. */
-const FIRST_VERSION_WITH_CHECKSUM = 5;
 
 /** A diskless transfer ends with so many hexadecimal digits (rdb.c rdbSaveRioWithEOFMark). */
 const MARK_BYTES = 40;

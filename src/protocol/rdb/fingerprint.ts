@@ -2,13 +2,13 @@
  * Reduces a value to 32 bits that do not depend on its encoding, on the server that wrote it, or on reads. They reveal
  * accidental changes only. Pure.
  */
-import { ByteReader, BytesError } from '../../core/bytes.ts';
+import { BytesError } from '../../core/bytes.ts';
 import { isSeries } from '../modules/time-series.ts';
 import { contentOf } from '../modules/values.ts';
+import { idText } from '../text/stream-id.ts';
 import { withoutCachedCount } from './hyperloglog.ts';
-import { decoderOf, MODULE_VALUE, rdbTypes } from './objects.ts';
-import { decodeObject, type RawObject } from './raw-object.ts';
-import { readBytes } from './strings.ts';
+import { MODULE_VALUE, rdbTypes, STRING } from './objects.ts';
+import { bytesOf, decodeObject, isDecoded, type RawObject } from './raw-object.ts';
 import type { RdbCollection, RdbHash, RdbStream } from './values.ts';
 
 export interface Fingerprint {
@@ -30,7 +30,6 @@ export interface QueueLevel {
   readonly level: string;
 }
 
-const STRING = 0;
 const never = Number.POSITIVE_INFINITY;
 
 export function isStream({ type }: RawObject): boolean {
@@ -42,12 +41,11 @@ export function fingerprintOf(object: RawObject): Fingerprint {
   const { type, body } = object;
   try {
     if (type === STRING) {
-      const bytes = readBytes(new ByteReader(body));
+      const bytes = bytesOf(object);
       const lasting = withoutCachedCount(bytes);
       return plain(hashOfBytes(lasting), lasting === bytes ? never : 0);
     }
-    if (decoderOf(type, new ByteReader(body)) !== undefined)
-      return ofCollection(decodeObject(object) as RdbCollection);
+    if (isDecoded(object)) return ofCollection(decodeObject(object) as RdbCollection);
     if (type === MODULE_VALUE)
       return plain(hashOfBytes(contentOf(object).bytes), isSeries({ object }) ? 0 : never);
   } catch (error) {
@@ -99,22 +97,22 @@ function ofHash({ entries, expiries }: RdbHash): Fingerprint {
 
 /** Leaves out times, counters and idle consumers, which older formats lack or servers do not replicate. */
 function ofStream({ nodes, lastId, groups }: RdbStream): Fingerprint {
-  let hash = hashOfText(`${lastId.ms}-${lastId.seq}`);
+  let hash = hashOfText(idText(lastId));
   for (const { entries } of nodes) {
     for (const { id, names, values, deleted } of entries) {
       if (deleted) continue;
-      for (const text of [`${id.ms}-${id.seq}`, ...names, ...values]) hash = hashOfText(text, hash);
+      for (const text of [idText(id), ...names, ...values]) hash = hashOfText(text, hash);
     }
   }
   let part = 0;
   for (const { name, lastId, pending } of groups) {
-    const group = hashOfText(`${lastId.ms}-${lastId.seq} ${name}`);
+    const group = hashOfText(`${idText(lastId)} ${name}`);
     part = (part + group) | 0;
     for (const { id, consumer } of pending)
-      part = (part + hashOfText(`${id.ms}-${id.seq} ${consumer}`, group)) | 0;
+      part = (part + hashOfText(`${idText(id)} ${consumer}`, group)) | 0;
   }
   const level = groups
-    .map(({ lastId }) => `${lastId.ms}-${lastId.seq}`)
+    .map(({ lastId }) => idText(lastId))
     .sort()
     .join();
   const queue = level === '' ? undefined : ({ type: 'stream', level } as const);

@@ -3,8 +3,7 @@
  * Source: Redis rdb.c rdbLoadObject, rdbSaveObject, lpPairsValidateIntegrityAndDups.
  */
 import { type ByteReader, BytesError, type ByteWriter } from '../../core/bytes.ts';
-import { MAX_MAP_SIZE, readDistinctPairs } from './distinct.ts';
-import { EmptyCollectionError } from './empty.ts';
+import { MAX_MAP_SIZE, readDistinct } from './distinct.ts';
 import { readLength, writeLength } from './lengths.ts';
 import { ListpackReader, ListpackWriter } from './listpack.ts';
 import { readBytes, readString, writeString } from './strings.ts';
@@ -13,9 +12,9 @@ import { readZiplist } from './ziplist.ts';
 import { readZipmap } from './zipmap.ts';
 
 /** Keeps `entries`. `count` is the number of fields read, which is larger if there are duplicates. */
-function hashOf(entries: ReadonlyMap<string, string>, count: number, packed: boolean): RdbHash {
+export function hashOf(entries: ReadonlyMap<string, string>, count: number, packed: boolean): RdbHash {
   if (entries.size !== count) throw new BytesError('a hash with a duplicate field');
-  if (count === 0) throw new EmptyCollectionError('an empty hash');
+  if (count === 0) throw new BytesError('an empty hash');
   return { type: 'hash', size: count, entries, packed };
 }
 
@@ -31,7 +30,7 @@ function hashOfPairs(texts: readonly string[], packed: boolean): RdbHash {
 export function readPlainHash(reader: ByteReader, mapSize = MAX_MAP_SIZE): RdbHash {
   const count = readLength(reader);
   if (count > mapSize) {
-    const entries = readDistinctPairs(reader, count, mapSize, readString);
+    const entries = readDistinct(reader, count, mapSize, (field) => [field, readString(reader)] as const);
     return { type: 'hash', size: count, entries, packed: false };
   }
   const entries = new Map<string, string>();

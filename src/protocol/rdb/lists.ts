@@ -4,7 +4,6 @@
  * Source: Redis rdb.c rdbLoadObject, rdbSaveObject; quicklist.c _quicklistNodeAllowInsert.
  */
 import { type ByteReader, BytesError, ByteWriter } from '../../core/bytes.ts';
-import { EmptyCollectionError } from './empty.ts';
 import { readLength, writeLength } from './lengths.ts';
 import { ListpackReader, ListpackWriter } from './listpack.ts';
 import { readBytes, readString, writeString } from './strings.ts';
@@ -21,7 +20,7 @@ const NODE_BYTES = 8192;
 const ENTRY_OVERHEAD_BYTES = 8;
 
 function listOf(elements: readonly string[]): RdbList {
-  if (elements.length === 0) throw new EmptyCollectionError('an empty list');
+  if (elements.length === 0) throw new BytesError('an empty list');
   return { type: 'list', size: elements.length, elements };
 }
 

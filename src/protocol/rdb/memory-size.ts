@@ -6,10 +6,10 @@
 import { ByteReader } from '../../core/bytes.ts';
 import type { InfoFields } from '../text/info.ts';
 import { isBundledNode, versionOf } from '../text/server-replies.ts';
-import { readLength, readLengthOrEncoding } from './lengths.ts';
+import { readLength } from './lengths.ts';
 import type { RawObject } from './raw-object.ts';
 import type { RdbKey } from './scanner.ts';
-import { readBytes } from './strings.ts';
+import { readBytes, skipString } from './strings.ts';
 
 /** Bytes for each key, for its expiry time, and for each element of a hash table. */
 interface Overhead {
@@ -94,18 +94,6 @@ function valueBytes({ type, body }: RawObject, { element, unpacks }: Overhead): 
     default:
       return body.length * expansion;
   }
-}
-
-const LZF = -4;
-
-/** Returns the length of the string without compression. */
-function skipString(reader: ByteReader): number {
-  const length = readLengthOrEncoding(reader);
-  // The encodings -1, -2 and -3 are integers of 1, 2 and 4 bytes.
-  const stored = length === LZF ? readLength(reader) : length < 0 ? 1 << (-1 - length) : length;
-  const plain = length === LZF ? readLength(reader) : stored;
-  reader.take(stored);
-  return plain;
 }
 
 /** Size of a string with its header, rounded up to a size class of jemalloc: there are four for each power of two. */

@@ -52,10 +52,10 @@ export interface RdbTypeRow {
   readonly decode?: (reader: ByteReader) => RdbValue;
 }
 
-const STRING = 0;
-const PLAIN_SET = 2;
-const PLAIN_HASH = 4;
-const BINARY_SORTED_SET = 5;
+export const STRING = 0;
+export const PLAIN_SET = 2;
+export const PLAIN_HASH = 4;
+export const BINARY_SORTED_SET = 5;
 export const MODULE_VALUE = 7;
 const INTSET = 11;
 const LISTPACK_HASH = 16;
@@ -63,12 +63,15 @@ const LISTPACK_SORTED_SET = 17;
 const QUICKLIST = 18;
 const STREAM = 19;
 export const ARRAY = 28;
-const EXPIRING_HASH: Readonly<Record<ExpiringHashFormat, number>> = { redis: 24, valkey: VALKEY_TYPES + 22 };
+export const EXPIRING_HASH = { redis: 24, valkey: VALKEY_TYPES + 22 } as const;
 
 /** Redis has four such types: two of release candidates, the final one, and its listpack. */
 export function isExpiringHash(type: number): boolean {
   return (type >= 22 && type <= 25) || type === EXPIRING_HASH.valkey;
 }
+
+const expiringHash = 'hash with field expiry';
+const expiringListpackHash = `${expiringHash} (listpack)`;
 
 /** Indexed by type number. */
 export const rdbTypes: ReadonlyMap<number, RdbTypeRow> = new Map<number, RdbTypeRow>([
@@ -93,29 +96,14 @@ export const rdbTypes: ReadonlyMap<number, RdbTypeRow> = new Map<number, RdbType
   [STREAM, { name: 'stream', decode: (reader) => readStream(reader, 2) }],
   [20, { name: 'set (listpack)', decode: readListpackSet }],
   [21, { name: 'stream', decode: (reader) => readStream(reader, 3) }],
-  [22, { name: 'hash with field expiry', decode: (reader) => readExpiringHash(reader, false) }],
-  [
-    23,
-    {
-      name: 'hash with field expiry (listpack)',
-      decode: (reader) => readExpiringListpackHash(reader, false),
-    },
-  ],
-  [
-    EXPIRING_HASH.redis,
-    { name: 'hash with field expiry', decode: (reader) => readExpiringHash(reader, true) },
-  ],
-  [
-    25,
-    {
-      name: 'hash with field expiry (listpack)',
-      decode: (reader) => readExpiringListpackHash(reader, true),
-    },
-  ],
+  [22, { name: expiringHash, decode: (reader) => readExpiringHash(reader, false) }],
+  [23, { name: expiringListpackHash, decode: (reader) => readExpiringListpackHash(reader, false) }],
+  [EXPIRING_HASH.redis, { name: expiringHash, decode: (reader) => readExpiringHash(reader, true) }],
+  [25, { name: expiringListpackHash, decode: (reader) => readExpiringListpackHash(reader, true) }],
   [26, { name: 'stream', decode: (reader) => readStream(reader, 4) }],
   [27, { name: 'stream', decode: (reader) => readStream(reader, 5) }],
   [ARRAY, { name: 'Redis 8.8 array' }],
-  [EXPIRING_HASH.valkey, { name: 'hash with field expiry', decode: readValkeyHash }],
+  [EXPIRING_HASH.valkey, { name: expiringHash, decode: readValkeyHash }],
 ]);
 
 /**

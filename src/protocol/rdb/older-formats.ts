@@ -6,7 +6,15 @@ import { BytesError, ByteWriter } from '../../core/bytes.ts';
 import { writeExpiringHash, writeValkeyHash } from './expiring-hashes.ts';
 import { writePlainHash } from './hashes.ts';
 import { writeLength } from './lengths.ts';
-import { ARRAY } from './objects.ts';
+import {
+  ARRAY,
+  BINARY_SORTED_SET,
+  EXPIRING_HASH,
+  isExpiringHash,
+  PLAIN_HASH,
+  PLAIN_SET,
+  STRING,
+} from './objects.ts';
 import { decodeObject, type RawObject } from './raw-object.ts';
 import { writePlainSet } from './sets.ts';
 import { payloadVersionOf } from './skip.ts';
@@ -14,23 +22,11 @@ import { writeBinarySortedSet, writeDecimalSortedSet } from './sorted-sets.ts';
 import { writeStream } from './stream-writer.ts';
 import { writeString } from './strings.ts';
 import type { RdbHash, RdbStream, RdbValue } from './values.ts';
-import { byteOfType, isOpcode, readsRdbVersion, VALKEY_RDB_VERSION, VALKEY_TYPES } from './version.ts';
+import { byteOfType, isOpcode, readsRdbVersion, VALKEY_RDB_VERSION } from './version.ts';
 
-/** RDB types that this file writes. */
-const types = {
-  string: 0,
-  list: 1,
-  set: 2,
-  decimalSortedSet: 3,
-  hash: 4,
-  sortedSet: 5,
-  streamOfRedis5: 15,
-  streamOfRedis70: 19,
-  streamOfRedis72: 21,
-  streamOfRedis86: 26,
-  expiringHash: 24,
-  valkeyHash: VALKEY_TYPES + 22,
-} as const;
+/** Types that only older servers write. */
+const PLAIN_LIST = 1;
+const DECIMAL_SORTED_SET = 3;
 
 /** The first RDB versions with each feature. */
 const FIRST_WITH_BINARY_SCORES = 8;
@@ -48,8 +44,6 @@ export class UnsupportedType extends BytesError {
   }
 }
 
-const EXPIRING_HASHES: readonly number[] = [22, 23, 24, 25, types.valkeyHash];
-
 /**
  * Returns the value in a format of `version`, or undefined if all fields of a hash have expired at `nowMs` (Unix ms).
  * Throws UnsupportedType, or another BytesError for a malformed value.
@@ -64,7 +58,7 @@ export function objectFor(version: number, object: RawObject, nowMs: number): Ra
     );
   }
   // A server may reject a hash with expired fields, so these are always decoded and filtered.
-  if (!EXPIRING_HASHES.includes(object.type) && readsType(version, object.type)) return object;
+  if (!isExpiringHash(object.type) && readsType(version, object.type)) return object;
   if (object.type === ARRAY) throw new UnsupportedType('arrays', 'Redis 8.8 or newer');
   const value = withoutExpired(decodeObject(object), nowMs);
   return value === undefined ? undefined : encodeFor(version, value, nowMs);
@@ -96,25 +90,25 @@ function withoutExpired(value: RdbValue, nowMs: number): RdbValue | undefined {
 function writeFor(version: number, value: RdbValue, writer: ByteWriter, nowMs: number): number {
   if (typeof value === 'string') {
     writeString(writer, value, false);
-    return types.string;
+    return STRING;
   }
   switch (value.type) {
     case 'list':
       writeLength(writer, value.size);
       for (const element of value.elements) writeString(writer, element, false);
-      return types.list;
+      return PLAIN_LIST;
     case 'set':
       writePlainSet(writer, value, false);
-      return types.set;
+      return PLAIN_SET;
     case 'hash':
       return writeHash(version, value, writer);
     case 'zset':
       if (version < FIRST_WITH_BINARY_SCORES) {
         writeDecimalSortedSet(writer, value);
-        return types.decimalSortedSet;
+        return DECIMAL_SORTED_SET;
       }
       writeBinarySortedSet(writer, value, false);
-      return types.sortedSet;
+      return BINARY_SORTED_SET;
     case 'stream':
       return writeOlderStream(version, value, writer, nowMs);
     case 'vectorset':
@@ -122,21 +116,21 @@ function writeFor(version: number, value: RdbValue, writer: ByteWriter, nowMs: n
   }
 }
 
-/** Type and generation, the newest first. */
+/** The types of Redis 8.6, 7.2, 7.0 and 5.0. */
 const streamFormats = [
-  [types.streamOfRedis86, 4],
-  [types.streamOfRedis72, 3],
-  [types.streamOfRedis70, 2],
-  [types.streamOfRedis5, 1],
+  { type: 26, generation: 4 },
+  { type: 21, generation: 3 },
+  { type: 19, generation: 2 },
+  { type: 15, generation: 1 },
 ] as const;
 
 function writeOlderStream(version: number, stream: RdbStream, writer: ByteWriter, nowMs: number): number {
-  const format = streamFormats.find(([type]) => readsType(version, type));
+  const format = streamFormats.find(({ type }) => readsType(version, type));
   if (format === undefined) throw new UnsupportedType('streams', 'Redis 5.0 or newer');
-  const [type, generation] = format;
+  const { type, generation } = format;
   if (stream.groups.some(({ released }) => released !== undefined))
     throw new UnsupportedType('streams with entries that XNACK released', 'Redis 8.8 or newer');
-  if (type !== types.streamOfRedis86 && remembersMessages(stream, nowMs))
+  if (generation < 4 && remembersMessages(stream, nowMs))
     throw new UnsupportedType('streams with idempotent producers (XADD IDMP)', 'Redis 8.6 or newer');
   writeStream(writer, stream, false, generation);
   return type;
@@ -151,14 +145,14 @@ function remembersMessages({ idempotency }: RdbStream, nowMs: number): boolean {
 function writeHash(version: number, hash: RdbHash, writer: ByteWriter): number {
   if (hash.expiries === undefined) {
     writePlainHash(writer, hash, false);
-    return types.hash;
+    return PLAIN_HASH;
   }
   if (version < FIRST_WITH_FIELD_EXPIRY)
     throw new UnsupportedType('hashes whose fields have times to live', 'Redis 7.4 or newer, or Valkey 9');
   if (version >= VALKEY_RDB_VERSION) {
     writeValkeyHash(writer, hash, false);
-    return types.valkeyHash;
+    return EXPIRING_HASH.valkey;
   }
   writeExpiringHash(writer, hash, false);
-  return types.expiringHash;
+  return EXPIRING_HASH.redis;
 }

@@ -2,10 +2,12 @@
  * Converts values between RDB files and DUMP payloads without decoding them, and compares them.
  * Source: Redis cluster.c createDumpPayload.
  */
+
 import { ByteReader } from '../../core/bytes.ts';
 import { Crc64 } from './crc64.ts';
+import { DUMP_FOOTER_BYTES } from './dump.ts';
 import { unlessMalformed } from './malformed.ts';
-import { decoderOf, rdbTypes, readObject } from './objects.ts';
+import { decoderOf, PLAIN_HASH, PLAIN_SET, rdbTypes, readObject, STRING } from './objects.ts';
 import { isSameValue } from './same-value.ts';
 import { payloadVersionOf, skipObject } from './skip.ts';
 import { readBytes, readString } from './strings.ts';
@@ -20,10 +22,6 @@ export interface RawObject {
   readonly version?: number;
 }
 
-const VERSION_BYTES = 2;
-const CHECKSUM_BYTES = 8;
-const FOOTER_BYTES = VERSION_BYTES + CHECKSUM_BYTES;
-
 /** Builds the payload for RESTORE. */
 export function payloadOf(object: RawObject): Buffer {
   const payload = Buffer.allocUnsafe(payloadBytes(object));
@@ -32,7 +30,7 @@ export function payloadOf(object: RawObject): Buffer {
 }
 
 export function payloadBytes({ body }: RawObject): number {
-  return 1 + body.length + FOOTER_BYTES;
+  return 1 + body.length + DUMP_FOOTER_BYTES;
 }
 
 /** Returns the offset after the payload. */
@@ -47,16 +45,12 @@ export function writePayload({ type, body, version }: RawObject, into: Buffer, s
 
 /** Splits a DUMP payload, without checking its checksum. Returns undefined if it is too short. */
 export function objectOfPayload(payload: Buffer): RawObject | undefined {
-  if (payload.length < 1 + FOOTER_BYTES) return undefined;
-  const version = payload.readUInt16LE(payload.length - FOOTER_BYTES);
+  if (payload.length < 1 + DUMP_FOOTER_BYTES) return undefined;
+  const version = payload.readUInt16LE(payload.length - DUMP_FOOTER_BYTES);
   const type = typeOfByte(payload[0] as number, familyOfVersion(version));
-  const body = payload.subarray(1, -FOOTER_BYTES);
+  const body = payload.subarray(1, -DUMP_FOOTER_BYTES);
   return rdbTypes.has(type) ? { type, body } : { type, body, version };
 }
-
-const STRING = 0;
-const SET = 2;
-const HASH = 4;
 
 /** Throws BytesError if the value is malformed or of an unsupported type. */
 export function decodeObject({ type, body }: RawObject): RdbValue {
@@ -77,11 +71,12 @@ export function isSameObject(a: RawObject, b: RawObject, nowMs = 0): boolean {
   });
 }
 
-function bytesOf({ body }: RawObject): Buffer {
+/** The content of a string. Throws BytesError. */
+export function bytesOf({ body }: RawObject): Buffer {
   return readBytes(new ByteReader(body));
 }
 
-function isDecoded({ type, body }: RawObject): boolean {
+export function isDecoded({ type, body }: RawObject): boolean {
   return decoderOf(type, new ByteReader(body)) !== undefined;
 }
 
@@ -98,7 +93,7 @@ function canonical({ type, body }: RawObject): string {
     between = reader.offset;
   });
   parts.push(body.latin1Slice(between));
-  const stringsEach = type === SET ? 1 : type === HASH ? 2 : 0;
+  const stringsEach = type === PLAIN_SET ? 1 : type === PLAIN_HASH ? 2 : 0;
   return stringsEach === 0 ? parts.join('') : sortedItems(parts, stringsEach);
 }
 

@@ -7,7 +7,7 @@ import { printableKey, RdbError } from './errors.ts';
 import { decoderOf, nameOfValue, rdbTypes } from './objects.ts';
 import type { RdbValue } from './values.ts';
 import { byteOfType } from './version.ts';
-import { type KeyFacts, RdbWalk } from './walk.ts';
+import { type KeyFacts, type RdbVisitor, RdbWalk } from './walk.ts';
 
 export { printableKey, RdbChecksumError, RdbError } from './errors.ts';
 export { readPreReleaseFunction } from './walk.ts';
@@ -18,13 +18,9 @@ export interface RdbEntry extends KeyFacts {
 }
 
 /** Receives the contents of a file in order. An exception from a handler stops the reader. */
-export interface RdbHandler {
-  aux(name: string, value: string): void;
-  /** The number of keys that follow for this database, according to the file. Do not allocate memory based on it. */
-  keyCount?(db: number, keys: number): void;
+export interface RdbHandler extends Pick<RdbVisitor, 'aux' | 'functionLibrary'> {
+  keyCount?: RdbVisitor['keyCount'];
   entry(entry: RdbEntry): void;
-  /** The code of a function library, as for FUNCTION LOAD. */
-  functionLibrary(code: string): void;
 }
 
 export interface RdbReaderOptions {
@@ -34,58 +30,30 @@ export interface RdbReaderOptions {
   readonly databases: number;
 }
 
-export class RdbReader {
-  readonly #handler: RdbHandler;
-  readonly #databases: number;
-  readonly #walk: RdbWalk;
-
+/** Keeps no reference to the chunks that it is fed. */
+export class RdbReader extends RdbWalk {
   constructor(handler: RdbHandler, { checksum, databases }: RdbReaderOptions) {
-    this.#handler = handler;
-    this.#databases = databases;
-    this.#walk = new RdbWalk(
-      {
-        aux: (name, value) => handler.aux(name, value),
-        functionLibrary: (code) => handler.functionLibrary(code),
-        database: (db) => this.#checkDatabase(db),
-        keyCount: (db, keys) => handler.keyCount?.(db, keys),
-        value: (key, type, reader, facts) => this.#readValue(key, type, reader, facts),
+    const visitor: RdbVisitor = {
+      aux: (name, value) => handler.aux(name, value),
+      functionLibrary: (code) => handler.functionLibrary(code),
+      database: (db) => {
+        if (db >= databases)
+          throw new RdbError(`the RDB has keys in database ${db}, this node has ${databases}`);
       },
-      { name: 'the RDB', checksum },
+      keyCount: (db, keys) => handler.keyCount?.(db, keys),
+      value: (key, type, reader, facts) => handler.entry(readEntry(key, type, reader, facts)),
+    };
+    super(visitor, { name: 'the RDB', checksum });
+  }
+}
+
+function readEntry(key: string, type: number, reader: ByteReader, facts: KeyFacts): RdbEntry {
+  if (!rdbTypes.has(type)) throw new BytesError(`unknown type or opcode ${byteOfType(type)}`);
+  const decode = decoderOf(type, reader);
+  if (decode === undefined)
+    throw new RdbError(
+      `key "${printableKey(key)}" is a ${nameOfValue(type, reader)}, a type that is not supported`,
     );
-  }
-
-  /** True after the whole file is read and its checksum verified. */
-  get done(): boolean {
-    return this.#walk.done;
-  }
-
-  /**
-   * Reads a chunk and returns how many of its bytes belong to the file: fewer than given if the file ends in it. Keeps
-   * no reference to `chunk`. After an RdbError, the reader cannot be used any more.
-   */
-  feed(chunk: Buffer): number {
-    return this.#walk.feed(chunk);
-  }
-
-  /** Call this after the last chunk. Throws RdbError if the file is incomplete. */
-  end(): void {
-    this.#walk.end();
-  }
-
-  #checkDatabase(db: number): void {
-    if (db >= this.#databases)
-      throw new RdbError(`the RDB has keys in database ${db}, this node has ${this.#databases}`);
-  }
-
-  #readValue(key: string, type: number, reader: ByteReader, facts: KeyFacts): void {
-    if (!rdbTypes.has(type)) throw new BytesError(`unknown type or opcode ${byteOfType(type)}`);
-    const decode = decoderOf(type, reader);
-    if (decode === undefined)
-      throw new RdbError(
-        `key "${printableKey(key)}" is a ${nameOfValue(type, reader)}, a type that is not supported`,
-      );
-    const value = decode(reader);
-    const { db, expireAtMs, idleSeconds, frequency } = facts;
-    this.#handler.entry({ db, key, value, expireAtMs, idleSeconds, frequency });
-  }
+  const { db, expireAtMs, idleSeconds, frequency } = facts;
+  return { db, key, value: decode(reader), expireAtMs, idleSeconds, frequency };
 }

@@ -1,6 +1,6 @@
 /** Compares decoded values, regardless of the encodings from which they were read. */
 import { compareIds, idText } from '../text/stream-id.ts';
-import type { RdbCollection, RdbHash, RdbSortedSet, RdbStream, RdbStreamGroup, RdbValue } from './values.ts';
+import type { RdbCollection, RdbHash, RdbStream, RdbStreamGroup, RdbValue } from './values.ts';
 import type { RdbVectorSet } from './vector-sets.ts';
 
 /** Ignores hash fields that expired before `nowMs` (Unix ms). */
@@ -19,7 +19,8 @@ function partsOf(value: RdbCollection, nowMs: number): string[] {
     case 'hash':
       return fieldsOf(value, nowMs);
     case 'zset':
-      return membersOf(value);
+      // 0 and -0 have the same text, and are equal in Redis.
+      return Array.from(value.entries, ([member, score]) => `${score}:${member}`).sort();
     case 'stream':
       return partsOfStream(value);
     case 'vectorset':
@@ -39,13 +40,6 @@ function fieldsOf({ entries, expiries }: RdbHash, nowMs: number): string[] {
       fields.push(`${field.length}:${field}${expireAtMs ?? ''}:${value}`);
   }
   return fields.sort();
-}
-
-function membersOf({ entries }: RdbSortedSet): string[] {
-  const members: string[] = [];
-  // 0 and -0 have the same text, and are equal in Redis.
-  for (const [member, score] of entries) members.push(`${score}:${member}`);
-  return members.sort();
 }
 
 /** Ignores the graph, which differs between servers. */

@@ -4,8 +4,7 @@
  */
 import { type ByteReader, BytesError, ByteWriter } from '../../core/bytes.ts';
 import { type Int64, parseInt64 } from '../../core/int64.ts';
-import { MAX_MAP_SIZE, readDistinctTexts } from './distinct.ts';
-import { EmptyCollectionError } from './empty.ts';
+import { MAX_MAP_SIZE, readDistinct } from './distinct.ts';
 import { readLength, writeLength } from './lengths.ts';
 import { ListpackReader } from './listpack.ts';
 import { readBytes, readString, writeString } from './strings.ts';
@@ -20,7 +19,7 @@ const INT64_BYTES = 8;
 /** Keeps `members`. `count` is the number of members read, which is larger if there are duplicates. */
 function setOf(members: ReadonlySet<string>, count: number): RdbSet {
   if (members.size !== count) throw new BytesError('a set with a duplicate member');
-  if (count === 0) throw new EmptyCollectionError('an empty set');
+  if (count === 0) throw new BytesError('an empty set');
   return { type: 'set', size: count, members };
 }
 
@@ -28,7 +27,7 @@ function setOf(members: ReadonlySet<string>, count: number): RdbSet {
 export function readPlainSet(reader: ByteReader, mapSize = MAX_MAP_SIZE): RdbSet {
   const count = readLength(reader);
   if (count > mapSize)
-    return { type: 'set', size: count, members: readDistinctTexts(reader, count, mapSize) };
+    return { type: 'set', size: count, members: readDistinct(reader, count, mapSize, (member) => member) };
   const members = new Set<string>();
   for (let left = count; left > 0; left--) members.add(readString(reader));
   return setOf(members, count);
@@ -51,7 +50,7 @@ export function readIntset(reader: ByteReader): RdbSet {
     throw new BytesError(`intset: numbers of ${width} bytes`);
   if (INTSET_HEADER_BYTES + count * width !== bytes.length)
     throw new BytesError(`intset: ${count} numbers of ${width} bytes in ${bytes.length}`);
-  if (count === 0) throw new EmptyCollectionError('an empty set');
+  if (count === 0) throw new BytesError('an empty set');
   const members: string[] = [];
   let before: Int64 | undefined;
   for (let at = INTSET_HEADER_BYTES; at < bytes.length; at += width) {

@@ -2,11 +2,13 @@
  * Finds the end of an encoded value without decoding it, so that its bytes can be passed to RESTORE, or buffered until
  * they are complete. Source: Redis and Valkey rdb.c rdbLoadObject.
  */
+
 import { type ByteReader, BytesError } from '../../core/bytes.ts';
-import { readLength, readLengthOrEncoding } from './lengths.ts';
+import { readLength } from './lengths.ts';
 import { skipModulePart } from './modules.ts';
 import { ARRAY, rdbTypes } from './objects.ts';
 import type { StreamGeneration } from './stream-reader.ts';
+import { skipString } from './strings.ts';
 import { byteOfType, VALKEY_RDB_VERSION, VALKEY_TYPES } from './version.ts';
 
 /** Called for each string. It must move the reader past the string. */
@@ -31,26 +33,6 @@ const STREAM_ID_BYTES = 16;
 const MILLISECONDS_BYTES = 8;
 /** Lengths of decimal scores from 253 on have no text: they are NaN, infinity and -infinity. */
 const FIRST_SPECIAL_SCORE = 253;
-
-/** Bytes after the length byte of a string that is encoded as an integer, indexed by encoding. */
-const INTEGER_BYTES = [1, 2, 4];
-const LZF = 3;
-
-function skipString(reader: ByteReader): void {
-  const length = readLengthOrEncoding(reader);
-  if (length >= 0) {
-    reader.take(length);
-    return;
-  }
-  const encoding = -1 - length;
-  const integerBytes = INTEGER_BYTES[encoding];
-  if (integerBytes !== undefined) reader.take(integerBytes);
-  else if (encoding === LZF) {
-    const compressedBytes = readLength(reader);
-    readLength(reader);
-    reader.take(compressedBytes);
-  } else throw new BytesError(`unknown string encoding ${encoding}`);
-}
 
 const text: Piece = (reader, visit) => visit(reader);
 
@@ -204,7 +186,8 @@ export class ObjectWalk {
  * incomplete.
  */
 export function skipObject(reader: ByteReader, type: number, visit: StringVisitor = skipString): void {
-  const { pieces } = layoutOf(type);
+  const pieces = layouts.get(type)?.pieces;
+  if (pieces === undefined) throw new BytesError(`cannot skip values of type ${byteOfType(type)}`);
   // Fast path: most values are a single string.
   if (pieces === single) visit(reader);
   else new ObjectWalk(pieces).advance(reader, visit);
@@ -214,12 +197,6 @@ export function skipObject(reader: ByteReader, type: number, visit: StringVisito
 export function walkOver(type: number): ObjectWalk | undefined {
   const layout = layouts.get(type);
   return layout === undefined ? undefined : new ObjectWalk(layout.pieces);
-}
-
-function layoutOf(type: number): Layout {
-  const layout = layouts.get(type);
-  if (layout === undefined) throw new BytesError(`cannot skip values of type ${byteOfType(type)}`);
-  return layout;
 }
 
 /** Returns the name of a type that cannot be skipped, for an error message; undefined if it can. */

@@ -5,8 +5,7 @@
  */
 import { type ByteReader, BytesError, type ByteWriter } from '../../core/bytes.ts';
 import { formatScore, parseDouble } from '../text/double.ts';
-import { MAX_MAP_SIZE, readDistinctPairs } from './distinct.ts';
-import { EmptyCollectionError } from './empty.ts';
+import { MAX_MAP_SIZE, readDistinct } from './distinct.ts';
 import { readLength, writeLength } from './lengths.ts';
 import { ListpackReader, ListpackWriter } from './listpack.ts';
 import { readBytes, readString, writeString } from './strings.ts';
@@ -21,7 +20,7 @@ const MINUS_INFINITY = 255;
 /** Keeps `entries`. `count` is the number of members read, which is larger if there are duplicates. */
 function sortedSetOf(entries: ReadonlyMap<string, number>, count: number, packed: boolean): RdbSortedSet {
   if (entries.size !== count) throw new BytesError('a sorted set with a duplicate member');
-  if (count === 0) throw new EmptyCollectionError('an empty sorted set');
+  if (count === 0) throw new BytesError('an empty sorted set');
   return { type: 'zset', size: count, entries, packed };
 }
 
@@ -38,7 +37,7 @@ function readPlain(
 ): RdbSortedSet {
   const count = readLength(reader);
   if (count > mapSize) {
-    const entries = readDistinctPairs(reader, count, mapSize, readScore);
+    const entries = readDistinct(reader, count, mapSize, (member) => [member, readScore(reader)] as const);
     return { type: 'zset', size: count, entries, packed: false };
   }
   const entries = new Map<string, number>();

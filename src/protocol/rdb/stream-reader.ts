@@ -101,15 +101,11 @@ function readIdempotency(reader: ByteReader): RdbIdempotency {
   };
 }
 
-interface FoundNodes {
-  readonly nodes: RdbStreamNode[];
-  /** The first and last entry that are not deleted. */
-  firstFound: StreamId | undefined;
-  lastFound: StreamId | undefined;
-}
-
-function readNodes(reader: ByteReader): FoundNodes {
-  const all: FoundNodes = { nodes: [], firstFound: undefined, lastFound: undefined };
+/** `firstFound`, `lastFound`: the first and last entry that are not deleted. */
+function readNodes(reader: ByteReader) {
+  const nodes: RdbStreamNode[] = [];
+  let firstFound: StreamId | undefined;
+  let lastFound: StreamId | undefined;
   let last: StreamId | undefined;
   for (let left = readLength(reader); left > 0; left--) {
     const key = readBytes(reader);
@@ -125,24 +121,19 @@ function readNodes(reader: ByteReader): FoundNodes {
         throw outOfOrder();
       last = entry.id;
       if (entry.deleted) continue;
-      all.firstFound ??= entry.id;
-      all.lastFound = entry.id;
+      firstFound ??= entry.id;
+      lastFound = entry.id;
     }
-    all.nodes.push(node);
+    nodes.push(node);
   }
-  return all;
+  return { nodes, firstFound, lastFound };
 }
 
 function outOfOrder(): BytesError {
   return new BytesError('a stream with entries out of order');
 }
 
-interface PendingOwner {
-  consumer: string | undefined;
-  readonly id: StreamId;
-  readonly deliveredAtMs: number;
-  readonly deliveryCount: number;
-}
+type PendingOwner = Omit<RdbPendingEntry, 'consumer'> & { consumer: string | undefined };
 
 function readGroup(
   reader: ByteReader,

@@ -2,8 +2,10 @@
  * Reads and writes strings in RDB: plain, as an integer of 8, 16 or 32 bits, or compressed. Keys, values and auxiliary
  * fields all use this format. Source: Redis rdb.c rdbSaveRawString, rdbGenericLoadStringObject.
  */
+
 import { constants } from 'node:buffer';
 import { type ByteReader, BytesError, type ByteWriter } from '../../core/bytes.ts';
+import { parseInt64 } from '../../core/int64.ts';
 import { readLength, readLengthOrEncoding, writeLength } from './lengths.ts';
 import { lzfCanExpandTo, lzfCompress, lzfDecompress } from './lzf.ts';
 
@@ -45,6 +47,17 @@ export function readBytes(reader: ByteReader): Buffer {
   return Buffer.from(readString(reader), 'latin1');
 }
 
+/** Moves past a string without decoding it. Returns its length in bytes, without compression. Throws BytesError. */
+export function skipString(reader: ByteReader): number {
+  const length = readLengthOrEncoding(reader);
+  if (length < LZF) throw new BytesError(`unknown string encoding ${-1 - length}`);
+  // INT8, INT16 and INT32 take 1, 2 and 4 bytes.
+  const storedBytes = length >= 0 ? length : length === LZF ? readLength(reader) : 1 << (INT8 - length);
+  const plainBytes = length === LZF ? readLength(reader) : storedBytes;
+  reader.take(storedBytes);
+  return plainBytes;
+}
+
 function checkedLength(length: number): number {
   if (length < 0) throw new BytesError(`unknown string encoding ${-1 - length}`);
   if (length > MAX_STRING_BYTES) throw new BytesError(`a string of ${length} bytes is too long`);
@@ -62,25 +75,6 @@ function readCompressed(reader: ByteReader): Buffer {
   const bytes = Buffer.allocUnsafe(length);
   lzfDecompress(reader.bytes, start, start + compressedLength, bytes);
   return bytes;
-}
-
-/** Parses a 32-bit integer in its canonical form ("0", "-7", not "07"). Returns undefined for other texts. */
-function shortInteger(text: string): number | undefined {
-  const length = text.length;
-  if (length === 0 || length > 11) return undefined;
-  const negative = text.charCodeAt(0) === 45;
-  let at = negative ? 1 : 0;
-  const first = text.charCodeAt(at);
-  if (first === 48) return length === 1 ? 0 : undefined;
-  let value = 0;
-  if (at === length) return undefined;
-  for (; at < length; at++) {
-    const digit = text.charCodeAt(at) - 48;
-    if (digit < 0 || digit > 9) return undefined;
-    value = value * 10 + digit;
-  }
-  if (negative) value = -value;
-  return value >= -0x8000_0000 && value <= 0x7fff_ffff ? value : undefined;
 }
 
 function writeInteger(writer: ByteWriter, value: number): void {
@@ -123,8 +117,8 @@ function writeCompressed(writer: ByteWriter, value: string | Uint8Array): boolea
 export function writeString(writer: ByteWriter, value: string | Uint8Array, compress: boolean): void {
   const length = value.length;
   if (length <= 11) {
-    const number = shortInteger(typeof value === 'string' ? value : Buffer.from(value).toString('latin1'));
-    if (number !== undefined) {
+    const number = parseInt64(typeof value === 'string' ? value : Buffer.from(value).toString('latin1'));
+    if (typeof number === 'number' && number >= -0x8000_0000 && number <= 0x7fff_ffff) {
       writeInteger(writer, number);
       return;
     }

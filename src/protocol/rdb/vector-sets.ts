@@ -3,7 +3,6 @@
  * Source: Redis 8 modules/vector-sets, vset.c VectorSetRdbSave, hnsw.c hnsw_serialize_node.
  */
 import { type ByteReader, BytesError, type ByteWriter } from '../../core/bytes.ts';
-import { EmptyCollectionError } from './empty.ts';
 import { readLength, readLength64, writeLength, writeLength64 } from './lengths.ts';
 import { moduleId } from './modules.ts';
 import { moduleParts } from './opcodes.ts';
@@ -150,7 +149,7 @@ export function readVectorSet(reader: ByteReader): RdbVectorSet {
   for (let left = size; left > 0; left--)
     nodes.push(readNode(parts, vectorBytes(quantization, dimension), hasAttributes));
   parts.end();
-  if (size === 0) throw new EmptyCollectionError('an empty vector set');
+  if (size === 0) throw new BytesError('an empty vector set');
   return {
     ...{ type: 'vectorset', size, dimension, quantization, density, hasAttributes, nodes },
     ...(projection && { projection }),

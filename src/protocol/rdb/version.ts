@@ -4,6 +4,8 @@
  */
 import { newestRdbVersion, type ServerVersion } from '../text/releases.ts';
 
+/** Files of older versions end with the EOF opcode. */
+export const FIRST_VERSION_WITH_CHECKSUM = 5;
 /** The version of Redis 7.0, which can therefore read our files. */
 export const RDB_VERSION_WRITTEN = 10;
 /** The version of Redis 7.2 and Valkey 8: the last one that both families read. */

@@ -20,6 +20,7 @@ import { readString } from './strings.ts';
 import {
   byteOfType,
   type Family,
+  FIRST_VERSION_WITH_CHECKSUM,
   familyInMagic,
   isKnownVersion,
   MAGIC_BYTES,
@@ -65,8 +66,6 @@ export interface WalkOptions {
   /** Read files of unknown versions, as far as their types and opcodes are known. */
   readonly anyVersion?: boolean;
 }
-
-const FIRST_VERSION_WITH_CHECKSUM = 5;
 
 export class RdbWalk {
   readonly #visitor: RdbVisitor;

@@ -133,36 +133,7 @@ export class RdbWriter {
   }
 
   /** `expireAtMs` is Unix ms, or -1 without an expiry. */
-  entry(key: string, value: RdbSource, expireAtMs: number, usage?: RdbUsage): void {
-    this.#writeEntry(this.#piece, key, value, expireAtMs, usage);
-  }
-
-  /** Returns the bytes that `entry` would write. */
-  encodeEntry(key: string, value: RdbSource, expireAtMs: number, usage?: RdbUsage): Buffer {
-    const writer = new ByteWriter();
-    this.#writeEntry(writer, key, value, expireAtMs, usage);
-    return writer.bytes();
-  }
-
-  /** Writes the result of `encodeEntry`. */
-  encodedEntry(bytes: Buffer): void {
-    this.#piece.raw(bytes);
-  }
-
-  end(): void {
-    this.#piece.u8(opcodes.eof);
-    this.#sum();
-    const { low, high } = this.#crc;
-    this.#piece.u32le(low).u32le(high);
-  }
-
-  #writeEntry(
-    writer: ByteWriter,
-    key: string,
-    value: RdbSource,
-    expireAtMs: number,
-    usage: RdbUsage | undefined,
-  ): void {
+  entry(key: string, value: RdbSource, expireAtMs: number, usage?: RdbUsage, writer = this.#piece): void {
     const { compress } = this.#options;
     if (expireAtMs !== -1) {
       writer.u8(opcodes.expireMs);
@@ -179,5 +150,24 @@ export class RdbWriter {
     writer.u8(byteOfType(typeOf(value, this.#format)));
     writeString(writer, key, compress);
     writeObject(writer, value, compress, this.#format);
+  }
+
+  /** Returns the bytes that `entry` would write. */
+  encodeEntry(key: string, value: RdbSource, expireAtMs: number, usage?: RdbUsage): Buffer {
+    const writer = new ByteWriter();
+    this.entry(key, value, expireAtMs, usage, writer);
+    return writer.bytes();
+  }
+
+  /** Writes the result of `encodeEntry`. */
+  encodedEntry(bytes: Buffer): void {
+    this.#piece.raw(bytes);
+  }
+
+  end(): void {
+    this.#piece.u8(opcodes.eof);
+    this.#sum();
+    const { low, high } = this.#crc;
+    this.#piece.u32le(low).u32le(high);
   }
 }

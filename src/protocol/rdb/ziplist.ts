@@ -14,11 +14,16 @@ const LONG_PREVIOUS = 0xfe;
 
 const STRING_14_BITS = 0x40;
 const STRING_32_BITS = 0x80;
-const INTEGER_16_BITS = 0xc0;
-const INTEGER_32_BITS = 0xd0;
-const INTEGER_64_BITS = 0xe0;
-const INTEGER_24_BITS = 0xf0;
+const FIRST_INTEGER = 0xc0;
 const INTEGER_8_BITS = 0xfe;
+/** The size of an integer, by its encoding. */
+const integerBytes: ReadonlyMap<number, number> = new Map([
+  [INTEGER_8_BITS, 1],
+  [0xc0, 2],
+  [0xf0, 3],
+  [0xd0, 4],
+  [0xe0, 8],
+]);
 /** 0xf1 to 0xfd encode the integers 0 to 12 without further bytes. */
 const FIRST_IMMEDIATE = 0xf1;
 
@@ -62,17 +67,16 @@ function checkedEnd(bytes: Buffer): number {
 /** Adds the entry whose encoding is at `at`, and returns the offset of the next entry. */
 function readEntry(bytes: Buffer, at: number, last: number, entries: string[]): number {
   const encoding = bytes[at] as number;
-  if (encoding < INTEGER_16_BITS) return readText(bytes, at, last, entries);
+  if (encoding < FIRST_INTEGER) return readText(bytes, at, last, entries);
   if (encoding >= FIRST_IMMEDIATE && encoding < INTEGER_8_BITS) {
     entries.push(String(encoding - FIRST_IMMEDIATE));
     return at + 1;
   }
-  const start = at + 1;
-  const next = start + integerBytes(encoding);
+  const width = integerBytes.get(encoding);
+  if (width === undefined) throw new BytesError(`ziplist: unknown encoding ${encoding}`);
+  const next = at + 1 + width;
   if (next > last) throw cutOff();
-  entries.push(
-    String(encoding === INTEGER_64_BITS ? bytes.readBigInt64LE(start) : bytes.readIntLE(start, next - start)),
-  );
+  entries.push(String(width === 8 ? bytes.readBigInt64LE(at + 1) : bytes.readIntLE(at + 1, width)));
   return next;
 }
 
@@ -93,23 +97,6 @@ function readText(bytes: Buffer, at: number, last: number, entries: string[]): n
   if (next > last) throw cutOff();
   entries.push(bytes.latin1Slice(start, next));
   return next;
-}
-
-function integerBytes(encoding: number): number {
-  switch (encoding) {
-    case INTEGER_8_BITS:
-      return 1;
-    case INTEGER_16_BITS:
-      return 2;
-    case INTEGER_24_BITS:
-      return 3;
-    case INTEGER_32_BITS:
-      return 4;
-    case INTEGER_64_BITS:
-      return 8;
-    default:
-      throw new BytesError(`ziplist: unknown encoding ${encoding}`);
-  }
 }
 
 function cutOff(): BytesError {
