@@ -53,7 +53,7 @@ export function decodeMessage(packet: Buffer): BusMessage {
 }
 
 function decodeHeader(packet: Buffer): BusHeader {
-  const sender = idAt(packet, at.sender);
+  const sender = checkedId(packet.latin1Slice(at.sender, at.sender + NODE_ID_BYTES));
   const masterId = packet.latin1Slice(at.masterId, at.masterId + NODE_ID_BYTES);
   return {
     sender,
@@ -193,10 +193,6 @@ function decodeGossip(packet: Buffer, reader: ByteReader): GossipEntry {
 function requireEnd<Body extends MessageBody>(reader: ByteReader, body: Body): Body {
   if (reader.remaining !== 0) throw new BusError(`${reader.remaining} bytes after the end of a ${body.type}`);
   return body;
-}
-
-function idAt(packet: Buffer, start: number): string {
-  return checkedId(packet.latin1Slice(start, start + NODE_ID_BYTES));
 }
 
 function checkedId(id: string): string {

@@ -18,9 +18,8 @@ export interface KnownModule {
   readonly isBuiltIn?: true;
   /** The types of its keys, as TYPE and RDB files name them. */
   readonly types: Readonly<Record<string, Comparison>>;
-  /** What it keeps outside keys, and the types under which a snapshot has that as auxiliary data. */
+  /** Set if it keeps search indexes outside keys: the types under which a snapshot has them as auxiliary data. */
   readonly outsideKeys?: {
-    readonly what: 'search indexes';
     readonly types: readonly string[];
     /** Earlier versions write auxiliary data even if they have none. */
     readonly omitsEmptySince?: number;
@@ -47,13 +46,13 @@ export const knownModules: readonly KnownModule[] = [
     names: ['search'],
     versionsBelow: 20000,
     types: {},
-    outsideKeys: { what: 'search indexes', types: ['Vk-Search'] },
+    outsideKeys: { types: ['Vk-Search'] },
   },
   {
     // RediSearch.
     names: ['search', 'searchlight'],
     types: {},
-    outsideKeys: { what: 'search indexes', types: [INDEX_TYPE, DICTIONARY_TYPE], omitsEmptySince: 80000 },
+    outsideKeys: { types: [INDEX_TYPE, DICTIONARY_TYPE], omitsEmptySince: 80000 },
     followsAtomicSince: 80400,
     repeatsRangesIn: [80002],
     createsMissingIndex: 'FT._CREATEIFNX',

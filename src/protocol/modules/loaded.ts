@@ -18,7 +18,7 @@ export function isKnown({ name }: LoadedModule): boolean {
 }
 
 export function searchModuleIn(modules: Modules): LoadedModule | undefined {
-  return modules.find(({ name }) => moduleNamed(name)?.outsideKeys?.what === 'search indexes');
+  return modules.find(({ name }) => moduleNamed(name)?.outsideKeys !== undefined);
 }
 
 /** Without those that are part of a server. */

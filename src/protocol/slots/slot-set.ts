@@ -13,12 +13,10 @@ export interface SlotRange {
 }
 
 export class SlotSet implements Iterable<number> {
-  readonly bitmap: Uint8Array;
-  #size: number;
+  readonly bitmap: Uint8Array = new Uint8Array(SLOT_BITMAP_BYTES);
+  #size = 0;
 
   constructor(slots: Iterable<number> = []) {
-    this.bitmap = new Uint8Array(SLOT_BITMAP_BYTES);
-    this.#size = 0;
     for (const slot of slots) this.add(slot);
   }
 
@@ -149,19 +147,12 @@ export function isSlot(slot: number): boolean {
 
 /** Merges ascending slots into ranges. */
 export function rangesOf(slots: Iterable<number>): SlotRange[] {
-  const ranges: SlotRange[] = [];
-  let first = -1;
-  let last = -2;
+  const ranges: { first: number; last: number }[] = [];
   for (const slot of slots) {
-    if (slot === last + 1) {
-      last = slot;
-      continue;
-    }
-    if (first >= 0) ranges.push({ first, last });
-    first = slot;
-    last = slot;
+    const range = ranges.at(-1);
+    if (range?.last === slot - 1) range.last = slot;
+    else ranges.push({ first: slot, last: slot });
   }
-  if (first >= 0) ranges.push({ first, last });
   return ranges;
 }
 

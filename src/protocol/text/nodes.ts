@@ -55,12 +55,8 @@ export class NodesTextError extends Error {
 
 /** Parses a reply of CLUSTER NODES and ignores empty lines. Throws NodesTextError. */
 export function parseNodes(text: string): NodeLine[] {
-  const lines: NodeLine[] = [];
-  for (const line of text.split('\n')) {
-    const trimmed = line.trim();
-    if (trimmed !== '') lines.push(parseNodeLine(trimmed));
-  }
-  return lines;
+  const lines = text.split('\n').map((line) => line.trim());
+  return lines.filter((line) => line !== '').map(parseNodeLine);
 }
 
 /** Throws NodesTextError. */
@@ -104,23 +100,16 @@ function parseNodeAddress(
   const match = /^(.*):(\d+)(?:@(\d+))?$/.exec(endpoint);
   if (match === null) throw new NodesTextError(`not an address of a node: ${word}`);
   const port = Number(match[2]);
+  const field = (key: string) => others.find((text) => text.startsWith(key))?.slice(key.length);
+  const [shardId, humanName] = [field('shard-id='), field('nodename=')];
   return {
     ip: (match[1] ?? '').replace(/^\[(.*)\]$/, '$1'),
     port,
     busPort: match[3] === undefined ? port + 10000 : Number(match[3]),
     hostname,
-    ...auxiliary(others, 'shard-id', 'shardId'),
-    ...auxiliary(others, 'nodename', 'humanName'),
+    ...(shardId !== undefined && { shardId }),
+    ...(humanName !== undefined && { humanName }),
   };
-}
-
-function auxiliary<Name extends string>(
-  fields: readonly string[],
-  key: string,
-  name: Name,
-): { readonly [Key in Name]?: string } {
-  const field = fields.find((text) => text.startsWith(`${key}=`));
-  return (field === undefined ? {} : { [name]: field.slice(key.length + 1) }) as { [Key in Name]?: string };
 }
 
 function parseSlotWords(

@@ -2,14 +2,8 @@
 
 export const requestLimitSettings = ['proto-max-bulk-len', 'client-query-buffer-limit'] as const;
 
-export interface RequestLimit {
-  readonly setting: string;
-  /** Infinity if it is unknown. */
-  readonly bytes: number;
-}
-
-/** The limits of a server, lowest first. */
-export function requestLimits(settings: ReadonlyMap<string, string> | undefined): RequestLimit[] {
+/** The limits of a server, lowest first; Infinity if unknown. */
+export function requestLimits(settings: ReadonlyMap<string, string> | undefined) {
   return requestLimitSettings
     .map((setting) => ({ setting, bytes: Number(settings?.get(setting)) || Number.POSITIVE_INFINITY }))
     .sort((a, b) => (a.bytes === b.bytes ? 0 : a.bytes - b.bytes));

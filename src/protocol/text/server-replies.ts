@@ -5,20 +5,20 @@
 import type { InfoFields } from './info.ts';
 import { hasTrait, type ServerVersion } from './releases.ts';
 
+function matching(pattern: RegExp): (text: string) => boolean {
+  return (text) => pattern.test(text);
+}
+
 // Errors of any command, identified by their code (server.c createSharedObjects).
 
 /** Wrong or missing password, or missing permission. Before 6.0: "ERR invalid password". */
-export function isAccessDenied(text: string): boolean {
-  return /\b(NOAUTH|WRONGPASS|NOPERM)\b|called without any password|invalid password/.test(text);
-}
+export const isAccessDenied = matching(
+  /\b(NOAUTH|WRONGPASS|NOPERM)\b|called without any password|invalid password/,
+);
 
-export function lacksPermission(text: string): boolean {
-  return /\bNOPERM\b/.test(text);
-}
+export const lacksPermission = matching(/\bNOPERM\b/);
 
-export function isWrongPassword(text: string): boolean {
-  return /\bWRONGPASS\b|invalid password/.test(text);
-}
+export const isWrongPassword = matching(/\bWRONGPASS\b|invalid password/);
 
 /** Why a node executes hardly any command: it loads its data, runs a script, or is a replica that has lost its master. */
 export type ServerState = 'loading' | 'busy' | 'stale';
@@ -29,14 +29,12 @@ export function stateIn(text: string): ServerState | undefined {
 }
 
 /** A replica's answer to SYNC. */
-export function lacksMasterLink(text: string): boolean {
-  return text.startsWith('NOMASTERLINK');
-}
+export const lacksMasterLink = matching(/^NOMASTERLINK/);
 
 /** MIGRATE could not reach its target, or the target refused keys for now. It may have moved others. */
-export function failsForNow(text: string): boolean {
-  return /\b(IOERR|LOADING|CLUSTERDOWN|TRYAGAIN|BUSY|MASTERDOWN)\b|timeout connecting/i.test(text);
-}
+export const failsForNow = matching(
+  /\b(IOERR|LOADING|CLUSTERDOWN|TRYAGAIN|BUSY|MASTERDOWN)\b|timeout connecting/i,
+);
 
 /** The reply of its target that MIGRATE passes on; any other text unchanged. */
 export function replyOfTarget(text: string): string {
@@ -44,9 +42,7 @@ export function replyOfTarget(text: string): string {
 }
 
 /** The slot is being migrated to another node, or already belongs to it. */
-export function isRedirection(text: string): boolean {
-  return /^(ASK|MOVED|TRYAGAIN)\b/.test(text);
-}
+export const isRedirection = matching(/^(ASK|MOVED|TRYAGAIN)\b/);
 
 /** The command was not executed, and this node or its successor will accept it later. */
 export function isRefusedForNow(text: string): boolean {
@@ -54,88 +50,54 @@ export function isRefusedForNow(text: string): boolean {
 }
 
 /** TS.INFO of a key that is missing or has another type. */
-export function isNoSeries(text: string): boolean {
-  return /\bWRONGTYPE\b|TSDB: the key (does not exist|is not a TSDB key)/.test(text);
-}
+export const isNoSeries = matching(/\bWRONGTYPE\b|TSDB: the key (does not exist|is not a TSDB key)/);
 
-export function isReadOnly(text: string): boolean {
-  return /\bREADONLY\b/.test(text);
-}
+export const isReadOnly = matching(/\bREADONLY\b/);
 
-export function isBusyKeyError(text: string): boolean {
-  return /\bBUSYKEY\b/.test(text);
-}
+export const isBusyKeyError = matching(/\bBUSYKEY\b/);
 
-export function isOutOfMemory(text: string): boolean {
-  return /\bOOM\b/.test(text);
-}
+export const isOutOfMemory = matching(/\bOOM\b/);
 
 /** server.c processCommand; since 7.0 also "unknown subcommand". */
-export function isUnknownCommand(text: string): boolean {
-  return /unknown (?:sub)?command/i.test(text);
-}
+export const isUnknownCommand = matching(/unknown (?:sub)?command/i);
 
 // AUTH (acl.c authCommand; networking.c before 6.0).
 
 /** The node requires no password. Before 6.0: "Client sent AUTH, but no password is set". */
-export function needsNoPassword(text: string): boolean {
-  return /without any password configured|no password is set/.test(text);
-}
+export const needsNoPassword = matching(/without any password configured|no password is set/);
 
 /** AUTH with a username before 6.0. */
-export function isAuthArityError(text: string): boolean {
-  return /wrong number of arguments for 'auth'/i.test(text);
-}
+export const isAuthArityError = matching(/wrong number of arguments for 'auth'/i);
 
 // CLUSTER (cluster.c clusterCommand).
 
-export function isClusterDisabledError(text: string): boolean {
-  return text.includes('cluster support disabled');
-}
+export const isClusterDisabledError = matching(/cluster support disabled/);
 
-export function isUnknownNode(text: string): boolean {
-  return /unknown node/i.test(text);
-}
+export const isUnknownNode = matching(/unknown node/i);
 
 /** CLUSTER FORGET on a replica, for its own master. */
-export function isOwnMaster(text: string): boolean {
-  return /forget my master/i.test(text);
-}
+export const isOwnMaster = matching(/forget my master/i);
 
 /** SETSLOT on a replica. */
-export function isNotMasterError(text: string): boolean {
-  return /SETSLOT only with masters/.test(text);
-}
+export const isNotMasterError = matching(/SETSLOT only with masters/);
 
 /** SETSLOT ... IMPORTING on the owner. */
-export function ownsSlotAlready(text: string): boolean {
-  return /already the owner/.test(text);
-}
+export const ownsSlotAlready = matching(/already the owner/);
 
 /** SETSLOT ... NODE on an owner that still has keys in the slot. */
-export function holdsKeys(text: string): boolean {
-  return /still hold keys/.test(text);
-}
+export const holdsKeys = matching(/still hold keys/);
 
 /** SETSLOT since Valkey 8: the replicas did not acknowledge it within two seconds. */
-export function isNotReplicated(text: string): boolean {
-  return /^NOREPLICAS\b/.test(text);
-}
+export const isNotReplicated = matching(/^NOREPLICAS\b/);
 
 /** SET-CONFIG-EPOCH: the node already has an epoch, or knows other nodes. */
-export function hasEpoch(text: string): boolean {
-  return /already non-zero|does not know any other/.test(text);
-}
+export const hasEpoch = matching(/already non-zero|does not know any other/);
 
 /** CLUSTER FAILOVER on a master. Before 5.0: "to a slave". */
-export function isMasterAlready(text: string): boolean {
-  return /to a (?:replica|slave)/.test(text);
-}
+export const isMasterAlready = matching(/to a (?:replica|slave)/);
 
 /** CLUSTER FAILOVER without FORCE while the master is down. */
-export function isMasterAway(text: string): boolean {
-  return /down or failed/.test(text);
-}
+export const isMasterAway = matching(/down or failed/);
 
 // INFO server.
 
@@ -147,29 +109,19 @@ export function isSentinelInfo(info: InfoFields): boolean {
 // Other commands.
 
 /** CONFIG REWRITE (config.c configRewriteCommand). */
-export function hasNoConfigFile(text: string): boolean {
-  return /without a config file/i.test(text);
-}
+export const hasNoConfigFile = matching(/without a config file/i);
 
 /** RESTORE (cluster.c restoreCommand): the payload is corrupt, or its format is newer than the server. */
-export function isUnreadablePayload(text: string): boolean {
-  return /DUMP payload|Bad data format/.test(text);
-}
+export const isUnreadablePayload = matching(/DUMP payload|Bad data format/);
 
 /** RESTORE: the format of the payload is newer than the server, or its checksum is wrong. */
-export function isUnreadableVersion(text: string): boolean {
-  return /payload version or checksum are wrong/.test(text);
-}
+export const isUnreadableVersion = matching(/payload version or checksum are wrong/);
 
 /** FUNCTION RESTORE has accepted the version of the payload, but not its content. */
-export function isNoFunction(text: string): boolean {
-  return /given type is not a function/.test(text);
-}
+export const isNoFunction = matching(/given type is not a function/);
 
 /** SELECT (db.c selectCommand): the database does not exist on the node. */
-export function hasNoSuchDatabase(text: string): boolean {
-  return /DB index is out of range|SELECT is not allowed in cluster mode/i.test(text);
-}
+export const hasNoSuchDatabase = matching(/DB index is out of range|SELECT is not allowed in cluster mode/i);
 
 // Versions, from INFO server.
 
@@ -187,17 +139,14 @@ export interface Server {
   readonly isBundled?: boolean | undefined;
 }
 
-function serverOf(info: InfoFields): Server {
-  return { version: versionText(info), brand: versionOf(info).brand, isBundled: isBundledNode(info) };
-}
-
 /** For the operator: "Valkey 9.1.2", "bundled node". */
 export function nameOfServer({ version, brand, isBundled }: Server): string {
   return isBundled === true ? 'bundled node' : `${brand === 'valkey' ? 'Valkey' : 'Redis'} ${version}`;
 }
 
 export function brandedVersion(info: InfoFields): string {
-  return nameOfServer(serverOf(info));
+  const { brand } = versionOf(info);
+  return nameOfServer({ version: versionText(info), brand, isBundled: isBundledNode(info) });
 }
 
 /** Only the bundled node uses libuv. It reports the version of Redis that it resembles. */
@@ -239,9 +188,7 @@ export function hasNothingToCancel(message: string): boolean {
 }
 
 /** A reply to SENTINEL FAILOVER (sentinel.c sentinelCommand). */
-export function hasNoGoodReplica(message: string): boolean {
-  return message.startsWith('NOGOODSLAVE');
-}
+export const hasNoGoodReplica = matching(/^NOGOODSLAVE/);
 
 /** The command that lists atomic slot migrations. */
 export const migrationLists = {
@@ -253,21 +200,15 @@ export const migrationLists = {
 // the other node, use isAccessDenied and isOutOfMemory.
 
 /** The connection between source and target broke. Only the other node may know the cause. */
-export function hidesCause(text: string): boolean {
-  return /^Connection lost to (?:target|source)/.test(text);
-}
+export const hidesCause = matching(/^Connection lost to (?:target|source)/);
 
 /** The target has not yet received the current owner of the slots over the cluster bus. */
-export function disagreesAboutOwner(text: string): boolean {
-  return /does not agree about current slot ownership/.test(text);
-}
+export const disagreesAboutOwner = matching(/does not agree about current slot ownership/);
 
 /** Redis: the target got no connection to the source, or no reply on it. */
-export function cannotReachSource(text: string): boolean {
-  return /Failed to (?:connect to|sync with) (?:the )?source node: (?!Error reply|Source node \w+ was not found)/.test(
-    text,
-  );
-}
+export const cannotReachSource = matching(
+  /Failed to (?:connect to|sync with) (?:the )?source node: (?!Error reply|Source node \w+ was not found)/,
+);
 
 /** Redis: a repetition of the import would fail in the same way, unless the source has failed. */
 export function isPermanentRefusal(text: string): boolean {
@@ -275,9 +216,7 @@ export function isPermanentRefusal(text: string): boolean {
 }
 
 /** The target took ownership after the source had started to accept writes again. */
-export function mayHaveLostWrites(text: string): boolean {
-  return /lost writes/.test(text);
-}
+export const mayHaveLostWrites = matching(/lost writes/);
 
 /**
  * The version in REPLCONF version, which replicas of Valkey 9 send: the newest Valkey whose RDB files we can read
@@ -302,9 +241,7 @@ export function hasFunctions(payloadVersion: number): boolean {
 }
 
 /** Sent to a new connection, which the server then closes. */
-export function isMaxClients(text: string): boolean {
-  return text.includes('max number of clients');
-}
+export const isMaxClients = matching(/max number of clients/);
 
 /** The hosts of the Sentinels in a CLIENT LIST. */
 export function sentinelHostsIn(clients: string): string[] {
