@@ -27,6 +27,9 @@ export interface EncodedCommands {
   readonly bytes: Buffer;
 }
 
+/** What is sent in one write. */
+export type Commands = readonly Command[] | EncodedCommands;
+
 /** Bulk and simple strings are Buffers. Inside arrays and pipelines, errors are values and not thrown. */
 export type Reply = Buffer | number | null | ReplyError | Reply[];
 

@@ -12,9 +12,9 @@ import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { isMaxClients } from '../protocol/text/server-replies.ts';
 import {
   type Command,
+  type Commands,
   ConnectionBroke,
   type ConnectionLost,
-  type EncodedCommands,
   encodeCommands,
   nameOf,
   type Reply,
@@ -119,7 +119,7 @@ export class Connection {
    * ConnectionLost if the connection breaks. Throws a TribError ("timeout") if no further data arrives for
    * `timeoutMs`, and closes the connection, because a late reply would be taken for the reply to the next command.
    */
-  send(commands: readonly Command[] | EncodedCommands, timeoutMs: number): Promise<Reply[]> {
+  send(commands: Commands, timeoutMs: number): Promise<Reply[]> {
     if (this.#end !== undefined) return Promise.reject(this.#end);
     const first = 'bytes' in commands ? [commands.name] : commands[0];
     if (first === undefined) return Promise.resolve([]);

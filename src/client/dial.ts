@@ -141,20 +141,17 @@ function connectTimeout(address: Address, timeoutMs: number, connecting: boolean
   return unreachable(address, `no word of TLS within ${timeoutMs} ms`, plainPortHint);
 }
 
+const reasons: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'connection refused',
+  ENOTFOUND: 'unknown host name',
+  EAI_AGAIN: 'unknown host name',
+  EHOSTUNREACH: 'no route to the host',
+  ENETUNREACH: 'no route to the host',
+};
+
 /** Describes why a connection failed. */
 function reasonOf(error: Error): string {
   // A name with several addresses fails with one error per address.
   const [first] = error instanceof AggregateError ? error.errors : [error];
-  switch (codeOf(first)) {
-    case 'ECONNREFUSED':
-      return 'connection refused';
-    case 'ENOTFOUND':
-    case 'EAI_AGAIN':
-      return 'unknown host name';
-    case 'EHOSTUNREACH':
-    case 'ENETUNREACH':
-      return 'no route to the host';
-    default:
-      return messageOf(first);
-  }
+  return reasons[codeOf(first)] ?? messageOf(first);
 }

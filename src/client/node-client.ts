@@ -6,6 +6,7 @@
 
 import { isIP } from 'node:net';
 import type { Clock } from '../core/clock.ts';
+import { getOrAdd } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { growing, retry } from '../core/poll.ts';
 import { type Address, type Credentials, formatAddress } from '../protocol/text/addresses.ts';
@@ -14,9 +15,9 @@ import { isMaxClients } from '../protocol/text/server-replies.ts';
 import { Allowance } from './allowance.ts';
 import {
   type Command,
+  type Commands,
   ConnectionBroke,
   ConnectionLost,
-  type EncodedCommands,
   NotNow,
   type Reply,
   ReplyError,
@@ -162,13 +163,12 @@ export class NodeClient {
   }
 
   #sibling(purpose: string, options: ClientOptions): NodeClient {
-    let client = this.#siblings.get(purpose);
-    if (client === undefined) {
-      client = new NodeClient(this.address, options, this.#clock, { proof: this.#proof, first: this.#first });
+    return getOrAdd(this.#siblings, purpose, () => {
+      const relations = { proof: this.#proof, first: this.#first };
+      const client = new NodeClient(this.address, options, this.#clock, relations);
       if (this.#closed) client.close();
-      this.#siblings.set(purpose, client);
-    }
-    return client;
+      return client;
+    });
   }
 
   /** Sends one command. Throws a ReplyError for an error reply, a TribError if there is no reply. */
@@ -214,7 +214,7 @@ export class NodeClient {
   }
 
   /** Sends all commands in one write; error replies are values. Throws a TribError if there is no reply. */
-  pipeline(commands: readonly Command[] | EncodedCommands, options: RequestOptions = {}): Promise<Reply[]> {
+  pipeline(commands: Commands, options: RequestOptions = {}): Promise<Reply[]> {
     const { repeatable = false, timeoutMs, waitMs = timeoutMs } = options;
     const sendOnce = () => this.#pipeline(commands, timeoutMs ?? this.#options.replyTimeoutMs);
     const refusalIn = (replies: Reply[]) => reasonToResend(commands, replies, repeatable);
@@ -233,7 +233,7 @@ export class NodeClient {
     });
   }
 
-  async #pipeline(commands: readonly Command[] | EncodedCommands, timeoutMs: number): Promise<Reply[]> {
+  async #pipeline(commands: Commands, timeoutMs: number): Promise<Reply[]> {
     try {
       const replies = await this.#send(commands, timeoutMs);
       this.#link.hasReplied = true;
@@ -246,7 +246,7 @@ export class NodeClient {
     }
   }
 
-  async #send(commands: readonly Command[] | EncodedCommands, timeoutMs: number): Promise<Reply[]> {
+  async #send(commands: Commands, timeoutMs: number): Promise<Reply[]> {
     const lender = this.#lender;
     // An open connection may have a state, such as WATCH.
     if (lender === undefined || this.#connection?.closed === false || this.allowance.take(this)) {
@@ -265,11 +265,7 @@ export class NodeClient {
     return this.#measure(connection, commands, sharedTimeoutMs);
   }
 
-  async #measure(
-    connection: Connection,
-    commands: readonly Command[] | EncodedCommands,
-    timeoutMs: number,
-  ): Promise<Reply[]> {
+  async #measure(connection: Connection, commands: Commands, timeoutMs: number): Promise<Reply[]> {
     if (commands.length === 0) return connection.send(commands, timeoutMs);
     const sentMs = this.#clock.monotonicMs();
     const replies = await connection.send(commands, timeoutMs);

@@ -75,22 +75,19 @@ export class ClientPool {
   }
 
   #clientOf(peer: Peer | undefined, address: Address, purpose: string): NodeClient {
-    const name = `${peer?.id} ${formatAddress(address)} ${purpose}`;
-    let client = this.#clients.get(name);
-    if (client === undefined) {
+    return getOrAdd(this.#clients, `${peer?.id} ${formatAddress(address)} ${purpose}`, () => {
       const isFirst = this.#main === this && purpose === '';
       const { link, capacity } = getOrAdd(this.#places, formatAddress(address), () => ({
         link: new Link(),
         capacity: new Capacity(),
       }));
-      client = new NodeClient(address, this.options, this.clock, {
+      const client = new NodeClient(address, this.options, this.clock, {
         proof: peer && new Proof(peer, this.directory),
         link: purpose === '' ? link : undefined,
         ...(isFirst ? { capacity } : { first: this.#main.#clientOf(peer, address, '') }),
       });
       if (this.#isClosed) client.close();
-      this.#clients.set(name, client);
-    }
-    return client;
+      return client;
+    });
   }
 }

@@ -99,58 +99,45 @@ export function openTlsSocket(
   return socket;
 }
 
+/** By error code: what is wrong with the certificate of a node, and the remedy. */
+const certificateFaults: readonly (readonly [code: RegExp, fault: string, hint: string])[] = [
+  [/^CERT_HAS_EXPIRED$/, 'has expired', 'Renew it, or accept any certificate with --insecure.'],
+  [/^CERT_NOT_YET_VALID$/, 'is not valid yet', 'Compare the clocks of the two machines.'],
+  [
+    /^DEPTH_ZERO_SELF_SIGNED_CERT$/,
+    'is self-signed, and not trusted here',
+    'If you trust it, give it with --cacert, or accept any certificate with --insecure.',
+  ],
+  [
+    /^(SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_GET_ISSUER_CERT(_LOCALLY)?|UNABLE_TO_VERIFY_LEAF_SIGNATURE|CERT_SIGNATURE_FAILURE)$/,
+    'is not signed by an authority that is trusted here',
+    'Give the certificate of the authority with --cacert or --cacertdir.',
+  ],
+];
+
+const ownCertificateRejected =
+  /ALERT_(UNKNOWN_CA|DECRYPT_ERROR|BAD_CERTIFICATE|CERTIFICATE_EXPIRED|CERTIFICATE_UNKNOWN|UNSUPPORTED_CERT)/;
+
 /** Explains a TLS error to the operator. Returns undefined if the error has another cause. */
 export function tlsFailure(address: Address, error: Error): TribError | undefined {
   const code = codeOf(error);
   const name = formatAddress(address);
-  switch (code) {
-    case 'CERT_HAS_EXPIRED':
-      return tlsError(
-        `The certificate of ${name} has expired.`,
-        'Renew it, or accept any certificate with --insecure.',
-      );
-    case 'CERT_NOT_YET_VALID':
-      return tlsError(
-        `The certificate of ${name} is not valid yet.`,
-        'Compare the clocks of the two machines.',
-      );
-    case 'DEPTH_ZERO_SELF_SIGNED_CERT':
-      return tlsError(
-        `The certificate of ${name} is self-signed, and not trusted here.`,
-        'If you trust it, give it with --cacert, or accept any certificate with --insecure.',
-      );
-    case 'SELF_SIGNED_CERT_IN_CHAIN':
-    case 'UNABLE_TO_GET_ISSUER_CERT':
-    case 'UNABLE_TO_GET_ISSUER_CERT_LOCALLY':
-    case 'UNABLE_TO_VERIFY_LEAF_SIGNATURE':
-    case 'CERT_SIGNATURE_FAILURE':
-      return tlsError(
-        `The certificate of ${name} is not signed by an authority that is trusted here.`,
-        'Give the certificate of the authority with --cacert or --cacertdir.',
-      );
-    case 'ERR_SSL_WRONG_VERSION_NUMBER':
-    case 'ERR_SSL_PACKET_LENGTH_TOO_LONG':
-      return new TribError('connect', `${name} does not speak TLS.`, { hint: plainPortHint });
-  }
-  if (/CERTIFICATE_REQUIRED|ALERT_HANDSHAKE_FAILURE/.test(code)) {
+  for (const [pattern, fault, hint] of certificateFaults)
+    if (pattern.test(code)) return tlsError(`The certificate of ${name} ${fault}.`, hint);
+  if (code === 'ERR_SSL_WRONG_VERSION_NUMBER' || code === 'ERR_SSL_PACKET_LENGTH_TOO_LONG')
+    return new TribError('connect', `${name} does not speak TLS.`, { hint: plainPortHint });
+  if (/CERTIFICATE_REQUIRED|ALERT_HANDSHAKE_FAILURE/.test(code))
     return tlsError(
       `${name} rejected the TLS handshake: it asks for a certificate, or for another cipher.`,
       'Give a certificate and its key with --cert and --key.',
     );
-  }
-  if (
-    /ALERT_(UNKNOWN_CA|DECRYPT_ERROR|BAD_CERTIFICATE|CERTIFICATE_EXPIRED|CERTIFICATE_UNKNOWN|UNSUPPORTED_CERT)/.test(
-      code,
-    )
-  ) {
+  if (ownCertificateRejected.test(code))
     return tlsError(
       `${name} does not accept our certificate.`,
       'Check the issuer and the validity of --cert.',
     );
-  }
-  if (/^ERR_SSL_|^(CERT|UNABLE|INVALID|HOSTNAME)_/.test(code)) {
+  if (/^ERR_SSL_|^(CERT|UNABLE|INVALID|HOSTNAME)_/.test(code))
     return tlsError(`TLS with ${name} failed: ${reasonOf(error)}.`);
-  }
   return undefined;
 }
 

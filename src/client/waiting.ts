@@ -4,7 +4,7 @@
  */
 import { type Clock, delay } from '../core/clock.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { type Command, type EncodedCommands, type Reply, ReplyError } from './command.ts';
+import { type Commands, type Reply, ReplyError } from './command.ts';
 
 export interface WaitingOptions {
   readonly clock: Clock;
@@ -77,7 +77,7 @@ const changesNothing =
  * change twice, or after one that was to follow it.
  */
 export function reasonToResend(
-  commands: readonly Command[] | EncodedCommands,
+  commands: Commands,
   replies: readonly Reply[],
   isRepeatable: boolean,
 ): ReplyError | undefined {
