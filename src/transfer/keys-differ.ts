@@ -6,11 +6,15 @@ import { TribError } from '../core/errors.ts';
 import { escapeKey } from '../core/escape.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 
-/** Keys of one slot and database that exist on two nodes with different values or times to live. */
-export interface DifferingKeys {
+/** Keys of a slot in one database. */
+export interface SlotKeys {
   readonly slot: number;
   readonly database: number;
   readonly keys: readonly Buffer[];
+}
+
+/** Keys that exist on two nodes with different values or times to live. */
+export interface DifferingKeys extends SlotKeys {
   /** The node that serves clients comes first. */
   readonly nodes: readonly [Address, Address];
 }
@@ -61,7 +65,7 @@ export function differOnTwoNodes(
 }
 
 /** The name of each key with its slot, and with its database unless that is 0. */
-export function keysOfSlots(slots: readonly Omit<DifferingKeys, 'nodes'>[]): string[] {
+export function keysOfSlots(slots: readonly SlotKeys[]): string[] {
   return slots.flatMap(({ slot, database, keys }) => {
     const place = database === 0 ? `slot ${slot}` : `slot ${slot}, database ${database}`;
     return keys.map((key) => `${escapeKey(key)} (${place})`);

@@ -29,18 +29,14 @@ export async function readCopies(
   asking: boolean,
   clock: Clock,
 ): Promise<Copies> {
-  const ask = (name: string): Promise<Reply[]> =>
-    askAbout(
-      client,
-      keys.map((key) => [name, key]),
-      asking,
-    );
+  const ask = (questions: readonly Command[]) => askAbout(client, questions, asking);
+  const askEach = (name: string) => ask(keys.map((key) => [name, key]));
   const info = await client.info('server');
   const serverClock = await clockOf(client, info, clock);
-  const payloads = await ask('DUMP');
-  const absolute = versionOf(info).major >= 7 ? await ask('PEXPIRETIME') : undefined;
+  const payloads = await askEach('DUMP');
+  const absolute = versionOf(info).major >= 7 ? await askEach('PEXPIRETIME') : undefined;
   const isAbsolute = absolute !== undefined && !absolute.some(isBarred);
-  const times = isAbsolute ? absolute : await ask('PTTL');
+  const times = isAbsolute ? absolute : await askEach('PTTL');
   const startMs = isAbsolute ? 0 : serverClock.nowMs();
   const copies = keys.map((_, index): Copy | Unread => {
     const [payload, time] = [payloads[index], times[index]];
@@ -54,13 +50,7 @@ export async function readCopies(
       ? [{ ...copy, object: copy.object, key: keys[index] as Buffer, index }]
       : [],
   );
-  const results = await readPlain(unknown, (requests) =>
-    askAbout(
-      client,
-      requests.map(({ command }) => command),
-      asking,
-    ),
-  );
+  const results = await readPlain(unknown, (requests) => ask(requests.map(({ command }) => command)));
   for (const [{ index, expireAtMs }, result] of results) {
     if ('object' in result) copies[index] = { object: result.object, expireAtMs };
     // After any other error, equal bytes can still show that two copies are equal.

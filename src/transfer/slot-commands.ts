@@ -4,6 +4,7 @@ import { type Command, type Reply, ReplyError, refusal } from '../client/command
 import type { NodeClient } from '../client/node-client.ts';
 import { isWaitedFor } from '../client/waiting.ts';
 import { advice } from '../core/advice.ts';
+import { inChunks } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveSlots } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -108,10 +109,8 @@ export async function sendSetSlots(
   commands: readonly Command[],
 ): Promise<Reply[]> {
   if (!replicatesSetSlot(server)) return sendUntilReplicated(client, commands);
-  const each = Math.ceil(commands.length / maxLanes);
-  const replies: Promise<Reply[]>[] = [];
-  for (let at = 0; at < commands.length; at += each)
-    replies.push(sendUntilReplicated(client.lane(at / each), commands.slice(at, at + each)));
+  const portions = inChunks(commands, Math.ceil(commands.length / maxLanes));
+  const replies = portions.map((portion, lane) => sendUntilReplicated(client.lane(lane), portion));
   return (await Promise.all(replies)).flat();
 }
 

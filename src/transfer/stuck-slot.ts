@@ -2,9 +2,10 @@
  * Represents keys that cannot be moved because they differ or are too large, and builds the errors about large ones.
  * Callers give the hint, since the remedy depends on the step.
  */
+import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { keyLines, keysOfSlots } from './keys-differ.ts';
+import { keyLines, keysOfSlots, type SlotKeys } from './keys-differ.ts';
 
 /** "differs": source and target have them with different values or times to live. */
 export type WhyStuck = 'differs' | 'too large' | 'skipped';
@@ -28,22 +29,12 @@ export class StuckSlot extends Error {
   }
 }
 
-/** Keys of a slot in one database. */
-export interface SlotKeys {
-  readonly slot: number;
-  readonly database: number;
-  readonly keys: readonly Buffer[];
-}
-
 /** Keys that stay for the given reason, by slot and database. */
 export function stuckBecause(stuck: readonly StuckSlot[], why: WhyStuck): SlotKeys[] {
   return stuck.flatMap(({ slot, keys }) => {
     const found = keys.filter((key) => key.why === why);
-    return [...new Set(found.map(({ database }) => database))].map((database) => ({
-      slot,
-      database,
-      keys: found.filter((key) => key.database === database).map(({ key }) => key),
-    }));
+    const byDatabase = groupBy(found, ({ database }) => database);
+    return Array.from(byDatabase, ([database, own]) => ({ slot, database, keys: own.map(({ key }) => key) }));
   });
 }
 

@@ -2,13 +2,18 @@
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { differOnTwoNodes, type KeysDiffer, keyLines, keysOfSlots } from '../../transfer/keys-differ.ts';
+import {
+  differOnTwoNodes,
+  type KeysDiffer,
+  keyLines,
+  keysOfSlots,
+  type SlotKeys,
+} from '../../transfer/keys-differ.ts';
 import {
   allowMore,
   keysSkipped,
   keysTooLarge,
   raiseTimeout,
-  type SlotKeys,
   type StuckSlot,
   stuckBecause,
 } from '../../transfer/stuck-slot.ts';

@@ -119,11 +119,8 @@ export class BackupFolder {
     if (this.#made === undefined) return;
     // From the inside out, and only empty folders: other files must survive.
     for (let dir = this.dir; dir.startsWith(this.#made); dir = join(dir, '..')) {
-      const gone = await rmdir(dir).then(
-        () => true,
-        () => false,
-      );
-      if (!gone) return;
+      const isGone = await rmdir(dir).then(() => true, ifSystemError(false));
+      if (!isGone) return;
     }
   }
 

@@ -50,7 +50,7 @@ export async function validateFile(
   onBytes: (bytes: number) => void,
   check: (key: RdbKey) => Promise<void> | undefined,
 ): Promise<Validated> {
-  const modifiedMs = Math.trunc((await statOf(file)).mtimeMs);
+  const modifiedMs = Math.trunc((await stat(file).catch(failOn(file))).mtimeMs);
   const { bytes, sha256, endsWithChecksum } = await checkSums(file, (done) => onBytes(done / 2)).catch(
     async (error: unknown) => {
       const mayHaveCommands = stemOf(file) === file && (await beginsAppendOnly(file));
@@ -67,10 +67,7 @@ export async function validateFile(
   const chunks = readItems(file, (done) => onBytes((bytes + done) / 2), scanner);
   const { bySlot, ...contents } = await contentsOf(chunks, slots && SlotSet.fromRanges(slots), check);
   const warnings = warning === undefined ? [] : [warning];
-  if (scanner.rest !== undefined)
-    warnings.push(
-      await judgeRest(file, scanner.rest).catch((error: unknown) => Promise.reject(asDamage(file, error))),
-    );
+  if (scanner.rest !== undefined) warnings.push(await judgeRest(file, scanner.rest).catch(failOn(file)));
   if (scanner.hasUnknownVersion)
     warnings.push(
       `${basename(file)} has RDB version ${scanner.version}, which is newer than this trib. It is read because every type and opcode in it is known.`,
@@ -152,7 +149,7 @@ export async function* readKeysOf({
 
 /** Throws a TribError ("unsafe") if the file has changed since its validation. */
 export async function refuseChanged(validated: VerifiedFile): Promise<void> {
-  const { size, mtimeMs } = await statOf(validated.file);
+  const { size, mtimeMs } = await stat(validated.file).catch(failOn(validated.file));
   if (size === validated.bytes && Math.trunc(mtimeMs) === validated.modifiedMs) return;
   const { sha256 } = await readSums(validated.file, () => {});
   if (sha256 === validated.sha256) return;
@@ -244,12 +241,9 @@ async function bytesBeforeMark(file: string): Promise<number> {
   return size - markBytesIn(await readBytesAt(file, size - count, count));
 }
 
-async function statOf(file: string): Promise<{ size: number; mtimeMs: number }> {
-  try {
-    return await stat(file);
-  } catch (error) {
-    throw asDamage(file, error);
-  }
+/** For `catch`. */
+function failOn(file: string): (error: unknown) => Promise<never> {
+  return (error) => Promise.reject(asDamage(file, error));
 }
 
 function asDamage(file: string, error: unknown): TribError {

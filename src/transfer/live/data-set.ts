@@ -1,10 +1,10 @@
 /** Gives access to the keys of a cluster or server while its masters fail over and its slots move. */
 
-import { type Command, type EncodedCommands, NotNow, type Reply, ReplyError } from '../../client/command.ts';
+import { type Command, type Commands, NotNow, type Reply, ReplyError } from '../../client/command.ts';
 import { NoSuchDatabase } from '../../client/login.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
-import { ClientPool } from '../../client/pool.ts';
+import type { ClientPool } from '../../client/pool.ts';
 import type { CrashWatch } from '../../context/guards/crash-watch.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
@@ -16,8 +16,6 @@ import { KeyRouter } from '../../survey/key-router.ts';
 import type { ClockOffset } from '../clock-warnings.ts';
 import { aheadOf, clockOf } from '../server-clock.ts';
 import { groupByPlace, type KeyName, writingLane } from '../write/entries.ts';
-import { findInCluster } from './find-in-cluster.ts';
-import { finderFor } from './find-shards.ts';
 import { swapDatabase, swapInInfo } from './from-db.ts';
 import { type KeyCommand, type KeyRequest, pipelineOf, pipelineWithKeys, replication } from './pipelines.ts';
 import { type Finder, type Layout, type Position, positionIn, type Shard } from './shard.ts';
@@ -40,7 +38,7 @@ interface Request extends KeyRequest {
   answer: Answer | undefined;
 }
 
-type Encoder = (requests: readonly KeyRequest[]) => readonly Command[] | EncodedCommands;
+type Encoder = (requests: readonly KeyRequest[]) => Commands;
 
 const maxRedirections = 10;
 
@@ -68,35 +66,12 @@ export class DataSet {
   /** Called by `beforeBatch`. */
   giveWay: (master: NodeClient, commands: Iterable<string>) => Promise<void> | undefined = () => undefined;
 
-  private constructor(pool: ClientPool, crashes: CrashWatch, find: Finder, fromDb: number) {
+  /** Takes over `pool`. Call `survey` next, as open.ts does. */
+  constructor(pool: ClientPool, crashes: CrashWatch, find: Finder, fromDb: number) {
     this.#crashes = crashes;
     this.fromDb = fromDb;
     this.pool = pool;
     this.#find = find;
-  }
-
-  /** Opens its own connections, with the settings of `like`. Call `survey` next. Throws a TribError. */
-  static async open(
-    like: ClientPool,
-    crashes: CrashWatch,
-    seeds: readonly Address[],
-    masterName?: string,
-    fromDb = 0,
-  ): Promise<DataSet> {
-    const pool = poolLike(like);
-    try {
-      return new DataSet(pool, crashes, await finderFor(pool, seeds, masterName), fromDb);
-    } catch (error) {
-      pool.close();
-      throw error;
-    }
-  }
-
-  /** Like `open`, but trusts no address: a survey fails unless one of the nodes proves its ID. */
-  static ofNodes(like: ClientPool, crashes: CrashWatch, nodes: readonly Peer[]): DataSet {
-    const pool = poolLike(like);
-    const known: Layout = { shards: [], nodes, names: [], lines: [] };
-    return new DataSet(pool, crashes, (earlier = known) => findInCluster(pool, [], earlier), 0);
   }
 
   get layout(): Layout {
@@ -271,10 +246,6 @@ export class DataSet {
       throw new NotNow(`${formatAddress(from.address)} replied: ${message}`);
     request.importer = redirection.kind === 'ASK' ? redirection.node : undefined;
   }
-}
-
-function poolLike({ options, clock, directory }: ClientPool): ClientPool {
-  return new ClientPool({ ...options, retryTimeoutMs: 0 }, clock, directory);
 }
 
 function requestOf({ db, key }: KeyName, commands: readonly Command[]): Request {

@@ -1,11 +1,15 @@
 /** Opens a DataSet and makes its first survey. */
+
 import type { Peer } from '../../client/peer.ts';
 import { ClientPool } from '../../client/pool.ts';
 import type { Context } from '../../context/context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { OnlyBalancer } from '../../survey/addresses.ts';
 import { DataSet } from './data-set.ts';
+import { findInCluster } from './find-in-cluster.ts';
+import { finderFor } from './find-shards.ts';
 import { retryUnavailable } from './retry-unavailable.ts';
+import type { Layout } from './shard.ts';
 
 /**
  * The settings for a data set that is only read. Reading every key would otherwise erase what a cache knows about their
@@ -15,19 +19,20 @@ export function forReading({ options, clock, directory }: ClientPool): ClientPoo
   return new ClientPool({ ...options, noTouch: true }, clock, directory);
 }
 
-/** Waits for a failover in progress. The caller closes it. Throws a TribError. */
+/** Connects with the settings of `like`, and waits for a failover in progress. The caller closes it. Throws a TribError. */
 export async function openDataSet(
   seeds: readonly Address[],
   context: Context,
-  pool: ClientPool = context.pool,
+  like: ClientPool = context.pool,
   masterName?: string,
   fromDb = 0,
 ): Promise<DataSet> {
-  return surveyed(
-    await DataSet.open(pool, context.crashes, seeds, masterName, fromDb),
-    seeds[0] as Address,
-    context,
-  );
+  const pool = poolLike(like);
+  const find = await finderFor(pool, seeds, masterName).catch((error: unknown) => {
+    pool.close();
+    throw error;
+  });
+  return surveyed(new DataSet(pool, context.crashes, find, fromDb), seeds[0] as Address, context);
 }
 
 async function surveyed(data: DataSet, seed: Address, context: Context): Promise<DataSet> {
@@ -46,7 +51,14 @@ async function surveyed(data: DataSet, seed: Address, context: Context): Promise
   }
 }
 
-/** Like `openDataSet`, for the nodes of a plan, whose addresses may lead to other servers by now. */
+/** For the nodes of a plan, whose addresses may lead to other servers by now: one of the nodes must prove its ID. */
 export function openClusterOf(nodes: readonly Peer[], context: Context): Promise<DataSet> {
-  return surveyed(DataSet.ofNodes(context.pool, context.crashes, nodes), (nodes[0] as Peer).address, context);
+  const pool = poolLike(context.pool);
+  const known: Layout = { shards: [], nodes, names: [], lines: [] };
+  const data = new DataSet(pool, context.crashes, (earlier = known) => findInCluster(pool, [], earlier), 0);
+  return surveyed(data, (nodes[0] as Peer).address, context);
+}
+
+function poolLike({ options, clock, directory }: ClientPool): ClientPool {
+  return new ClientPool({ ...options, retryTimeoutMs: 0 }, clock, directory);
 }

@@ -1,7 +1,9 @@
 /** Sorts the keys that a MIGRATE has found on its target by whether their two copies are equal. */
+
 import { refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Clock } from '../../core/clock.ts';
+import { inChunks } from '../../core/collections.ts';
 import { isRedirection } from '../../protocol/text/server-replies.ts';
 import { type Copy, differenceBetween, transferToleranceMs } from '../copy-difference.ts';
 import { readCopies, type Unread } from '../read-copies.ts';
@@ -33,8 +35,7 @@ export async function compareCopies(
   clock: Clock,
 ): Promise<Comparison> {
   const found: Comparison = { equal: [], differing: [], missing: [] };
-  for (let at = 0; at < keys.length; at += chunkKeys) {
-    const chunk = keys.slice(at, at + chunkKeys);
+  for (const chunk of inChunks(keys, chunkKeys)) {
     const [here, there] = await Promise.all([
       readCopies(source, chunk, sourceImports, clock),
       readCopies(target, chunk, true, clock),

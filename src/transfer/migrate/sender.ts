@@ -8,6 +8,7 @@
 import { type Command, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
+import { sumOf } from '../../core/collections.ts';
 import { nextTurn } from '../../core/real-time.ts';
 import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
 import { isWrongPassword } from '../../protocol/text/server-replies.ts';
@@ -45,7 +46,6 @@ interface Beside {
 
 interface Turn {
   readonly startMs: number;
-  endMs: number;
   keys: number;
   commands: number;
   requests: number;
@@ -85,7 +85,7 @@ export class Sender {
     const { moveOptions, pace } = this.#context;
     return (
       counts.length * leastSharedTimeoutMs <= moveOptions.timeoutMs &&
-      counts.reduce((sum, keys) => sum + keys, 0) <= (pace?.portionKeys ?? Number.POSITIVE_INFINITY) &&
+      sumOf(counts) <= (pace?.portionKeys ?? Number.POSITIVE_INFINITY) &&
       this.#size.fitTogether(counts)
     );
   }
@@ -186,22 +186,15 @@ export class Sender {
   }
 
   #measure(batches: readonly (readonly Buffer[])[], arrivedMs: number, nowMs: number, weight: number): void {
-    let turn = this.#turn;
-    if (turn === undefined) {
-      turn = {
-        startMs: Math.max(arrivedMs, this.#lastReplyMs),
-        endMs: nowMs,
-        keys: 0,
-        commands: 0,
-        requests: 0,
-      };
-      this.#turn = turn;
+    if (this.#turn === undefined) {
+      const startMs = Math.max(arrivedMs, this.#lastReplyMs);
+      this.#turn = { startMs, keys: 0, commands: 0, requests: 0 };
       nextTurn(() => this.#learn(weight));
     }
+    const turn = this.#turn;
     for (const keys of batches) turn.keys += keys.length;
     turn.commands += batches.length;
     turn.requests++;
-    turn.endMs = nowMs;
     this.#lastReplyMs = nowMs;
   }
 
@@ -211,7 +204,7 @@ export class Sender {
     this.#turn = undefined;
     if (turn === undefined) return;
     const keys = Math.ceil(turn.keys / turn.commands);
-    const commandMs = (weight * (turn.endMs - turn.startMs)) / turn.commands;
+    const commandMs = (weight * (this.#lastReplyMs - turn.startMs)) / turn.commands;
     this.#size.learn(keys, commandMs * turn.requests, commandMs);
     this.#guard.learn(keys, commandMs * Math.max(turn.requests, turn.commands / turn.requests));
   }

@@ -7,11 +7,13 @@
 import { type Command, isTemporary, NotNow, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
+import { sumOf } from '../../core/collections.ts';
 import { messageOf, type TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { databasesIn, keyspaceCommand } from '../../survey/databases.ts';
 import { keysIn, listKeys } from '../../survey/slot-keys.ts';
+import type { SlotKeys } from '../keys-differ.ts';
 import { commandsOfReading } from '../read-copies.ts';
 import { type StuckKey, StuckSlot } from '../stuck-slot.ts';
 import { compareCopies } from './compare-copies.ts';
@@ -36,15 +38,8 @@ export interface DrainEnds {
   readonly targetServes?: boolean;
 }
 
-/** Keys of one slot and database that are sent together. */
-interface Batch {
-  readonly slot: number;
-  readonly database: number;
-  readonly keys: readonly Buffer[];
-}
-
 /** How far the keys of one slot and database have moved. */
-interface Progress extends Omit<Batch, 'keys'> {
+interface Progress extends Omit<SlotKeys, 'keys'> {
   /** Keys that stay, by key as latin1. */
   readonly staying: Map<string, StuckKey>;
   moved: number;
@@ -59,10 +54,7 @@ export interface OpenedKeys {
 }
 
 /** A slot whose keys are all in database 0, with these keys. */
-export interface SmallSlot {
-  readonly slot: number;
-  readonly keys: readonly Buffer[];
-}
+export type SmallSlot = Omit<SlotKeys, 'database'>;
 
 export class SlotDrainer {
   readonly #ends: DrainEnds;
@@ -118,7 +110,7 @@ export class SlotDrainer {
     const counts = slots.map(({ keys }) => keys.length);
     return (
       Math.max(...counts) <= this.batchKeys &&
-      counts.reduce((sum, keys) => sum + keys, 0) <= this.#guardedKeys &&
+      sumOf(counts) <= this.#guardedKeys &&
       (slots.length === 1 || this.#sender.fitTogether(counts))
     );
   }
@@ -173,7 +165,9 @@ export class SlotDrainer {
     let moved = 0;
     for (const database of known?.databases ?? (await this.#databases())) {
       const listed = database === 0 ? known?.listed : undefined;
-      moved += await this.#drainDatabase(slot, database, listed, staying);
+      const progress = await this.#drainDatabase(slot, database, listed);
+      moved += progress.moved;
+      staying.push(...progress.staying.values());
     }
     if (staying.length > 0) throw new StuckSlot(slot, staying);
     return moved;
@@ -188,13 +182,7 @@ export class SlotDrainer {
     });
   }
 
-  /** Adds to `stuck`; returns the number of moved keys. */
-  async #drainDatabase(
-    slot: number,
-    database: number,
-    listed: Reply | undefined,
-    stuck: StuckKey[],
-  ): Promise<number> {
+  async #drainDatabase(slot: number, database: number, listed: Reply | undefined): Promise<Progress> {
     const progress: Progress = { slot, database, staying: new Map(), moved: 0 };
     const first = listed === undefined ? undefined : this.#keysOf(listed);
     await this.#retry(async ({ count, renew }) => {
@@ -207,8 +195,7 @@ export class SlotDrainer {
         keys = await this.#moveSome(keys, progress, renew);
       }
     });
-    stuck.push(...progress.staying.values());
-    return progress.moved;
+    return progress;
   }
 
   /** Sends one MIGRATE. Returns the next keys, or undefined if they must be listed. */
@@ -274,7 +261,7 @@ export class SlotDrainer {
    * Handles keys that the target already has, from an earlier attempt or from a client. Returns those that differ,
    * which stay.
    */
-  async #settleCopies(batch: Batch): Promise<readonly Buffer[]> {
+  async #settleCopies(batch: SlotKeys): Promise<readonly Buffer[]> {
     const { source, target, targetServes = false } = this.#ends;
     const ends = { source: source.in(batch.database), target: target.in(batch.database) };
     for (const end of [source, target])
@@ -295,7 +282,7 @@ export class SlotDrainer {
     return differing;
   }
 
-  async #sendAgain(batch: Batch, replace: boolean): Promise<void> {
+  async #sendAgain(batch: SlotKeys, replace: boolean): Promise<void> {
     if (batch.keys.length === 0) return;
     const [reply = null] = await this.#send(batch.database, [batch.keys], replace);
     // Busy again only if a client writes there at present; then the next round compares again.

@@ -163,7 +163,8 @@ export class KeySender {
       else if (reply.code === 'ASK') written += await this.#sendAsking(place, entry, reply, round);
       else this.#judge(place, entry, reply, round);
     }
-    if (written > 0) this.#reportWritten(place.node.address, written);
+    this.result.written += written;
+    if (written > 0) this.#context.emit({ type: 'keys-written', target: place.node.address, keys: written });
     if (busy.length > 0) await this.#compare(place, busy, round);
   }
 
@@ -297,11 +298,6 @@ export class KeySender {
     if (difference === undefined && this.#unanswered.has(entry)) this.result.unconfirmed++;
     if (difference === undefined) this.result.already++;
     else this.result[difference === 'undecided' ? 'uncompared' : 'differing'].push(key);
-  }
-
-  #reportWritten(target: Address, keys: number): void {
-    this.result.written += keys;
-    this.#context.emit({ type: 'keys-written', target, keys });
   }
 }
 
