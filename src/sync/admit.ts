@@ -20,9 +20,6 @@ import {
 
 export const continuing = 'Continuing an earlier sync: the keys on the target are its copies.';
 
-const howToReopen =
-  'If they are back on the source, first run the command with --release, and without --cutover or --once. For a new start, add --start-over.';
-
 export interface Admission {
   /**
    * "complete": the cutover that is asked for was done before. "new": the target has no keys to account for. "continued": nobody has
@@ -74,13 +71,7 @@ function resumable(saved: Progress | undefined): Progress | undefined {
 /** Refuses a sync after its cutover: a script that runs twice must not undo what applications have written since. */
 export function cutoverIsFinal(scope?: Scope): TribError {
   const keys = scope?.hasPatterns ? ` of the ${scope.describe()}` : '';
-  return new TribError(
-    'unsafe',
-    `The cutover${keys} to this target is complete, so applications may be writing to it.`,
-    {
-      hint: `Nothing was changed. ${howToReopen}`,
-    },
-  );
+  return targetInUse(`The cutover${keys} to this target is complete, so applications may be writing to it.`);
 }
 
 /**
@@ -94,8 +85,12 @@ export async function refuseUnrecordedCutover(
 ): Promise<void> {
   if (!hasKilledCutover && (final.length > 0 || !(await isSourceLocked(source)))) return;
   const what = hasKilledCutover ? 'A cutover was cut short at its end' : 'A cutover has locked the source';
-  throw new TribError('unsafe', `${what}, so applications may be writing to this target, which has keys.`, {
-    hint: `Nothing was changed. ${howToReopen}`,
+  throw targetInUse(`${what}, so applications may be writing to this target, which has keys.`);
+}
+
+function targetInUse(message: string): TribError {
+  return new TribError('unsafe', message, {
+    hint: 'Nothing was changed. If they are back on the source, first run the command with --release, and without --cutover or --once. For a new start, add --start-over.',
   });
 }
 

@@ -9,57 +9,21 @@ import { systemRandom } from '../core/random.ts';
 import { integer, tryParseJson } from '../core/schema.ts';
 import { savedSelection, savedSelectionFields } from '../core/selection.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
-import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
 import { Scope } from '../transfer/live/scope.ts';
 import type { Position } from '../transfer/live/shard.ts';
-import type { KeyName } from '../transfer/write/entries.ts';
 import type { Ends, SourceAddress } from './ends.ts';
-import { type LedgerState, removeLedger } from './proof/ledger.ts';
-import type { EditCounts, WriteCount } from './proof/write-counts.ts';
-import { type SavedUsage, schemaOfUsage } from './usage.ts';
+import { removeLedger } from './proof/ledger.ts';
+import type { WriteCount } from './proof/write-counts.ts';
+import { schemaOfUsage } from './usage.ts';
 
 const CHECKPOINT_VERSION = 1;
 
-export interface FeedState {
-  /** The writes up to here are on the target, or in the slots and keys that are left. `db` is selected there. */
-  readonly copied: Position & { readonly db: number };
-  /** The target has no value that is newer. */
-  readonly read: Position;
-  readonly slots: readonly SlotRange[];
-  readonly keys: number;
-  /** Its master. Files of earlier versions lack these. */
-  readonly runId?: string | undefined;
-  readonly master?: string | undefined;
-}
-
+export type Progress = Readonly<v.InferOutput<ReturnType<typeof schemaOfProgress>>>;
+export type FeedState = Readonly<Progress['feeds'][number]>;
 /** The replication position at which a master of the target had all keys copied so far. */
-export interface TargetMark extends Position {
-  readonly runId: string;
-  readonly slots: readonly SlotRange[];
-}
-
-export interface Progress {
-  readonly feeds: readonly FeedState[];
-  readonly marks: readonly TargetMark[];
-  readonly usage?: SavedUsage | undefined;
-  readonly left: {
-    readonly copy: readonly SlotRange[];
-    readonly sweep: readonly SlotRange[];
-    readonly keys: readonly KeyName[];
-  };
-  readonly cutover?: 'begun' | 'done' | undefined;
-  /** At the end of the run: of the target, or after a cutover of the source. */
-  readonly writes?: readonly WriteCount[] | undefined;
-  /** Files of earlier versions lack the rest. */
-  readonly ledger?: LedgerState | undefined;
-  readonly edits?: EditCounts | undefined;
-  /** Slots in which the target has lost writes that are not repeated yet. */
-  readonly lost?: readonly SlotRange[] | undefined;
-  /** Digests of the function libraries that the sync may replace. */
-  readonly libraries?: readonly string[] | undefined;
-}
+export type TargetMark = Readonly<Progress['marks'][number]>;
 
 /** An earlier run whose ledger can prove that a key of the target is an unchanged copy. */
 export interface EarlierRun {
@@ -81,46 +45,52 @@ export interface Cutover {
   release(): void;
 }
 
-function schemaOfFile() {
-  const slots = v.array(v.object({ first: integer(0, SLOT_COUNT - 1), last: integer(0, SLOT_COUNT - 1) }));
+function schemaOfProgress() {
+  const list = <Item extends v.GenericSchema>(item: Item) => v.pipe(v.array(item), v.readonly());
+  const slots = list(v.object({ first: integer(0, SLOT_COUNT - 1), last: integer(0, SLOT_COUNT - 1) }));
   const position = { id: v.string(), offset: integer() };
-  const copied = v.object({ ...position, db: integer(-1) });
-  const master = { runId: v.optional(v.string()), master: v.optional(v.string()) };
+  const feed = v.object({
+    /** The writes up to here are on the target, or in the slots and keys that are left. `db` is selected there. */
+    copied: v.object({ ...position, db: integer(-1) }),
+    /** The target has no value that is newer. */
+    read: v.object(position),
+    slots,
+    keys: integer(),
+    /** Its master. Files of earlier versions lack these. */
+    runId: v.optional(v.string()),
+    master: v.optional(v.string()),
+  });
+  const writeCount = v.object({ master: v.string(), calls: integer(), unpauses: v.optional(integer()) });
+  const editCount = v.object({ runId: v.string(), calls: integer(), flushes: integer() });
+  const ledgerName = v.pipe(v.string(), v.regex(/^[0-9a-f]+$/));
+  return v.object({
+    feeds: list(feed),
+    marks: list(v.object({ ...position, runId: v.string(), slots })),
+    usage: v.optional(schemaOfUsage()),
+    left: v.object({ copy: slots, sweep: slots, keys: list(v.object({ db: integer(), key: v.string() })) }),
+    /** At the end of the run: of the target, or after a cutover of the source. */
+    writes: v.optional(list(writeCount)),
+    cutover: v.optional(v.picklist(['begun', 'done'])),
+    /** Files of earlier versions lack the rest. */
+    ledger: v.optional(v.object({ name: ledgerName, round: integer(), unconfirmed: list(integer()) })),
+    edits: v.optional(v.object({ nodes: list(editCount), own: integer() })),
+    /** Slots in which the target has lost writes that are not repeated yet. */
+    lost: v.optional(slots),
+    /** Digests of the function libraries that the sync may replace. */
+    libraries: v.optional(list(v.string())),
+  });
+}
+
+function schemaOfFile() {
   return v.object({
     version: v.literal(CHECKPOINT_VERSION),
     source: v.array(v.string()),
     target: v.array(v.string()),
     ...savedSelectionFields(),
-    feeds: v.array(v.object({ copied, read: v.object(position), slots, keys: integer(), ...master })),
-    marks: v.array(v.object({ ...position, runId: v.string(), slots })),
-    usage: v.optional(schemaOfUsage()),
-    left: v.object({
-      copy: slots,
-      sweep: slots,
-      keys: v.array(v.object({ db: integer(), key: v.string() })),
-    }),
-    writes: v.optional(
-      v.array(v.object({ master: v.string(), calls: integer(), unpauses: v.optional(integer()) })),
-    ),
-    cutover: v.optional(v.picklist(['begun', 'done'])),
+    ...schemaOfProgress().entries,
     addresses: v.optional(v.array(v.string())),
     released: v.optional(v.boolean()),
     startedMs: v.optional(v.number()),
-    ledger: v.optional(
-      v.object({
-        name: v.pipe(v.string(), v.regex(/^[0-9a-f]+$/)),
-        round: integer(),
-        unconfirmed: v.array(integer()),
-      }),
-    ),
-    edits: v.optional(
-      v.object({
-        nodes: v.array(v.object({ runId: v.string(), calls: integer(), flushes: integer() })),
-        own: integer(),
-      }),
-    ),
-    lost: v.optional(slots),
-    libraries: v.optional(v.array(v.string())),
   });
 }
 

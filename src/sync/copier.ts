@@ -33,6 +33,7 @@ import { KeyWriter } from '../transfer/write/key-writer.ts';
 import type { Write } from './effects.ts';
 import { copyInParts } from './in-parts.ts';
 import type { Obstacles } from './obstacles.ts';
+import type { Edit } from './proof/edited-keys.ts';
 import type { OwnCopies } from './proof/own-copies.ts';
 import { askLevel, levelIn, type Queue } from './proof/queues.ts';
 import { stateOf } from './proof/verdict.ts';
@@ -52,10 +53,8 @@ export interface CopierParts {
 }
 
 /** What is to be executed for a key on the target. */
-interface Commands extends KeyName {
+interface Commands extends Omit<Edit, 'commands'> {
   readonly commands: readonly Command[];
-  readonly mayExpire: boolean;
-  readonly hasExpiringFields: boolean;
 }
 
 interface Repeated extends Commands {

@@ -58,8 +58,8 @@ export class Feed {
   /** Moves to another node if the present one is behind, has left the stream, or is a master that has a replica. */
   review(shard: Shard, isBehind: boolean): void {
     const { node } = this;
-    const isOnMaster = node !== undefined && node.id === shard.id;
     if (node === undefined) return;
+    const isOnMaster = node.id === shard.id;
     if (isBehind && !isOnMaster) this.#avoid(node);
     const hasBetter = isOnMaster ? !isBehind && this.#replicasOf(shard).length > 0 : isBehind;
     if (hasBetter || shard.position.id !== this.position.id) this.#link.abort();

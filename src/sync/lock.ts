@@ -88,7 +88,7 @@ export class SourceLock {
     if (isLost !== undefined) throw isLost.error;
     this.#leftOut.clear();
     const limitMs = replicaConnectMs + Math.round(pool.clock.monotonicMs() - startMs);
-    const ofReplicas = await this.#onReplicas(this.#replicas, check, () => limitMs);
+    const ofReplicas = await this.#onNodes(this.#replicas, check, () => limitMs);
     for (const failure of ofReplicas) this.#leftOut.set(formatAddress(failure.node), failure);
     this.#roundTripsMs = roundTripsMs;
     return [...ofMasters, ...ofReplicas].map((failure) => ({
@@ -120,10 +120,7 @@ export class SourceLock {
         await client.callOrFail(pauseForTenYears, this.#optionsOf(node));
     };
     const leftOut = this.#replicas.flatMap(({ address }) => this.#leftOut.get(formatAddress(address)) ?? []);
-    this.#lockingReplicas = this.#onReplicas(this.#askedReplicas, change).then((more) => [
-      ...leftOut,
-      ...more,
-    ]);
+    this.#lockingReplicas = this.#onNodes(this.#askedReplicas, change).then((more) => [...leftOut, ...more]);
     return this.#onMasters(change);
   }
 
@@ -138,7 +135,7 @@ export class SourceLock {
     const change = (node: Peer) => this.#clientAt(node).callOrFail(command, this.#optionsOf(node));
     const [failures] = await Promise.all([
       this.#onMasters(change),
-      this.#onReplicas(this.#askedReplicas, change),
+      this.#onNodes(this.#askedReplicas, change),
     ]);
     return failures;
   }
@@ -155,7 +152,7 @@ export class SourceLock {
     );
     const [ofMasters, ofReplicas] = await Promise.all([
       this.#onMasters(change),
-      this.#onReplicas(replicas, change),
+      this.#onNodes(replicas, change),
     ]);
     await release.save(context);
     return [...ofMasters, ...ofReplicas.filter(mayBeLocked)];
@@ -196,16 +193,13 @@ export class SourceLock {
     return replicaGraceMs + Math.round(graceRoundTrips * roundTripMs);
   }
 
-  async #onMasters(change: (node: Peer) => Promise<unknown>): Promise<NodeFailure[]> {
-    const { shards, pool } = this.#source;
-    const all = await Promise.all(
-      shards.map((node) => failureOf(node.address, () => change(node), pool.clock)),
-    );
-    return all.flat();
+  #onMasters(change: (node: Peer) => Promise<unknown>): Promise<NodeFailure[]> {
+    return this.#onNodes(this.#source.shards, change, () => undefined);
   }
 
-  async #onReplicas(
-    replicas: readonly Peer[],
+  /** A node that exceeds its limit is left out from then on. */
+  async #onNodes(
+    nodes: readonly Peer[],
     change: (node: Peer) => Promise<unknown>,
     limitOf = (name: string): number | undefined => this.#graceMs(name),
   ): Promise<NodeFailure[]> {
@@ -220,6 +214,6 @@ export class SourceLock {
       this.#leftOut.set(name, silent);
       return [silent];
     };
-    return (await Promise.all(replicas.map(ask))).flat();
+    return (await Promise.all(nodes.map(ask))).flat();
   }
 }

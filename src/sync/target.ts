@@ -133,9 +133,7 @@ export function lossesSince(marks: readonly TargetMark[], shards: readonly Shard
     else if (mark.offset > 0 && shards.some(({ info }) => info.get('master_replid2') === mark.id))
       gone.addAll(slots);
   }
-  for (const { info, slots } of shards)
-    if (infoKeyCount(info) === 0)
-      for (const slot of SlotSet.fromRanges(slots)) if (older.has(slot)) gone.add(slot);
+  for (const { info, slots } of shards) if (infoKeyCount(info) === 0) gone.addAll(older.within(slots));
   return { older, gone };
 }
 

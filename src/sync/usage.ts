@@ -18,7 +18,7 @@ export interface SavedUsage extends SourceUsage {
   readonly upTo: Position;
 }
 
-export function schemaOfUsage() {
+export function schemaOfUsage(): v.GenericSchema<SavedUsage> {
   const count = integer();
   return v.object({
     writes: count,

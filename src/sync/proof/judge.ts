@@ -19,7 +19,7 @@ export interface Excuses {
   readonly isRefused: (name: KeyName) => boolean;
   readonly areEditsOwn: boolean;
   readonly mayBeShifted: boolean;
-  readonly isReported?: (name: KeyName) => boolean;
+  readonly isReported?: ((name: KeyName) => boolean) | undefined;
 }
 
 /** A lookup may read the whole ledger, so keys are looked up in batches of this size. */

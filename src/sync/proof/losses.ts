@@ -1,4 +1,5 @@
 /** Counts what a sync would destroy on its target, and names examples. Pure. */
+import { getOrAdd } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
@@ -36,8 +37,7 @@ export class Losses {
   /** `isProven`: another client has certainly written the key. */
   add(loss: Loss, name: KeyName, isProven: boolean): void {
     this.#isProven ||= isProven;
-    const found = this.#found.get(loss) ?? { count: 0, examples: [] };
-    this.#found.set(loss, found);
+    const found = getOrAdd(this.#found, loss, () => ({ count: 0, examples: [] }));
     const example = found.count < maxExamples ? nameOfKey(name) : undefined;
     // A key may be compared twice.
     if (example !== undefined && found.examples.includes(example)) return;

@@ -6,6 +6,7 @@
 import { ifFailed, NotNow } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
+import { inChunks } from '../../core/collections.ts';
 import { Interrupted } from '../../core/errors.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { isStream } from '../../protocol/rdb/fingerprint.ts';
@@ -190,11 +191,10 @@ export class OwnCopies {
   }
 
   /** Throws like `check` unless the keys are copies. */
-  async judge(names: readonly KeyName[], isReported: Excuses['isReported'] = () => false): Promise<void> {
+  async judge(names: readonly KeyName[], isReported?: Excuses['isReported']): Promise<void> {
     const judge = this.#newJudge(isReported);
-    for (let at = 0; at < names.length; at += keysAtOnce)
-      for await (const keys of compareKeys(this.#ends, names.slice(at, at + keysAtOnce)))
-        await judge.add(keys);
+    for (const some of inChunks(names, keysAtOnce))
+      for await (const keys of compareKeys(this.#ends, some)) await judge.add(keys);
     await this.#refuseLosses(judge);
   }
 
@@ -210,17 +210,10 @@ export class OwnCopies {
     return new OthersWrote(message, error.hint ?? raceHint);
   }
 
-  #newJudge(isReported: Excuses['isReported'] = () => false): Judge {
+  #newJudge(isReported?: Excuses['isReported']): Judge {
     const isRefused = (name: KeyName): boolean => this.#obstacles.has(name);
-    const excuses = {
-      older: this.lost,
-      gone: this.lost,
-      isRefused,
-      isReported,
-      areEditsOwn: true,
-      mayBeShifted: true,
-    };
-    return new Judge(this.ledger, this.#ends.target, () => excuses);
+    const excuses = { older: this.lost, gone: this.lost, areEditsOwn: true, mayBeShifted: true };
+    return new Judge(this.ledger, this.#ends.target, () => ({ ...excuses, isRefused, isReported }));
   }
 
   async #refuseLosses(judge: Judge): Promise<void> {

@@ -114,9 +114,7 @@ export async function movedMarks(
     const isKnown = (mark: TargetMark) => mark.runId === shard.info.get('run_id') || hasWrites(shard, mark);
     if (marks.some(isKnown) && !restarted.includes(shard)) continue;
     const intact = marks.filter((mark) => shards.some((other) => other !== shard && hasWrites(other, mark)));
-    const slots = SlotSet.fromRanges(intact.flatMap((mark) => mark.slots));
-    const own = SlotSet.fromRanges(shard.slots);
-    for (const slot of [...slots]) if (!own.has(slot)) slots.delete(slot);
+    const slots = SlotSet.fromRanges(shard.slots).within(intact.flatMap((mark) => mark.slots));
     if (slots.size === 0) continue;
     const mark = { id: `${shard.id}_${intact[0]?.offset}`, offset: 0, runId: '', slots: slots.ranges() };
     const [statistics] = await pool.at(shard).pipeline([['INFO', 'commandstats']]);

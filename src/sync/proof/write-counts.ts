@@ -2,9 +2,11 @@
  * Counts the calls of write commands on servers. Equal counts prove that nobody has written. Higher ones prove nothing:
  * a call may have changed no key, or a key outside the sync, and replication and atomic migration count too.
  */
+
 import { ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { within } from '../../core/clock.ts';
+import { sumOf } from '../../core/collections.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
 import { infoCalls, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
@@ -140,9 +142,9 @@ export async function countConsumers({ pool }: DataSet, master: Peer): Promise<C
   const sections = ['commandstats', 'clients'].map((section) => ['INFO', section]);
   const info = parseInfo((await pool.at(master).pipeline(sections)).join('\n'));
   const calls = [...infoCalls(info)];
-  const callsOf = (names: RegExp): number => sumOf(calls.filter(([name]) => names.test(name)));
   const isQuiet = calls.length > 0 && infoNumber(info, 'blocked_clients') === 0;
-  return { groupCalls: callsOf(ofGroups), blockingCalls: isQuiet ? callsOf(blockingConsumers) : undefined };
+  const blockingCalls = isQuiet ? callsOf(calls, blockingConsumers) : undefined;
+  return { groupCalls: callsOf(calls, ofGroups), blockingCalls };
 }
 
 /** Throws a TribError. */
@@ -164,20 +166,19 @@ export function callsOn({ pool }: DataSet, node: Peer): Promise<Calls | undefine
       const row = Array.isArray(rows) ? rows[index + 1] : undefined;
       return !Array.isArray(row) || /\bwrite\b/.test(String(row[2]));
     });
-    const edits = sumOf(writes.filter(([name]) => !ofWholeKeys.test(name)));
-    const flushes = sumOf(writes.filter(([name]) => /^flush(all|db)$/.test(name)));
-    const removals = sumOf(
-      writes.filter(([name]) => /del|unlink|pop|rem|trim|expire|move|rename/.test(name)),
-    );
+    const all = sumOf(writes, ([, count]) => count);
+    const edits = all - callsOf(writes, ofWholeKeys);
+    const flushes = callsOf(writes, /^flush(all|db)$/);
+    const removals = callsOf(writes, /del|unlink|pop|rem|trim|expire|move|rename/);
     const unpauses = infoCalls(info).get('client|unpause');
     const runId = info.get('run_id');
     return runId === undefined || calls.length === 0
       ? undefined
-      : { runId, writes: sumOf(writes), edits, flushes, removals, unpauses };
+      : { runId, writes: all, edits, flushes, removals, unpauses };
   };
   return ask().catch(ifFailed(undefined));
 }
 
-function sumOf(calls: readonly (readonly [string, number])[]): number {
-  return calls.reduce((sum, [, count]) => sum + count, 0);
+function callsOf(calls: readonly (readonly [string, number])[], names: RegExp): number {
+  return sumOf(calls, ([name, count]) => (names.test(name) ? count : 0));
 }
