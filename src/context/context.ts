@@ -50,6 +50,9 @@ export interface StepContext extends Context {
   readonly turn?: Turn | undefined;
 }
 
+/** "already": a step or a wait found nothing left to do. */
+export type Outcome = 'done' | 'already';
+
 /** The engine that the preflight has chosen. */
 export interface Atomic {
   readonly dialect: ServerVersion['brand'];
@@ -83,7 +86,7 @@ export async function waitFor<Reason>(
   context: Context,
   giveUp: (reason: Reason) => Error,
   whyNot: (attempt: Attempt) => Promise<Reason | undefined>,
-): Promise<'done' | 'already'> {
+): Promise<Outcome> {
   let hasWaited = false;
   await poll(whyNot, {
     ...joinLimits(context),

@@ -4,7 +4,7 @@
  */
 
 import { ConnectionBroke } from '../client/command.ts';
-import type { StepContext } from '../context/context.ts';
+import type { Outcome, StepContext } from '../context/context.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
@@ -46,8 +46,6 @@ import { waitServing } from '../steps/waits/wait-serving.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { MasterTracker } from './master-tracker.ts';
 import { type Pair, runConcurrently } from './side-by-side.ts';
-
-type Outcome = 'done' | 'already';
 
 /** Limit for one step. */
 const maxFailovers = 5;

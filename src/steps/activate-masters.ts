@@ -5,7 +5,7 @@
 
 import { ReplyError } from '../client/command.ts';
 import { lineIn, type NodeView } from '../cluster/topology.ts';
-import { type StepContext, waitFor } from '../context/context.ts';
+import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
 import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
@@ -23,10 +23,10 @@ const nudgePauseMs = 100;
 /** Longest pause of writes on the former owner, so that no client writes data that the new master would miss. */
 const writePauseMs = 250;
 
-export async function activateMasters(
-  { masters }: ActivateMasters,
-  context: StepContext,
-): Promise<'done' | 'already'> {
+/** Makes these nodes send their state to the polled one, if that is due. */
+type Nudge = (others: readonly NodeRef[]) => Promise<void>;
+
+export async function activateMasters({ masters }: ActivateMasters, context: StepContext): Promise<Outcome> {
   const waiting = await filterAsync(
     masters,
     async ({ node }) => !isServing(await askNode(context.pool, node)),
@@ -40,7 +40,7 @@ export async function activateMasters(
   const owners = masters.map(({ node }) => node);
   // A former owner is about to become a replica. A node that still took it for the owner would then refuse clients.
   const untilServes = (node: NodeRef) =>
-    untilSo(node, context, (view, isNudged) => whyNotServing(view, node, owners, isNudged, context));
+    untilSo(node, context, (view, nudge) => whyNotServing(view, owners, nudge));
   await Promise.all(owners.map(untilServes));
   return waiting.length === 0 ? 'already' : 'done';
 }
@@ -51,31 +51,25 @@ async function untilReady(
   holders: readonly NodeRef[],
   context: StepContext,
 ): Promise<void> {
-  await untilSo(node, context, async (view, isNudged) => {
+  await untilSo(node, context, async (view, nudge) => {
     if (lineIn(view, node.id)?.masterId !== through.id) {
       await context.pool.at(node).callUnless(['CLUSTER', 'REPLICATE', through.id], isUnknownNode);
       return 'it does not know the owner of its slots yet';
     }
-    return whyNotServing(view, node, holders, isNudged, context);
+    return whyNotServing(view, holders, nudge);
   });
 }
 
-/** Returns a reason unless the node knows the slots of all `owners` and serves. In a "nudged" round they introduce themselves. */
+/** Returns a reason unless the node knows the slots of all `owners` and serves. */
 async function whyNotServing(
   view: NodeView,
-  node: NodeRef,
   owners: readonly NodeRef[],
-  isNudged: boolean,
-  context: StepContext,
+  nudge: Nudge,
 ): Promise<string | undefined> {
   const unknown = owners.filter(({ id }) => (lineIn(view, id)?.slots.length ?? 0) === 0);
   // Without cluster-require-full-coverage, the state is "ok" before the node knows any slot or epoch.
   if (unknown.length === 0) return view.state === 'ok' ? undefined : 'it refuses clients';
-  if (isNudged)
-    await introduce(
-      unknown.map((owner) => [owner, node] as const),
-      context,
-    );
+  await nudge(unknown);
   return 'it does not know the slots of all masters yet';
 }
 
@@ -101,18 +95,18 @@ async function pausedWithoutKeys(node: NodeRef, { pool }: StepContext): Promise<
 
 /** Waits until the former owner knows the new one, so that it can become a replica. */
 async function untilHandedOver({ node, through }: Activation, context: StepContext): Promise<void> {
-  await untilSo(through, context, async (view, isNudged) => {
+  await untilSo(through, context, async (view, nudge) => {
     if (lineIn(view, through.id)?.slots.length === 0) return undefined;
-    if (isNudged) await introduce([[node, through]], context);
+    await nudge([node]);
     return `it does not know yet that ${nameOfRef(node)} owns its slots`;
   });
 }
 
-/** Polls the node until `whyNot` returns undefined; in a "nudged" round other nodes should send it their state. */
+/** Polls the node until `whyNot` returns undefined. */
 async function untilSo(
   node: NodeRef,
   context: StepContext,
-  whyNot: (view: NodeView, isNudged: boolean) => Promise<string | undefined>,
+  whyNot: (view: NodeView, nudge: Nudge) => Promise<string | undefined>,
 ): Promise<void> {
   let nextNudgeMs = 0;
   const giveUp = (reason: string) =>
@@ -122,6 +116,9 @@ async function untilSo(
     if (typeof views === 'string') return views;
     const isNudged = elapsedMs >= nextNudgeMs;
     if (isNudged) nextNudgeMs = elapsedMs + nudgePauseMs;
-    return whyNot(views[0] as NodeView, isNudged);
+    return whyNot(views[0] as NodeView, async (others) => {
+      const pairs = others.map((other) => [other, node] as const);
+      if (isNudged) await introduce(pairs, context);
+    });
   });
 }

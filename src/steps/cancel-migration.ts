@@ -1,6 +1,6 @@
 /** Cancels a failed atomic migration of Redis on the ends that keep it. */
 
-import type { StepContext } from '../context/context.ts';
+import type { Outcome, StepContext } from '../context/context.ts';
 import type { CancelMigration } from '../plan/steps/cancel-migration.ts';
 import { isStuck } from '../protocol/text/slot-migrations.ts';
 import { cancelTask, taskOf } from './move-slots/atomic-tasks.ts';
@@ -8,7 +8,7 @@ import { cancelTask, taskOf } from './move-slots/atomic-tasks.ts';
 export async function cancelMigration(
   { id, nodes }: CancelMigration,
   { pool }: StepContext,
-): Promise<'done' | 'already'> {
+): Promise<Outcome> {
   let isCancelled = false;
   for (const node of nodes) {
     const client = pool.at(node);

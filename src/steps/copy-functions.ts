@@ -3,7 +3,8 @@
  * redis-cli.c clusterManagerCommandAddNode.
  */
 
-import type { StepContext } from '../context/context.ts';
+import { isDeepStrictEqual } from 'node:util';
+import type { Outcome, StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
@@ -15,7 +16,7 @@ import { poolOfSource } from '../transfer/source.ts';
 
 const dump = ['FUNCTION', 'DUMP'] as const;
 
-export async function copyFunctions(step: CopyFunctions, context: StepContext): Promise<'done' | 'already'> {
+export async function copyFunctions(step: CopyFunctions, context: StepContext): Promise<Outcome> {
   const source = context.pool.at(step.source);
   const target = context.pool.at(step.target);
   const wanted = await visibleLibrariesOf(source);
@@ -27,9 +28,7 @@ export async function copyFunctions(step: CopyFunctions, context: StepContext): 
   if (wanted.size === 0) return 'already';
   const present = await librariesOf(target);
   if (present.size > 0) {
-    const same =
-      present.size === wanted.size && [...present].every(([name, code]) => wanted.get(name) === code);
-    if (same) return 'already';
+    if (isDeepStrictEqual(present, wanted)) return 'already';
     throw new TribError('unsafe', `${formatAddress(target.address)} already has other functions.`, {
       hint: `If they are not needed, run FUNCTION FLUSH on it, then ${advice`trib resume`}.`,
     });
@@ -41,7 +40,7 @@ export async function copyFunctions(step: CopyFunctions, context: StepContext): 
 }
 
 /** Never replaces a library that the target has. */
-export async function copyLibraries(step: CopyLibraries, context: StepContext): Promise<'done' | 'already'> {
+export async function copyLibraries(step: CopyLibraries, context: StepContext): Promise<Outcome> {
   const { pool } = context;
   const target = pool.at(step.target);
   const present = await librariesOf(target);

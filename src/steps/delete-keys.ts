@@ -1,5 +1,5 @@
 /** Deletes the keys that pass a filter with UNLINK, wherever their slots are. Running it again deletes the rest. */
-import type { StepContext } from '../context/context.ts';
+import type { Outcome, StepContext } from '../context/context.ts';
 import { keyProgress, warning } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
 import { allEnded } from '../core/all-ended.ts';
@@ -14,7 +14,7 @@ import { retryOn } from '../transfer/live/retry-unavailable.ts';
 import type { KeyName } from '../transfer/write/entries.ts';
 
 /** Throws a TribError ("unsafe") if far more keys match than the plan says, and Interrupted. */
-export async function deleteKeys(step: DeleteKeys, context: StepContext): Promise<'done' | 'already'> {
+export async function deleteKeys(step: DeleteKeys, context: StepContext): Promise<Outcome> {
   const data = await openClusterOf(step.nodes, context);
   const deletion = new Deletion(step, data, context);
   try {

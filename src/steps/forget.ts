@@ -5,7 +5,7 @@
 
 import { ifSilent } from '../client/command.ts';
 import { isFailing, isSettled } from '../cluster/merge.ts';
-import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
+import { type Outcome, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
@@ -28,7 +28,7 @@ interface Answer {
   readonly lines: readonly NodeLine[] | undefined;
 }
 
-export async function forget(step: Forget, context: StepContext): Promise<'done' | 'already'> {
+export async function forget(step: Forget, context: StepContext): Promise<Outcome> {
   let [sent, slowRounds] = [false, 0];
   const unreachable = new Set<string>();
   const remaining = new Map(step.nodes.map((node) => [node.id, node]));
@@ -41,8 +41,11 @@ export async function forget(step: Forget, context: StepContext): Promise<'done'
     const askedMs = context.clock.monotonicMs();
     const answers = await Promise.all(asked.map((node) => ask(node, context)));
     const areOld = context.clock.monotonicMs() - askedMs > freshMs && ++slowRounds <= maxSlowRounds;
-    for (const { node, lines } of answers)
-      if (lines === undefined) reportUnreachable(step, node, unreachable, context);
+    for (const { node } of answers.filter(({ lines }) => lines === undefined)) {
+      unreachable.add(node.id);
+      const message = `${formatAddress(node.address)} is unreachable. When it returns, it may add ${step.name} to the cluster again; then run trib del-node again.`;
+      context.emit(warning(message));
+    }
     // A node that joined after the plan was made would add the forgotten node again.
     const more = nodesIn(answers).filter(({ id }) => id !== step.id && !remaining.has(id));
     for (const node of more) remaining.set(node.id, node);
@@ -74,21 +77,6 @@ function nodesIn(answers: readonly Answer[]): NodeRef[] {
 async function ask(node: NodeRef, { pool }: StepContext): Promise<Answer> {
   const asking = fetchNodes(pool.at(node), { repeatable: true, timeoutMs: replyTimeoutMs });
   return { node, lines: await asking.catch(ifSilent(undefined)) };
-}
-
-function reportUnreachable(
-  step: Forget,
-  node: NodeRef,
-  unreachable: Set<string>,
-  context: StepContext,
-): void {
-  unreachable.add(node.id);
-  const name = formatAddress(node.address);
-  context.emit(
-    warning(
-      `${name} is unreachable. When it returns, it may add ${step.name} to the cluster again; then run trib del-node again.`,
-    ),
-  );
 }
 
 /**

@@ -8,7 +8,7 @@
 
 import type { Command } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import type { StepContext } from '../context/context.ts';
+import type { Outcome, StepContext } from '../context/context.ts';
 import type { TribError } from '../core/errors.ts';
 import type { GatherKeys } from '../plan/plan.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
@@ -40,10 +40,7 @@ const slotsAtOnce = 256;
  * Returns the rest of the step after an interruption. Throws KeysDiffer if differing keys are left, and a TribError
  * if only keys that are too large are left or a node refuses. No key is lost.
  */
-export async function gatherKeys(
-  step: GatherKeys,
-  context: StepContext,
-): Promise<'done' | 'already' | GatherKeys> {
+export async function gatherKeys(step: GatherKeys, context: StepContext): Promise<Outcome | GatherKeys> {
   const [source, owner] = [context.pool.at(step.source), context.pool.at(step.target)];
   const [lines, ownerLine] = await Promise.all([fetchNodes(source), fetchOwnNode(owner)]);
   const own = ownLineOf(lines);
@@ -115,22 +112,13 @@ async function openOnSource(
 
 /** Reports differing keys before others. */
 export function whyLeft(source: Address, owner: Address, stuck: readonly StuckSlot[]): TribError {
-  const differing = stuckBecause(stuck, 'differs');
-  if (differing.length === 0) return whyTheyStay(source, stuck);
-  const nodes = [owner, source] as const;
-  const hint =
-    "Nothing was overwritten. Delete the wrong copies, or run it again with --replace to keep the owner's values.";
-  return differOnTwoNodes(
-    source,
-    owner,
-    differing.map((each) => ({ ...each, nodes })),
-    hint,
-  );
-}
-
-/** Reports keys that stay because of their size. */
-function whyTheyStay(source: Address, stuck: readonly StuckSlot[]): TribError {
-  const large = stuckBecause(stuck, 'too large');
+  const [differing, large] = [stuckBecause(stuck, 'differs'), stuckBecause(stuck, 'too large')];
+  if (differing.length > 0) {
+    const copies = differing.map((each) => ({ ...each, nodes: [owner, source] as const }));
+    const hint =
+      "Nothing was overwritten. Delete the wrong copies, or run it again with --replace to keep the owner's values.";
+    return differOnTwoNodes(source, owner, copies, hint);
+  }
   const stay = 'They were not moved, so clients cannot find them.';
   if (large.length > 0) return keysTooLarge(source, large, `${stay} ${raiseTimeout}, then run fix again.`);
   return keysSkipped(stuckBecause(stuck, 'skipped'), `${stay} Run fix again with ${allowMore}.`);

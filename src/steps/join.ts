@@ -7,7 +7,7 @@ import { OtherServer } from '../client/proof.ts';
 import { missingLinks } from '../cluster/links.ts';
 import { isSettled } from '../cluster/merge.ts';
 import type { NodeView } from '../cluster/topology.ts';
-import type { StepContext } from '../context/context.ts';
+import type { Outcome, StepContext } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { Join } from '../plan/steps/join.ts';
@@ -23,7 +23,7 @@ interface Member {
   readonly displaced?: OtherServer | undefined;
 }
 
-export async function join({ node, members }: Join, context: StepContext): Promise<'done' | 'already'> {
+export async function join({ node, members }: Join, context: StepContext): Promise<Outcome> {
   let displaced: OtherServer | undefined;
   return untilLinked(context, {
     async find() {

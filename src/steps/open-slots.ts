@@ -1,6 +1,6 @@
 /** Opens slots between two masters, and closes slots on one, with CLUSTER SETSLOT if still necessary. */
 import { openSlotsOf } from '../cluster/replica-slots.ts';
-import { type StepContext, waitFor } from '../context/context.ts';
+import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { type CloseOnReplica, type CloseSlots, nameOfRef, type OpenSlots } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
@@ -12,7 +12,7 @@ import { sendAll, setSlots, setStable } from '../transfer/slot-commands.ts';
 export async function openSlotsBetween(
   { source, target, slots }: OpenSlots,
   { pool }: StepContext,
-): Promise<'done' | 'already'> {
+): Promise<Outcome> {
   const [giver, taker] = [pool.at(source), pool.at(target)];
   const [own, other] = await Promise.all([fetchOwnNode(giver), fetchOwnNode(taker)]);
   if (!isMaster(own)) return 'already';
@@ -30,7 +30,7 @@ export async function openSlotsBetween(
 export async function closeSlots(
   { node, state, otherId, slots }: CloseSlots,
   { pool }: StepContext,
-): Promise<'done' | 'already'> {
+): Promise<Outcome> {
   const client = pool.at(node);
   const own = await fetchOwnNode(client);
   if (!isMaster(own)) return 'already';
@@ -47,7 +47,7 @@ export async function closeSlots(
 export async function closeOnReplica(
   { replica, master, slots }: CloseOnReplica,
   context: StepContext,
-): Promise<'done' | 'already'> {
+): Promise<Outcome> {
   const [follower, leader] = [context.pool.at(replica), context.pool.at(master)];
   const wanted = SlotSet.fromRanges(slots);
   const leftOpen = async (): Promise<number[]> => {

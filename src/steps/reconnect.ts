@@ -8,7 +8,7 @@
 
 import { missingAmong } from '../cluster/links.ts';
 import type { NodeView } from '../cluster/topology.ts';
-import { joinLimits, type StepContext } from '../context/context.ts';
+import { joinLimits, type Outcome, type StepContext } from '../context/context.ts';
 import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
@@ -28,10 +28,7 @@ const banMs = 60_000;
 /** Each node sends a packet at least once a second, so a ban shows within this time. */
 const banShowsWithinMs = 3000;
 
-export async function reconnect(
-  { nodes, forgotten }: Reconnect,
-  context: StepContext,
-): Promise<'done' | 'already'> {
+export async function reconnect({ nodes, forgotten }: Reconnect, context: StepContext): Promise<Outcome> {
   const views = (await poll(() => tryAskNodes(context.pool, nodes), {
     ...joinLimits(context),
     until: (answer) => typeof answer !== 'string',
@@ -49,11 +46,7 @@ export async function reconnect(
 }
 
 /** `holdMs`: how long the nodes must stay connected. */
-async function connectAll(
-  nodes: readonly NodeRef[],
-  holdMs: number,
-  context: StepContext,
-): Promise<'done' | 'already'> {
+async function connectAll(nodes: readonly NodeRef[], holdMs: number, context: StepContext): Promise<Outcome> {
   let apartMs = 0;
   return untilLinked(context, {
     async find(elapsedMs) {

@@ -3,13 +3,13 @@
  * copy of the master's data, and makes the node forget the others, with which it then reconnects.
  */
 
-import type { StepContext } from '../context/context.ts';
+import type { Outcome, StepContext } from '../context/context.ts';
 import type { Release } from '../plan/steps/release.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { emptyFiles } from './empty-files.ts';
 import { join } from './join.ts';
 
-export async function release({ node, members }: Release, context: StepContext): Promise<'done' | 'already'> {
+export async function release({ node, members }: Release, context: StepContext): Promise<Outcome> {
   const view = await askNode(context.pool, node);
   const isReplica = view.lines.find(({ id }) => id === node.id)?.masterId !== undefined;
   if (isReplica) {

@@ -3,7 +3,7 @@
 import { ifFailed } from '../client/command.ts';
 import { peerOfLine } from '../client/peer.ts';
 import { lineIn } from '../cluster/topology.ts';
-import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
+import { type Outcome, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
@@ -20,7 +20,7 @@ import { noFailover, presenceOf, setBack, setDirective } from './temporary-setti
 export async function replicaFailover(
   { nodes, allow }: ReplicaFailover,
   context: StepContext,
-): Promise<'done' | 'already'> {
+): Promise<Outcome> {
   if (!allow) {
     // A node that is gone cannot be elected.
     const hold = async (node: NodeRef): Promise<void> => {

@@ -2,7 +2,7 @@
 
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
-import { joinLimits, type StepContext } from '../context/context.ts';
+import { joinLimits, type Outcome, type StepContext } from '../context/context.ts';
 import { filterAsync } from '../core/collections.ts';
 import { poll } from '../core/poll.ts';
 import type { EmptiedMember } from '../plan/hold-followers.ts';
@@ -16,7 +16,7 @@ import { allowMigration, presenceOf, setBack, setDirective } from './temporary-s
 export async function replicaMigration(
   { node, allow, emptiedId }: ReplicaMigration,
   context: StepContext,
-): Promise<'done' | 'already'> {
+): Promise<Outcome> {
   if (emptiedId !== undefined) return allow ? unpin({ node, emptiedId }, context) : pin(node, context);
   const wanted = allow ? 'yes' : 'no';
   if (allow && (await presenceOf(node, context)) === 'gone') return 'already';
@@ -26,7 +26,7 @@ export async function replicaMigration(
 }
 
 /** A node that does not answer is no reason to stop the plan. */
-async function pin(node: NodeRef, context: StepContext): Promise<'done' | 'already'> {
+async function pin(node: NodeRef, context: StepContext): Promise<Outcome> {
   if ((await presenceOf(node, context)) !== 'there') return 'already';
   await setDirective(node, allowMigration, 'no', context);
   return 'done';

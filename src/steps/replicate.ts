@@ -1,16 +1,13 @@
 /** Makes a node a replica with CLUSTER REPLICATE, and retries while the node does not know the master yet. */
 
 import { ReplyError, refusal } from '../client/command.ts';
-import { type StepContext, waitFor } from '../context/context.ts';
+import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
 import type { Replicate } from '../plan/plan.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { untilTrimmed } from './move-slots/atomic-tasks.ts';
 
-export async function replicate(
-  { node, master }: Replicate,
-  context: StepContext,
-): Promise<'done' | 'already'> {
+export async function replicate({ node, master }: Replicate, context: StepContext): Promise<Outcome> {
   const view = await askNode(context.pool, node);
   const masterId = view.lines.find(({ id }) => id === node.id)?.masterId;
   if (masterId === master.id) return 'already';

@@ -5,7 +5,7 @@
 
 import { ConnectionLost, ifThrown, ReplyError, refusal } from '../client/command.ts';
 import type { NodeView } from '../cluster/topology.ts';
-import type { StepContext } from '../context/context.ts';
+import type { Outcome, StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
@@ -20,7 +20,7 @@ import { emptyFiles } from './empty-files.ts';
 import { untilTrimmed } from './move-slots/atomic-tasks.ts';
 import { displacementOf, presenceOf } from './temporary-settings.ts';
 
-export async function reset({ node }: Reset, context: StepContext): Promise<'done' | 'already'> {
+export async function reset({ node }: Reset, context: StepContext): Promise<Outcome> {
   const name = formatAddress(node.address);
   const view = await viewOf(node, context);
   if (view === undefined) {

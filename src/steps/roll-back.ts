@@ -8,7 +8,7 @@
 
 import { type Command, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import type { StepContext } from '../context/context.ts';
+import type { Outcome, StepContext } from '../context/context.ts';
 import { advice } from '../core/advice.ts';
 import { delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
@@ -31,7 +31,7 @@ const slotsAtOnce = 16;
 const fullCoverage = 'cluster-require-full-coverage';
 
 /** Returns the rest of the step after an interruption. After a TribError the slots are still open, and served. */
-export async function rollBack(step: RollBack, context: StepContext): Promise<'done' | 'already' | RollBack> {
+export async function rollBack(step: RollBack, context: StepContext): Promise<Outcome | RollBack> {
   const [holder, owner] = [context.pool.at(step.source), context.pool.at(step.target)];
   const [lines, ofOwner] = await Promise.all([fetchNodes(holder), fetchOwnNode(owner)]);
   const ofHolder = ownLineOf(lines);

@@ -20,25 +20,22 @@ export async function setNodeTimeout(
 ): Promise<'done'> {
   const { pool, emit } = context;
   const set = ['CONFIG', 'SET', 'cluster-node-timeout', timeoutMs];
+  const report = (ok: boolean, reply: string): void =>
+    emit({ type: 'replied', node: node.address, ok, reply });
   try {
     const client = pool.at(node);
     const harm = whyNoRewrite(await client.info('server'));
     await client.callOrFail(set, { repeatable: true });
     if (harm !== undefined) {
-      emit({ type: 'replied', node: node.address, ok: true, reply: 'OK until the next restart' });
+      report(true, 'OK until the next restart');
       emit(warning(`${formatAddress(node.address)} loses the new timeout at the next restart: ${harm}.`));
       return 'done';
     }
     await untilAppendOnlyFile(client, context);
     const kept = await client.callUnless(['CONFIG', 'REWRITE'], hasNoConfigFile);
-    emit({
-      type: 'replied',
-      node: node.address,
-      ok: true,
-      reply: kept instanceof ReplyError ? notSaved : 'OK',
-    });
+    report(true, kept instanceof ReplyError ? notSaved : 'OK');
   } catch (error) {
-    emit({ type: 'replied', node: node.address, ok: false, reply: asFailure(error).message });
+    report(false, asFailure(error).message);
   }
   return 'done';
 }

@@ -4,7 +4,7 @@
  */
 import { whyBehind } from '../cluster/readiness.ts';
 import { lineIn, type NodeView } from '../cluster/topology.ts';
-import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
+import { type Outcome, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { WaitReplicaSync } from '../plan/steps/wait-replica-sync.ts';
@@ -15,7 +15,7 @@ import { presenceOf } from './temporary-settings.ts';
 export async function waitReplicaSync(
   { replica, master }: WaitReplicaSync,
   context: StepContext,
-): Promise<'done' | 'already'> {
+): Promise<Outcome> {
   let goal: number | undefined;
   const giveUp = (reason: string) =>
     new TribError('timeout', `${formatAddress(replica.address)} has not caught up: ${reason}.`, {

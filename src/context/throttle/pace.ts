@@ -27,7 +27,7 @@ export class Pace {
   /** Monotonic time at which the rate limit permits the next keys. */
   #paidMs = Number.NEGATIVE_INFINITY;
   /** Called once when the limits change. */
-  #waiting = new Set<() => void>();
+  readonly #waiting = new Set<() => void>();
   /** Called after each change of the limits. */
   onChange: () => void = () => {};
 
@@ -74,9 +74,7 @@ export class Pace {
     if (isDeepStrictEqual(this.#limits, before)) return;
     // Keys sent at the old rate must not delay those at the new one.
     if (this.#limits.keysPerSecond !== before.keysPerSecond) this.#paidMs = Number.NEGATIVE_INFINITY;
-    const waiting = this.#waiting;
-    this.#waiting = new Set();
-    for (const wake of waiting) wake();
+    for (const wake of this.#waiting) wake();
     this.onChange();
   }
 

@@ -13,6 +13,7 @@ import type { Guards } from '../../context/guards/guards.ts';
 import { keysEvicted } from '../../context/guards/stops.ts';
 import type { KeyBatch } from '../../context/guards/target-guard.ts';
 import { advice } from '../../core/advice.ts';
+import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Account } from '../../plan/reports.ts';
@@ -51,12 +52,12 @@ export async function* accountForKeys(
     await Promise.all(guards.all.map(({ spotCheck }) => spotCheck.settle()));
     const counts = await recount.count(flows, tally);
     const evictions = await findEvictions(flows, facts, guards, recount);
-    const evicted = evictions.reduce((sum, { keys }) => sum + keys, 0);
+    const evicted = sumOf(evictions, ({ keys }) => keys);
     // A sync copies again what a target has lost, and compares both sides itself.
     const { losses, ...found } =
       facts.plan.operation === 'sync'
         ? { losses: [], missing: [] }
-        : await findLosses({ flows, counts, evicted }, facts, records, recount);
+        : await findLosses({ ...records, facts, flows, counts, evicted, recount });
     const { shortfall: _, ...numbers } = counts;
     const isSound = tally.failure === undefined && losses.length + evicted === 0 && !('doubt' in found);
     const verdict = isSound ? { verdict: verdictOn(counts, facts) } : {};
@@ -76,7 +77,9 @@ function verdictOn({ sent, found }: Counts, { plan }: Facts): string {
     : 'No sign of a loss: the other keys were there before, or clients have added them.';
 }
 
-interface Counted {
+interface Evidence extends Records {
+  readonly facts: Facts;
+  readonly recount: Recount;
   readonly flows: readonly Flow[];
   readonly counts: Counts;
   readonly evicted: number;
@@ -84,18 +87,12 @@ interface Counted {
 
 type Losses = Pick<Account, 'missing' | 'doubt'> & { readonly losses: readonly TribError[] };
 
-async function findLosses(
-  counted: Counted,
-  facts: Facts,
-  records: Records,
-  recount: Recount,
-): Promise<Losses> {
-  const { flows, counts } = counted;
-  const { tally, guards, staying } = records;
-  const ofFailures = await lossesOfFailures(counted, facts, records, recount);
+async function findLosses(evidence: Evidence): Promise<Losses> {
+  const { flows, counts, tally, guards, staying, recount } = evidence;
+  const ofFailures = await lossesOfFailures(evidence);
   if (ofFailures.losses.length > 0 || counts.sent === 0 || !flows.some(isWritten)) return ofFailures;
   const isAbsent = guards.all.every(({ spotCheck }) => spotCheck.present.length <= spotCheck.missing.length);
-  if (isAbsent && (await wentElsewhere(counts, flows, recount)))
+  if (isAbsent && (await wentElsewhere(evidence)))
     return { losses: [sentElsewhere(counts.sent)], missing: [] };
 
   const ended = { flows: flows.filter(isWritten), counts, guards: guards.all, staying, tookMs: tally.tookMs };
@@ -115,13 +112,9 @@ async function findLosses(
   return { losses: [new TribError('failed', [...messages, ...names].join('\n'), { hint })], missing };
 }
 
-async function lossesOfFailures(
-  { flows, counts, evicted }: Counted,
-  facts: Facts,
-  { tally, guards }: Records,
-  recount: Recount,
-): Promise<Losses> {
-  const failures = await findFailures(flows, guards, recount);
+async function lossesOfFailures(evidence: Evidence): Promise<Losses> {
+  const { facts, flows, counts, evicted, tally, guards, recount } = evidence;
+  const failures = await findFailures(evidence);
   const batches = failures.flatMap((failure) => failure.batches);
   const missing =
     batches.length === 0 ? [] : await findMissing(batches, await recount.topology(), recount.pool);
@@ -188,7 +181,7 @@ interface Failure {
   readonly isGone: boolean;
 }
 
-async function findFailures(flows: readonly Flow[], guards: Guards, recount: Recount): Promise<Failure[]> {
+async function findFailures({ flows, guards, recount }: Evidence): Promise<Failure[]> {
   const failures = guards.all.map(async (guard): Promise<Failure[]> => {
     const name = formatAddress(guard.address);
     const now = await recount.infoAt(guard);
@@ -210,11 +203,7 @@ async function findFailures(flows: readonly Flow[], guards: Guards, recount: Rec
 }
 
 /** True if the targets of an import have executed far fewer RESTORE commands than its source has sent. */
-async function wentElsewhere(
-  { sent, shortfall }: Counts,
-  flows: readonly Flow[],
-  recount: Recount,
-): Promise<boolean> {
+async function wentElsewhere({ counts: { sent, shortfall }, flows, recount }: Evidence): Promise<boolean> {
   if (shortfall === 0 || !flows.every(({ way }) => way === 'import')) return false;
   let restored = 0;
   for (const { target } of flows) {

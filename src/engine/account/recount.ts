@@ -6,7 +6,7 @@ import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { slotsInDoubt } from '../../cluster/slot-facts.ts';
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
-import { getOrAdd } from '../../core/collections.ts';
+import { getOrAdd, sumOf } from '../../core/collections.ts';
 import { masterNow, shardsIn } from '../../plan/shards.ts';
 import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -81,9 +81,9 @@ export class Recount {
     );
     return {
       sent: sentKeys,
-      found: sumOf(counts.map(({ found }) => found)),
-      leftOnSource: sumOf(counts.map(({ left }) => left)),
-      shortfall: sumOf(counts.map(({ shortfall }) => shortfall)) ?? 0,
+      found: knownSum(counts.map(({ found }) => found)),
+      leftOnSource: knownSum(counts.map(({ left }) => left)),
+      shortfall: sumOf(counts, ({ shortfall }) => shortfall),
     };
   }
 
@@ -95,11 +95,8 @@ export class Recount {
 
   /** A sync overwrites and deletes keys, and its target may have other masters by now. */
   async #countCluster({ sentKeys, onSource }: Tally): Promise<Counts> {
-    const infos = await Promise.all(slotHolders(await this.topology()).map((node) => this.infoAt(node)));
-    const found =
-      infos.length === 0
-        ? null
-        : sumOf(infos.map((info) => (info === undefined ? null : infoKeyCount(info))));
+    const counts = await Promise.all(slotHolders(await this.topology()).map((node) => this.#keysOn(node)));
+    const found = counts.length === 0 ? null : knownSum(counts);
     return {
       sent: sentKeys,
       found,
@@ -111,22 +108,11 @@ export class Recount {
 
   /** Imported keys are in all slots, among others, so only the growth of the masters shows them. */
   async #countNodes(flows: readonly Flow[], tally: Tally): Promise<Counts> {
-    const counts = await Promise.all(
-      flows.map(async ({ target }) => {
-        const master = await this.masterOf(target);
-        const info = master && (await this.infoAt(master));
-        return info === undefined ? null : infoKeyCount(info);
-      }),
-    );
-    const total = sumOf(counts);
+    const counting = flows.map(async ({ target }) => this.#keysOn(await this.masterOf(target)));
+    const total = knownSum(await Promise.all(counting));
     if (flows.every(({ way }) => way === 'take-over'))
-      return {
-        sent: sumOf(flows.map(({ keys }) => keys)) ?? 0,
-        found: total,
-        leftOnSource: null,
-        shortfall: 0,
-      };
-    const before = sumOf(flows.map(({ target }) => infoKeyCount(target.info))) ?? 0;
+      return { sent: sumOf(flows, ({ keys }) => keys), found: total, leftOnSource: null, shortfall: 0 };
+    const before = sumOf(flows, ({ target }) => infoKeyCount(target.info));
     const { options, cacheIds = [] } = this.#facts.plan;
     const displaces =
       before > 0 && (options.replace || options.allowEviction === true || cacheIds.length > 0);
@@ -136,13 +122,18 @@ export class Recount {
     return { sent, found, leftOnSource: await this.#leftOfImport(), shortfall };
   }
 
+  async #keysOn(node: Peer | undefined): Promise<number | null> {
+    const info = node && (await this.infoAt(node));
+    return info === undefined ? null : infoKeyCount(info);
+  }
+
   async #leftOfImport(): Promise<number | null> {
     const [step] = stepsOf(this.#facts.plan.steps, 'import-keys');
     if (step === undefined || step.copy) return null;
     const info = await this.askSource(askInfo);
     if (info === undefined) return null;
     const imported = infoDatabases(info).filter(({ database }) => databasesOfStep(step).includes(database));
-    return sumOf(imported.map(({ keys }) => keys));
+    return sumOf(imported, ({ keys }) => keys);
   }
 
   /** True if the targets must have every key that was counted as sent, unless their statistics explain its absence. */
@@ -189,6 +180,7 @@ export function askInfo(client: NodeClient): Promise<InfoFields | undefined> {
     .then((replies) => parseInfo(replies.join('\n')), ifFailed(undefined));
 }
 
-function sumOf(numbers: readonly (number | null)[]): number | null {
+/** Null if one of them is unknown. */
+function knownSum(numbers: readonly (number | null)[]): number | null {
   return numbers.reduce((sum, number) => (sum === null || number === null ? null : sum + number), 0);
 }

@@ -2,7 +2,7 @@
 
 import { asFailure } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
-import type { StepContext } from '../../context/context.ts';
+import type { Outcome, StepContext } from '../../context/context.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import type { AnnounceSlots, NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -22,14 +22,14 @@ const epochTimeoutMs = 10_000;
 const pauseMs = 25;
 
 /** A node that cannot be notified does not fail the step: a later step checks whether all agree. */
-export async function announceSlots(step: AnnounceSlots, context: StepContext): Promise<'done' | 'already'> {
+export async function announceSlots(step: AnnounceSlots, context: StepContext): Promise<Outcome> {
   const { owner, slots, nodes } = step;
   const own = await fetchOwnNode(context.pool.at(owner));
   const owned = SlotSet.fromRanges(own?.slots ?? []);
   const announced = [...SlotSet.fromRanges(slots)].filter((slot) => owned.has(slot));
   if (own === undefined || announced.length === 0) return 'already';
   const outcomes = await Promise.all(
-    nodes.map(async (node): Promise<'done' | 'already'> => {
+    nodes.map(async (node): Promise<Outcome> => {
       try {
         return await announceTo(node, { owner, slots: announced, epoch: own.configEpoch }, context);
       } catch (error) {
@@ -49,10 +49,10 @@ interface Claim {
 }
 
 /** Notifies one node of the owner of slots. */
-async function announceTo(node: NodeRef, claim: Claim, context: StepContext): Promise<'done' | 'already'> {
+async function announceTo(node: NodeRef, claim: Claim, context: StepContext): Promise<Outcome> {
   const { pool, clock } = context;
   let nudged = false;
-  const announce = async ({ count, elapsedMs }: Attempt): Promise<'done' | 'already' | undefined> => {
+  const announce = async ({ count, elapsedMs }: Attempt): Promise<Outcome | undefined> => {
     const lines = await fetchNodes(pool.at(node));
     const seen = lines.find(({ id }) => id === claim.owner.id);
     const outcome = await notify(pool.at(node), claim, lines, seen, elapsedMs > busTimeoutMs);

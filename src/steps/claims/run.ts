@@ -8,10 +8,11 @@
 
 import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
-import { type StepContext, waitFor } from '../../context/context.ts';
+import { joinLimits, type Outcome, type StepContext } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import type { DropClaim, NodeRef, TakeSlots } from '../../plan/plan.ts';
+import { poll } from '../../core/poll.ts';
+import type { DropClaim, TakeSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
@@ -24,10 +25,7 @@ import { sendAll, setSlots } from '../../transfer/slot-commands.ts';
  * Takes the slots with an epoch that wins. The last slot is taken like an imported one, which makes the node
  * broadcast its slots at once.
  */
-export async function takeSlots(
-  { node, slots, target }: TakeSlots,
-  context: StepContext,
-): Promise<'done' | 'already'> {
+export async function takeSlots({ node, slots, target }: TakeSlots, context: StepContext): Promise<Outcome> {
   const { pool } = context;
   const client = pool.at(node);
   const lines = await fetchNodes(client);
@@ -42,9 +40,7 @@ export async function takeSlots(
   // Otherwise the target imports first, so that no client is redirected there in vain.
   const importsLast = taker !== undefined && (await mayTakeUnclaimed(taker));
   if (taker !== undefined && !importsLast) await sendAll(taker, importing);
-  const bound = new SlotSet(
-    lines.filter(({ id }) => id !== own.id).flatMap((line) => [...SlotSet.fromRanges(line.slots)]),
-  );
+  const bound = SlotSet.fromRanges(lines.flatMap((line) => (line.id === own.id ? [] : line.slots)));
   const toUnbind = missing.filter((slot) => bound.has(slot));
   const other = lines.find((line) => isMaster(line) && line.id !== own.id);
   const last = missing[missing.length - 1] as number;
@@ -60,7 +56,8 @@ export async function takeSlots(
     ...(target === undefined ? [] : setSlots(missing, 'MIGRATING', target.id)),
   ]);
   if (taker !== undefined && target !== undefined && importsLast) {
-    await untilClaimed(taker, node, missing, context);
+    const failure = `does not accept that slots belong to ${formatAddress(node.address)}`;
+    await untilView(taker, failure, (view) => ownsAll(view, node.id, missing), context);
     // Each node has its own connection to the other. A packet without the claim may arrive on one after the claim on the other.
     await Promise.all([untilPonged(taker, node.id, context), untilPonged(client, target.id, context)]);
     await sendAll(taker, importing);
@@ -73,22 +70,18 @@ async function mayTakeUnclaimed(client: NodeClient): Promise<boolean> {
   return hasTrait(versionOf(info), 'takes-unclaimed-imports');
 }
 
-/** Waits until the node knows the owner of the slots from the cluster bus. */
-async function untilClaimed(
+/** Waits until the cluster bus has brought the node to this view. `failure` follows its name in the error. */
+async function untilView(
   client: NodeClient,
-  owner: NodeRef,
-  slots: readonly number[],
+  failure: string,
+  isReached: (lines: readonly NodeLine[]) => boolean,
   context: StepContext,
 ): Promise<void> {
   const giveUp = () =>
-    new TribError(
-      'timeout',
-      `${formatAddress(client.address)} does not accept that slots belong to ${formatAddress(owner.address)}.`,
-      { hint: `All nodes must reach each other. To find broken links, use ${advice`trib check`}.` },
-    );
-  await waitFor(context, giveUp, async () =>
-    ownsAll(await fetchNodes(client), owner.id, slots) ? undefined : 'unknown',
-  );
+    new TribError('timeout', `${formatAddress(client.address)} ${failure}.`, {
+      hint: `All nodes must reach each other. To find broken links, use ${advice`trib check`}.`,
+    });
+  await poll(async () => isReached(await fetchNodes(client)), { ...joinLimits(context), giveUp });
 }
 
 /**
@@ -97,22 +90,18 @@ async function untilClaimed(
  */
 async function untilPonged(client: NodeClient, otherId: string, context: StepContext): Promise<void> {
   const heard = new Set<number>();
-  const giveUp = () =>
-    new TribError('timeout', `${formatAddress(client.address)} gets no replies on the cluster bus.`, {
-      hint: `All nodes must reach each other. To find broken links, use ${advice`trib check`}.`,
-    });
-  await waitFor(context, giveUp, async () => {
-    const line = (await fetchNodes(client)).find(({ id }) => id === otherId);
-    heard.add(line?.pongReceivedMs ?? 0);
-    return heard.size > 2 ? undefined : 'silent';
-  });
+  const hasPonged = (lines: readonly NodeLine[]): boolean => {
+    heard.add(lines.find(({ id }) => id === otherId)?.pongReceivedMs ?? 0);
+    return heard.size > 2;
+  };
+  await untilView(client, 'gets no replies on the cluster bus', hasPonged, context);
 }
 
 /** Drops only claims to slots that both masters claim at present. The keys stay in place. */
 export async function dropClaim(
   { node, owner, slots, opens }: DropClaim,
   { pool }: StepContext,
-): Promise<'done' | 'already'> {
+): Promise<Outcome> {
   const [loser, winner] = [pool.at(node), pool.at(owner)];
   const lines = await fetchNodes(loser);
   const own = requireMaster(lines, loser);

@@ -14,7 +14,7 @@ import {
 import { isFailing } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
 import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
-import { joinLimits, type StepContext, stillWaiting } from '../../context/context.ts';
+import { joinLimits, type Outcome, type StepContext, stillWaiting } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
@@ -40,24 +40,19 @@ const usualMs = 1000;
 /** A new replica is known everywhere within half a node timeout; MEET speeds this up. */
 const knownWithinMs = 5000;
 
-export async function failover(
-  { replica, master, way }: Failover,
-  context: StepContext,
-): Promise<'done' | 'already'> {
+export async function failover(step: Failover, context: StepContext): Promise<Outcome> {
+  const { replica, way } = step;
   const view = await askNode(context.pool, replica);
   if (isServing(view)) return 'already';
   if (way !== 'takeover') await untilKnownAsReplica(replica, view, context);
   if (way === 'manual' && hasBug(versionFrom(view), 'hands-over-only-writes'))
     await untilWritten(replica, context);
   await sendFailover(replica, way, context);
-  await untilPromoted(replica, master, way, context);
+  await untilPromoted(step, context);
   return 'done';
 }
 
-export async function takeOver(
-  { node, master }: TakeOver,
-  context: StepContext,
-): Promise<'done' | 'already'> {
+export async function takeOver({ node, master }: TakeOver, context: StepContext): Promise<Outcome> {
   const before = await askNode(context.pool, node);
   if (isServing(before)) return 'already';
   const joinedMs = context.clock.monotonicMs();
@@ -172,12 +167,7 @@ const strongerWays: Readonly<Record<FailoverWay, string>> = {
   takeover: '',
 };
 
-async function untilPromoted(
-  replica: NodeRef,
-  master: NodeRef,
-  way: FailoverWay,
-  context: StepContext,
-): Promise<void> {
+async function untilPromoted({ replica, master, way }: Failover, context: StepContext): Promise<void> {
   const name = formatAddress(replica.address);
   let [isMistaken, wasUnlinked, willPass] = [false, false, false];
   let [attempts, maxAttempts, attemptAtMs] = [1, 2, 0];

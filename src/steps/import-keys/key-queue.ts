@@ -31,7 +31,7 @@ export class KeyQueue {
   /** Call when no more keys will come. */
   end(): void {
     this.#ended = true;
-    this.#wake();
+    this.wake();
   }
 
   /** Ends the queue and drops the keys in it. */
@@ -46,11 +46,6 @@ export class KeyQueue {
     if (this.#ended) return;
     getOrAdd(this.#lanes, `${target.id} ${database}`, () => ({ target, database, keys: [] })).keys.push(key);
     this.#count++;
-  }
-
-  /** Wakes consumers after keys were added. */
-  added(): void {
-    this.#wake();
   }
 
   /** Resolves when there is room for more keys or the queue has ended. */
@@ -70,7 +65,7 @@ export class KeyQueue {
         const keys = fullest.keys.slice(-wanted);
         fullest.keys.length -= keys.length;
         this.#count -= keys.length;
-        this.#wake();
+        this.wake();
         return { target: fullest.target, database: fullest.database, keys };
       }
       if (this.#ended) return undefined;
@@ -82,7 +77,8 @@ export class KeyQueue {
     return new Promise((resolve) => this.#sleepers.push(resolve));
   }
 
-  #wake(): void {
+  /** Call after keys were added. */
+  wake(): void {
     for (const resolve of this.#sleepers.splice(0)) resolve();
   }
 }

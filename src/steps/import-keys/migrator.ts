@@ -12,6 +12,7 @@ import { advice } from '../../core/advice.ts';
 import { groupBy } from '../../core/collections.ts';
 import type { TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
+import { fromDbOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import {
@@ -88,19 +89,13 @@ interface Unsent {
   last: Batch;
 }
 
-interface Migrating {
-  readonly copy: boolean;
-  readonly triesRoute: boolean;
-  /** The database of the source that becomes database 0. */
-  readonly fromDb?: number | undefined;
-}
-
 export class Migrator {
   readonly result: KeysMigrated = { written: 0, already: 0, unconfirmed: 0, left: [] };
   readonly #context: StepContext;
   readonly #router: KeyRouter;
   readonly #guard: SizeGuard;
   readonly #copy: boolean;
+  /** The database of the source that becomes database 0. */
   readonly #fromDb: number | undefined;
   readonly #sender: Sender;
   /** The reason for each key of `result.left`, by its name. */
@@ -115,16 +110,17 @@ export class Migrator {
   #deletion: 'UNLINK' | 'DEL' = 'UNLINK';
 
   constructor(
+    step: ImportKeys,
     router: KeyRouter,
     guard: SizeGuard,
-    { copy, triesRoute, fromDb }: Migrating,
+    triesRoute: boolean,
     context: StepContext,
   ) {
     this.#route = triesRoute ? undefined : Promise.resolve();
     this.#router = router;
     this.#guard = guard;
-    this.#copy = copy;
-    this.#fromDb = fromDb;
+    this.#copy = step.copy;
+    this.#fromDb = fromDbOfStep(step);
     this.#context = context;
     this.#sender = new Sender(guard, context, minKeys);
   }
@@ -182,9 +178,10 @@ export class Migrator {
       } catch (error) {
         if (!isTemporary(error)) throw error;
         // Keys that did arrive are no longer listed, or are found equal.
-        const { now, waits } = partition(group.keys, error);
-        later.push(...waits);
-        if (now.length > 0) groups.push({ ...group, keys: now });
+        const byWaiting = groupBy(group.keys, (key) => hasToWait(key, error));
+        later.push(...(byWaiting.get(true) ?? []));
+        const now = byWaiting.get(false);
+        if (now !== undefined) groups.push({ ...group, keys: now });
         if (groups.length === 0 || attempt.elapsedMs > this.#timeoutMs(error)) throw error;
       }
     }
@@ -242,10 +239,7 @@ export class Migrator {
       throw new NotNow('the cluster has rejected the key with which trib tried the route');
     }
     const exists = ['EXISTS', ...keys];
-    const [arrived] = await this.#context.pool
-      .at(target)
-      .in(swapDatabase(database, this.#fromDb))
-      .pipeline([exists], { repeatable: true });
+    const [arrived] = await this.#targetOf(batch).pipeline([exists], { repeatable: true });
     if (arrived instanceof ReplyError && isAccessDenied(arrived.message))
       throw refusal(target.address, exists, arrived);
     if (verdict === 'moved') this.#tried = keys[0];
@@ -266,7 +260,7 @@ export class Migrator {
    * clients may write there at any time; equal keys are only deleted on the source.
    */
   async #settleBusy(source: NodeClient, batch: Batch): Promise<void> {
-    const { target, database, keys } = batch;
+    const { database, keys } = batch;
     if (!this.#copy && !this.#hasTransactions) {
       // If MULTI were refused, the deletion behind it would run whatever clients have written.
       await source.callAllOrFail([['MULTI'], ['EXEC']]);
@@ -274,7 +268,7 @@ export class Migrator {
     }
     const connection = await source.connect();
     if (!this.#copy) await source.callOrFail(['WATCH', ...keys]);
-    const ends = { source, target: this.#context.pool.at(target).in(swapDatabase(database, this.#fromDb)) };
+    const ends = { source, target: this.#targetOf(batch) };
     const own = [...commandsOfReading, 'WATCH', 'UNWATCH', this.#deletion];
     for (const end of [source, ends.target]) this.#context.pace?.throttle.noteOwn(end, own);
     const { equal, differing, missing } = await compareCopies(ends, keys, this.#context.clock);
@@ -309,6 +303,10 @@ export class Migrator {
       // A key that is no longer on the source arrived with the whole batch.
       else this.#countWritten(single);
     }
+  }
+
+  #targetOf({ target, database }: Batch): NodeClient {
+    return this.#context.pool.at(target).in(swapDatabase(database, this.#fromDb));
   }
 
   /** SCAN may list a key twice, and a batch may be sent again. */
@@ -403,14 +401,7 @@ async function hasGone(source: NodeClient, keys: readonly Buffer[]): Promise<boo
   return (await source.callOrFail(['EXISTS', ...keys], { repeatable: true })) === 0;
 }
 
-/** Separates keys that can be sent at once from those that have to wait. */
-function partition(
-  keys: readonly Buffer[],
-  error: TribError,
-): { readonly now: Buffer[]; readonly waits: Buffer[] } {
-  const groups = groupBy(
-    keys,
-    (key) => !(error instanceof SlotOpen) || keySlot(key.latin1Slice()) === error.slot,
-  );
-  return { now: groups.get(false) ?? [], waits: groups.get(true) ?? [] };
+/** An open slot holds back only its own keys. */
+function hasToWait(key: Buffer, error: TribError): boolean {
+  return !(error instanceof SlotOpen) || keySlot(key.latin1Slice()) === error.slot;
 }

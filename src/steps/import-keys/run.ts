@@ -5,12 +5,12 @@
  */
 
 import type { NodeClient } from '../../client/node-client.ts';
-import type { StepContext } from '../../context/context.ts';
+import type { Outcome, StepContext } from '../../context/context.ts';
 import { keyProgress } from '../../context/events.ts';
 import { allOrStop } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
-import { databasesOfStep, fromDbOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
+import { databasesOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
@@ -32,8 +32,10 @@ const migratesAtOnce = 2;
 const scanCount = 1000;
 
 /** Throws a TribError ("unsafe") at the end if keys could not be imported, and Interrupted. */
-export async function importKeys(step: ImportKeys, context: StepContext): Promise<'done' | 'already'> {
-  const sources = poolOfSource(context.pool, context);
+export async function importKeys(step: ImportKeys, context: StepContext): Promise<Outcome> {
+  const { masters } = step;
+  const { pool } = context;
+  const sources = poolOfSource(pool, context);
   try {
     const source = await serverOfPlan(sources, step.source, step.sourceId);
     const planned = databasesOfStep(step);
@@ -43,31 +45,17 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
     const keys = sumOf(databases, (counted) => counted.keys);
     if (keys === 0) return 'already';
     await refuseReplica(sources, source);
-    const router = await openRouter(context.pool, step.masters);
-    const triesRoute = await isInDoubt({
-      source,
-      sources,
-      masters: step.masters,
-      router,
-      pool: context.pool,
-    });
-    const [judge] = step.masters;
+    const router = await openRouter(pool, masters);
+    const triesRoute = await isInDoubt({ source, sources, router, masters, pool });
+    const [judge] = masters;
     const guard = await SizeGuard.of(
       { source: sources.at(source), stream: sources.at(source, 'sizes') },
       context,
-      judge === undefined ? undefined : context.pool.at(judge),
+      judge && pool.at(judge),
     );
-    const migrator = new Migrator(
-      router,
-      guard,
-      { copy: step.copy, triesRoute, fromDb: fromDbOfStep(step) },
-      context,
-    );
+    const migrator = new Migrator(step, router, guard, triesRoute, context);
     const queue = new KeyQueue();
-    const progress = (): void =>
-      context.emit(
-        keyProgress('import', Math.min(keys, migrator.result.written + migrator.result.already), keys),
-      );
+    const imported = (): number => migrator.result.written + migrator.result.already;
     const send = async (_: unknown, index: number): Promise<void> => {
       const client = sources.at(source, `migrate ${index}`);
       for (;;) {
@@ -75,7 +63,7 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
         if (batch === undefined) return;
         if (context.signal.aborted) return queue.abandon();
         await migrator.send(client.in(batch.database), batch);
-        progress();
+        context.emit(keyProgress('import', Math.min(keys, imported()), keys));
       }
     };
     const listAll = async (): Promise<void> => {
@@ -89,8 +77,8 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
     if (context.signal.aborted) throw new Interrupted();
     refuseLeftovers(migrator.result, step);
     const keysNow = sumOf(await inspect(), (counted) => counted.keys);
-    refuseNewKeys(keysNow, migrator.result, step);
-    return migrator.result.written + migrator.result.already > 0 ? 'done' : 'already';
+    refuseNewKeys(keysNow, imported(), step);
+    return imported() > 0 ? 'done' : 'already';
   } finally {
     sources.close();
   }
@@ -116,7 +104,7 @@ async function listKeys(
       if (target === undefined) throw new TribError('unsafe', `Slot ${slot} has no master.`);
       queue.add(target, database, key);
     }
-    queue.added();
+    queue.wake();
     await queue.room();
   } while (cursor !== '0' && !queue.hasEnded && !signal.aborted);
 }
@@ -169,8 +157,8 @@ function refuseLeftovers({ left }: KeysMigrated, { source }: ImportKeys): void {
 }
 
 /** SCAN may miss keys that clients add meanwhile. `keys`: the number that the source has now. */
-function refuseNewKeys(keys: number, { written, already }: KeysMigrated, { source, copy }: ImportKeys): void {
-  const left = copy ? keys - written - already : keys;
+function refuseNewKeys(keys: number, imported: number, { source, copy }: ImportKeys): void {
+  const left = copy ? keys - imported : keys;
   if (left <= 0) return;
   const count = copy ? `At least ${left} keys were not copied from` : `${left} keys remain on`;
   throw new TribError('failed', `*** ${count} ${formatAddress(source)}, because clients still write there.`, {

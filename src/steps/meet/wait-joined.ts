@@ -3,7 +3,7 @@
  * to the bus port. On timeout, the error lists which node cannot reach which port.
  */
 import { describeLink, type MissingLink, missingAmong } from '../../cluster/links.ts';
-import { notReady, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
+import { notReady, type Outcome, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
 import type { WaitJoined } from '../../plan/plan.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
 import { introduce } from './run.ts';
@@ -23,10 +23,7 @@ export interface Linking {
   readonly giveUp: (reasons: readonly string[]) => Error;
 }
 
-export function untilLinked(
-  context: StepContext,
-  { find, meet, giveUp }: Linking,
-): Promise<'done' | 'already'> {
+export function untilLinked(context: StepContext, { find, meet, giveUp }: Linking): Promise<Outcome> {
   let nextMeetMs = 0;
   const reasonsOf = (missing: readonly MissingLink[]): string[] => {
     const telling = missing.filter(({ why }) => why !== 'unknown');

@@ -54,7 +54,8 @@ export class AtomicMover {
   #mishaps: Mishaps = { overruns: 0, busy: '' };
   /** Set when the target cannot take all keys of the running migration, which is then cancelled. */
   #obstacle: TribError | undefined;
-  readonly #errors: ImportErrors;
+  /** Of the running migration. */
+  #errors: ImportErrors;
 
   constructor(dialect: Dialect, ends: Ends, context: StepContext, totalKeys: number) {
     this.#dialect = dialect;
@@ -78,7 +79,8 @@ export class AtomicMover {
       this.#mishaps = await askMishaps(this.#ends);
     }
     await refuseOtherFormat(this.#ends, slots);
-    const obstacle = await this.#errors.begin(slots);
+    this.#errors = new ImportErrors(this.#ends);
+    const obstacle = await this.#errors.check(slots);
     if (obstacle !== undefined) throw obstacle;
     if (this.#dialect.way === 'exclusive') await untilIdle(this.#ends, this.#context);
     // Not repeatable: the server would refuse the repetition because of the first command.

@@ -2,11 +2,13 @@
  * Takes the spot check of an atomic migration. trib does not see its keys pass, so it draws a sample on the source, drops
  * from it what clients delete until the slots change their owner, and then looks for the rest on the target.
  */
+
 import { ifFailed, isBarred } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
 import { type SpotCheck, sampleSize } from '../../context/guards/spot-check.ts';
 import type { Clock, Timer } from '../../core/clock.ts';
+import { sumOf } from '../../core/collections.ts';
 import { infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
 import { askPresence, type SeenKey, unseen } from '../../survey/key-presence.ts';
 import { keysIn, listKeys } from '../../survey/slot-keys.ts';
@@ -28,8 +30,8 @@ export async function withSpotCheck(
 ): Promise<void> {
   const { spotCheck } = guards.of(target);
   for (const end of [source, target]) pace?.throttle.noteOwn(end, ['PTTL']);
-  const sample = new FollowedSample(source, clock);
-  sample.follow(await askChanges(source), await draw(source, keys, spotCheck, clock));
+  const changes = await askChanges(source);
+  const sample = new FollowedSample(source, clock, changes, await draw(source, keys, spotCheck, clock));
   await migrate().finally(() => sample.stop());
   const { missing } = await spotCheck.check(sample.keys);
   if (missing.length === 0) return;
@@ -48,7 +50,7 @@ async function draw(
   clock: Clock,
 ): Promise<readonly SeenKey[]> {
   const full = [...keys].filter(([, count]) => count > 0);
-  const all = full.reduce((sum, [, count]) => sum + count, 0);
+  const all = sumOf(keys.values());
   const wanted = Math.min(sampleSize, Math.ceil(all * spotCheck.rate));
   let left = wanted * listedPerSampled;
   const listings = spotCheck.choose(full, left).flatMap(([slot, count]) => {
@@ -77,19 +79,16 @@ async function askChanges(source: NodeClient): Promise<string | undefined> {
 class FollowedSample {
   readonly #source: NodeClient;
   readonly #clock: Clock;
-  #startMs = 0;
+  readonly #startMs: number;
   /** The result of `askChanges` from before the keys were last seen. */
   #changes: string | undefined;
   #timer: Timer | undefined;
-  keys: readonly SeenKey[] = [];
-  seenMs = 0;
+  keys: readonly SeenKey[];
+  seenMs: number;
 
-  constructor(source: NodeClient, clock: Clock) {
+  constructor(source: NodeClient, clock: Clock, changes: string | undefined, keys: readonly SeenKey[]) {
     this.#source = source;
     this.#clock = clock;
-  }
-
-  follow(changes: string | undefined, keys: readonly SeenKey[]): void {
     this.#changes = changes;
     this.keys = keys;
     this.#startMs = this.seenMs = this.#clock.monotonicMs();

@@ -50,28 +50,24 @@ export type NotifySource = 'setslot' | 'gossip' | 'later';
 export class Closer {
   readonly #ends: Ends;
   readonly #context: StepContext;
-  readonly #ready: Promise<unknown>;
-  #isReady = false;
   /** IDs of the target's replicas that do not answer. */
   readonly #silentReplicas = new Set<string>();
+  /** Resolves when the target may take slots. Rejects with a TribError if it never may. */
+  readonly ready: Promise<unknown>;
+  isReady = false;
 
   /** `cleared`: resolves when the target has no stale bits (see redis70-stale-claims.ts). */
   constructor(ends: Ends, context: StepContext, cleared: Promise<void>) {
     this.#ends = ends;
     this.#context = context;
-    this.#ready = Promise.all([cleared, delay(context.clock, restMs)]);
-    // Callers of ready() get the error; without one it must not count as unhandled.
-    this.#ready.then(
+    this.ready = Promise.all([cleared, delay(context.clock, restMs)]);
+    // Callers that await it get the error; without one it must not count as unhandled.
+    this.ready.then(
       () => {
-        this.#isReady = true;
+        this.isReady = true;
       },
       () => {},
     );
-  }
-
-  /** True if the target may take slots. */
-  get isReady(): boolean {
-    return this.#isReady;
   }
 
   /**
@@ -100,7 +96,7 @@ export class Closer {
   /** Like `close`, but queries the source first. */
   async closeDrained(slots: readonly number[], notify: NotifySource): Promise<Unclosed> {
     if (slots.length === 0) return { held: [], late: [] };
-    await this.ready();
+    await this.ready;
     const answers = await this.#ends.source.pipeline(closingCommands(slots), { repeatable: true });
     return this.close(slots, answers, notify);
   }
@@ -110,11 +106,6 @@ export class Closer {
     if (slots.length === 0) return [];
     if (notify === 'gossip') await learnsOwner(this.#ends.source, this.#ends, slots, this.#context);
     return notifySource(this.#ends, slots);
-  }
-
-  /** Waits until the target may take slots. Throws a TribError if it never may. */
-  async ready(): Promise<void> {
-    await this.#ready;
   }
 }
 

@@ -68,6 +68,8 @@ export interface Stages {
   readonly hasOpen: boolean;
 }
 
+type Connected = Pick<Ends, 'step' | 'source' | 'target' | 'stream'>;
+
 export interface Prepared {
   readonly ends: Ends;
   readonly stages: Stages;
@@ -81,30 +83,30 @@ interface Views {
 }
 
 /** Closes the connections to both ends. */
-export function closeEnds({ source, target, stream }: Ends): void {
+export function closeEnds({ source, target, stream }: Connected): void {
   for (const client of [source, target, stream]) client.close();
 }
 
 /** Throws a TribError ("unsafe") if an end is not a master or a master does not know an end. */
 export async function prepareEnds(step: MoveSlots, context: StepContext): Promise<Prepared> {
-  const [source, target, stream] = [step.source, step.target, step.source].map((node) =>
-    context.pool.separate(node),
-  ) as [NodeClient, NodeClient, NodeClient];
+  const connect = (node: Peer): NodeClient => context.pool.separate(node);
+  const own = {
+    step,
+    source: connect(step.source),
+    target: connect(step.target),
+    stream: connect(step.source),
+  };
   try {
-    return await prepare({ step, source, target, stream }, new Set(step.formerIds), context);
+    return await prepare(own, context);
   } catch (error) {
-    for (const client of [source, target, stream]) client.close();
+    closeEnds(own);
     throw error;
   }
 }
 
-async function prepare(
-  own: Pick<Ends, 'step' | 'source' | 'target' | 'stream'>,
-  formers: ReadonlySet<string>,
-  context: StepContext,
-): Promise<Prepared> {
+async function prepare(own: Connected, context: StepContext): Promise<Prepared> {
   const { step, source, target } = own;
-  const { views, infos, others } = await poll(() => surveyEnds(own, formers, context), {
+  const { views, infos, others } = await poll(() => surveyEnds(own, context), {
     ...joinLimits(context),
     until: ({ obstacle }) => obstacle === undefined,
     giveUp: ({ obstacle }) =>
@@ -136,24 +138,20 @@ async function prepare(
         busPort: line.busPort,
       })),
   }));
-  return { ends, stages: stagesOf(step, formers, views), shards };
+  return { ends, stages: stagesOf(step, views), shards };
 }
 
 /** `obstacle`: why slots cannot move yet. Lets the target take the slots that its former master has left unclaimed. */
-async function surveyEnds(
-  { step, source, target }: Pick<Ends, 'step' | 'source' | 'target'>,
-  formers: ReadonlySet<string>,
-  { pool }: StepContext,
-) {
+async function surveyEnds({ step, source, target }: Connected, { pool }: StepContext) {
   const [ofSource, ofTarget, sourceInfo, targetInfo] = await Promise.all([
     fetchNodes(source),
     fetchNodes(target),
     source.info('server'),
     target.info('server'),
   ]);
-  const others = otherMasters(step, formers, ofSource).map((node) => pool.at(node));
+  const others = otherMasters(step, ofSource).map((node) => pool.at(node));
   const found = { views: { source: ofSource, target: ofTarget }, infos: { sourceInfo, targetInfo }, others };
-  const unclaimed = unclaimedSlots(step, formers, found.views);
+  const unclaimed = unclaimedSlots(step, found.views);
   if (unclaimed.length > 0) {
     await takeUnclaimed(step, target, unclaimed);
     return {
@@ -185,12 +183,8 @@ async function whyOtherNotReady(step: MoveSlots, other: NodeClient): Promise<str
  * Slots that the source has given to a target that then failed, and that the promoted replica does not claim: it had
  * received an outdated packet of the source after the slots were taken. The replica has their keys.
  */
-function unclaimedSlots(
-  { target, slots }: MoveSlots,
-  formers: ReadonlySet<string>,
-  views: Views,
-): readonly number[] {
-  const failed = views.source.filter(({ id, flags }) => formers.has(id) && flags.includes('fail'));
+function unclaimedSlots({ target, slots, formerIds = [] }: MoveSlots, views: Views): number[] {
+  const failed = views.source.filter(({ id, flags }) => formerIds.includes(id) && flags.includes('fail'));
   const given = SlotSet.fromRanges(failed.flatMap((line) => line.slots));
   if (given.size === 0) return [];
   const claimed = SlotSet.fromRanges(views.target.find(({ id }) => id === target.id)?.slots ?? []);
@@ -198,7 +192,7 @@ function unclaimedSlots(
 }
 
 /** All other masters, except failing ones that have no slots or were replaced: they redirect no clients. */
-function otherMasters(step: MoveSlots, formers: ReadonlySet<string>, lines: readonly NodeLine[]): Peer[] {
+function otherMasters(step: MoveSlots, lines: readonly NodeLine[]): Peer[] {
   return lines
     .filter(
       (line) =>
@@ -206,7 +200,7 @@ function otherMasters(step: MoveSlots, formers: ReadonlySet<string>, lines: read
         line.id !== step.source.id &&
         line.id !== step.target.id &&
         !line.flags.includes('noaddr') &&
-        !(isFailing(line) && (line.slots.length === 0 || formers.has(line.id))),
+        !(isFailing(line) && (line.slots.length === 0 || step.formerIds?.includes(line.id))),
     )
     .map(peerOfLine);
 }
@@ -224,7 +218,7 @@ function whyNotReady(step: MoveSlots, address: Address, lines: readonly NodeLine
 }
 
 /** Throws a TribError ("unsafe") if a slot belongs to neither end, or is open towards a third node. */
-function stagesOf({ source, target, slots }: MoveSlots, formers: ReadonlySet<string>, views: Views): Stages {
+function stagesOf({ source, target, slots, formerIds = [] }: MoveSlots, views: Views): Stages {
   const ofSource = views.source.find(({ id }) => id === source.id);
   const ofTarget = views.target.find(({ id }) => id === target.id);
   const sourceOwns = SlotSet.fromRanges(ofSource?.slots ?? []);
@@ -232,7 +226,7 @@ function stagesOf({ source, target, slots }: MoveSlots, formers: ReadonlySet<str
   const migrating = new Map(ofSource?.migrating.map(({ slot, nodeId }) => [slot, nodeId]));
   const importing = new Map(ofTarget?.importing.map(({ slot, nodeId }) => [slot, nodeId]));
   const isForeign = (end: string | undefined, own: string): boolean =>
-    end !== undefined && end !== own && !formers.has(end);
+    end !== undefined && end !== own && !formerIds.includes(end);
   const seenAtSource = SlotSet.fromRanges(views.target.find(({ id }) => id === source.id)?.slots ?? []);
   const all = [...SlotSet.fromRanges(slots)];
   const foreign = all.filter(

@@ -24,14 +24,7 @@ export class ImportErrors {
     this.#isAffected = hasBug(versionOf(ends.targetInfo), 'drops-refused-imports');
   }
 
-  /** The reason why the migration must not start. Throws a TribError. */
-  begin(slots: readonly SlotRange[]): Promise<AtomicMigrationFailed | undefined> {
-    this.#count = undefined;
-    this.#refused = 0;
-    return this.check(slots);
-  }
-
-  /** The reason why the migration must be cancelled. Throws a TribError. */
+  /** The reason why the migration must not start, or must be cancelled. Throws a TribError. */
   async check(slots: readonly SlotRange[]): Promise<AtomicMigrationFailed | undefined> {
     if (!this.#isAffected) return undefined;
     const info = await this.#ask();

@@ -6,7 +6,7 @@
 
 import { type StepContext, uninterruptible } from '../../context/context.ts';
 import { allEnded } from '../../core/all-ended.ts';
-import { minBy } from '../../core/collections.ts';
+import { minBy, sumOf } from '../../core/collections.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { databasesOf } from '../../survey/databases.ts';
@@ -131,7 +131,7 @@ export async function countSlots(
     target: target.address,
     emptySlots: slots.length - fullSlots,
     fullSlots,
-    keys: counts.reduce((sum, count) => sum + count, 0),
+    keys: sumOf(counts),
   });
   return new Map(slots.map((slot, index) => [slot, counts[index] ?? 0]));
 }
@@ -151,7 +151,7 @@ async function moveEmptySlots(
       if (context.signal.aborted || !isIdle(ends, context) || next === slots.length) return;
       const batch = slots.slice(next, next + emptyBatchSlots);
       next += batch.length;
-      await closer.ready();
+      await closer.ready;
       const answers = await openSlots(ends, batch, closingCommands(batch));
       const { held, late } = await closer.close(batch, answers, 'setslot');
       const unclosed = new Set([...held, ...late]);

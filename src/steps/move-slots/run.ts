@@ -4,7 +4,7 @@
  */
 
 import { ConnectionLost } from '../../client/command.ts';
-import type { StepContext } from '../../context/context.ts';
+import type { Outcome, StepContext } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import { KeysDropped } from '../../context/guards/stops.ts';
 import { TribError } from '../../core/errors.ts';
@@ -28,13 +28,11 @@ import { chooseDecoyOwner, clearStaleBits } from './redis70-stale-claims.ts';
 import { openSlots } from './set-slot.ts';
 import { stopMove } from './stop.ts';
 
-type Outcome = 'done' | 'already' | MoveSlots;
-
 /** How often a master may disconnect and return during one move. */
 const maxReturns = 3;
 
 /** Returns the rest of the step after an interruption. Throws a TribError. */
-export async function moveSlots(given: MoveSlots, context: StepContext): Promise<Outcome> {
+export async function moveSlots(given: MoveSlots, context: StepContext): Promise<Outcome | MoveSlots> {
   const unreported = new SlotSet();
   const emit = (event: TribEvent): void => {
     if (event.type === 'slot-moved') unreported.delete(event.slot);
@@ -98,7 +96,11 @@ async function reportMoved(
 }
 
 /** Moves the remaining slots between the present ends, and adds them to `unreported`. */
-async function moveBetween(step: MoveSlots, unreported: SlotSet, context: StepContext): Promise<Outcome> {
+async function moveBetween(
+  step: MoveSlots,
+  unreported: SlotSet,
+  context: StepContext,
+): Promise<Outcome | MoveSlots> {
   const { ends, stages, shards } = await prepareEnds(step, context);
   for (const slot of stages.toMove) unreported.add(slot);
   if (stages.toMove.length === 0 && stages.toClose.length === 0) {
@@ -125,7 +127,14 @@ async function moveBetween(step: MoveSlots, unreported: SlotSet, context: StepCo
     if (step.formerIds !== undefined) await warnOfHiddenKeys(ends, stages.hidden, context);
     for (const end of [ends.source, ends.target]) await context.crashes.before(end);
     if (dialect !== undefined) return await moveAtomically(dialect, ends, stages.toMove, context);
-    ({ cleared } = await beginClearing(ends, step, context));
+    const decoy = await chooseDecoyOwner(ends, context);
+    if (decoy !== undefined) {
+      // This runs beside the move, unless the decoy slot itself is moved.
+      cleared = clearStaleBits(ends, decoy, context);
+      // Callers that await it get the error; without one it must not count as unhandled.
+      void outcomeIgnored(cleared);
+      if (SlotSet.fromRanges(step.slots).has(decoy.slot)) await cleared;
+    }
     return await moveStages(step, ends, stages, new Closer(ends, context, cleared), context);
   } finally {
     stopWatching();
@@ -145,19 +154,4 @@ async function warnOfHiddenKeys(
   if (hidden.length === 0) return;
   const message = `Since its failover, ${formatAddress(source.address)} has served slots ${formatRanges(rangesOf(hidden), ',')} without the keys that had moved. If a client has deleted such a key meanwhile, it is back.`;
   emit(warning(message));
-}
-
-/** Starts removing stale bits on the target. This runs beside the move, unless the decoy slot itself is moved. */
-async function beginClearing(
-  ends: Ends,
-  step: MoveSlots,
-  context: StepContext,
-): Promise<{ readonly cleared: Promise<void> }> {
-  const decoy = await chooseDecoyOwner(ends, context);
-  if (decoy === undefined) return { cleared: Promise.resolve() };
-  const cleared = clearStaleBits(ends, decoy, context);
-  // Callers that await it get the error; without one it must not count as unhandled.
-  void outcomeIgnored(cleared);
-  if (SlotSet.fromRanges(step.slots).has(decoy.slot)) await cleared;
-  return { cleared };
 }

@@ -102,7 +102,7 @@ export async function moveFullSlots(
 
   const round = async (closed: readonly OpenableSlot[]): Promise<OpenableSlot[]> => {
     const { slots: count, keys } = firstRound(closed, roundLimit(ends, context));
-    await Promise.all([closer.ready(), taken.untilRoom()]);
+    await Promise.all([closer.ready, taken.untilRoom()]);
     await drainer.restBefore(keys, longestRoundMs);
     // The source learns of the last slot from gossip, and that cannot be left for later.
     const own = parts.notify === 'gossip' ? parts : { ...parts, notify: 'later' as const, moved: taken.add };

@@ -2,7 +2,9 @@
  * Moves full slots in a stream: opens a few slots ahead, keeps the source busy with several concurrent MIGRATE
  * commands, and closes drained slots in batches. Every opened slot is finished.
  */
+
 import { ReplyError } from '../../client/command.ts';
+import { sumOf } from '../../core/collections.ts';
 import { databasesIn, keyspaceCommand } from '../../survey/databases.ts';
 import { keysIn } from '../../survey/slot-keys.ts';
 import type { OpenedKeys, SlotDrainer, SmallSlot } from '../../transfer/migrate/slot-drainer.ts';
@@ -50,12 +52,8 @@ export interface StreamParts {
 }
 
 export class SlotStream {
-  readonly #ends: Ends;
-  readonly #closer: Closer;
-  readonly #notify: NotifySource;
+  readonly #parts: StreamParts;
   readonly #mayOpen: () => boolean;
-  readonly #moved: Moved;
-  readonly #drainer: SlotDrainer;
   readonly #pending: OpenableSlot[];
   readonly #ready: ReadySlot[];
   readonly #stuck: StuckSlot[];
@@ -71,22 +69,18 @@ export class SlotStream {
 
   /** Slots that must stay open are added to `stuck`. */
   constructor(
-    { ends, closer, notify, drainer, moved }: StreamParts,
+    parts: StreamParts,
     slots: readonly OpenableSlot[],
     mayOpen: () => boolean,
     stuck: StuckSlot[],
   ) {
-    this.#ends = ends;
-    this.#closer = closer;
-    this.#notify = notify;
+    this.#parts = parts;
     this.#mayOpen = mayOpen;
     this.#stuck = stuck;
-    this.#moved = moved;
-    this.#drainer = drainer;
     this.#pending = slots.filter(({ state }) => state === 'closed');
     this.#ready = slots.filter(({ state }) => state !== 'closed');
     this.#openSlots = this.#ready.length;
-    this.#openKeys = this.#ready.reduce((sum, { keys }) => sum + keys, 0);
+    this.#openKeys = sumOf(this.#ready, ({ keys }) => keys);
   }
 
   /** Returns the slots that it was not allowed to open. Throws a TribError. */
@@ -104,7 +98,7 @@ export class SlotStream {
       const slot = await this.#next();
       if (slot === undefined) return;
       this.#busyLanes++;
-      if (slot.small !== undefined && this.#drainer.fitTogether([slot.small]))
+      if (slot.small !== undefined && this.#parts.drainer.fitTogether([slot.small]))
         await this.#drainSmall(slot, slot.small);
       else await this.#drain(slot);
       this.#busyLanes--;
@@ -114,7 +108,7 @@ export class SlotStream {
 
   async #drain(slot: ReadySlot): Promise<void> {
     try {
-      this.#count(slot, await this.#drainer.drain(slot.slot, slot.known));
+      this.#count(slot, await this.#parts.drainer.drain(slot.slot, slot.known));
       this.#drained.push(unlisted(slot));
     } catch (error) {
       this.#release(slot);
@@ -127,12 +121,12 @@ export class SlotStream {
   async #drainSmall(first: ReadySlot, keys: SmallSlot): Promise<void> {
     const [slots, smalls] = [[first], [keys]];
     for (let next = this.#ready[0]?.small; next !== undefined; next = this.#ready[0]?.small) {
-      if (!this.#drainer.fitTogether([...smalls, next])) break;
+      if (!this.#parts.drainer.fitTogether([...smalls, next])) break;
       slots.push(this.#ready.shift() as ReadySlot);
       smalls.push(next);
     }
     const moved = new Map<SmallSlot | undefined, number>();
-    await this.#drainer
+    await this.#parts.drainer
       .drainSmall(smalls, (small, count) => moved.set(small, count))
       .catch((error: unknown) => this.#fail(error));
     for (const slot of slots) {
@@ -155,7 +149,7 @@ export class SlotStream {
       if (slot !== undefined && this.#failure === undefined) return slot;
       if (this.#opening !== undefined) await this.#opening;
       // Closing takes longer than the MIGRATE of a round, so its last lane closes all slots together.
-      else if (this.#notify === 'later' && this.#pending.length === 0 && this.#busyLanes > 0)
+      else if (this.#parts.notify === 'later' && this.#pending.length === 0 && this.#busyLanes > 0)
         return undefined;
       else if (this.#closing !== undefined || this.#drained.length > 0) {
         // Closing makes room for more slots, or finds a slot that has received keys again.
@@ -168,8 +162,8 @@ export class SlotStream {
   #openAhead(): void {
     if (!this.#mayOpen() || this.#opening !== undefined || this.#ready.length >= slotsOpenedAtOnce / 2)
       return;
-    const factor = this.#closer.isReady ? 1 : moreAtFirst;
-    const maxKeys = factor * maxOpenBatches * this.#drainer.batchKeys;
+    const factor = this.#parts.closer.isReady ? 1 : moreAtFirst;
+    const maxKeys = factor * maxOpenBatches * this.#parts.drainer.batchKeys;
     const batch: OpenableSlot[] = [];
     for (;;) {
       const [slot] = this.#pending;
@@ -192,27 +186,23 @@ export class SlotStream {
 
   async #open(batch: readonly OpenableSlot[]): Promise<void> {
     const numbers = batch.map(({ slot }) => slot);
-    const { batchKeys } = this.#drainer;
-    const answers = await openSlots(this.#ends, numbers, [
-      ...numbers.map((slot) => this.#drainer.listKeys(slot)),
+    const { ends, drainer } = this.#parts;
+    const { batchKeys } = drainer;
+    const answers = await openSlots(ends, numbers, [
+      ...numbers.map((slot) => drainer.listKeys(slot)),
       keyspaceCommand,
     ]);
     const keyspace = answers.at(-1);
     const databases = keyspace instanceof ReplyError ? undefined : databasesIn(keyspace);
     const usesOneDatabase = databases?.every((database) => database === 0) === true;
-    for (const [index, { slot, keys: count }] of batch.entries()) {
+    for (const [index, opened] of batch.entries()) {
       const listed = answers[index];
       const known =
         listed instanceof ReplyError || databases === undefined ? undefined : { listed, databases };
       const keys = keysIn(listed);
       const isSmall = usesOneDatabase && keys.length > 0 && keys.length < batchKeys;
-      this.#ready.push({
-        slot,
-        keys: count,
-        state: 'open',
-        known,
-        small: isSmall ? { slot, keys } : undefined,
-      });
+      const small = isSmall ? { slot: opened.slot, keys } : undefined;
+      this.#ready.push({ ...opened, state: 'open', known, small });
     }
   }
 
@@ -229,16 +219,17 @@ export class SlotStream {
   }
 
   async #closeBatch(batch: readonly ReadySlot[]): Promise<void> {
+    const { closer, notify, moved } = this.#parts;
     const inState = (late: boolean): number[] =>
       batch.filter(({ state }) => (state === 'late') === late).map(({ slot }) => slot);
-    const { held, late } = await this.#closer.closeDrained(inState(false), this.#notify);
-    const stillLate = [...late, ...(await this.#closer.closeTaken(inState(true), this.#notify))];
+    const { held, late } = await closer.closeDrained(inState(false), notify);
+    const stillLate = [...late, ...(await closer.closeTaken(inState(true), notify))];
     for (const slot of batch) {
       if (stillLate.includes(slot.slot)) this.#ready.unshift({ ...slot, state: 'late' });
       else if (held.includes(slot.slot)) this.#ready.unshift(slot);
       else {
         this.#release(slot);
-        this.#moved(slot.slot, this.#keysMoved.get(slot.slot) ?? 0);
+        moved(slot.slot, this.#keysMoved.get(slot.slot) ?? 0);
         this.#keysMoved.delete(slot.slot);
       }
     }

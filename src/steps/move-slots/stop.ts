@@ -69,14 +69,8 @@ async function closeUntouched(
     closed.flatMap((slot) => [['CLUSTER', 'COUNTKEYSINSLOT', slot], ...setStable([slot])]),
   );
   const empty = await emptyOf(closed.filter((_, index) => replies[2 * index] === 0));
-  await sendAll(
-    target,
-    setSlots(
-      closed.filter((slot) => !empty.includes(slot)),
-      'IMPORTING',
-      step.source.id,
-    ),
-  );
+  const refilled = closed.filter((slot) => !empty.includes(slot));
+  await sendAll(target, setSlots(refilled, 'IMPORTING', step.source.id));
   await sendAll(source, setStable(empty));
   return [...open.filter((slot) => !empty.includes(slot)), ...stillOpen].sort((a, b) => a - b);
 }

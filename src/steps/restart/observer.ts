@@ -11,7 +11,13 @@ import {
   nodeById,
   type Topology,
 } from '../../cluster/topology.ts';
-import { joinLimits, type StepContext, stillWaiting, uninterruptible } from '../../context/context.ts';
+import {
+  joinLimits,
+  type Outcome,
+  type StepContext,
+  stillWaiting,
+  uninterruptible,
+} from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { defaultRestartTimeoutMs, type Restarts } from '../../context/restarts.ts';
 import { advice } from '../../core/advice.ts';
@@ -138,8 +144,8 @@ export class Observer {
 export async function observing(
   node: NodeRef,
   context: StepContext,
-  work: (observer: Observer) => Promise<'done' | 'already'>,
-): Promise<'done' | 'already'> {
+  work: (observer: Observer) => Promise<Outcome>,
+): Promise<Outcome> {
   const observer = new Observer(node, context);
   try {
     if (nodeById(observer.topology, node.id) !== undefined) return await work(observer);

@@ -4,7 +4,7 @@ import { asFailure } from '../../client/command.ts';
 import { whyUnsteady } from '../../cluster/restart-risks.ts';
 import { isElectable } from '../../cluster/spread.ts';
 import { type ClusterNode, nameOfId, nameOfNode, nodeById, replicasOf } from '../../cluster/topology.ts';
-import type { StepContext } from '../../context/context.ts';
+import type { Outcome, StepContext } from '../../context/context.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { refTo } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
@@ -33,7 +33,7 @@ export async function handOver(observer: Observer): Promise<void> {
   if (successor !== undefined) await promote(successor, node, observer);
 }
 
-export function failBack(step: FailBack, context: StepContext): Promise<'done' | 'already'> {
+export function failBack(step: FailBack, context: StepContext): Promise<Outcome> {
   return observing(step.node, context, async (observer) => {
     await observer.until(
       (topology) => whyUnsteady(topology) ?? whyUnfit(observer.node, observer),

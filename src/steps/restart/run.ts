@@ -21,7 +21,7 @@ import {
   replicasOf,
   type Topology,
 } from '../../cluster/topology.ts';
-import { type StepContext, stillWaiting } from '../../context/context.ts';
+import { type Outcome, type StepContext, stillWaiting } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
@@ -36,7 +36,7 @@ import { save } from './save.ts';
 /** The cluster may promote a node again right after it has handed over. */
 const maxHandOvers = 3;
 
-export function restart(step: Restart, context: StepContext): Promise<'done' | 'already'> {
+export function restart(step: Restart, context: StepContext): Promise<Outcome> {
   return observing(step.node, context, async (observer) => {
     await untilEarlierOrdersEnd(step, observer);
     if (restartedNode(step, observer.topology) !== undefined || !(await prepare(step, observer))) {

@@ -1,6 +1,6 @@
 /** Loads the function libraries of a backup into every master that lacks them. */
 
-import type { StepContext } from '../../context/context.ts';
+import type { Outcome, StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import type { LoadFunctions } from '../../plan/steps/restore-files.ts';
 import { librariesIn } from '../../plan/steps/restore-files.ts';
@@ -12,7 +12,7 @@ import { readItems, refuseChanged } from '../../transfer/backup/validate.ts';
 export async function loadFunctions(
   { files, masters }: LoadFunctions,
   context: StepContext,
-): Promise<'done' | 'already'> {
+): Promise<Outcome> {
   const found: { file: string; functions: readonly string[] }[] = [];
   for (const verified of files) {
     await refuseChanged(verified);

@@ -3,9 +3,10 @@
  * master of its slot. Running it again completes the restore: equal keys are skipped.
  */
 
-import type { StepContext } from '../../context/context.ts';
+import type { Outcome, StepContext } from '../../context/context.ts';
 import { keyProgress } from '../../context/events.ts';
 import { allEnded } from '../../core/all-ended.ts';
+import { sumOf } from '../../core/collections.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { type RestoreFiles, selectionOfStep, type VerifiedFile } from '../../plan/steps/restore-files.ts';
@@ -30,7 +31,7 @@ const progressEveryMs = 100;
  * Throws Interrupted, or a TribError at the end: "unsafe" if keys exist with other values, "failed" if the cluster has
  * only rejected values.
  */
-export async function restoreFiles(step: RestoreFiles, context: StepContext): Promise<'done' | 'already'> {
+export async function restoreFiles(step: RestoreFiles, context: StepContext): Promise<Outcome> {
   const { files: planned, masters } = step;
   const scope = new Scope(selectionOfStep(step));
   for (const file of planned) await refuseChanged(file);
@@ -54,8 +55,9 @@ export async function restoreFiles(step: RestoreFiles, context: StepContext): Pr
     const owner = router.of(keySlot(key));
     return expireAtMs <= (clocks[masters.findIndex(({ id }) => id === owner?.id)]?.nowMs() ?? 0);
   };
-  const restoring = new Restoring({ files, scope, payloadVersion, nowMs, hasExpired }, writer, context);
-  const { written, already, unconfirmed, expired, strayKeys, ...existing } = await restoring.run();
+  const request = { files, scope, payloadVersion, nowMs, hasExpired };
+  const { expired, strayKeys } = await writeFiles(request, writer, context);
+  const { written, already, unconfirmed, ...existing } = writer.result;
   await untilReplicated(context);
   // The files of a plan may contain the same key.
   const namesOf = (keys: readonly Buffer[]): string[] => [...new Set(keys.map((key) => escapeKey(key)))];
@@ -95,68 +97,51 @@ interface Request {
   readonly hasExpired: (entry: Entry) => boolean;
 }
 
-class Restoring {
-  readonly #request: Request;
-  readonly #waiting: VerifiedFile[];
-  readonly #total: number;
-  readonly #writer: KeyWriter;
-  readonly #context: StepContext;
-  #read = 0;
-  #expired = 0;
-  #strayKeys = 0;
-  #reportedMs = 0;
+/** Returns the numbers of keys that were left out. */
+async function writeFiles(
+  { files, scope, payloadVersion, nowMs, hasExpired }: Request,
+  writer: KeyWriter,
+  { clock, pace, signal, emit }: StepContext,
+): Promise<{ readonly expired: number; readonly strayKeys: number }> {
+  const waiting = [...files];
+  const total = sumOf(files, ({ keys }) => keys);
+  const counts = { read: 0, expired: 0, strayKeys: 0 };
+  let reportedMs = 0;
 
-  constructor(request: Request, writer: KeyWriter, context: StepContext) {
-    this.#request = request;
-    this.#waiting = [...request.files];
-    this.#total = request.files.reduce((sum, { keys }) => sum + keys, 0);
-    this.#writer = writer;
-    this.#context = context;
-  }
+  const reportProgress = (): void => {
+    reportedMs = clock.monotonicMs();
+    emit(keyProgress('restore', counts.read, total));
+  };
 
-  async run(): Promise<KeyWriter['result'] & { readonly expired: number; readonly strayKeys: number }> {
-    const readers = Array.from({ length: filesAtOnce }, () => this.#readFiles());
-    // Wait for all readers before throwing, so that nothing continues after an error.
-    await allEnded([...readers, Promise.allSettled(readers).then(() => this.#writer.finish())]);
-    this.#reportProgress();
-    return { ...this.#writer.result, expired: this.#expired, strayKeys: this.#strayKeys };
-  }
-
-  async #readFiles(): Promise<void> {
-    for (let file = this.#waiting.shift(); file !== undefined; file = this.#waiting.shift()) {
-      try {
-        await this.#readFile(file);
-      } catch (error) {
-        this.#waiting.length = 0;
-        throw error;
-      }
-    }
-  }
-
-  async #readFile(file: VerifiedFile): Promise<void> {
-    const { clock, pace, signal } = this.#context;
+  const writeFile = async (file: VerifiedFile): Promise<void> => {
     for await (const { keys, strayKeys } of readKeysOf(file)) {
-      const chosen = keys
-        .map((key) => this.#request.scope.fromSource(key))
-        .filter((key) => key !== undefined);
+      const chosen = keys.map((key) => scope.fromSource(key)).filter((key) => key !== undefined);
       await pace?.pass(chosen.length, signal);
-      const nowMs = this.#request.nowMs();
-      if (this.#context.signal.aborted) return;
-      this.#strayKeys += strayKeys;
+      const batchMs = nowMs();
+      if (signal.aborted) return;
+      counts.strayKeys += strayKeys;
       for (const key of chosen) {
-        this.#read++;
-        const entry = entryFor(this.#request.payloadVersion, key, nowMs);
-        if (entry.object === undefined || this.#request.hasExpired(entry)) this.#expired++;
-        else if (!this.#writer.add(entry)) await this.#writer.drain();
+        counts.read++;
+        const entry = entryFor(payloadVersion, key, batchMs);
+        if (entry.object === undefined || hasExpired(entry)) counts.expired++;
+        else if (!writer.add(entry)) await writer.drain();
       }
-      if (clock.monotonicMs() - this.#reportedMs > progressEveryMs) this.#reportProgress();
+      if (clock.monotonicMs() - reportedMs > progressEveryMs) reportProgress();
     }
-  }
+  };
 
-  #reportProgress(): void {
-    this.#reportedMs = this.#context.clock.monotonicMs();
-    this.#context.emit(keyProgress('restore', this.#read, this.#total));
-  }
+  const readers = Array.from({ length: filesAtOnce }, async () => {
+    try {
+      for (let file = waiting.shift(); file !== undefined; file = waiting.shift()) await writeFile(file);
+    } catch (error) {
+      waiting.length = 0;
+      throw error;
+    }
+  });
+  // Wait for all readers before throwing, so that nothing continues after an error.
+  await allEnded([...readers, Promise.allSettled(readers).then(() => writer.finish())]);
+  reportProgress();
+  return counts;
 }
 
 /** `rejected`: the reply for each name. */
@@ -165,32 +150,23 @@ function notRestored(
   uncompared: readonly string[],
   rejected: ReadonlyMap<string, string>,
 ): TribError {
-  const lines: string[] = [];
+  const listing = (names: readonly string[], text: string): string[] =>
+    names.length === 0 ? [] : [`*** ${names.length} key(s) ${text}:`, ...keyLines(names)];
+  const replies = Array.from(rejected, ([name, reply]) => `${name}: ${reply}`);
+  const lines = [
+    ...listing(differing, 'exist in the cluster with another value or time to live and were not restored'),
+    ...listing(
+      uncompared,
+      'exist in the cluster and were not compared: their bytes differ from the backup, in a format that trib cannot read',
+    ),
+    ...listing(replies, 'have a value that the cluster rejects and were not restored'),
+  ];
+  const hasExisting = differing.length + uncompared.length > 0;
   const hints = ['All other keys were restored.'];
-  if (differing.length > 0) {
-    lines.push(
-      `*** ${differing.length} key(s) exist in the cluster with another value or time to live and were not restored:`,
-      ...keyLines(differing),
-    );
-  }
-  if (uncompared.length > 0) {
-    lines.push(
-      `*** ${uncompared.length} key(s) exist in the cluster and were not compared: their bytes differ from the backup, in a format that trib cannot read:`,
-      ...keyLines(uncompared),
-    );
-  }
-  const hasExisting = lines.length > 0;
   if (hasExisting) hints.push('To overwrite these too, restore again with --replace.');
-  if (rejected.size > 0) {
-    lines.push(
-      `*** ${rejected.size} key(s) have a value that the cluster rejects and were not restored:`,
-      ...keyLines(Array.from(rejected, ([name, reply]) => `${name}: ${reply}`)),
-    );
+  if (rejected.size > 0)
     hints.push(
       'A rejected value is malformed, or needs a module or a newer server. To get it, load the file into a server of the version that wrote it.',
     );
-  }
-  return new TribError(hasExisting ? 'unsafe' : 'failed', lines.join('\n'), {
-    hint: hints.join(' '),
-  });
+  return new TribError(hasExisting ? 'unsafe' : 'failed', lines.join('\n'), { hint: hints.join(' ') });
 }

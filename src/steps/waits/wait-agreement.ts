@@ -9,7 +9,7 @@
 import { ifThrown, reasonToWait } from '../../client/command.ts';
 import { describeLink, missingAmong } from '../../cluster/links.ts';
 import { allAgreeAboutSlots, lineIn, type NodeView, slotSignature } from '../../cluster/topology.ts';
-import { type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
+import { type Outcome, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
@@ -22,7 +22,7 @@ import { introduce } from '../meet/run.ts';
 const nudgeAfterMs = 30;
 const nudgePauseMs = 400;
 
-export async function waitAgreement(step: WaitAgreement, context: StepContext): Promise<'done' | 'already'> {
+export async function waitAgreement(step: WaitAgreement, context: StepContext): Promise<Outcome> {
   let nextNudgeMs = nudgeAfterMs;
   let nudged = false;
   const giveUp = (reason: string) =>

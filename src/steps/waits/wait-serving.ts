@@ -4,14 +4,14 @@
  */
 
 import { refusals } from '../../cluster/readiness.ts';
-import { type StepContext, waitFor } from '../../context/context.ts';
+import { type Outcome, type StepContext, waitFor } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { WaitServing } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
 
-export async function waitServing({ nodes }: WaitServing, context: StepContext): Promise<'done' | 'already'> {
+export async function waitServing({ nodes }: WaitServing, context: StepContext): Promise<Outcome> {
   const giveUp = (reason: string) =>
     new TribError('timeout', `The cluster was created, but ${reason}.`, {
       hint: `To wait until it is available, use ${advice`trib wait`}.`,
