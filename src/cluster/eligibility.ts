@@ -23,7 +23,7 @@ export function findIneligibleReplicas(topology: Topology): Finding[] {
     if (replicas.length === 0 || reasons.includes(undefined)) return [];
     const list = replicas.map((replica, index) => `${nameOfNode(replica)} ${reasons[index]}`).join('; ');
     const message = `No replica replaces master ${nameOfNode(master)} automatically: ${list}.`;
-    const barred = replicas.find(isBarred);
+    const barred = replicas.find((replica) => isBarred(replica) && replica.view?.masterLinkUp !== false);
     // A replica that is allowed to replace a failed master does so at once, whatever its data.
     const allow = barred && isUp(master) && redisCli(barred, 'config', 'set', noFailover, 'no');
     const remedies = allow ? [inspect('If that is not intended, allow it', allow)] : [];

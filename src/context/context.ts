@@ -5,7 +5,7 @@ import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import type { Random } from '../core/random.ts';
-import type { MoveOptions, Shard, Step } from '../plan/plan.ts';
+import type { MoveOptions, Plan, Shard, Step } from '../plan/plan.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import type { TribEvent } from './events.ts';
 import type { CrashWatch } from './guards/crash-watch.ts';
@@ -38,6 +38,7 @@ export interface Context extends OperationOptions {
 
 /** Only a running plan has this, so no key moves without guards. */
 export interface StepContext extends Context {
+  readonly plan: Pick<Plan, 'steps' | 'shards'>;
   readonly moveOptions: MoveOptions;
   readonly guards: Guards;
   readonly failovers: Failovers;

@@ -6,7 +6,7 @@ import { nodeById, type Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
 import { filterAsync } from '../core/collections.ts';
 import { emptiedShards, newFollowers, withHeldFollowers } from '../plan/hold-followers.ts';
-import { membersToPin, withEmptyTaker, withPinnedMembers } from '../plan/pin-members.ts';
+import { isPinned, isPlaced, membersToPin, withEmptyTaker, withPinnedMembers } from '../plan/pin-members.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
 import { withShards } from '../plan/shards.ts';
 import { describeStep, stepsOf } from '../plan/steps/kinds.ts';
@@ -44,7 +44,8 @@ export async function completePlan(
   );
   const listed = topology.listed === undefined ? [] : [topology.seed, ...topology.listed];
   const unfit = await unfitToFollow(given, topology, context.pool);
-  const members = await pinnable(membersToPin(given, topology, unfit), context.pool);
+  const unfitShards = unfit.map(({ emptiedId }) => emptiedId);
+  const members = await pinnable(membersToPin(given, topology, unfitShards), context.pool);
   // The last slot of a held node moves separately.
   const always = withEmptyTaker(members, given, topology);
   const { held: followers, unheld } = await nodesToHold(newFollowers(given, topology), always, context);
@@ -61,11 +62,12 @@ export async function completePlan(
       ? { ...facts, plan }
       : await inspector.inspect(plan, topology)),
     unheld,
+    unreadable: unfit.filter(({ node }) => !isPlaced(node, plan.steps) && !isPinned(node, plan.steps)),
   };
 }
 
-/** IDs of the emptied masters whose shard could follow a newer release. It would repeat full synchronizations without end. */
-async function unfitToFollow({ steps }: Plan, topology: Topology, pool: ClientPool): Promise<string[]> {
+/** The members of emptied shards that could follow a newer release. They would repeat full synchronizations without end. */
+async function unfitToFollow({ steps }: Plan, topology: Topology, pool: ClientPool) {
   const releaseOf = ({ id }: NodeRef): string | undefined => {
     const view = nodeById(topology, id)?.view;
     return view && nameOfServer(view);
@@ -75,12 +77,11 @@ async function unfitToFollow({ steps }: Plan, topology: Topology, pool: ClientPo
       .filter(({ source, target }) => source.id === emptiedId && releaseOf(target) !== releaseOf(node))
       .map(({ target }) => ({ node, emptiedId, target })),
   );
-  const unfit = await filterAsync(
+  return filterAsync(
     pairs,
     async ({ node, target }) =>
       (await readsFormatOf(pool.at(target), pool.at(node)).catch(ifFailed(true))) === false,
   );
-  return unfit.map(({ emptiedId }) => emptiedId);
 }
 
 /** The steps come first, so that the files of the nodes get no temporary setting. */

@@ -105,7 +105,16 @@ export async function* runPlan(
       tally.add(event);
       context.emit(event);
     };
-    const running = { ...context, emit, moveOptions: plan.options, guards, restarts, atomic, rulesInTransit };
+    const running = {
+      ...context,
+      emit,
+      plan,
+      moveOptions: plan.options,
+      guards,
+      restarts,
+      atomic,
+      rulesInTransit,
+    };
     // The keys are counted before an error is thrown.
     await execute(plan, running).catch((error: unknown) => (tally.failure = error));
     yield* unsettledRules(rulesInTransit?.pending ?? [], plan).map(warning);

@@ -6,7 +6,7 @@
 
 import { nodeById, type Topology } from '../cluster/topology.ts';
 import { type EmptiedMember, emptiedShards } from './hold-followers.ts';
-import type { Plan } from './plan.ts';
+import type { NodeRef, Plan } from './plan.ts';
 import { type Step, stepsOf } from './steps/kinds.ts';
 
 /** `unfit`: the emptied masters with a member that cannot read the data of a target. */
@@ -21,13 +21,20 @@ export function membersToPin(
       step.kind === 'replica-failover' || (step.kind === 'replica-migration' && step.emptiedId !== undefined),
   );
   if (isComplete) return [];
-  const placed = new Set([
-    ...stepsOf(steps, 'forget').map(({ id }) => id),
-    ...stepsOf(steps, 'replicate').map(({ node }) => node.id),
-  ]);
   return emptiedShards(steps, topology).filter(
-    ({ node, emptiedId }) => placed.has(node.id) || unfit.includes(emptiedId),
+    ({ node, emptiedId }) => isPlaced(node, steps) || (unfit.includes(emptiedId) && !isPinned(node, steps)),
   );
+}
+
+/** True if a step removes the node or gives it a master. */
+export function isPlaced({ id }: NodeRef, steps: readonly Step[]): boolean {
+  return steps.some((step) =>
+    step.kind === 'replicate' ? step.node.id === id : step.kind === 'forget' && step.id === id,
+  );
+}
+
+export function isPinned({ id }: NodeRef, steps: readonly Step[]): boolean {
+  return stepsOf(steps, 'replica-migration').some(({ node }) => node.id === id);
 }
 
 /** The plan with `members` pinned from before its first move until after its last. */

@@ -6,7 +6,7 @@ import { lineIn } from '../cluster/topology.ts';
 import { type Outcome, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
-import type { NodeRef } from '../plan/plan.ts';
+import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { ReplicaFailover } from '../plan/steps/replica-failover.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../protocol/text/info.ts';
@@ -15,7 +15,7 @@ import { hasBug } from '../protocol/text/releases.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
-import { noFailover, presenceOf, setBack, setDirective } from './temporary-settings.ts';
+import { lackingData, noFailover, presenceOf, setBack, setDirective } from './temporary-settings.ts';
 
 export async function replicaFailover(
   { nodes, allow }: ReplicaFailover,
@@ -29,13 +29,15 @@ export async function replicaFailover(
     await Promise.all(nodes.map(hold));
     return 'done';
   }
-  let isRestored = false;
-  try {
-    await Promise.all(nodes.map((node) => untilSynchronised(node, context)));
-  } finally {
-    isRestored = await setBack(nodes, noFailover, 'no', context);
-  }
-  if (isRestored) return 'done';
+  const isSynchronised = await Promise.all(nodes.map((node) => untilSynchronised(node, context)));
+  const late = nodes.filter((_, index) => !isSynchronised[index]);
+  // The executor restores the setting of the others.
+  const names = (await lackingData(late, context)).map(nameOfRef);
+  if (names.length > 0)
+    throw new TribError('timeout', `The copy for ${names.join(', ')} has not ended in time.`, {
+      hint: 'For a large master, raise --join-timeout.',
+    });
+  if (await setBack(nodes, noFailover, 'no', context)) return 'done';
   throw new TribError('failed', `A replica still has ${noFailover} yes, so it would not replace its master.`);
 }
 
@@ -74,16 +76,18 @@ export async function nodesToHold(
 /** A replica of a master without slots may stay there for good. After this time it counts as staying. */
 const followsWithinMs = 5000;
 
-/** Waits until the node is synchronized or a master. Throws only Interrupted, since the setting must be restored. */
-async function untilSynchronised(node: NodeRef, context: StepContext): Promise<void> {
+/** Waits until the node is synchronized or a master. Otherwise warns, and returns false. Throws only Interrupted. */
+async function untilSynchronised(node: NodeRef, context: StepContext): Promise<boolean> {
   const { emit } = context;
   try {
     const giveUp = (reason: string) => new TribError('timeout', `${reason}.`);
     await waitFor(context, giveUp, ({ elapsedMs }) => whyUnsynchronised(node, elapsedMs, context));
+    return true;
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
     const message = `${error.message.replace(/\.$/, '')}. Do not stop its master until it does.`;
     emit(warning(message));
+    return false;
   }
 }
 

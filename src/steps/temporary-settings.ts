@@ -1,15 +1,20 @@
-/** Manages directives that a plan changes temporarily, and restores them however the plan ends. */
+/** Manages directives that a plan changes temporarily, and restores them however the plan ends, if that is safe. */
 
-import { asFailure } from '../client/command.ts';
+import { asFailure, ifFailed } from '../client/command.ts';
 import { isRefused } from '../client/dial.ts';
 import type { Peer } from '../client/peer.ts';
 import { OtherServer } from '../client/proof.ts';
-import type { Context } from '../context/context.ts';
+import type { Context, StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
+import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef, Step } from '../plan/plan.ts';
+import { shardsIn } from '../plan/shards.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
+import { idsOf } from '../plan/steps/step-kind.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
+import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
 
 export const noFailover = 'cluster-replica-no-failover';
 export const allowMigration = 'cluster-allow-replica-migration';
@@ -35,15 +40,40 @@ export class TemporarySettings {
   }
 
   /** Restores all settings at once after the plan ended early. */
-  async setBack(context: Context): Promise<void> {
+  async setBack(context: StepContext): Promise<void> {
     const take = (kind: SettingStep['kind']): NodeRef[] => {
       const nodes = [...this.#changed[kind].values()];
       this.#changed[kind].clear();
       return nodes;
     };
     await setBack(take('replica-migration'), allowMigration, 'yes', context);
-    await setBack(take('replica-failover'), noFailover, 'no', context);
+    const barred = take('replica-failover');
+    const lacking = await lackingData(barred, context);
+    await setBack(
+      barred.filter((node) => !lacking.includes(node)),
+      noFailover,
+      'no',
+      context,
+    );
+    for (const { address } of lacking) {
+      const message = `${formatAddress(address)} keeps ${noFailover} yes: if it were elected without the data of its new master, that data would be lost. Once it is in sync, resume the plan, or run: ${advice`redis-cli -h ${address.host} -p ${address.port} config set ${noFailover} no`}`;
+      context.emit(warning(message));
+    }
   }
+}
+
+/** The nodes that follow the master of another shard by now, have no link to it, and stay in the cluster. */
+export function lackingData(nodes: readonly NodeRef[], { plan, pool }: StepContext): Promise<NodeRef[]> {
+  const removed = stepsOf(plan.steps, 'forget').map(({ id }) => id);
+  const shards = shardsIn(plan).map(({ master, replicas }) => idsOf([master, ...replicas]));
+  return filterAsync(nodes, async (node) => {
+    if (removed.includes(node.id)) return false;
+    const info = await pool.at(node).info('replication', { waitMs: 0 }).catch(ifFailed(undefined));
+    if (info?.get('master_link_status') !== 'down') return false;
+    // Redis 6 does not list the nodes while it loads.
+    const masterId = ownLineOf(await fetchNodes(pool.at(node), { waitMs: 0 }).catch(ifFailed([])))?.masterId;
+    return masterId === undefined || shards.some((ids) => ids.includes(masterId) && !ids.includes(node.id));
+  });
 }
 
 function nodesOf(step: SettingStep): readonly NodeRef[] {

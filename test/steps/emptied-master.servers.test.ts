@@ -5,6 +5,7 @@ import { replicaFailover } from '../../src/steps/replica-failover.ts';
 import * as testing from '../../src/testing/index.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
+import { trib } from '../helpers/programs/run.ts';
 import { startCluster, textsOf } from '../helpers/servers/clusters.ts';
 import { describeOn, needs, on, type TestEngine } from '../helpers/servers/engines.ts';
 import { MixedCluster } from '../helpers/servers/mixed-cluster.ts';
@@ -19,9 +20,9 @@ const keyCount = 100;
 
 type Node = testing.TestNode;
 
-async function prepare(engine: TestEngine) {
+async function prepare(engine: TestEngine, options: testing.ClusterOptions = {}) {
   const config = { 'cluster-node-timeout': '2000', 'cluster-replica-validity-factor': '10' };
-  const cluster = await testing.startCluster({ ...on(engine), masters: 0, spares: 6, config });
+  const cluster = await testing.startCluster({ ...on(engine), ...options, masters: 0, spares: 6, config });
   onTestFinished(() => cluster.stop());
   const [taker, second, third, giver, ofTaker, ofGiver] = cluster.spares as [
     Node,
@@ -125,6 +126,17 @@ for (const engine of ['redis-6', 'redis-6.2'] as const)
 
 describe('With a simulated cluster', () => {
   simulated();
+
+  it('Replicas stay barred while their copy outlasts the wait, until the plan is resumed', async () => {
+    const { taker, giver, ofGiver } = await prepare('bundled', { version: 'redis-7.0' });
+    const settings = () => Promise.all([giver, ofGiver].map((node) => node.call('CONFIG', 'GET', setting)));
+    await taker.call('CONFIG', 'SET', 'repl-diskless-sync-delay', 80);
+    const stopped = await trib(['reshard', taker.address, '--range', '0', '--to', taker.id, '--yes']);
+    expect([stopped.code, stopped.stdout]).toEqual([6, expect.stringContaining(`keeps ${setting} yes`)]);
+    expect(String(await settings())).toBe(`${setting},yes,${setting},yes`);
+    expect(await trib(['resume', taker.address, '--yes'])).toMatchObject({ code: 0 });
+    expect(String(await settings())).toBe(`${setting},no,${setting},no`);
+  });
 
   it('An interrupted operation restores cluster-replica-no-failover', async () => {
     await using live = await startCluster(6, { engine: 'bundled', version: 'redis-7.0', replicas: 1 });

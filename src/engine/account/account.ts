@@ -73,7 +73,7 @@ function verdictOn({ sent, found }: Counts, { plan }: Facts): string {
     return 'A sync sends only what has changed, as often as it changes, and counts all keys of the target.';
   if (found === null || found === sent) return 'No sign of a loss.';
   return found < sent
-    ? 'No sign of a loss: expiries and deletions by clients explain the difference.'
+    ? 'No sign of a loss: the other keys have expired, were deleted by clients, or were sent twice.'
     : 'No sign of a loss: the other keys were there before, or clients have added them.';
 }
 

@@ -35,6 +35,8 @@ export interface Facts {
   readonly modules?: ModuleFacts;
   /** Replicas that change their shard, and that the plan cannot bar from elections meanwhile. */
   readonly unheld?: readonly NodeRef[];
+  /** Nodes that may follow a last slot to a master whose data they cannot read, and that the plan cannot pin. */
+  readonly unreadable?: readonly { readonly node: NodeRef; readonly target: NodeRef }[];
 }
 
 /** About a plan that changes settings or users. */

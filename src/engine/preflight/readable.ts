@@ -1,6 +1,7 @@
 /** Checks that nodes can read the keys that they receive: format, databases and modules. Pure. */
 import { listOf } from '../../core/counted.ts';
 import { escapeKey } from '../../core/escape.ts';
+import { nameOfRef } from '../../plan/plan.ts';
 import { addedModules, lackingModules, namesOfModules } from '../../protocol/modules/loaded.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
 import {
@@ -23,9 +24,15 @@ export const readableRule: Rule = {
   judge(facts) {
     const pairs = facts.flows.filter(hasSource).filter(({ way }) => way !== 'promote');
     if (pairs.some(({ way }) => way === 'sync')) return judgeSync(pairs);
+    const followers = (facts.unreadable ?? []).map(({ node, target }) =>
+      warning(
+        `${nameOfRef(node)} cannot read the data of ${nameOfRef(target)}. If it follows the last slot there, it repeats full synchronizations without end.`,
+        'Remove it with del-node afterwards, or use del-node --drain for its master instead.',
+      ),
+    );
     return forEach(pairs, (flow) =>
       (flow.mismatches ?? []).map((mismatch) => objectionTo(mismatch, flow, facts)),
-    );
+    )?.concat(followers);
   },
 };
 

@@ -146,6 +146,18 @@ it(
   },
 );
 
+it(
+  'The plan warns of an emptied master that cannot be kept from following',
+  needs('redis-6', 'redis-8.8'),
+  async () => {
+    const { addresses, create } = await start(['redis-6', 'redis-8.8', 'redis-8.8']);
+    const [source = '', target = ''] = addresses;
+    await create();
+    const { stdout } = await trib(['reshard', source, '--range', '0-5460', '--to', target, '--dry-run']);
+    expect(stdout).toContain(`${source} cannot read the data of ${target}`);
+  },
+);
+
 it('create refuses replicas of the other family', needs('redis-7.4', 'valkey-9'), async () => {
   const { addresses, expectRefused } = await start([
     ...Array(3).fill('redis-7.4'),
