@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { readNamedFile } from '../../src/cli/named-file.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectFailure, trib } from '../helpers/programs/run.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
 simulated();
@@ -32,10 +32,7 @@ describe('files on the command line', () => {
     const { code, stdout } = await trib(['diff', '-', '--json'], { input: text });
     expect([code, JSON.parse(stdout).differences.length]).toEqual([1, 1]);
     const wrong = await trib(['create', '-', '--dry-run'], { input: 'nodes: 3\n' });
-    expect([wrong.code, wrong.stderr]).toEqual([
-      2,
-      expect.stringContaining('standard input, line 1: "nodes" must be a list of nodes.'),
-    ]);
+    expectFailure(wrong, 2, 'standard input, line 1: "nodes" must be a list of nodes.');
   });
 
   it.each([

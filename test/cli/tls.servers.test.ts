@@ -3,7 +3,7 @@ import { mkdirSync, symlinkSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { cleanly, type Ran, redisCli, trib } from '../helpers/programs/run.ts';
+import { cleanly, expectFailure, type Ran, redisCli, trib } from '../helpers/programs/run.ts';
 import { Authority } from '../helpers/servers/certificates.ts';
 import { describeOn, serversAnd } from '../helpers/servers/engines.ts';
 import { freePort, type Servers, startServers } from '../helpers/servers/servers.ts';
@@ -170,10 +170,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
       }
       const ours = ['--tls', '--cacert', authority.cert, '--cert', foreign.cert, '--key', foreign.key];
       const refused = await run(['info', `127.0.0.1:${ports[0]}`, ...ours]);
-      expect([refused.code, refused.stderr]).toEqual([
-        4,
-        expect.stringContaining('does not accept our certificate'),
-      ]);
+      expectFailure(refused, 4, 'does not accept our certificate');
       const mixed = await run([
         'info',
         `127.0.0.1:${ports[0]}`,
@@ -183,10 +180,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
         '--key',
         own.key,
       ]);
-      expect([mixed.code, mixed.stderr]).toEqual([
-        2,
-        expect.stringContaining('does not belong to the certificate'),
-      ]);
+      expectFailure(mixed, 2, 'does not belong to the certificate');
     });
 
     it('trust the authorities of the system by default', async () => {
@@ -206,10 +200,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
       const unhashed = await trib(['info', address, ...identity], {
         env: { REDISCLI_AUTH: password, SSL_CERT_DIR: authority.dir },
       });
-      expect([unhashed.code, unhashed.stderr]).toEqual([
-        4,
-        expect.stringContaining('not signed by an authority'),
-      ]);
+      expectFailure(unhashed, 4, 'not signed by an authority');
     });
 
     it('report a port without TLS', async () => {

@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import RedisParser from 'redis-parser';
 import { describe, expect, it } from 'vitest';
 import { encodeCommands, nameOf, ReplyError, refusal } from '../../src/client/command.ts';
+import { fc, forAll } from '../helpers/data/for-all.ts';
 
 function decode(bytes: Buffer): Buffer[][] {
   const requests: Buffer[][] = [];
@@ -24,14 +24,12 @@ describe('commands', () => {
       fc.integer(),
     );
     const command = fc.array(arg, { minLength: 1, maxLength: 12 });
-    fc.assert(
-      fc.property(fc.array(command, { maxLength: 5 }), (commands) => {
-        const expected = commands.map((words) =>
-          words.map((word) => (Buffer.isBuffer(word) ? word : Buffer.from(String(word)))),
-        );
-        expect(decode(encodeCommands(commands))).toEqual(expected);
-      }),
-    );
+    forAll([fc.array(command, { maxLength: 5 })], (commands) => {
+      const expected = commands.map((words) =>
+        words.map((word) => (Buffer.isBuffer(word) ? word : Buffer.from(String(word)))),
+      );
+      expect(decode(encodeCommands(commands))).toEqual(expected);
+    });
   });
 
   it('keep long arguments and long pipelines whole and in order', () => {

@@ -6,6 +6,7 @@ import type { Address } from '../../src/protocol/text/addresses.ts';
 import { listen } from '../helpers/fakes/listen.ts';
 import { type Script, type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { testPool } from '../helpers/fakes/step-context.ts';
+import { expectRejection } from '../helpers/programs/events-of.ts';
 
 async function serve(script: Script): Promise<ScriptedServer> {
   const server = await scriptedServer(script);
@@ -79,10 +80,7 @@ describe('NodeClient', () => {
   it('times out if there is no reply', async () => {
     const server = await serve(() => undefined);
     const asked = client(server.address).call(['CLUSTER', 'NODES'], { timeoutMs: 50 });
-    await expect(asked).rejects.toMatchObject({
-      code: 'timeout',
-      message: expect.stringContaining('did not answer CLUSTER NODES within 50 ms'),
-    });
+    await expectRejection(asked, 'timeout', 'did not answer CLUSTER NODES within 50 ms');
   });
 
   it('repeats only repeatable requests over a new connection', async () => {
@@ -139,10 +137,7 @@ describe('NodeClient', () => {
   it('reports that a server before 6.0 has no users', async () => {
     const server = await serve(() => "-ERR wrong number of arguments for 'auth' command\r\n");
     const one = client(server.address, { credentials: { username: 'bob', password: 'hunter2' } });
-    await expect(one.call(['PING'])).rejects.toMatchObject({
-      code: 'auth',
-      message: expect.stringContaining('has no users'),
-    });
+    await expectRejection(one.call(['PING']), 'auth', 'has no users');
   });
 
   it('does not include the password in the error if it is refused', async () => {

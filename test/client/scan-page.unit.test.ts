@@ -1,22 +1,20 @@
-import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { encodeCommands } from '../../src/client/command.ts';
 import { namesIn, plainLinesIn, readPackedScan } from '../../src/client/scan-page.ts';
+import { fc, forAll } from '../helpers/data/for-all.ts';
 
 it('A reply to SCAN is packed only if it is complete, and keeps every byte of its names', () => {
   const name = fc.oneof(
     fc.uint8Array({ maxLength: 30, size: 'max' }),
     fc.constant(Buffer.from('\r\n$1\r\n')),
   );
-  fc.assert(
-    fc.property(fc.array(name.map((bytes) => Buffer.from(bytes))), fc.nat(), (names, cut) => {
-      const bytes = Buffer.concat([Buffer.from('*2\r\n$2\r\n17\r\n'), encodeCommands([names])]);
-      const { reply, end } = readPackedScan(Buffer.concat([bytes, Buffer.from('$1\r\nx\r\n')])) ?? {};
-      const [cursor, list] = reply as Buffer[];
-      expect([String(cursor), namesIn(list), end]).toEqual(['17', namesIn(names), bytes.length]);
-      expect(readPackedScan(bytes.subarray(0, cut % bytes.length))).toBeUndefined();
-    }),
-  );
+  forAll([fc.array(name.map((bytes) => Buffer.from(bytes))), fc.nat()], (names, cut) => {
+    const bytes = Buffer.concat([Buffer.from('*2\r\n$2\r\n17\r\n'), encodeCommands([names])]);
+    const { reply, end } = readPackedScan(Buffer.concat([bytes, Buffer.from('$1\r\nx\r\n')])) ?? {};
+    const [cursor, list] = reply as Buffer[];
+    expect([String(cursor), namesIn(list), end]).toEqual(['17', namesIn(names), bytes.length]);
+    expect(readPackedScan(bytes.subarray(0, cut % bytes.length))).toBeUndefined();
+  });
 });
 
 it('Names become lines only if none of the wanted ones has to be escaped', () => {

@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net';
-import fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import { defaultClientOptions, NodeClient } from '../../src/client/node-client.ts';
 import { readSnapshot } from '../../src/client/snapshot.ts';
 import { systemClock } from '../../src/core/clock.ts';
+import { fc, forAllAsync } from '../helpers/data/for-all.ts';
 import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
 
 const mark = 'abcdefghij'.repeat(4);
@@ -55,17 +55,14 @@ const inPieces = (text: string, cuts: readonly number[]): string[] => {
 
 describe('readSnapshot', () => {
   it.each(['sized', 'marked'] as const)('receives a complete snapshot in any chunks: %s', async (form) => {
-    await fc.assert(
-      fc.asyncProperty(
-        fc.string({ unit: 'binary-ascii', maxLength: 300 }),
-        fc.array(fc.nat(), { maxLength: 12 }),
-        async (body, cuts) => {
-          const framed =
-            form === 'sized' ? `\n\n$${body.length}\r\n${body}` : `\n$EOF:${mark}\r\n${body}${mark}`;
-          expect(await received(inPieces(framed, cuts))).toBe(body);
-        },
-      ),
+    await forAllAsync(
+      [fc.string({ unit: 'binary-ascii', maxLength: 300 }), fc.array(fc.nat(), { maxLength: 12 })],
       { seed, numRuns: 40 },
+      async (body, cuts) => {
+        const framed =
+          form === 'sized' ? `\n\n$${body.length}\r\n${body}` : `\n$EOF:${mark}\r\n${body}${mark}`;
+        expect(await received(inPieces(framed, cuts))).toBe(body);
+      },
     );
   });
 

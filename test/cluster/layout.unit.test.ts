@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Layout,
@@ -8,6 +7,7 @@ import {
   placementWarnings,
   sharesZone,
 } from '../../src/cluster/layout.ts';
+import { fc, forAll } from '../helpers/data/for-all.ts';
 
 type Short = Partial<Omit<LayoutNode, 'address' | 'replicaOf'>> & {
   readonly host?: string;
@@ -119,35 +119,32 @@ describe('layOut', () => {
           ),
       ),
     );
-    fc.assert(
-      fc.property(zonesOf, (layout) => {
-        const { masters, replicas } = layOut(layout, absent);
-        const counts = masters.map((master) => replicas.filter((place) => place.master === master).length);
-        expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
-        expect(masters.length + replicas.length).toBe(layout.nodes.length);
-        // No two replicas would both improve by swapping their masters.
-        for (const one of replicas) {
-          for (const other of replicas) {
-            const apart = [
-              [one.node, one.master],
-              [other.node, other.master],
-            ] as const;
-            const swapped = [
-              [one.node, other.master],
-              [other.node, one.master],
-            ] as const;
-            const bad = (pairs: typeof apart): number => pairs.filter(([a, b]) => sharesZone(a, b)).length;
-            expect(bad(apart)).toBeLessThanOrEqual(bad(swapped));
-          }
+    forAll([zonesOf], { seed: 20_251_122, numRuns: 300 }, (layout) => {
+      const { masters, replicas } = layOut(layout, absent);
+      const counts = masters.map((master) => replicas.filter((place) => place.master === master).length);
+      expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
+      expect(masters.length + replicas.length).toBe(layout.nodes.length);
+      // No two replicas would both improve by swapping their masters.
+      for (const one of replicas) {
+        for (const other of replicas) {
+          const apart = [
+            [one.node, one.master],
+            [other.node, other.master],
+          ] as const;
+          const swapped = [
+            [one.node, other.master],
+            [other.node, one.master],
+          ] as const;
+          const bad = (pairs: typeof apart): number => pairs.filter(([a, b]) => sharesZone(a, b)).length;
+          expect(bad(apart)).toBeLessThanOrEqual(bad(swapped));
         }
-        const again = layOut(layout, (node) => ({
-          role: masters.includes(node) ? 'master' : 'replica',
-          hasSlots: masters.includes(node),
-          master: replicas.find((place) => place.node === node)?.master,
-        }));
-        expect(again).toEqual({ masters, replicas });
-      }),
-      { seed: 20_251_122, numRuns: 300 },
-    );
+      }
+      const again = layOut(layout, (node) => ({
+        role: masters.includes(node) ? 'master' : 'replica',
+        hasSlots: masters.includes(node),
+        master: replicas.find((place) => place.node === node)?.master,
+      }));
+      expect(again).toEqual({ masters, replicas });
+    });
   });
 });

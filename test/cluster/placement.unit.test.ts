@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { divideSlots, type Placeable, placeNodes } from '../../src/cluster/placement.ts';
 import { seededRandom } from '../../src/core/random.ts';
+import { fc, forAll } from '../helpers/data/for-all.ts';
 
 /** One node per letter; nodes of the same letter share a host. */
 function nodesOn(hosts: string): Placeable[] {
@@ -21,18 +21,16 @@ describe('divideSlots', () => {
   });
 
   it('covers every slot once, in shares that differ by at most one', () => {
-    fc.assert(
-      fc.property(fc.integer({ min: 1, max: 1000 }), (count) => {
-        const ranges = divideSlots(count);
-        expect(ranges[0]?.first).toBe(0);
-        expect(ranges.at(-1)?.last).toBe(16383);
-        for (const [index, { first }] of ranges.entries()) {
-          if (index > 0) expect(first).toBe((ranges[index - 1]?.last ?? 0) + 1);
-        }
-        const sizes = ranges.map(({ first, last }) => last - first + 1);
-        expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
-      }),
-    );
+    forAll([fc.integer({ min: 1, max: 1000 })], (count) => {
+      const ranges = divideSlots(count);
+      expect(ranges[0]?.first).toBe(0);
+      expect(ranges.at(-1)?.last).toBe(16383);
+      for (const [index, { first }] of ranges.entries()) {
+        if (index > 0) expect(first).toBe((ranges[index - 1]?.last ?? 0) + 1);
+      }
+      const sizes = ranges.map(({ first, last }) => last - first + 1);
+      expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
+    });
   });
 });
 
@@ -78,8 +76,10 @@ describe('placeNodes', () => {
 
   it('finds the best possible separation, uses every node once, and keeps the number of replicas', () => {
     const hosts = fc.array(fc.constantFrom('a', 'b', 'c', 'd'), { minLength: 6, maxLength: 24 });
-    fc.assert(
-      fc.property(hosts, fc.integer({ min: 0, max: 2 }), fc.integer(), (letters, replicas, seed) => {
+    forAll(
+      [hosts, fc.integer({ min: 0, max: 2 }), fc.integer()],
+      { numRuns: 50 },
+      (letters, replicas, seed) => {
         const nodes = nodesOn(letters.join(''));
         const count = Math.floor(nodes.length / (replicas + 1));
         if (count < 3) return;
@@ -93,8 +93,7 @@ describe('placeNodes', () => {
           const own = result.replicas.filter(({ master }) => master.id === node.id).length;
           expect(own).toBeGreaterThanOrEqual(replicas);
         }
-      }),
-      { numRuns: 50 },
+      },
     );
   });
 });

@@ -1,8 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import {
   isInForeground,
   linkFile,
@@ -12,12 +11,9 @@ import {
   syncFolder,
   thisSystem,
 } from '../../src/core/platform.ts';
-import { tempDir } from '../helpers/data/temp-dirs.ts';
+import { useTempDir } from '../helpers/data/temp-dirs.ts';
 
-let dir: string;
-beforeEach(() => {
-  dir = tempDir();
-});
+const dir = useTempDir();
 
 function failing(code: string, status?: number): () => never {
   return () => {
@@ -72,11 +68,11 @@ it('isInForeground compares process groups, which Windows lacks', () => {
 describe('syncFolder', () => {
   it('ignores that a system cannot sync folders', () => {
     for (const system of [thisSystem, windows, { ...thisSystem, fsync: failing('EINVAL') }])
-      expect(() => syncFolder(dir, system)).not.toThrow();
+      expect(() => syncFolder(dir(), system)).not.toThrow();
   });
 
   it('reports a failure of the disk', () => {
-    expect(() => syncFolder(dir, { ...thisSystem, fsync: failing('EIO') })).toThrow('EIO');
+    expect(() => syncFolder(dir(), { ...thisSystem, fsync: failing('EIO') })).toThrow('EIO');
   });
 });
 
@@ -85,11 +81,7 @@ describe('linkFile', () => {
     ['with hard links', thisSystem],
     ['without hard links', { ...thisSystem, link: failing('EPERM') }],
   ])('creates a name only once, %s', (_, system) => {
-    const [one, two, lock] = ['one', 'two', 'lock'].map((name) => join(dir, name)) as [
-      string,
-      string,
-      string,
-    ];
+    const [one, two, lock] = ['one', 'two', 'lock'].map((name) => dir(name)) as [string, string, string];
     writeFileSync(one, 'first');
     writeFileSync(two, 'second');
     expect([linkFile(one, lock, system), linkFile(two, lock, system)]).toEqual([true, false]);

@@ -12,9 +12,7 @@ beforeAll(async () => {
   cluster = await startCluster();
   dir = tempDir();
 });
-afterAll(async () => {
-  await cluster?.stop();
-});
+afterAll(() => cluster?.stop());
 
 it('a backup whose consumer stops early leaves an empty folder', async () => {
   const folder = join(dir, 'stopped');

@@ -23,9 +23,7 @@ describeOn(['valkey-9'], (engine) => {
       ],
     });
   });
-  afterAll(async () => {
-    await live?.stop();
-  });
+  afterAll(() => live?.stop());
 
   it('trib backup saves every key once during an atomic migration', async () => {
     const slot = keySlot('a');

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { RdbScanner } from '../../src/protocol/rdb/scanner.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { signalled, trib } from '../helpers/programs/run.ts';
+import { expectFailure, signalled, trib } from '../helpers/programs/run.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
-import { dir, first, keyCount, live, parts, useServers, useSetUp } from './backup.shared.ts';
+import { dir, first, keyCount, live, parts, slowSaves, useServers, useSetUp } from './backup.shared.ts';
 
 simulated();
 
@@ -105,38 +105,23 @@ describeOnRedis7('trib backup', (redis7) => {
   });
 
   it.each(['SIGINT', 'SIGTERM'] as const)('%s removes the unfinished backup', async (signal) => {
-    const slow = await RawConnection.open(live.ports[3] ?? 0);
-    const replica = await RawConnection.open(live.ports[4] ?? 0);
-    // Delay every key to slow the snapshot down.
-    for (const node of [slow, replica]) await node.text('CONFIG', 'SET', 'rdb-key-save-delay', 5000);
-    try {
-      const ended = await signalled(['backup', first, join(dir, 'b')], signal, (stdout) =>
-        stdout.includes('>>> Node'),
-      );
-      expect(ended.code).toBe(signal === 'SIGINT' ? 130 : 143);
-      expect(ended.stderr).toContain('removing the unfinished backup');
-      expect(readdirSync(dir)).toEqual([]);
-    } finally {
-      for (const node of [slow, replica]) {
-        await node.text('CONFIG', 'SET', 'rdb-key-save-delay', 0);
-        node.close();
-      }
-    }
+    await using _ = await slowSaves(5000, [3, 4]);
+    const ended = await signalled(['backup', first, join(dir, 'b')], signal, (stdout) =>
+      stdout.includes('>>> Node'),
+    );
+    expect(ended.code).toBe(signal === 'SIGINT' ? 130 : 143);
+    expect(ended.stderr).toContain('removing the unfinished backup');
+    expect(readdirSync(dir)).toEqual([]);
   });
 
   it('refuses a cluster with open slots, except with --partial', async () => {
-    const [source, target] = await Promise.all(
-      [0, 1].map((index) => RawConnection.open(live.ports[index] ?? 0)),
-    );
-    if (source === undefined || target === undefined) throw new Error('two nodes');
+    using source = await RawConnection.open(live.ports[0] ?? 0);
+    using target = await RawConnection.open(live.ports[1] ?? 0);
     await source.text('CLUSTER', 'SETSLOT', 0, 'MIGRATING', live.idOf(1));
     await target.text('CLUSTER', 'SETSLOT', 0, 'IMPORTING', live.idOf(0));
     try {
       const refused = await trib(['backup', first, join(dir, 'open')]);
-      expect([refused.code, refused.stderr]).toEqual([
-        5,
-        expect.stringContaining('cannot be saved completely'),
-      ]);
+      expectFailure(refused, 5, 'cannot be saved completely');
       expect(readdirSync(dir)).toEqual([]);
       const partial = await trib(['backup', first, join(dir, 'open'), '--partial']);
       expect([partial.code, partial.stderr]).toEqual([0, '']);
@@ -145,18 +130,11 @@ describeOnRedis7('trib backup', (redis7) => {
     } finally {
       await source.text('CLUSTER', 'SETSLOT', 0, 'STABLE');
       await target.text('CLUSTER', 'SETSLOT', 0, 'STABLE');
-      source.close();
-      target.close();
     }
   });
 
   it('asks the master if its replica dies, and leaves nothing if the master dies too', async () => {
-    const slowDown = async (index: number): Promise<void> => {
-      const connection = await RawConnection.open(live.nodes[index]?.port ?? 0);
-      await connection.text('CONFIG', 'SET', 'rdb-key-save-delay', 3000);
-      connection.close();
-    };
-    await slowDown(4);
+    await slowSaves(3000, [4]);
     const running = trib(['backup', first, join(dir, 'b'), '--json']);
     await until(() => parts(dir).length === 3, 'three partial files');
     await live.kill(4);
@@ -166,7 +144,7 @@ describeOnRedis7('trib backup', (redis7) => {
     );
     expect([saved.ok, own.length]).toEqual([true, 1]);
     const master = live.nodes.findIndex(({ port }) => own[0].master.address.endsWith(`:${port}`));
-    await slowDown(master);
+    await slowSaves(3000, [master]);
     const failing = trib(['backup', first, join(dir, 'c')]);
     await until(() => parts(dir).length === 3, 'three partial files');
     await live.kill(master);

@@ -6,7 +6,7 @@ import { redisCli, run, trib, tribScript } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
 import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
-import { dir, first, live, parts, useServers, useSetUp } from './backup.shared.ts';
+import { dir, first, live, parts, slowSaves, useServers, useSetUp } from './backup.shared.ts';
 
 useSetUp();
 
@@ -39,11 +39,8 @@ describeOnRedis7('trib backup', (redis7) => {
   });
 
   it('accepts the folder of a killed backup but not of a running one', async () => {
-    const nodes = await Promise.all(live.ports.map((port) => RawConnection.open(port)));
-    const delayed = (microseconds: number): Promise<unknown> =>
-      Promise.all(nodes.map((node) => node.text('CONFIG', 'SET', 'rdb-key-save-delay', microseconds)));
     const target = join(dir, 'b');
-    await delayed(3000);
+    const slow = await slowSaves(3000);
     const child = startTrib(['backup', first, target]);
     try {
       await until(() => parts(dir).length === 3, 'three partial files');
@@ -52,8 +49,7 @@ describeOnRedis7('trib backup', (redis7) => {
     } finally {
       child.signal('SIGKILL');
       await child.ended;
-      await delayed(0);
-      for (const node of nodes) node.close();
+      await slow[Symbol.asyncDispose]();
     }
     expect(parts(dir)).toHaveLength(3);
     const next = await trib(['backup', first, target]);
@@ -85,27 +81,19 @@ describeOnRedis7('trib backup', (redis7) => {
 
   if (runsSlowTests(redis7.engine))
     it('keeps nothing if slots change owners meanwhile', async () => {
-      const nodes = await Promise.all(live.ports.map((port) => RawConnection.open(port)));
-      const delayed = (microseconds: number): Promise<unknown> =>
-        Promise.all(nodes.map((node) => node.text('CONFIG', 'SET', 'rdb-key-save-delay', microseconds)));
-      await delayed(1500);
-      try {
-        const running = trib(['backup', first, join(dir, 'b')]);
-        await until(() => parts(dir).length === 3, 'three partial files');
-        // Move the slot directly, so that it moves before the backup ends even on a busy machine.
-        const [source, target] = nodes as [RawConnection, RawConnection];
-        const counts = await source.pipeline(
-          Array.from({ length: 100 }, (_, slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]),
-        );
-        const slot = counts.indexOf(0);
-        for (const node of [target, source])
-          await node.text('CLUSTER', 'SETSLOT', slot, 'NODE', live.idOf(1));
-        const refused = await running;
-        expect([refused.code, refused.stderr]).toEqual([5, expect.stringContaining('Slots changed owners')]);
-        expect(readdirSync(dir)).toEqual([]);
-      } finally {
-        await delayed(0);
-        for (const node of nodes) node.close();
-      }
+      await using _ = await slowSaves(1500);
+      const running = trib(['backup', first, join(dir, 'b')]);
+      await until(() => parts(dir).length === 3, 'three partial files');
+      // Move the slot directly, so that it moves before the backup ends even on a busy machine.
+      using source = await RawConnection.open(live.ports[0] ?? 0);
+      using target = await RawConnection.open(live.ports[1] ?? 0);
+      const counts = await source.pipeline(
+        Array.from({ length: 100 }, (_, slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]),
+      );
+      const slot = counts.indexOf(0);
+      for (const node of [target, source]) await node.text('CLUSTER', 'SETSLOT', slot, 'NODE', live.idOf(1));
+      const refused = await running;
+      expect([refused.code, refused.stderr]).toEqual([5, expect.stringContaining('Slots changed owners')]);
+      expect(readdirSync(dir)).toEqual([]);
     });
 });

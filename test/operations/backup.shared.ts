@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach } from 'vitest';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
-import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
+import { type LiveCluster, startCluster, textAt } from '../helpers/servers/clusters.ts';
 import type { Redis7 } from '../helpers/servers/engines.ts';
 
 const seed = 20_251_122;
@@ -29,4 +29,17 @@ export function useServers(redis7: Redis7): void {
     await loadDataset(live.ports[0] ?? 0, makeDataset(keyCount, seed, Date.now()));
   });
   afterAll(() => live?.stop());
+}
+
+/** Delays every key in the snapshots of these nodes, until the result is disposed of. */
+export async function slowSaves(
+  microseconds: number,
+  indexes = [...live.ports.keys()],
+): Promise<AsyncDisposable> {
+  const delay = async (value: number): Promise<void> => {
+    for (const index of indexes)
+      await textAt(live.ports[index] ?? 0, 'CONFIG', 'SET', 'rdb-key-save-delay', value);
+  };
+  await delay(microseconds);
+  return { [Symbol.asyncDispose]: () => delay(0) };
 }

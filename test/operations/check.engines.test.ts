@@ -3,7 +3,8 @@ import { expect, it } from 'vitest';
 import { withContext } from '../../src/engine/with-context.ts';
 import { checkTopology } from '../../src/operations/check/run.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { expectDone, redisCli, trib } from '../helpers/programs/run.ts';
+import { eventsOf } from '../helpers/programs/events-of.ts';
+import { expectDone, expectFailure, redisCli, trib } from '../helpers/programs/run.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -30,9 +31,7 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
     const topology = await live.topology();
     await live.call(0, 'CLUSTER', 'SETSLOT', 7, 'STABLE');
     const options = { seeds: [topology.seed] };
-    const events = [];
-    for await (const event of withContext({}, (context) => checkTopology(context, topology, options)))
-      events.push(event);
+    const events = await eventsOf(withContext({}, (context) => checkTopology(context, topology, options)));
     expect(events).toMatchObject([{ findings: [] }, { ok: true }]);
   });
 
@@ -126,10 +125,7 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
       expect(map).toContain('.  1 slot without a master');
       const move = ['--from', 'all', '--to', live.idOf(2), '--slots', '1'];
       const refused = await trib(['reshard', seed, ...move, '--yes', '--join-timeout', '500']);
-      expect([refused.code, refused.stderr]).toEqual([
-        5,
-        expect.stringContaining('*** Please fix your cluster problems before resharding'),
-      ]);
+      expectFailure(refused, 5, '*** Please fix your cluster problems before resharding');
     } finally {
       await live.call(0, 'CLUSTER', 'SETSLOT', 7, 'STABLE');
       await live.call(1, 'CLUSTER', 'SETSLOT', 7, 'STABLE');

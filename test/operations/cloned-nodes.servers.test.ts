@@ -1,7 +1,7 @@
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { expectDone, trib } from '../helpers/programs/run.ts';
+import { expectDone, expectFailure, trib } from '../helpers/programs/run.ts';
 import { describeOn, runsSlowTests } from '../helpers/servers/engines.ts';
 import { startServers } from '../helpers/servers/servers.ts';
 import { textAt } from './unfit-servers.shared.ts';
@@ -15,23 +15,19 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
     );
     const [a = '', b = '', c = '', d = '', clone = ''] = addresses;
     const refused = await trib(['create', a, b, c, clone, '--yes']);
-    expect(refused.code).toBe(5);
-    expect(refused.stderr).toContain(`Nodes ${a} and ${clone} have the same node ID`);
+    expectFailure(refused, 5, `Nodes ${a} and ${clone} have the same node ID`);
     expect(refused.stderr).toContain('CLUSTER RESET HARD');
     expect(await textAt(a, 'CLUSTER', 'INFO')).toContain('cluster_slots_assigned:0\r');
     const twice = await trib(['create', a, b, c, a.replace('127.0.0.1', 'localhost'), '--yes']);
-    expect([twice.code, twice.stderr]).toEqual([2, expect.stringContaining('are the same node')]);
+    expectFailure(twice, 2, 'are the same node');
 
     expect((await trib(['create', a, b, c, '--yes'])).code).toBe(0);
     const added = await trib(['add-node', clone, b]);
-    expect([added.code, added.stderr]).toEqual([
-      5,
-      expect.stringContaining(`Nodes ${a} and ${clone} have the same node ID`),
-    ]);
+    expectFailure(added, 5, `Nodes ${a} and ${clone} have the same node ID`);
     await textAt(clone, 'CLUSTER', 'RESET', 'HARD');
     await expectDone('add-node', clone, b);
     const known = await trib(['add-node', clone, b]);
-    expect([known.code, known.stderr]).toEqual([5, expect.stringContaining('is already in this cluster')]);
+    expectFailure(known, 5, 'is already in this cluster');
     expect((await trib(['add-node', d, b])).code).toBe(0);
   });
 });

@@ -1,11 +1,9 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { expectDone, redisCli, trib } from '../helpers/programs/run.ts';
+import { cleanly, expectDone, expectFailure, redisCli, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, slotsOf, startAlone, textAt } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
@@ -25,9 +23,7 @@ describeOnRedis7('trib create', (redis7) => {
 
   it('prints the lines of redis-cli, asks, and creates a cluster that trib and redis-cli accept', async () => {
     const cluster = await alone(6);
-    const made = await trib(['create', ...cluster.addresses, '--replicas', '1'], { input: 'yes\n' });
-    expect(made.stderr).toBe('');
-    expect(made.code).toBe(0);
+    const made = await cleanly(trib(['create', ...cluster.addresses, '--replicas', '1'], { input: 'yes\n' }));
     await expect(cluster.normalise(made.stdout)).toMatchFileSnapshot('../transcripts/create.txt');
     for (const command of ['check', 'info']) {
       if (redis7.engine === 'redis-server')
@@ -53,18 +49,14 @@ describeOnRedis7('trib create', (redis7) => {
   it.each(['cluster|failover', 'client|pause'])(
     'gives the slots to the masters if %s is denied',
     async (command) => {
-      const { addresses } = await alone(6, [['cluster-node-timeout', '1000']]);
-      const send = async (address: string, ...words: string[]): Promise<string> => {
-        const redis = new Redis(address);
-        return String(await redis.call(...(words as [string])).finally(() => redis.disconnect()));
-      };
-      for (const address of addresses) await send(address, 'ACL', 'SETUSER', 'default', `-${command}`);
+      const { addresses, nodes } = await alone(6, [['cluster-node-timeout', '1000']]);
+      for (const node of nodes) await node.call('ACL', 'SETUSER', 'default', `-${command}`);
       const [first = ''] = addresses;
       const words = ['create', ...addresses, '--replicas', '1'];
       expect((await trib([...words, '--dry-run'])).stdout).toContain(`assign slots 0-5460 to ${first}\n`);
       const created = await trib([...words, '--yes']);
       expect(created, created.stdout).toMatchObject({ code: 0, stderr: '' });
-      expect(await send(first, 'SET', 'b', 'in slot 3300')).toBe('OK');
+      expect(await nodes[0]?.call('SET', 'b', 'in slot 3300')).toBe('OK');
     },
   );
 
@@ -76,8 +68,7 @@ describeOnRedis7('trib create', (redis7) => {
     expect(dry.code).toBe(0);
     await expect(cluster.normalise(dry.stdout)).toMatchFileSnapshot('../transcripts/create-dry-run.txt');
     const unanswered = await trib(['create', ...cluster.addresses]);
-    expect(unanswered.code).toBe(2);
-    expect(unanswered.stderr).toContain('Missing --yes.');
+    expectFailure(unanswered, 2, 'Missing --yes.');
     expect(await slotsOf(cluster, 0)).toBe('');
   });
 
@@ -118,10 +109,7 @@ describeOnRedis7('trib create', (redis7) => {
   it('refuses a server without cluster mode', async () => {
     const server = await startStandalone(redis7.engine);
     const refused = await trib(['check', `127.0.0.1:${server.port}`]).finally(server.stop);
-    expect([refused.code, refused.stderr]).toEqual([
-      1,
-      expect.stringContaining('is not configured as a cluster node.'),
-    ]);
+    expectFailure(refused, 1, 'is not configured as a cluster node.');
   });
 
   if (runsSlowTests(redis7.engine))
@@ -141,18 +129,14 @@ describeOnRedis7('trib create', (redis7) => {
         expect.stringContaining('Deleted plans: create.'),
       ]);
       const done = await trib(['resume', first, '--yes']);
-      expect([done.code, done.stderr]).toEqual([2, expect.stringContaining('There is nothing to resume.')]);
+      expectFailure(done, 2, 'There is nothing to resume.');
     });
 
   it('uses the given addresses and warns if the announced ones are unreachable', async () => {
     const cluster = await alone(3);
     const announced = await freePorts(3, systemRandom);
-    for (const [index, port] of cluster.ports.entries()) {
-      using connection = await RawConnection.open(port);
-      expect(await connection.text('CONFIG', 'SET', 'cluster-announce-port', announced[index] ?? 0)).toBe(
-        'OK',
-      );
-    }
+    for (const [index, port] of announced.entries())
+      await textAt(cluster.ports[index] ?? 0, 'CONFIG', 'SET', 'cluster-announce-port', port);
     const made = await expectDone('create', ...cluster.addresses, '--yes', '--wait');
     expect(made).toContain('[OK] All 16384 slots covered.');
     expect(made).toContain('Clients on this machine cannot reach the addresses that the nodes announce');
@@ -172,10 +156,7 @@ describeOnRedis7('trib create', (redis7) => {
     expect(again.code).toBe(0);
     expect(JSON.parse(again.stdout)).toMatchObject({ ok: true, operation: 'create', outcome: 'done' });
     const limited = await trib(['apply', file, '--yes', '--rate', '10']);
-    expect([limited.code, limited.stderr]).toEqual([
-      2,
-      expect.stringContaining('--rate only works with topology files'),
-    ]);
+    expectFailure(limited, 2, '--rate only works with topology files');
     await writeFile(file, 'something else');
     const refused = await trib(['create', ...cluster.addresses, '--yes', '--plan', file]);
     expect(refused.code).not.toBe(0);

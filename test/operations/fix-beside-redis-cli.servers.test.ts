@@ -5,7 +5,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { BrokenCluster, isConflict, type Outcome, sampleOfStates } from '../helpers/faults/broken-states.ts';
-import { faultsOf, repairWithRedisCli, repairWithTrib, tableOf, tallyOf } from '../helpers/faults/repairs.ts';
+import { faultsOf, repairWithRedisCli, repairWithTrib, tallyOf } from '../helpers/faults/repairs.ts';
 import { needs } from '../helpers/servers/engines.ts';
 
 const all = process.env['TRIB_STATES'] === 'all';
@@ -30,11 +30,7 @@ describe('Broken states on redis-server', needs('redis-server'), () => {
         byRedisCli.push(...(await repairWithRedisCli(cluster, states)).values());
         await cluster.clear(states);
       }
-      const rows = [
-        ['trib fix', tallyOf(byTrib)],
-        ['redis-cli --cluster fix', tallyOf(byRedisCli)],
-      ] as const;
-      console.log(tableOf(rows));
+      console.table({ 'trib fix': tallyOf(byTrib), 'redis-cli --cluster fix': tallyOf(byRedisCli) });
       expect(byTrib.length).toBe(sampleSize);
     },
     all ? 3_600_000 : 120_000,

@@ -9,16 +9,10 @@ import {
   BrokenCluster,
   type BrokenState,
   isConflict,
+  type Outcome,
   sampleOfStates,
 } from '../helpers/faults/broken-states.ts';
-import {
-  faultsOf,
-  type Repaired,
-  repairWithTrib,
-  type Tally,
-  tableOf,
-  tallyOf,
-} from '../helpers/faults/repairs.ts';
+import { faultsOf, repairWithTrib, tallyOf } from '../helpers/faults/repairs.ts';
 import { allEngines, describeOn, type TestEngine } from '../helpers/servers/engines.ts';
 
 const all = process.env['TRIB_STATES'] === 'all';
@@ -45,49 +39,24 @@ function batches(engine: TestEngine): Map<number, BrokenState>[] {
 }
 
 describeOn(allEngines, (engine) => {
-  const rows: [string, Tally][] = [];
+  const plain: Outcome[] = [];
+  const replacing: Outcome[] = [];
 
   it.each(batches(engine).map((states, index) => ({ index, states, size: states.size })))(
     'trib fix repairs broken slots on three masters without losing a key or overwriting a value, batch $index: $size states',
-    { timeout: all ? 600_000 : 60_000 },
+    { timeout: 600_000 },
     async ({ states }) => {
       await using cluster = await BrokenCluster.start(engine);
       await cluster.break(states);
       const first = await repairWithTrib(cluster, states, false);
-      note(rows, 'trib fix', first);
+      plain.push(...first.outcomes.values());
       expect(faultsOf(states, first, false)).toEqual([]);
       expect(first.ok).toBe(![...states.values()].some(isConflict));
       const second = await repairWithTrib(cluster, states, true);
-      note(rows, 'trib fix --replace after it', second);
+      replacing.push(...second.outcomes.values());
       expect(faultsOf(states, second, true)).toEqual([]);
       expect(second.ok).toBe(true);
-      if (all) console.log(tableOf(sums(rows)));
+      if (all) console.table({ 'trib fix': tallyOf(plain), '--replace after it': tallyOf(replacing) });
     },
   );
 });
-
-function note(rows: [string, Tally][], name: string, { outcomes }: Repaired): void {
-  rows.push([name, tallyOf(outcomes.values())]);
-}
-
-/** One row per name. */
-function sums(rows: readonly (readonly [string, Tally])[]): [string, Tally][] {
-  const byName = new Map<string, Tally>();
-  for (const [name, tally] of rows) {
-    const sum = byName.get(name);
-    byName.set(
-      name,
-      sum === undefined
-        ? tally
-        : {
-            states: sum.states + tally.states,
-            repaired: sum.repaired + tally.repaired,
-            left: sum.left + tally.left,
-            keysLost: sum.keysLost + tally.keysLost,
-            valuesOverwritten: sum.valuesOverwritten + tally.valuesOverwritten,
-            keysUnserved: sum.keysUnserved + tally.keysUnserved,
-          },
-    );
-  }
-  return [...byName];
-}

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { cleanly, expectDone, trib } from '../helpers/programs/run.ts';
+import { cleanly, expectDone, expectFailure, trib } from '../helpers/programs/run.ts';
 import { callOwner, type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -110,12 +110,11 @@ describeOnRedis7('trib fix', (redis7) => {
       );
       const words = ['fix', live.seed, '--yes', '--search-multiple-owners'];
       const skipped = await trib([...words, '--big-keys', 'skip', '--max-pause', '1']);
-      expect([skipped.code, skipped.stderr]).toEqual([
+      expectFailure(
+        skipped,
         5,
-        expect.stringContaining(
-          `*** Skipped key(s) too large for the allowed pause:\n    - ${large} (slot ${differing})\n`,
-        ),
-      ]);
+        `*** Skipped key(s) too large for the allowed pause:\n    - ${large} (slot ${differing})\n`,
+      );
       expect(skipped.stderr).toContain('They were not moved, so clients cannot find them.');
       expect([await get(live, small), await get(live, large)]).toEqual(['x', '']);
       await cleanly(trib(words));

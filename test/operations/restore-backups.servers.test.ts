@@ -5,7 +5,7 @@ import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
 import { ownerPorts } from '../helpers/data/dataset.ts';
-import { expectDone, trib } from '../helpers/programs/run.ts';
+import { expectDone, expectFailure, trib } from '../helpers/programs/run.ts';
 import { startCluster, textAt } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -63,7 +63,7 @@ describeOnRedis7('trib restore', (redis7) => {
   });
 
   it('keeps access frequencies and skips expired keys', async () => {
-    const node = await startStandalone(redis7.engine, ['--maxmemory-policy', 'allkeys-lfu']);
+    await using node = await startStandalone(redis7.engine, ['--maxmemory-policy', 'allkeys-lfu']);
     try {
       await node.client.text('SET', 'often', 'v');
       for (let use = 0; use < 3000; use++) await node.client.call('GET', 'often');
@@ -80,7 +80,6 @@ describeOnRedis7('trib restore', (redis7) => {
       expect(Number(await textAt(owner, 'OBJECT', 'FREQ', 'often'))).toBeGreaterThan(6);
     } finally {
       await onMasters('CONFIG', 'SET', 'maxmemory-policy', 'noeviction');
-      await node.stop();
     }
   });
 
@@ -89,8 +88,7 @@ describeOnRedis7('trib restore', (redis7) => {
     using owner = await RawConnection.open((await ownerPorts(masters[0] ?? 0))[keySlot(key)] ?? 0);
     await owner.text('SET', key, 'precious');
     const refused = await trib(['restore', dump, first, '--yes']);
-    expect(refused.code).toBe(5);
-    expect(refused.stderr).toContain('1 key(s) exist in the cluster with another value');
+    expectFailure(refused, 5, '1 key(s) exist in the cluster with another value');
     expect(refused.stderr).toContain(`    - ${key}\n`);
     expect(await owner.text('GET', key)).toBe('precious');
     expect(await keysThere()).toBe(expected.size);
@@ -101,10 +99,7 @@ describeOnRedis7('trib restore', (redis7) => {
   it('overwrites a conflicting function library only with --replace', async () => {
     await onMasters('FUNCTION', 'LOAD', 'REPLACE', library.replace('42', '43'));
     const refused = await trib(['restore', dump, first, '--yes']);
-    expect([refused.code, refused.stderr]).toEqual([
-      5,
-      expect.stringContaining('has a function library mylib that differs from the backup'),
-    ]);
+    expectFailure(refused, 5, 'has a function library mylib that differs from the backup');
     expect(await keysThere()).toBe(0);
     expect((await trib(['restore', dump, first, '--yes', '--no-functions'])).code).toBe(0);
     expect((await onMasters('FCALL', 'answer', '0'))[0]).toBe('43');
@@ -149,7 +144,7 @@ describeOnRedis7('trib restore', (redis7) => {
     cpSync(dump, dir, { recursive: true });
     spoil(dir);
     const refused = await trib(['restore', dir, first, '--yes']);
-    expect([refused.code, refused.stderr]).toEqual([code, expect.stringContaining(message)]);
+    expectFailure(refused, code, message);
     expect(await keysThere()).toBe(0);
   });
 
@@ -162,30 +157,22 @@ describeOnRedis7('trib restore', (redis7) => {
     const [one = '', two = ''] = readdirSync(backup).filter((name) => name.endsWith('.rdb'));
     writeFileSync(join(backup, two), readFileSync(join(backup, one)));
     const refused = await trib(['restore', backup, first, '--yes']);
-    expect([refused.code, refused.stderr]).toEqual([
-      1,
-      expect.stringContaining(`${two} cannot be restored: its`),
-    ]);
+    expectFailure(refused, 1, `${two} cannot be restored: its`);
     expect(await keysThere()).toBe(0);
   });
 
   it('refuses keys of other databases, except with --only-db0', async () => {
-    const node = await startStandalone(redis7.engine);
-    try {
-      await node.client.text('SET', 'here', '1');
-      await node.client.text('SELECT', 3);
-      await node.client.text('MSET', 'there', '1', 'there too', '2');
-      await saveTo(node, join(dir, 'dump.rdb'));
-    } finally {
-      await node.stop();
-    }
+    await using node = await startStandalone(redis7.engine);
+    await node.client.text('SET', 'here', '1');
+    await node.client.text('SELECT', 3);
+    await node.client.text('MSET', 'there', '1', 'there too', '2');
+    await saveTo(node, join(dir, 'dump.rdb'));
     const refused = await trib(['restore', dir, first, '--yes']);
-    expect([refused.code, refused.stderr]).toEqual([
+    expectFailure(
+      refused,
       5,
-      expect.stringMatching(
-        /cannot hold 2 of the keys[\s\S]* does not have database 3:\n {4}- there( too)?\n[\s\S]*--only-db0/,
-      ),
-    ]);
+      /cannot hold 2 of the keys[\s\S]* does not have database 3:\n {4}- there( too)?\n[\s\S]*--only-db0/,
+    );
     expect(await keysThere()).toBe(0);
     const restored = await trib(['restore', dir, first, '--yes', '--only-db0']);
     expect([restored.code, await keysThere()]).toEqual([0, 1]);
@@ -199,7 +186,7 @@ describeOnRedis7('trib restore', (redis7) => {
   ])('refuses %s', async (_, words, code, message) => {
     const given = words.map((word) => word.replace(':DUMP', dump).replace(':FIRST', first));
     const refused = await trib(['restore', ...given, '--yes']);
-    expect([refused.code, refused.stderr]).toEqual([code, expect.stringContaining(message)]);
+    expectFailure(refused, code, message);
   });
 });
 

@@ -1,7 +1,7 @@
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { redisCli } from '../helpers/programs/run.ts';
+import { expectFailure, redisCli } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -47,12 +47,11 @@ describeOnRedis7(
       expect(plans()).not.toContain(first);
       await moveWithRedisCli(0, 1, 150);
       const nothing = await run('resume', seed, '--yes');
-      expect([nothing.code, nothing.stderr]).toEqual([
+      expectFailure(
+        nothing,
         2,
-        expect.stringMatching(
-          /^There is nothing to resume\.\nRemoved a plan that is already done: reshard, started /,
-        ),
-      ]);
+        /^There is nothing to resume\.\nRemoved a plan that is already done: reshard, started /,
+      );
       expect(plans()).toEqual([]);
       await bringBack();
     });
@@ -63,19 +62,15 @@ describeOnRedis7(
       const old = name.replace(/^\d{4}/, (year) => String(Number(year) - 1));
       renameSync(join(dir, 'trib', name), join(dir, 'trib', old));
       const refused = await run('resume', seed, '--yes');
-      expect([refused.code, refused.stderr]).toEqual([
+      expectFailure(
+        refused,
         5,
-        expect.stringMatching(
-          /^Reshard, started .* \(365 days ago\): \d+ of 100 slots left, and that is too long ago/,
-        ),
-      ]);
+        /^Reshard, started .* \(365 days ago\): \d+ of 100 slots left, and that is too long ago/,
+      );
       renameSync(join(dir, 'trib', old), join(dir, 'trib', name));
       await moveWithRedisCli(2, 0, 3);
       const changed = await run('resume', seed, '--yes');
-      expect([changed.code, changed.stderr]).toEqual([
-        5,
-        expect.stringContaining('other slots have changed'),
-      ]);
+      expectFailure(changed, 5, 'other slots have changed');
       const command = /^ {2}trib (apply .*)$/m.exec(changed.stderr)?.[1] ?? '';
       const applied = await run(...command.split(' '));
       expect([applied.code, applied.stderr, plans()]).toEqual([0, '', []]);

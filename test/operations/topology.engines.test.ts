@@ -1,11 +1,11 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startTraffic } from '../helpers/clients/traffic.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { expectNothingLost } from '../helpers/data/intact.ts';
-import { expectDone, redisCli, signalled, trib } from '../helpers/programs/run.ts';
+import { expectDone, expectFailure, redisCli, signalled, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, slotsOf, startAlone } from '../helpers/servers/clusters.ts';
 import { countCopies } from '../helpers/servers/copies.ts';
-import { describeOnRedis7, inTier, needs } from '../helpers/servers/engines.ts';
+import { describeOn, describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
 import { fileOf } from './topology.shared.ts';
 
@@ -92,12 +92,11 @@ describeOnRedis7('trib create, diff and apply with a topology file', (redis7) =>
 
   it('create refuses the nodes of another cluster', async () => {
     const refused = await trib(['create', turned, '--yes']);
-    expect([refused.code, refused.stderr]).toEqual([
+    expectFailure(
+      refused,
       5,
-      expect.stringContaining(
-        '[ERR] The nodes already form a cluster, which differs from the topology file.',
-      ),
-    ]);
+      '[ERR] The nodes already form a cluster, which differs from the topology file.',
+    );
   });
 
   it('apply --dry-run prints its plan once', async () => {
@@ -200,30 +199,27 @@ describeOnRedis7('trib create, diff and apply with a topology file', (redis7) =>
     const before = await live.call(0, 'CLUSTER', 'SLOTS');
     const file = await fileOf(live, 'refused.yaml', text);
     const refused = await trib([command, file, ...flags, ...(command === 'diff' ? [] : ['--yes'])]);
-    expect([refused.code, refused.stderr]).toEqual([code, expect.stringContaining(message)]);
+    expectFailure(refused, code, message);
     expect(await live.call(0, 'CLUSTER', 'SLOTS')).toEqual(before);
   });
 });
 
-describe.each(inTier(['redis-server', 'bundled'] as const))(
-  'clusters of one or two masters on %s',
-  (engine) => {
-    it('need --allow-few-masters', needs(engine), async () => {
-      await using live = await startAlone(3, { engine, nodeTimeoutMs: 1000 });
-      const file = await fileOf(
-        live,
-        'one.yaml',
-        'nodes:\n  - { address: n1, weight: 1 }\n  - { address: n2, weight: 3 }\n',
-      );
-      const refused = await trib(['create', file, '--yes']);
-      expect([refused.code, refused.stderr]).toEqual([2, expect.stringContaining('--allow-few-masters')]);
-      await expectDone('create', file, '--yes', '--wait', '--allow-few-masters');
-      expect([await slotsOf(live, 0), await slotsOf(live, 1)]).toEqual(['0-4095', '4096-16383']);
-      expect((await trib(['diff', file])).code).toBe(0);
-      const alone = ['create', live.addresses[2] ?? '', '--yes', '--wait'];
-      expect((await trib(alone)).code).toBe(2);
-      const single = await trib([...alone, '--allow-few-masters']);
-      expect([single.code, single.stderr, await slotsOf(live, 2)]).toEqual([0, '', '0-16383']);
-    });
-  },
-);
+describeOn(['redis-server', 'bundled'], (engine) => {
+  it('clusters of one or two masters need --allow-few-masters', async () => {
+    await using live = await startAlone(3, { engine, nodeTimeoutMs: 1000 });
+    const file = await fileOf(
+      live,
+      'one.yaml',
+      'nodes:\n  - { address: n1, weight: 1 }\n  - { address: n2, weight: 3 }\n',
+    );
+    const refused = await trib(['create', file, '--yes']);
+    expectFailure(refused, 2, '--allow-few-masters');
+    await expectDone('create', file, '--yes', '--wait', '--allow-few-masters');
+    expect([await slotsOf(live, 0), await slotsOf(live, 1)]).toEqual(['0-4095', '4096-16383']);
+    expect((await trib(['diff', file])).code).toBe(0);
+    const alone = ['create', live.addresses[2] ?? '', '--yes', '--wait'];
+    expect((await trib(alone)).code).toBe(2);
+    const single = await trib([...alone, '--allow-few-masters']);
+    expect([single.code, single.stderr, await slotsOf(live, 2)]).toEqual([0, '', '0-16383']);
+  });
+});

@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { countSlots } from '../../src/cluster/topology.ts';
 import { planRebalance } from '../../src/operations/rebalance/plan.ts';
@@ -6,6 +5,7 @@ import { slotsAboveShare } from '../../src/plan/hot-slots.ts';
 import { defaultMoveOptions, type MoveSlots, type RebalancePlan } from '../../src/plan/plan.ts';
 import { SLOT_COUNT } from '../../src/protocol/slots/key-slot.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
+import { fc, forAll } from '../helpers/data/for-all.ts';
 import { clusterOf, idOf, type Member, threeMasters } from '../helpers/fakes/views.ts';
 
 /** `background`: load of every slot that is not listed. */
@@ -76,18 +76,14 @@ describe('A rebalance by load', () => {
       fc.tuple(fc.integer({ min: 0, max: SLOT_COUNT - 1 }), fc.integer({ min: 1, max: 5000 })),
       { minLength: 1, maxLength: 60 },
     );
-    fc.assert(
-      fc.property(hot, fc.constantFrom(0, 0.01, 1), (entries, background) => {
-        const made = plan(threeMasters, loadsOf(Object.fromEntries(entries), background));
-        const highest = (of: 'before' | 'after'): number =>
-          Math.max(...made.shares.map((share) => share[of]));
-        expect(highest('after')).toBeLessThanOrEqual(highest('before') + 1e-6);
-        const slots = slotsOf(made);
-        expect(new Set(slots).size).toBe(slots.length);
-        const sources = new Set(movesOf(made).map(({ source }) => source.id));
-        expect(movesOf(made).some(({ target }) => sources.has(target.id))).toBe(false);
-      }),
-      { seed: 20_261_218, numRuns: 60 },
-    );
+    forAll([hot, fc.constantFrom(0, 0.01, 1)], { seed: 20_261_218, numRuns: 60 }, (entries, background) => {
+      const made = plan(threeMasters, loadsOf(Object.fromEntries(entries), background));
+      const highest = (of: 'before' | 'after'): number => Math.max(...made.shares.map((share) => share[of]));
+      expect(highest('after')).toBeLessThanOrEqual(highest('before') + 1e-6);
+      const slots = slotsOf(made);
+      expect(new Set(slots).size).toBe(slots.length);
+      const sources = new Set(movesOf(made).map(({ source }) => source.id));
+      expect(movesOf(made).some(({ target }) => sources.has(target.id))).toBe(false);
+    });
   });
 });

@@ -6,7 +6,6 @@ import { startAlone, textAt } from '../helpers/servers/clusters.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
 import {
   clusterData,
-  clusterIn,
   copyOf,
   digest,
   dir,
@@ -15,6 +14,7 @@ import {
   ports,
   released,
   rewrite,
+  startKept,
   useSetUp,
 } from './data.shared.ts';
 
@@ -25,119 +25,97 @@ useSetUp();
 
 describe('files from version 0.1.0', () => {
   it('up starts a kept cluster with its data and functions; its plans and topology files still apply', async () => {
-    const cluster = clusterIn(copyOf('keep-cluster'));
-    await expectDone(['up', '--dir', cluster, '--keep', '--detach']);
-    try {
-      expect(await digest(...ports.slice(0, 3))).toBe(clusterData);
-      expect(await textAt(ports[0] ?? 0, 'FCALL', 'f', 0, 'hello')).toBe('hello');
-      const plans = copyOf('plans');
-      await using beside = await startAlone(1, { engine: 'bundled' });
-      await using single = await startStandalone('bundled');
-      for (const plan of readdirSync(plans)) {
-        const file = join(plans, plan);
-        const text = readFileSync(file, 'utf8');
-        const idOfNewNode = new RegExp(`"id": "(\\w+)",\\s*"address": \\{[^}]*"port": ${newNode}\\b`).exec(
-          text,
-        )?.[1];
-        const fitting = text
-          .replaceAll(idOfNewNode ?? '(none)', beside.idOf(0))
-          .replaceAll(String(newNode), String(beside.ports[0]))
-          .replaceAll(String(outside), String(single.port));
-        writeFileSync(file, fitting);
-        await expectDone(['apply', file, '--dry-run']);
-      }
-      const files = copyOf('topology');
-      await expectDone(['diff', join(files, 'topology.yaml')]);
-      expect((await trib(['diff', join(files, 'topology-weights.yaml')])).code).toBe(1);
-    } finally {
-      await expectDone(['down', '--dir', cluster]);
+    await startKept(copyOf('keep-cluster'));
+    expect(await digest(...ports.slice(0, 3))).toBe(clusterData);
+    expect(await textAt(ports[0] ?? 0, 'FCALL', 'f', 0, 'hello')).toBe('hello');
+    const plans = copyOf('plans');
+    await using beside = await startAlone(1, { engine: 'bundled' });
+    await using single = await startStandalone('bundled');
+    for (const plan of readdirSync(plans)) {
+      const file = join(plans, plan);
+      const text = readFileSync(file, 'utf8');
+      const idOfNewNode = new RegExp(`"id": "(\\w+)",\\s*"address": \\{[^}]*"port": ${newNode}\\b`).exec(
+        text,
+      )?.[1];
+      const fitting = text
+        .replaceAll(idOfNewNode ?? '(none)', beside.idOf(0))
+        .replaceAll(String(newNode), String(beside.ports[0]))
+        .replaceAll(String(outside), String(single.port));
+      writeFileSync(file, fitting);
+      await expectDone(['apply', file, '--dry-run']);
     }
+    const files = copyOf('topology');
+    await expectDone(['diff', join(files, 'topology.yaml')]);
+    expect((await trib(['diff', join(files, 'topology-weights.yaml')])).code).toBe(1);
   });
 
   it('resume finishes a reshard that was killed', async () => {
     const copy = copyOf('interrupted');
-    const cluster = clusterIn(join(copy, 'cluster'));
     const state = { XDG_STATE_HOME: join(dir, 'state') };
     cpSync(join(copy, 'state-trib'), join(dir, 'state', 'trib'), { recursive: true });
     const seed = `127.0.0.1:${ports[0]}`;
-    await expectDone(['up', '--dir', cluster, '--keep', '--detach'], state);
-    try {
-      const checked = await trib(['check', seed], { env: state });
-      expect([checked.code, checked.stdout.includes('8338')]).toEqual([1, true]);
-      await expectDone(['resume', seed, '--yes'], state);
-      await expectDone(['check', seed], state);
-      expect(await digest(...ports.slice(0, 3))).toBe(clusterData);
-    } finally {
-      await expectDone(['down', '--dir', cluster], state);
-    }
+    await startKept(join(copy, 'cluster'), state);
+    const checked = await trib(['check', seed], { env: state });
+    expect([checked.code, checked.stdout.includes('8338')]).toEqual([1, true]);
+    await expectDone(['resume', seed, '--yes'], state);
+    await expectDone(['check', seed], state);
+    expect(await digest(...ports.slice(0, 3))).toBe(clusterData);
   });
 });
 
 describe('files from commit bbbe43d', () => {
   it('sync reads its state; the backup, the plans and the topology file still fit', async () => {
-    const clusters = ['source', 'target'].map((name) => clusterIn(copyOf(`bbbe43d/${name}`)));
     const [target = '', source = ''] = [0, nodeCount].map((index) => `127.0.0.1:${ports[index]}`);
-    try {
-      // At once, before another test takes one of the ports.
-      await Promise.all(
-        clusters.map((cluster) => expectDone(['up', '--dir', cluster, '--keep', '--detach'])),
-      );
-      const files = copyOf('bbbe43d/plans');
-      for (const plan of readdirSync(files)) await expectDone(['apply', join(files, plan), '--dry-run']);
-      cpSync(join(released, 'bbbe43d/exported.yaml'), join(dir, 'exported.yaml'));
-      rewrite(join(dir, 'exported.yaml'));
-      await expectDone(['diff', join(dir, 'exported.yaml')]);
-      const state = ['--state-dir', copyOf('bbbe43d/sync-state'), '--allow-data-loss'];
-      const sync = ['sync', target, '--from', source, '--once', '--yes', ...state];
-      // The state has no fingerprints, and the target has restarted. The hint is that for a known sync.
-      expect(await trib(sync)).toMatchObject({
-        code: 5,
-        stderr: expect.stringMatching(/delete 1 key:\n +- gone\n.*do not sync again/),
-      });
-      await expectDone([...sync, '--replace-target']);
-      await expectDone(['verify', target, '--from', join(released, 'bbbe43d/backup')]);
-    } finally {
-      for (const cluster of clusters) await trib(['down', '--dir', cluster]);
-    }
+    // At once, before another test takes one of the ports.
+    await Promise.all(['source', 'target'].map((name) => startKept(copyOf(`bbbe43d/${name}`))));
+    const files = copyOf('bbbe43d/plans');
+    for (const plan of readdirSync(files)) await expectDone(['apply', join(files, plan), '--dry-run']);
+    cpSync(join(released, 'bbbe43d/exported.yaml'), join(dir, 'exported.yaml'));
+    rewrite(join(dir, 'exported.yaml'));
+    await expectDone(['diff', join(dir, 'exported.yaml')]);
+    const state = ['--state-dir', copyOf('bbbe43d/sync-state'), '--allow-data-loss'];
+    const sync = ['sync', target, '--from', source, '--once', '--yes', ...state];
+    // The state has no fingerprints, and the target has restarted. The hint is that for a known sync.
+    expect(await trib(sync)).toMatchObject({
+      code: 5,
+      stderr: expect.stringMatching(/delete 1 key:\n +- gone\n.*do not sync again/),
+    });
+    await expectDone([...sync, '--replace-target']);
+    await expectDone(['verify', target, '--from', join(released, 'bbbe43d/backup')]);
   });
 });
 
 describe('files from commit 12a10d6', () => {
   it('sync continues with its fingerprints; the profiles, the backup and the plans still work', async () => {
-    const clusters = ['source', 'target'].map((name) => clusterIn(copyOf(`12a10d6/${name}`)));
     const env = { XDG_CONFIG_HOME: copyOf('12a10d6/config') };
     const output = async (...words: string[]): Promise<string> => {
       const { code, stdout, stderr } = await trib(words, { env });
       expect(code, stderr).toBe(0);
       return stdout;
     };
-    try {
-      await Promise.all(clusters.map((cluster) => output('up', '--dir', cluster, '--keep', '--detach')));
-      await output(
-        'sync',
-        '@target',
-        '--from',
-        '@source',
-        '--once',
-        '--yes',
-        '--state-dir',
-        copyOf('12a10d6/sync-state'),
-      );
-      await output('verify', '@target', '--from', join(released, '12a10d6/backup'));
-      const plans = copyOf('12a10d6/plans');
-      for (const plan of readdirSync(plans)) await output('apply', join(plans, plan), '--yes');
-      expect((await output('keys', '@target')).trim().split('\n').sort()).toEqual([
-        'fields',
-        'later',
-        'old:1',
-        'plain',
-      ]);
-      expect(await textAt(ports[1] ?? 0, 'CLUSTER', 'NODES')).toMatch(/myself.* connected 0\b/);
-      expect(
-        (await output('call', '@target', 'config', 'get', 'maxmemory-samples')).match(/^7$/gm),
-      ).toHaveLength(3);
-    } finally {
-      for (const cluster of clusters) await trib(['down', '--dir', cluster]);
-    }
+    await Promise.all(['source', 'target'].map((name) => startKept(copyOf(`12a10d6/${name}`), env)));
+    await output(
+      'sync',
+      '@target',
+      '--from',
+      '@source',
+      '--once',
+      '--yes',
+      '--state-dir',
+      copyOf('12a10d6/sync-state'),
+    );
+    await output('verify', '@target', '--from', join(released, '12a10d6/backup'));
+    const plans = copyOf('12a10d6/plans');
+    for (const plan of readdirSync(plans)) await output('apply', join(plans, plan), '--yes');
+    expect((await output('keys', '@target')).trim().split('\n').sort()).toEqual([
+      'fields',
+      'later',
+      'old:1',
+      'plain',
+    ]);
+    expect(await textAt(ports[1] ?? 0, 'CLUSTER', 'NODES')).toMatch(/myself.* connected 0\b/);
+    expect(
+      (await output('call', '@target', 'config', 'get', 'maxmemory-samples')).match(/^7$/gm),
+    ).toHaveLength(3);
   });
 });

@@ -2,7 +2,7 @@
 
 import { cpSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, expect } from 'vitest';
+import { beforeEach, expect, onTestFinished } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
@@ -46,7 +46,7 @@ export function rewrite(file: string): void {
 }
 
 /** Renames the folders of a kept cluster's nodes to their new ports. */
-export function clusterIn(copy: string): string {
+function clusterIn(copy: string): string {
   // In two steps, because a free port may be the old port of another node.
   const names = readdirSync(copy);
   for (const name of names) renameSync(join(copy, name), join(copy, `${name}.old`));
@@ -58,6 +58,13 @@ export async function expectDone(words: readonly string[], env: Record<string, s
   const ran = await trib(words, { env });
   expect([words[0], ran.code, ran.stderr]).toEqual([words[0], 0, '']);
   return ran;
+}
+
+/** Starts the copy of a kept cluster, and stops it after the test. */
+export async function startKept(copy: string, env: Record<string, string> = {}): Promise<void> {
+  const cluster = clusterIn(copy);
+  onTestFinished(async () => void (await expectDone(['down', '--dir', cluster], env)));
+  await expectDone(['up', '--dir', cluster, '--keep', '--detach'], env);
 }
 
 export async function digest(...words: (string | number)[]): Promise<string> {

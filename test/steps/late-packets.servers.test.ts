@@ -2,10 +2,11 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
-import { type NodeLine, parseNodes } from '../../src/protocol/text/nodes.ts';
+import type { NodeLine } from '../../src/protocol/text/nodes.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { inspectDataset, loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { sendPing } from '../helpers/fakes/bus-packets.ts';
+import { linesAt } from '../helpers/faults/plans-under-failover.ts';
 import { type LiveCluster, startAlone, startCluster } from '../helpers/servers/clusters.ts';
 import { needs } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -18,12 +19,6 @@ describe('Late packets of the source', needs('redis-server'), () => {
   let live: LiveCluster | undefined;
   afterEach(() => live?.stop());
   const dataset = makeDataset(3000, 20_251_120, Date.now());
-
-  async function linesOf(cluster: LiveCluster, index: number): Promise<NodeLine[]> {
-    using connection = await RawConnection.open(cluster.ports[index] ?? 0);
-    const lines = parseNodes(await connection.text('CLUSTER', 'NODES'));
-    return lines;
-  }
 
   async function start(masters: number): Promise<LiveCluster> {
     // The long node timeout prevents nearly all packets but those of the test.
@@ -60,7 +55,7 @@ describe('Late packets of the source', needs('redis-server'), () => {
 
   async function untilAgreed(cluster: LiveCluster): Promise<void> {
     await until(async () => {
-      const views = await Promise.all(cluster.ports.map((_port, index) => linesOf(cluster, index)));
+      const views = await Promise.all(cluster.ports.map(linesAt));
       const owners = views.map((lines) =>
         lines.map(({ id, slots, flags }) => `${id} ${flags.at(-1)} ${JSON.stringify(slots)}`).sort(),
       );
@@ -76,7 +71,7 @@ describe('Late packets of the source', needs('redis-server'), () => {
 
   /** Makes the target set the bit for slots that the source does not claim. */
   async function leaveNotes(cluster: LiveCluster, source: number, target: number): Promise<Scene> {
-    const lines = await linesOf(cluster, target);
+    const lines = await linesAt(cluster.ports[target] ?? 0);
     const giver = lines.find(({ id }) => id === cluster.idOf(source)) as NodeLine;
     const takerBusPort = lines.find(({ flags }) => flags.includes('myself'))?.busPort ?? 0;
     await sendPing(giver, [], takerBusPort);
@@ -86,10 +81,8 @@ describe('Late packets of the source', needs('redis-server'), () => {
   it('take back slots that redis-cli moves, which proves that the test works', async () => {
     const cluster = await start(3);
     const { giver, claimed, takerBusPort } = await leaveNotes(cluster, 0, 1);
-    const [source, target] = [
-      await RawConnection.open(cluster.ports[0] ?? 0),
-      await RawConnection.open(cluster.ports[1] ?? 0),
-    ];
+    using source = await RawConnection.open(cluster.ports[0] ?? 0);
+    using target = await RawConnection.open(cluster.ports[1] ?? 0);
     const slot = dataset.find((key) => claimed.has(key.slot))?.slot ?? 0;
     await target.text('CLUSTER', 'SETSLOT', slot, 'IMPORTING', cluster.idOf(0));
     await source.text('CLUSTER', 'SETSLOT', slot, 'MIGRATING', cluster.idOf(1));
@@ -99,8 +92,6 @@ describe('Late packets of the source', needs('redis-server'), () => {
     expect(await target.text('CLUSTER', 'COUNTKEYSINSLOT', slot)).toBe(String(keys.length));
     await sendPing(giver, claimed, takerBusPort);
     expect(await target.text('CLUSTER', 'COUNTKEYSINSLOT', slot)).toBe('0');
-    source.close();
-    target.close();
   });
 
   it.each([
@@ -129,9 +120,9 @@ describe('Late packets of the source', needs('redis-server'), () => {
       // Sent before the source knew that it lost slots with keys.
       if (event.keys > 0 && late++ % 20 === 0) await sendPing(giver, claimed, takerBusPort);
     }
-    expect(moved.ranges().reduce((sum, { first, last }) => sum + last - first + 1, 0)).toBe(slots);
+    expect(moved.size).toBe(slots);
     await sendPing(giver, claimed, takerBusPort);
-    const own = (await linesOf(cluster, to)).find(({ flags }) => flags.includes('myself'));
+    const own = (await linesAt(cluster.ports[to] ?? 0)).find(({ flags }) => flags.includes('myself'));
     const owned = SlotSet.fromRanges(own?.slots ?? []);
     expect([...moved].filter((slot) => !owned.has(slot))).toEqual([]);
     // The decoy owner is gone from the target's view.

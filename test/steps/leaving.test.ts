@@ -11,6 +11,7 @@ import { reset } from '../../src/steps/reset.ts';
 import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 import { idOf } from '../helpers/fakes/views.ts';
+import { expectRejection } from '../helpers/programs/events-of.ts';
 
 let pool: ClientPool;
 let events: TribEvent[] = [];
@@ -39,11 +40,7 @@ async function node(
 function context(joinTimeoutMs = 2000): StepContext {
   pool = testPool({ retryTimeoutMs: 0 });
   events = [];
-  return stepContext(pool, {
-    emit: (event) => events.push(event),
-
-    joinTimeoutMs,
-  });
+  return stepContext(pool, { emit: (event) => events.push(event), joinTimeoutMs });
 }
 
 const requestsOf = (server: ScriptedServer, word: string): string[] =>
@@ -111,10 +108,7 @@ describe('forget', () => {
   it('gives up without a change if the node keeps its slots', async () => {
     const first = await node(1, () => [line(1, 'myself,master'), `${line(3, 'master')} 0-5`]);
     const step = { kind: 'forget', id: leaving, name: 'h:1', nodes: [first.ref] } as const;
-    await expect(forget(step, context(100))).rejects.toMatchObject({
-      code: 'timeout',
-      message: expect.stringContaining('still lists slots for it'),
-    });
+    await expectRejection(forget(step, context(100)), 'timeout', 'still lists slots for it');
     expect(requestsOf(first.server, 'FORGET')).toEqual([]);
   });
 
@@ -152,13 +146,15 @@ describe('reset', () => {
 });
 
 describe('copyFunctions', () => {
-  const refusing = (text: string) => () => `-${text}\r\n`;
-  it('does nothing if the servers do not support functions', async () => {
-    const old = await node(
-      1,
+  const replying = (number: number, reply: string) =>
+    node(
+      number,
       () => [],
-      refusing("ERR unknown command 'FUNCTION', with args beginning with: 'LIST'"),
+      () => reply,
     );
+
+  it('does nothing if the servers do not support functions', async () => {
+    const old = await replying(1, "-ERR unknown command 'FUNCTION', with args beginning with: 'LIST'\r\n");
     const fresh = await node(2, () => []);
     const step = { kind: 'copy-functions', source: old.ref, target: fresh.ref } as const;
     expect([await copyFunctions(step, context()), fresh.server.requests]).toEqual(['already', []]);
@@ -167,21 +163,9 @@ describe('copyFunctions', () => {
   it('does not overwrite other functions', async () => {
     const list = (name: string): string =>
       `*1\r\n*4\r\n${['library_name', name, 'library_code', 'x'].map(bulk).join('')}`;
-    const source = await node(
-      1,
-      () => [],
-      () => list('one'),
-    );
-    const same = await node(
-      2,
-      () => [],
-      () => list('one'),
-    );
-    const other = await node(
-      3,
-      () => [],
-      () => list('two'),
-    );
+    const source = await replying(1, list('one'));
+    const same = await replying(2, list('one'));
+    const other = await replying(3, list('two'));
     const copyTo = (target: NodeRef) =>
       copyFunctions({ kind: 'copy-functions', source: source.ref, target }, context());
     expect(await copyTo(same.ref)).toBe('already');
@@ -202,10 +186,7 @@ describe('failover', () => {
       follower,
       () => '-ERR Master is down or failed, please use CLUSTER FAILOVER FORCE\r\n',
     );
-    await expect(failover(step(replica.ref), context())).rejects.toMatchObject({
-      code: 'unsafe',
-      message: expect.stringMatching(/is not connected/),
-    });
+    await expectRejection(failover(step(replica.ref), context()), 'unsafe', /is not connected/);
   });
 
   it('succeeds if an earlier failover has just completed', async () => {

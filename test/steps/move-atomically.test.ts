@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
 import type { StepContext } from '../../src/context/context.ts';
 import type { TribEvent } from '../../src/context/events.ts';
@@ -20,11 +20,10 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
 
   const atomic = { engine: 'atomic' } as const;
 
-  const start = async (): Promise<AtomicPeers> => {
+  beforeEach(async () => {
     peers = await AtomicPeers.start();
-    onTestFinished(() => peers.stop());
-    return peers;
-  };
+  });
+  afterEach(() => peers.stop());
 
   const stepOf = (first: number, last: number): MoveSlots => ({
     kind: 'move-slots',
@@ -42,13 +41,11 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
       signal,
       moveOptions: { ...defaultMoveOptions, ...options },
       atomic: { dialect: 'valkey', mayFallBack: options.engine !== 'atomic' },
-      joinTimeoutMs: 2000,
     });
     return { events, context };
   }
 
   it('starts once for many slots and is polled until it ends', async () => {
-    await start();
     const { context, events } = running();
     expect(await moveSlots(stepOf(0, 99), context)).toBe('done');
     expect(peers.started).toEqual(['0-99']);
@@ -60,7 +57,6 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
   });
 
   it('moves portions of one gigabyte', async () => {
-    await start();
     // 100 MiB per key; slot 4 has 4 keys, and so on.
     peers.datasetBytes = 100 * 100 * 2 ** 20;
     expect(await moveSlots(stepOf(0, 8), running().context)).toBe('done');
@@ -71,7 +67,7 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
     ['9.0.4', 2],
     ['9.0.5', 1],
   ])('moves five ranges on Valkey %s in %i migrations', async (version, migrations) => {
-    (await start()).version = version;
+    peers.version = version;
     const slots = [0, 10, 20, 30, 40].map((first) => ({ first, last: first + 2 }));
     expect(await moveSlots({ ...stepOf(0, 0), slots }, running().context)).toBe('done');
     expect(peers.started).toHaveLength(migrations);
@@ -79,7 +75,6 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
   });
 
   it('waits for a migration that an earlier run started', async () => {
-    await start();
     peers.begin('10-29');
     expect(await moveSlots(stepOf(20, 39), running().context)).toBe('done');
     expect(peers.started).toEqual(['10-29', '30-39']);
@@ -87,7 +82,6 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
   });
 
   it('reports the reason of a failure as worded by the server', async () => {
-    await start();
     peers.fate = { state: 'failed', message: 'Connection reset by peer' };
     await expect(moveSlots(stepOf(0, 9), running(atomic).context)).rejects.toMatchObject({
       code: 'failed',
@@ -98,7 +92,6 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
   });
 
   it("reports the server's message if it refuses", async () => {
-    await start();
     peers.refusal = '-ERR Slots are being migrated by somebody else\r\n';
     await expect(moveSlots(stepOf(0, 9), running(atomic).context)).rejects.toThrow(
       'ERR Slots are being migrated by somebody else',
@@ -106,7 +99,6 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
   });
 
   async function interrupt(state: 'endless' | 'late') {
-    await start();
     peers.fate = { state, message: '' };
     const controller = new AbortController();
     const moving = moveSlots(stepOf(0, 9), running({}, controller.signal).context);
@@ -144,7 +136,6 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
   }
 
   it('is not used if the operator wants MIGRATE or one of its options', async () => {
-    await start();
     expect(await choose({})).toBe('valkey');
     for (const options of [{ engine: 'migrate' }, { replace: true }, { keysPerSecond: 5 }] as const)
       expect(await choose(options)).toBeUndefined();
@@ -156,7 +147,6 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
   });
 
   it('is refused if a node does not support it', async () => {
-    await start();
     peers.offeredBy = ['source'];
     await expect(choose({ engine: 'atomic' })).rejects.toMatchObject({
       code: 'usage',

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { savedSelection } from '../../src/core/selection.ts';
 import { Scope } from '../../src/transfer/live/scope.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectFailure, trib } from '../helpers/programs/run.ts';
 import { simulated } from '../sim/world/vitest.ts';
 import { fromServer } from './scene.ts';
 import { inDatabase, keysOn } from './selection.shared.ts';
@@ -57,12 +57,11 @@ it('chooses the keys of sync, verify and restore on the command line', async () 
   const [, folder] = (await scene.from.call('CONFIG', 'GET', 'dir')) as unknown[];
   const file = join(String(folder), 'dump.rdb');
   for (const key of await keysOn(scene)) await scene.to.call('DEL', key);
-  expect(await trib(['restore', file, target, '--from-db', '5', '--yes'])).toMatchObject({
-    code: 2,
-    stderr: expect.stringContaining(
-      'Database 5 of the backup is empty; database 0 has 1 key; database 2 has 4',
-    ),
-  });
+  expectFailure(
+    await trib(['restore', file, target, '--from-db', '5', '--yes']),
+    2,
+    'Database 5 of the backup is empty; database 0 has 1 key; database 2 has 4',
+  );
   const planned = await trib(['restore', file, target, ...choice.split(' '), '--dry-run', '--json']);
   const { plan } = JSON.parse(planned.stdout);
   expect(plan.steps).toMatchObject([{ allDatabases: 'selection', files: [{ keys: 2 }] }]);

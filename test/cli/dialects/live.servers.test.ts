@@ -1,12 +1,10 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterCommands, weightOption } from '../../../src/cli/dialects/redis-cli-table.ts';
-import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { type Ran, type RunOptions, redisCli, trib } from '../../helpers/programs/run.ts';
-import { type LiveCluster, startAlone } from '../../helpers/servers/clusters.ts';
+import { type LiveCluster, startAlone, textAt } from '../../helpers/servers/clusters.ts';
 import { needs } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
@@ -18,7 +16,6 @@ const tag = '{06S}';
 /** Runs command lines against a cluster and records every option used. */
 class Bench {
   readonly live: LiveCluster;
-  readonly dir = mkdtempSync(join(tmpdir(), 'trib-dialects-'));
   readonly said = new Set<string>();
 
   constructor(live: LiveCluster) {
@@ -49,9 +46,8 @@ class Bench {
     return ran.stdout;
   }
 
-  async on(index: number, ...command: (string | number)[]): Promise<string> {
-    using connection = await RawConnection.open(this.live.ports[index] ?? 0);
-    return await connection.text(...command);
+  on(index: number, ...command: (string | number)[]): Promise<string> {
+    return textAt(this.live.ports[index] ?? 0, ...command);
   }
 
   /** Number of slots of each master in `trib info`, by node number. */
@@ -63,11 +59,6 @@ class Bench {
 
   async serving(): Promise<void> {
     await this.succeed(['wait', this.address(0), '--for', 'ok', '--for', 'converged']);
-  }
-
-  async stop(): Promise<void> {
-    await this.live.stop();
-    rmSync(this.dir, { recursive: true, force: true });
   }
 }
 
@@ -86,7 +77,7 @@ describe('commands of redis-cli --cluster', needs('redis-server'), () => {
     await source.client.text('ACL', 'SETUSER', 'bob', 'on', `>${sourcePassword}`, '~*', '+@all');
   });
   afterAll(async () => {
-    await bench?.stop();
+    await bench?.live.stop();
     await source?.stop();
   });
 
@@ -234,7 +225,7 @@ describe('commands of redis-cli --cluster', needs('redis-server'), () => {
   });
 
   it('backup', async () => {
-    const dir = join(bench.dir, 'backup');
+    const dir = join(bench.live.dir, 'backup');
     const output = await cluster('backup', bench.address(0), dir);
     expect(output).toContain(`[OK] Backup created into: ${dir}\n`);
     expect(existsSync(join(dir, 'nodes.json'))).toBe(true);
@@ -292,7 +283,7 @@ describe('command lines of redis-trib.rb', needs('redis-server'), () => {
     source = await startStandalone('redis-server');
   });
   afterAll(async () => {
-    await bench?.stop();
+    await bench?.live.stop();
     await source?.stop();
   });
 

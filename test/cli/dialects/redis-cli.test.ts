@@ -1,8 +1,8 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { clusterHelp } from '../../../src/cli/dialects/help.ts';
 import { isRedisCli, translateRedisCli } from '../../../src/cli/dialects/redis-cli.ts';
 import { clusterOptions } from '../../../src/cli/dialects/redis-cli-table.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 import { listen } from '../../helpers/fakes/listen.ts';
 import { trib } from '../../helpers/programs/run.ts';
 
@@ -185,18 +185,18 @@ describe('command lines of redis-cli', () => {
       'fix a:1',
       'call a:1 ping',
     ];
-    fc.assert(
-      fc.property(
+    forAll(
+      [
         fc.constantFrom(...commands),
         fc.uniqueArray(fc.constantFrom(...options), { selector: ([name]) => name ?? '' }),
-        (command, chosen) => {
-          const around = ['--cluster', ...command.split(' ')];
-          const before = translateRedisCli([...chosen.flat(), ...around]);
-          expect(translateRedisCli([...around, ...chosen.flat()]).argv).toEqual(before.argv);
-          expect(isRedisCli([...chosen.flat(), ...around])).toBe(true);
-        },
-      ),
+      ],
       { seed: 7, numRuns: 300 },
+      (command, chosen) => {
+        const around = ['--cluster', ...command.split(' ')];
+        const before = translateRedisCli([...chosen.flat(), ...around]);
+        expect(translateRedisCli([...around, ...chosen.flat()]).argv).toEqual(before.argv);
+        expect(isRedisCli([...chosen.flat(), ...around])).toBe(true);
+      },
     );
   });
 

@@ -97,7 +97,7 @@ describe('a profile of a cluster with mutual TLS and an ACL user', needs('redis-
     await ok('create', '@prod', '--yes');
     await ok('create', '@copy', '--yes', '--allow-few-masters');
     await cli(0, [], Array.from({ length: 300 }, (_, index) => `set {06S}${index} v\n`).join(''));
-  }, 120_000);
+  });
 
   afterAll(async () => {
     for (const server of servers) await server.stop();

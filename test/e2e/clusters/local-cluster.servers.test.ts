@@ -59,7 +59,7 @@ describe('trib up --keep', () => {
     const purged = await trib(['down', '--dir', dir, '--purge']);
     expect(purged.stdout).toContain('Stopped 6 nodes; the cluster in');
     expect(readdirSync(parent)).toEqual([]);
-  }, 60_000);
+  });
 
   it('A node that cannot be restarted loses no data', async () => {
     const { processes } = await upDetached('--keep', '--replicas', '0');
@@ -76,7 +76,7 @@ describe('trib up --keep', () => {
     }
     await upAgain();
     expect(await eachKey(first.port, (key) => ['GET', key])).toContain('value of key:99');
-  }, 60_000);
+  });
 
   async function upAgain(): Promise<UpData['processes']> {
     const stdout = await expectDone('up', '--dir', dir, '--detach', '--json');

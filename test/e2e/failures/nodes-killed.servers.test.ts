@@ -80,5 +80,5 @@ describe('Processes of bundled nodes', () => {
     const acknowledged = await writers.stop();
     expect(await lostOf(portsOf(mixed), acknowledged)).toEqual([]);
     await expectDone('check', seat);
-  }, 60_000);
+  });
 });

@@ -45,7 +45,7 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
         ['enable-debug-command', 'yes'],
       ],
     });
-  }, 60_000);
+  });
   afterAll(() => live?.stop());
 
   /** The master of a slot according to the first running node. */

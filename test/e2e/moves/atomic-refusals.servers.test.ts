@@ -3,6 +3,8 @@
  * instead.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
+import { parseNodes } from '../../../src/protocol/text/nodes.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
 import { cleanly, type Ran, trib } from '../../helpers/programs/run.ts';
@@ -32,7 +34,7 @@ describeOn(['valkey-9'], (engine) => {
     [source, target] = connections as [RawConnection, RawConnection, RawConnection];
     for (const tag of tags.slice(0, fullSlots))
       await source.pipeline([...'abcd'].map((name) => ['SET', `{${tag}}${name}`, 'x'.repeat(2000)]));
-  }, 60_000);
+  });
   afterAll(async () => {
     for (const connection of connections) connection.close();
     await live?.stop();
@@ -46,17 +48,10 @@ describeOn(['valkey-9'], (engine) => {
     });
   };
   const slotsOfTarget = async (): Promise<number> => {
-    const reply = await target.text('CLUSTER', 'NODES');
-    const ranges =
-      reply
-        .split('\n')
-        .find((line) => line.includes('myself'))
-        ?.split(' ')
-        .slice(8) ?? [];
-    return ranges.reduce((sum, range) => {
-      const [first = 0, last = first] = range.split('-').map(Number);
-      return sum + last - first + 1;
-    }, 0);
+    const own = parseNodes(await target.text('CLUSTER', 'NODES')).find(({ flags }) =>
+      flags.includes('myself'),
+    );
+    return SlotSet.fromRanges(own?.slots ?? []).size;
   };
   const keys = async (): Promise<number> =>
     Number(await source.text('DBSIZE')) + Number(await target.text('DBSIZE'));

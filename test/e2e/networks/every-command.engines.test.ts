@@ -143,6 +143,5 @@ describeOn(allEngines, (engine) => {
       }
       if (!withOtherKeys.includes(name)) await expectNothingLost(home, dataset);
     },
-    150_000,
   );
 });

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost } from '../../helpers/data/intact.ts';
 import { Network } from '../../helpers/faults/network.ts';
-import { cleanly, signalled, trib } from '../../helpers/programs/run.ts';
+import { cleanly, expectFailure, signalled, trib } from '../../helpers/programs/run.ts';
 import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../../helpers/servers/clusters.ts';
 import { byDefault, describeOn, type Redis7 } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -81,10 +81,7 @@ describeOn(redis7ByDefault('bundled'), (engine) => {
     const source = await server('a', 20);
     const from = at((await network.relay(() => source.port)).port);
     const ran = await trib(['import', lone.addresses[0] ?? '', '--from', from, '--yes']);
-    expect([ran.code, ran.stderr]).toEqual([
-      5,
-      expect.stringContaining('would send its keys to the wrong server'),
-    ]);
+    expectFailure(ran, 5, 'would send its keys to the wrong server');
     expect([await source.client.call('DBSIZE'), await countKeys(other)]).toEqual([20, 1]);
     expect((await trib(['import', seed, '--from', from, '--yes'])).code).toBe(0);
     expect([await source.client.call('DBSIZE'), await countKeys(live)]).toEqual([0, 20]);
@@ -104,14 +101,14 @@ describeOn(redis7ByDefault('bundled'), (engine) => {
     let turn = 0;
     const shared = at((await network.relay(() => live.ports[turn++ % 3] ?? 0)).port);
     const ran = await trib(['drain', shared, shared, '--yes']);
-    expect([ran.code, ran.stderr]).toEqual([2, expect.stringContaining(`${shared} leads to several nodes`)]);
+    expectFailure(ran, 2, `${shared} leads to several nodes`);
   });
 
   it('call refuses a list with nodes of two clusters', async () => {
     const other = await startCluster(1, redis7);
     others.push(other);
     const ran = await trib(['call', `${seed},${other.addresses[0]}`, 'PING']);
-    expect([ran.code, ran.stderr]).toEqual([2, expect.stringContaining('do not belong together')]);
+    expectFailure(ran, 2, 'do not belong together');
   });
 
   it('A port that names the node to remove is also the way to it', async () => {
@@ -132,10 +129,7 @@ describeOn(redis7ByDefault('bundled'), (engine) => {
       const refused = await trib(['check', seed, '--proxy', `socks5://me:wr0ng@${proxy}`]);
       expect(refused.stderr).toContain(`The proxy ${proxy} refused the login.`);
       const malformed = await trib(['check', seed, '--proxy', `http://me:wr0ng@${proxy}`]);
-      expect([malformed.code, malformed.stderr]).toEqual([
-        2,
-        expect.stringContaining('takes socks5://HOST:PORT'),
-      ]);
+      expectFailure(malformed, 2, 'takes socks5://HOST:PORT');
       expect(refused.stderr + malformed.stderr).not.toContain('wr0ng');
     });
 
@@ -177,7 +171,7 @@ describeOn(redis7ByDefault('redis-server'), (engine) => {
     it('refuses two servers that do not belong together, and takes a master with its replica', async () => {
       const [one, other] = [await server('a', 5), await server('b', 5)];
       const refused = await trib(sync(`${at(one.port)},${at(other.port)}`, '--once'));
-      expect([refused.code, refused.stderr]).toEqual([2, expect.stringContaining('do not belong together')]);
+      expectFailure(refused, 2, 'do not belong together');
       const replica = await replicaOf(one);
       expect((await trib(sync(`${at(replica.port)},${at(one.port)}`, '--once'))).code).toBe(0);
       expect(await countKeys(live)).toBe(5);

@@ -38,5 +38,5 @@ describeOn(['redis-8', 'valkey-9'], (engine) => {
     expect(await readData(ports)).toEqual(before);
     await expectDone('drain', first, added, '--yes');
     expect(await readData(ports.slice(0, 3))).toEqual(before);
-  }, 120_000);
+  });
 });

@@ -11,6 +11,7 @@ import { replyEnd } from '../clients/raw-reply.ts';
 import { TextReader } from '../clients/text-reader.ts';
 import { wordsOf } from '../clients/words.ts';
 import type { RealServer, TestEngine } from '../servers/engines.ts';
+import { until } from '../servers/servers.ts';
 import { type Standalone, startStandalone } from '../servers/standalone.ts';
 
 /** A list of arguments (latin1), or a text that is split at spaces. */
@@ -76,6 +77,18 @@ export function usePair(options: PairOptions = {}): () => Pair {
     if (pair === undefined) throw new Error('the pair of servers is not started yet');
     return pair;
   };
+}
+
+/** Gives all slots to each server and waits until it accepts commands. */
+export function serveAllSlots(pair: () => Pair): void {
+  beforeAll(async () => {
+    await pair().reset();
+    await pair().run(['CLUSTER ADDSLOTSRANGE 0 16383']);
+    await until(async () => {
+      const { redis, node } = await pair().run(['GET k']);
+      return [...redis, ...node].every((reply) => reply === '$-1\r\n');
+    }, 'both clusters to be available');
+  });
 }
 
 /** All notifications except `expired`, which arrive at an arbitrary time. */

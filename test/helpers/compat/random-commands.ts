@@ -18,7 +18,7 @@ interface Argument {
   readonly parts: readonly Argument[];
 }
 
-interface Form {
+export interface Form {
   /** The name of the command, or its name and subcommand. */
   readonly words: readonly string[];
   readonly group: string;

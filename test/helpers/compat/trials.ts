@@ -10,7 +10,7 @@ import type { RealServer } from '../servers/engines.ts';
 import { until } from '../servers/servers.ts';
 import { type Standalone, startStandalone } from '../servers/standalone.ts';
 import { type Pair, startPair } from './compat.ts';
-import { allKeys, formsOf, RandomCommands } from './random-commands.ts';
+import { allKeys, type Form, formsOf, RandomCommands } from './random-commands.ts';
 
 export interface Trial extends Pair {
   /** Commands before and after those of each attempt. */
@@ -34,6 +34,20 @@ const limits: readonly (readonly [string, string, string])[] = [
   ['stream-node-max-entries', '3', '100'],
 ];
 
+/** Alternates the protocol and the limits between rounds, and returns the commands of one. */
+async function beginRound(
+  pair: Pair,
+  forms: readonly Form[],
+  changed: typeof limits,
+  round: number,
+): Promise<string[][]> {
+  await pair.reset(round % 2 === 0 ? 2 : 3);
+  const column = round % 4 < 2 ? 1 : 2;
+  await pair.run([['CONFIG', 'SET', ...changed.flatMap((limit) => [limit[0], limit[column]])]]);
+  const commands = new RandomCommands(forms, seededRandom(round));
+  return Array.from({ length: commandsEach }, () => commands.next());
+}
+
 /** Adds a redis-server as a replica of the bundled node, and makes both reload their data from RDB and AOF. */
 export async function startDataTrial(): Promise<Trial> {
   const pair = await startPair({ directives: ['--appendonly', 'yes', '--appendfsync', 'no'] });
@@ -53,13 +67,7 @@ export async function startDataTrial(): Promise<Trial> {
       ...[['EXISTS', ...allKeys], digest],
       ...[['DEBUG', 'RELOAD'], digest, ['DEBUG', 'LOADAOF'], digest],
     ],
-    async begin(round) {
-      await pair.reset(round % 2 === 0 ? 2 : 3);
-      const column = round % 4 < 2 ? 1 : 2;
-      await pair.run([['CONFIG', 'SET', ...limits.flatMap((limit) => [limit[0], limit[column]])]]);
-      const commands = new RandomCommands(forms, seededRandom(round));
-      return Array.from({ length: commandsEach }, () => commands.next());
-    },
+    begin: (round) => beginRound(pair, forms, limits, round),
     async stop() {
       await Promise.all([pair.stop(), replica.stop()]);
     },
@@ -80,13 +88,7 @@ export async function startHashTrial(server: RealServer): Promise<Trial> {
     ...pair,
     opening: [['DISCARD'], ['UNWATCH'], ['FLUSHALL']],
     closing: [['DISCARD'], digest, ['DEBUG', 'RELOAD'], digest],
-    async begin(round) {
-      await pair.reset(round % 2 === 0 ? 2 : 3);
-      const column = round % 4 < 2 ? 1 : 2;
-      await pair.run([['CONFIG', 'SET', ...(limits[0] ?? []).slice(0, 1), limits[0]?.[column] ?? '']]);
-      const commands = new RandomCommands(forms, seededRandom(round));
-      return Array.from({ length: commandsEach }, () => commands.next());
-    },
+    begin: (round) => beginRound(pair, forms, limits.slice(0, 1), round),
   };
 }
 

@@ -4,6 +4,7 @@ import { seededRandom } from '../../../src/core/random.ts';
 import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
 import { RawConnection } from '../clients/raw-connection.ts';
 import { ownerPorts } from './dataset.ts';
+import { run } from './expiring-hashes.ts';
 
 type Words = readonly (string | Buffer | number)[];
 
@@ -73,9 +74,7 @@ export async function loadAllTypes(
   expireAtMs: number,
   seed: number,
 ): Promise<void> {
-  const replies = await connection.pipeline(allTypeCommands(count, expireAtMs, seed));
-  const refused = replies.find((reply) => reply instanceof Error);
-  if (refused !== undefined) throw refused;
+  await run(connection, allTypeCommands(count, expireAtMs, seed));
 }
 
 /** Like loadAllTypes, for the masters of a cluster. */
@@ -99,11 +98,8 @@ export async function loadAllTypesIntoCluster(
   for (const [port, commands] of byPort) {
     using connection = await RawConnection.open(port);
     if (database !== 0) await connection.text('SELECT', database);
-    for (let at = 0; at < commands.length; at += batchSize) {
-      const replies = await connection.pipeline(commands.slice(at, at + batchSize));
-      const refused = replies.find((reply) => reply instanceof Error);
-      if (refused !== undefined) throw refused;
-    }
+    for (let at = 0; at < commands.length; at += batchSize)
+      await run(connection, commands.slice(at, at + batchSize));
   }
 }
 

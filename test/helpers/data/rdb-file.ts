@@ -6,17 +6,15 @@ import { Crc64 } from '../../../src/protocol/rdb/crc64.ts';
 import { RdbReader } from '../../../src/protocol/rdb/reader.ts';
 import type { RdbValue } from '../../../src/protocol/rdb/values.ts';
 
+/** A reader that reports only the keys. */
+export function entryReader(entry: ConstructorParameters<typeof RdbReader>[0]['entry']): RdbReader {
+  return new RdbReader({ aux() {}, functionLibrary() {}, entry }, { checksum: true, databases: 16 });
+}
+
 /** Returns values by "database key". Throws if the file is incomplete. */
 export function keysOfRdb(path: string): Map<string, RdbValue> {
   const keys = new Map<string, RdbValue>();
-  const reader = new RdbReader(
-    {
-      aux() {},
-      functionLibrary() {},
-      entry: ({ db, key, value }) => keys.set(`${db} ${key}`, value),
-    },
-    { checksum: true, databases: 16 },
-  );
+  const reader = entryReader(({ db, key, value }) => keys.set(`${db} ${key}`, value));
   reader.feed(readFileSync(path));
   reader.end();
   return keys;

@@ -2,13 +2,15 @@
  * Enumerates all inconsistent states of a slot on three masters (which masters own it, which have it open, and which
  * keys with which values are on which master), and creates them on a real cluster, many slots at a time.
  */
-import { keySlot, SLOT_COUNT } from '../../../src/protocol/slots/key-slot.ts';
+import { SLOT_COUNT } from '../../../src/protocol/slots/key-slot.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
 import { parseInfo } from '../../../src/protocol/text/info.ts';
 import { parseNodes } from '../../../src/protocol/text/nodes.ts';
 import { hasTrait } from '../../../src/protocol/text/releases.ts';
 import { versionOf } from '../../../src/protocol/text/server-replies.ts';
 import type { RawReply } from '../clients/raw-connection.ts';
+import { run } from '../data/expiring-hashes.ts';
+import { slotTags } from '../data/slot-tags.ts';
 import { isRedis6 } from '../servers/engines.ts';
 import { type ClusterEngine, type ClusterMember, MixedCluster } from '../servers/mixed-cluster.ts';
 import { until } from '../servers/servers.ts';
@@ -122,16 +124,11 @@ export interface Outcome {
   readonly unserved: readonly string[];
 }
 
-const tags = new Map<number, string>();
+const tags = slotTags();
 
 /** Returns the key with this index in the slot. */
 function keyOf(slot: number, index: number): string {
-  for (let n = 0; tags.size < SLOT_COUNT; n++) {
-    const text = n.toString(36);
-    const found = keySlot(text);
-    if (!tags.has(found)) tags.set(found, text);
-  }
-  return `{${tags.get(slot)}}:${index}`;
+  return `{${tags[slot]}}:${index}`;
 }
 
 function placedValue(index: number, { same }: Placed, place: number): string {
@@ -219,7 +216,7 @@ export class BrokenCluster {
     // A packet that arrived just before the cut may take a slot. Between two requests, a server reads what has arrived.
     for (let request = 0; request < 3; request++) await member.text('PING');
     // Own the slots temporarily, so that the master accepts their keys.
-    await demand(member, [
+    await run(member.client, [
       ['CLUSTER', 'DELSLOTS', ...slots],
       ['CLUSTER', 'ADDSLOTS', ...slots],
     ]);
@@ -244,7 +241,7 @@ export class BrokenCluster {
       if (winner !== undefined && slot % 2 === 0)
         commands.push(['CLUSTER', 'SETSLOT', slot, 'NODE', this.ids[winner] ?? '']);
     }
-    await demand(member, commands);
+    await run(member.client, commands);
   }
 
   /** Determines the outcome for each slot from the views and the keys of all masters. */
@@ -325,12 +322,12 @@ export class BrokenCluster {
     await until(() => this.#deleteKeys(slots, states), 'the keys to be deleted');
     const [first, ...others] = this.members;
     for (const member of others) {
-      await demand(
-        member,
+      await run(
+        member.client,
         slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, 'NODE', this.ids[0] ?? '']),
       );
     }
-    if (first !== undefined) await demand(first, [['CLUSTER', 'BUMPEPOCH']]);
+    if (first !== undefined) await run(first.client, [['CLUSTER', 'BUMPEPOCH']]);
     await this.bus.drop();
     await this.settle();
   }
@@ -341,7 +338,7 @@ export class BrokenCluster {
       const lines = parseNodes(await member.text('CLUSTER', 'NODES'));
       const bound = new SlotSet(lines.flatMap((line) => [...SlotSet.fromRanges(line.slots)]));
       const toDelete = slots.filter((slot) => bound.has(slot));
-      await demand(member, [
+      await run(member.client, [
         ...(toDelete.length === 0 ? [] : [['CLUSTER', 'DELSLOTS', ...toDelete]]),
         ['CLUSTER', 'ADDSLOTS', ...slots],
         ...slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, 'STABLE']),
@@ -359,14 +356,6 @@ export class BrokenCluster {
 
 async function untilServing(member: ClusterMember): Promise<void> {
   await until(async () => (await member.info('cluster_state')) === 'ok', `${member.port} to serve`);
-}
-
-async function demand(
-  member: ClusterMember,
-  commands: readonly (readonly (string | number)[])[],
-): Promise<void> {
-  if (commands.length === 0) return;
-  for (const reply of await member.client.pipeline(commands)) if (reply instanceof Error) throw reply;
 }
 
 /** Returns the values that a master has of the keys in these states, by slot and index of the key. */

@@ -74,49 +74,14 @@ export function faultsOf(
   });
 }
 
-/** The number of outcomes of each kind. */
-export interface Tally {
-  states: number;
-  repaired: number;
-  /** Not repaired, because keys differ or trib found no solution. */
-  left: number;
-  keysLost: number;
-  valuesOverwritten: number;
-  /** Keys with a single value that clients do not find after the repair. */
-  keysUnserved: number;
-}
-
-export function tallyOf(outcomes: Iterable<Outcome>): Tally {
-  const tally: Tally = {
-    states: 0,
-    repaired: 0,
-    left: 0,
-    keysLost: 0,
-    valuesOverwritten: 0,
-    keysUnserved: 0,
+/** Counts the outcomes of each kind, as a row for `console.table`. */
+export function tallyOf(outcomes: readonly Outcome[]): Record<string, number> {
+  return {
+    states: outcomes.length,
+    repaired: outcomes.filter(({ repaired }) => repaired).length,
+    'left open': outcomes.filter(({ repaired }) => !repaired).length,
+    'keys lost': outcomes.flatMap(({ lost }) => lost).length,
+    'values overwritten': outcomes.flatMap(({ overwritten }) => overwritten).length,
+    'keys not found': outcomes.flatMap(({ unserved }) => unserved).length,
   };
-  for (const { repaired, lost, overwritten, unserved } of outcomes) {
-    tally.states++;
-    if (repaired) tally.repaired++;
-    else tally.left++;
-    tally.keysLost += lost.length;
-    tally.valuesOverwritten += overwritten.length;
-    tally.keysUnserved += unserved.length;
-  }
-  return tally;
-}
-
-export function tableOf(rows: readonly (readonly [string, Tally])[]): string {
-  const head = ['', 'states', 'repaired', 'left open', 'keys lost', 'values overwritten', 'keys not found'];
-  const cells = rows.map(([name, tally]) => [
-    name,
-    ...[tally.states, tally.repaired, tally.left].map(String),
-    ...[tally.keysLost, tally.valuesOverwritten, tally.keysUnserved].map(String),
-  ]);
-  const widths = head.map((title, column) =>
-    Math.max(title.length, ...cells.map((row) => row[column]?.length ?? 0)),
-  );
-  return [head, ...cells]
-    .map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  '))
-    .join('\n');
 }

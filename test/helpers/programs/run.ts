@@ -42,6 +42,13 @@ export async function cleanly(running: Promise<Ran>): Promise<Ran> {
   return ran;
 }
 
+/** Expects that a program has exited with `code`, and that its standard error contains `reason`. */
+export function expectFailure(ran: Ran, code: number, reason: string | RegExp): void {
+  const matching =
+    typeof reason === 'string' ? expect.stringContaining(reason) : expect.stringMatching(reason);
+  expect([ran.code, ran.stderr]).toEqual([code, matching]);
+}
+
 /** Runs `trib ...args` and sends it a signal as soon as `when` returns true for its output. */
 export async function signalled(
   args: readonly string[],

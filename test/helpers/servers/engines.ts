@@ -3,6 +3,7 @@
  * scripts/install-servers.sh.
  */
 import { join, resolve } from 'node:path';
+import { format } from 'node:util';
 import { describe } from 'vitest';
 import { simulated } from '../../sim/world/vitest.ts';
 import { inTier, isInTier, needs } from '../../tiers/needs.ts';
@@ -80,6 +81,16 @@ export function describeOn<Engine extends TestEngine>(
   tests: (engine: Engine) => void,
 ): void {
   for (const engine of inTier(engines)) describe(`on ${titleOf(engine)}`, needs(engine), () => tests(engine));
+}
+
+/** Like `describeOn`, for combinations of engines. Each %s in `title` stands for one of them. */
+export function describeOnEach<Engines extends TestEngine[]>(
+  combinations: readonly Readonly<Engines>[],
+  title: string,
+  tests: (...engines: Engines) => void,
+): void {
+  for (const engines of inTier(combinations))
+    describe(format(title, ...engines), needs(...engines), () => tests(...engines));
 }
 
 /** Options for clusters that behave like Redis 7.0. */

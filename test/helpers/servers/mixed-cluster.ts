@@ -8,6 +8,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
 import { NodeStartError, type RunningNode, startNode } from '../../../src/node/node.ts';
@@ -17,6 +18,7 @@ import { plainOf } from '../data/readable-data.ts';
 import { allowDebug, programOf, type TestEngine } from './engines.ts';
 import { killChild, runNode } from './node-process.ts';
 import { until } from './servers.ts';
+import { fieldOf } from './standalone.ts';
 
 export type ClusterEngine = 'bundled-process' | TestEngine;
 
@@ -105,13 +107,24 @@ export class ClusterMember {
   }
   /** Returns a field of CLUSTER INFO. */
   async info(name: string): Promise<string> {
-    const text = await this.text('CLUSTER', 'INFO');
-    return new RegExp(`^${name}:(.*)\r$`, 'm').exec(text)?.[1] ?? '';
+    return fieldOf(await this.text('CLUSTER', 'INFO'), name);
   }
   /** Returns a field of INFO. */
   async infoLine(name: string): Promise<string> {
-    const text = await this.text('INFO', 'everything');
-    return new RegExp(`^${name}:(.*)\r$`, 'm').exec(text)?.[1] ?? '';
+    return fieldOf(await this.text('INFO', 'everything'), name);
+  }
+  untilInfo(name: string, value: string): Promise<void> {
+    return until(async () => (await this.infoLine(name)) === value, `${name}:${value} on ${this.port}`);
+  }
+  /** Waits until CLUSTER NODES contains `line`. */
+  untilLists(line: string | RegExp): Promise<void> {
+    const isIn = (text: string) => (typeof line === 'string' ? text.includes(line) : line.test(text));
+    return until(async () => isIn(await this.text('CLUSTER', 'NODES')), `${line} on ${this.port}`);
+  }
+  /** Becomes a replica, and waits until its link is up. */
+  async replicate(master: ClusterMember): Promise<void> {
+    await this.text('CLUSTER', 'REPLICATE', await master.id());
+    await this.untilInfo('master_link_status', 'up');
   }
   meet(other: ClusterMember): Promise<string> {
     return this.text('CLUSTER', 'MEET', '127.0.0.1', other.port);
@@ -170,6 +183,11 @@ export class MixedCluster {
     return member;
   }
 
+  /** The members with these indexes, as a tuple. */
+  pick<Indexes extends number[]>(...indexes: Indexes): { [At in keyof Indexes]: ClusterMember } {
+    return indexes.map((index) => this.member(index)) as { [At in keyof Indexes]: ClusterMember };
+  }
+
   /** Assigns all slots in equal ranges to the members with these indexes. */
   async shareSlots(...masters: number[]): Promise<void> {
     for (const [place, index] of masters.entries()) {
@@ -222,6 +240,17 @@ export class MixedCluster {
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }
+}
+
+/** Starts a cluster whose first three members share the slots. It stops after the test. */
+export async function startJoined(
+  engines: readonly ClusterEngine[],
+  ...directives: string[]
+): Promise<MixedCluster> {
+  const mixed = await MixedCluster.start(engines, directives);
+  onTestFinished(() => mixed.stop());
+  await mixed.join(0, 1, 2);
+  return mixed;
 }
 
 /**

@@ -8,13 +8,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { freePorts } from '../../../src/core/ports.ts';
-import { systemRandom } from '../../../src/core/random.ts';
 import { type RunningNode, startNode } from '../../../src/node/node.ts';
 import { RawConnection } from '../clients/raw-connection.ts';
 import { allowDebug, programOf, type TestEngine } from './engines.ts';
 import { killChild } from './node-process.ts';
-import { until } from './servers.ts';
+import { freePort, until } from './servers.ts';
 
 export interface Standalone extends AsyncDisposable {
   readonly engine: TestEngine;
@@ -27,7 +25,13 @@ export interface Standalone extends AsyncDisposable {
   readonly log: readonly string[];
   /** Returns a field of INFO. */
   info(name: string): Promise<string>;
+  untilInfo(name: string, value: string): Promise<void>;
   stop(): Promise<void>;
+}
+
+/** Returns a field of INFO or CLUSTER INFO, or "" if it is missing. */
+export function fieldOf(info: string, name: string): string {
+  return new RegExp(`^${name}:(.*)\r$`, 'm').exec(info)?.[1] ?? '';
 }
 
 /** `directives` are command-line arguments: "--name", "value", ... */
@@ -49,8 +53,7 @@ export async function startStandalone(
     rmSync(dir, { recursive: true, force: true });
   };
   try {
-    // freePorts also finds a free bus port, for cluster mode.
-    const [port = 0] = wantedPort === undefined ? await freePorts(1, systemRandom) : [wantedPort];
+    const port = wantedPort ?? (await freePort());
     if (engine === 'bundled') {
       node = await startNode({
         argv: [...argv, '--port', String(port)],
@@ -67,6 +70,8 @@ export async function startStandalone(
     }
     const opened = client ?? (await RawConnection.open(port));
     client = opened;
+    const info = async (name: string): Promise<string> =>
+      fieldOf(await opened.text('INFO', 'everything'), name);
     return {
       engine,
       port,
@@ -75,10 +80,9 @@ export async function startStandalone(
       log,
       stop,
       [Symbol.asyncDispose]: stop,
-      async info(name) {
-        const text = await opened.text('INFO', 'everything');
-        return new RegExp(`^${name}:(.*)\r$`, 'm').exec(text)?.[1] ?? '';
-      },
+      info,
+      untilInfo: (name, value) =>
+        until(async () => (await info(name)) === value, `${name}:${value} on ${port}`),
     };
   } catch (error) {
     await stop();
@@ -101,14 +105,21 @@ export function startUndelayed(engine: TestEngine, ...directives: string[]): Pro
 /** Like `startForTest`, and waits until the server has loaded its files. */
 export async function startLoaded(engine: TestEngine, ...directives: string[]): Promise<Standalone> {
   const server = await startForTest(engine, ...directives);
-  await until(async () => (await server.info('loading')) === '0', 'the end of the loading');
+  await server.untilInfo('loading', '0');
   return server;
 }
 
 /** Makes one server the replica of another, and waits until its link is up. */
 export async function replicate(replica: Standalone, master: { readonly port: number }): Promise<void> {
   await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
-  await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
+  await replica.untilInfo('master_link_status', 'up');
+}
+
+/** Runs BGREWRITEAOF to its end, and returns its status. */
+export async function rewriteAof(server: Standalone): Promise<string> {
+  await server.client.text('BGREWRITEAOF');
+  await server.untilInfo('aof_rewrite_in_progress', '0');
+  return server.info('aof_last_bgrewrite_status');
 }
 
 export async function shutDown(server: Standalone): Promise<void> {

@@ -4,7 +4,6 @@ import { describe, expect, it } from 'vitest';
 import { Subscriber } from '../../helpers/clients/subscriber.ts';
 import { type Command, usePair } from '../../helpers/compat/compat.ts';
 import { needs } from '../../helpers/servers/engines.ts';
-import { until } from '../../helpers/servers/servers.ts';
 
 /** `waits` is the command of the blocked client. */
 const scenes: Record<string, { waits: Command; script: readonly Command[] }> = {
@@ -37,8 +36,7 @@ describe('notifications for blocked clients', needs('redis-server'), () => {
     const waiting = await Promise.all(servers.map(({ port }) => Subscriber.open(port)));
     try {
       for (const client of waiting) client.send(waits);
-      for (const server of servers)
-        await until(async () => (await server.info('blocked_clients')) === '1', 'the client to wait');
+      for (const server of servers) await server.untilInfo('blocked_clients', '1');
       const heard = await pair().listen('KEAmn');
       await pair().run(script);
       const { redis, node } = await heard();
@@ -48,8 +46,7 @@ describe('notifications for blocked clients', needs('redis-server'), () => {
       expect(replies[1]).toBe(replies[0]);
     } finally {
       for (const client of waiting) client.close();
-      for (const server of servers)
-        await until(async () => (await server.info('blocked_clients')) === '0', 'nobody to wait');
+      for (const server of servers) await server.untilInfo('blocked_clients', '0');
     }
   });
 });

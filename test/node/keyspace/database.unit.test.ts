@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Database } from '../../../src/node/keyspace/database.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 import { testKeyspace } from '../../helpers/fakes/keyspace.ts';
 
 describe('Database', () => {
@@ -268,8 +268,10 @@ describe('a database compared with a model', () => {
       fc.record({ do: fc.constant('move' as const), key, to: key }),
       fc.record({ do: fc.constant('wait' as const), ms: fc.integer({ min: 0, max: 20 }) }),
     );
-    fc.assert(
-      fc.property(fc.array(operation, { maxLength: 80 }), fc.boolean(), (operations, slotted) => {
+    forAll(
+      [fc.array(operation, { maxLength: 80 }), fc.boolean()],
+      { numRuns: 200 },
+      (operations, slotted) => {
         const { db, clock } = testKeyspace({ slotted });
         const model = new Map<string, { value: string; until: number }>();
         const alive = (name: string): { value: string; until: number } | undefined => {
@@ -304,8 +306,7 @@ describe('a database compared with a model', () => {
         const living = [...model.keys()].filter((name) => alive(name) !== undefined);
         expect(db.size).toBe(living.length);
         expect(db.expiringCount).toBe(living.filter((name) => alive(name)?.until !== Infinity).length);
-      }),
-      { numRuns: 200 },
+      },
     );
   });
 });

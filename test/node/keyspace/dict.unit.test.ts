@@ -1,8 +1,8 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
 import { Dict, type DictEntry } from '../../../src/node/keyspace/dict.ts';
 import { Hasher } from '../../../src/node/keyspace/hasher.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 
 interface Item extends DictEntry<Item> {
   value: number;
@@ -30,29 +30,26 @@ describe('Dict', () => {
       fc.record({ do: fc.constant('remove' as const), key }),
       fc.record({ do: fc.constant('find' as const), key }),
     );
-    fc.assert(
-      fc.property(fc.array(operation, { maxLength: 400 }), fc.nat(), (operations, seed) => {
-        const dict = newDict(seed);
-        const model = new Map<string, number>();
-        for (const op of operations) {
-          if (op.do === 'put') {
-            const found = dict.find(op.key);
-            expect(found?.value).toBe(model.get(op.key));
-            if (found === undefined) dict.insert(item(op.key, op.value));
-            else found.value = op.value;
-            model.set(op.key, op.value);
-          } else if (op.do === 'remove') {
-            expect(dict.remove(op.key)?.value).toBe(model.get(op.key));
-            model.delete(op.key);
-          } else expect(dict.find(op.key)?.value).toBe(model.get(op.key));
-          expect(dict.size).toBe(model.size);
-        }
-        const entries = [...dict.entries()].map((entry) => [entry.key, entry.value] as const);
-        expect(new Map(entries)).toEqual(model);
-        expect(entries.length).toBe(model.size);
-      }),
-      { numRuns: 200 },
-    );
+    forAll([fc.array(operation, { maxLength: 400 }), fc.nat()], { numRuns: 200 }, (operations, seed) => {
+      const dict = newDict(seed);
+      const model = new Map<string, number>();
+      for (const op of operations) {
+        if (op.do === 'put') {
+          const found = dict.find(op.key);
+          expect(found?.value).toBe(model.get(op.key));
+          if (found === undefined) dict.insert(item(op.key, op.value));
+          else found.value = op.value;
+          model.set(op.key, op.value);
+        } else if (op.do === 'remove') {
+          expect(dict.remove(op.key)?.value).toBe(model.get(op.key));
+          model.delete(op.key);
+        } else expect(dict.find(op.key)?.value).toBe(model.get(op.key));
+        expect(dict.size).toBe(model.size);
+      }
+      const entries = [...dict.entries()].map((entry) => [entry.key, entry.value] as const);
+      expect(new Map(entries)).toEqual(model);
+      expect(entries.length).toBe(model.size);
+    });
   });
 
   it('preallocates buckets while it is empty, up to a limit', () => {
@@ -83,8 +80,10 @@ describe('Dict', () => {
 
   it('scan returns all entries that exist throughout, even if the table is resized', () => {
     const sizes = fc.integer({ min: 1, max: 400 });
-    fc.assert(
-      fc.property(sizes, sizes, sizes, fc.nat(), fc.boolean(), (stay, come, go, seed, finish) => {
+    forAll(
+      [sizes, sizes, sizes, fc.nat(), fc.boolean()],
+      { numRuns: 150 },
+      (stay, come, go, seed, finish) => {
         const random = seededRandom(seed);
         const dict = newDict(seed);
         for (let i = 0; i < stay; i++) dict.insert(item(`stay:${i}`));
@@ -101,8 +100,7 @@ describe('Dict', () => {
           if (finish) settle(dict);
         } while (cursor !== 0 && ++calls < 100_000);
         expect([cursor, [...seen].filter((key) => key.startsWith('stay:')).length]).toEqual([0, stay]);
-      }),
-      { numRuns: 150 },
+      },
     );
   });
 

@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
 import { Hasher, halfSipHash } from '../../../src/node/keyspace/hasher.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 
 /** Straightforward HalfSipHash with any number of rounds. Test vectors are published for 2-4. */
 function reference(bytes: Uint8Array, k0: number, k1: number, rounds: number, lastRounds: number): number {
@@ -47,12 +47,10 @@ describe('Hasher', () => {
   });
 
   it('computes HalfSipHash-1-2 of the bytes', () => {
-    fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 40 }), fc.integer(), fc.integer(), (bytes, k0, k1) => {
-        const text = Buffer.from(bytes).toString('latin1');
-        expect(halfSipHash(text, k0, k1)).toBe(reference(bytes, k0, k1, 1, 2) | 0);
-      }),
-    );
+    forAll([fc.uint8Array({ maxLength: 40 }), fc.integer(), fc.integer()], (bytes, k0, k1) => {
+      const text = Buffer.from(bytes).toString('latin1');
+      expect(halfSipHash(text, k0, k1)).toBe(reference(bytes, k0, k1, 1, 2) | 0);
+    });
   });
 
   it('has a different seed on each node, and the same result for repeated keys', () => {

@@ -1,20 +1,18 @@
-import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { KeyMemo } from '../../../src/node/keyspace/key-memo.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 
 const lengthAndEnd = (key: string): number => key.length * 1000 + (key.charCodeAt(key.length - 1) || 0);
 
 it('KeyMemo returns the number of every key, precomputed or not', () => {
   const keys = fc.array(fc.constantFrom('', 'a', 'b', 'ab', 'ba', 'abc'), { maxLength: 8 });
-  fc.assert(
-    fc.property(fc.array(fc.record({ foreseen: keys, asked: keys })), (rounds) => {
-      const memo = new KeyMemo(lengthAndEnd);
-      for (const { foreseen, asked } of rounds) {
-        expect(memo.precompute(foreseen)).toEqual(foreseen.map(lengthAndEnd));
-        for (const key of asked) expect(memo.of(key)).toBe(lengthAndEnd(key));
-      }
-    }),
-  );
+  forAll([fc.array(fc.record({ foreseen: keys, asked: keys }))], (rounds) => {
+    const memo = new KeyMemo(lengthAndEnd);
+    for (const { foreseen, asked } of rounds) {
+      expect(memo.precompute(foreseen)).toEqual(foreseen.map(lengthAndEnd));
+      for (const key of asked) expect(memo.of(key)).toBe(lengthAndEnd(key));
+    }
+  });
 });
 
 it('KeyMemo computes each upcoming key once if they are used in order', () => {

@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Database } from '../../../src/node/keyspace/database.ts';
 import { ENTRY_BYTES, TIME_TO_LIVE_BYTES } from '../../../src/node/keyspace/memory.ts';
@@ -7,6 +6,7 @@ import { typeOf } from '../../../src/node/keyspace/types/types.ts';
 import type { Value } from '../../../src/node/keyspace/value.ts';
 import { type RunningNode, startNode } from '../../../src/node/node.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { fc, forAllAsync } from '../../helpers/data/for-all.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
@@ -174,13 +174,10 @@ describe('memory of keys', () => {
   });
 
   it('is correct after any sequence of commands', async () => {
-    await fc.assert(
-      fc.asyncProperty(anyCommands, async (commands) => {
-        await client.pipeline([['FLUSHALL'], ...commands]);
-        for (const database of node.parts.databases) expect(database.memoryBytes).toBe(recounted(database));
-      }),
-      { numRuns: 120 },
-    );
+    await forAllAsync([anyCommands], { numRuns: 120 }, async (commands) => {
+      await client.pipeline([['FLUSHALL'], ...commands]);
+      for (const database of node.parts.databases) expect(database.memoryBytes).toBe(recounted(database));
+    });
   });
 
   it('is 0 after all keys are deleted', async () => {

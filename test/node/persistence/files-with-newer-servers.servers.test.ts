@@ -1,10 +1,10 @@
 /** Files that bundled nodes share with Redis 8 and Valkey 9, with hash fields that expire. */
 
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { loadAllTypes } from '../../helpers/data/all-types.ts';
 import { hashesWithTimes, LATER, run, writesWithTimes } from '../../helpers/data/expiring-hashes.ts';
 import { readData } from '../../helpers/data/readable-data.ts';
-import { tempDir } from '../../helpers/data/temp-dirs.ts';
+import { useTempDir } from '../../helpers/data/temp-dirs.ts';
 import { describeOn, type TestEngine } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, shutDown, startLoaded } from '../../helpers/servers/standalone.ts';
@@ -12,14 +12,11 @@ import { type Standalone, shutDown, startLoaded } from '../../helpers/servers/st
 const releases = { 'redis-8': 'redis-8.0', 'valkey-9': 'valkey-9.1' } as const;
 
 describeOn(['redis-8', 'valkey-9'], (engine) => {
-  let dir = '';
-  beforeEach(() => {
-    dir = tempDir();
-  });
+  const dir = useTempDir();
 
   const start = (which: TestEngine, directives: readonly string[]): Promise<Standalone> => {
     const own = which === 'bundled' ? ['--compatibility', releases[engine]] : [];
-    return startLoaded(which, '--dir', dir, ...own, ...directives);
+    return startLoaded(which, '--dir', dir(), ...own, ...directives);
   };
 
   const pairs = [
@@ -45,7 +42,7 @@ describeOn(['redis-8', 'valkey-9'], (engine) => {
       const writer = await start(from, directives);
       await loadAllTypes(writer.client, 60, LATER, 1);
       await run(writer.client, [...hashesWithTimes, ['BGREWRITEAOF']]);
-      await until(async () => (await writer.info('aof_rewrite_in_progress')) === '0', 'the rewrite');
+      await writer.untilInfo('aof_rewrite_in_progress', '0');
       await run(writer.client, writesWithTimes);
       await until(async () => (await writer.client.text('EXISTS', 'gone')) === '0', 'the hash to expire');
       const expected = await readData([writer.port]);

@@ -1,37 +1,27 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
-import { join } from 'node:path';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { allTypeCommands } from '../../helpers/data/all-types.ts';
-import { tempDir } from '../../helpers/data/temp-dirs.ts';
+import { run } from '../../helpers/data/expiring-hashes.ts';
+import { useTempDir } from '../../helpers/data/temp-dirs.ts';
 import { needs, type TestEngine } from '../../helpers/servers/engines.ts';
 import { type Standalone, startForTest } from '../../helpers/servers/standalone.ts';
 
 const IN_AN_HOUR = 3_600_000;
 
 describe('RDB files shared with redis-server', needs('redis-server'), () => {
-  let dir = '';
-  const file = (): string => join(dir, 'dump.rdb');
+  const dir = useTempDir();
+  const file = (): string => dir('dump.rdb');
   const digestOf = (server: Standalone): Promise<string> => server.client.text('DEBUG', 'DIGEST');
 
   const start = (engine: TestEngine, directives: readonly string[] = []): Promise<Standalone> =>
-    startForTest(engine, '--dir', dir, ...directives);
+    startForTest(engine, '--dir', dir(), ...directives);
 
   /** Writes keys of every type. */
   async function fill({ client }: Standalone, seed: number): Promise<void> {
     const commands = allTypeCommands(120, Date.now() + IN_AN_HOUR, seed);
-    const replies = await client.pipeline([
-      ...commands,
-      ['SELECT', 3],
-      ['SET', 'elsewhere', '1'],
-      ['SELECT', 0],
-    ]);
-    expect(replies.filter((reply) => reply instanceof Error)).toEqual([]);
+    await run(client, [...commands, ['SELECT', 3], ['SET', 'elsewhere', '1'], ['SELECT', 0]]);
   }
-
-  beforeEach(() => {
-    dir = tempDir();
-  });
 
   it.each([
     ['redis-server', 'bundled', []],
@@ -46,7 +36,7 @@ describe('RDB files shared with redis-server', needs('redis-server'), () => {
     expect(keyCount).toBeGreaterThan(50);
     if (from === 'bundled') {
       await writer.client.text('BGSAVE');
-      await expect.poll(() => writer.info('rdb_bgsave_in_progress'), { timeout: 10_000 }).toBe('0');
+      await writer.untilInfo('rdb_bgsave_in_progress', '0');
       expect(await writer.info('rdb_last_bgsave_status')).toBe('ok');
     } else {
       await writer.client.text('SAVE');
@@ -57,7 +47,7 @@ describe('RDB files shared with redis-server', needs('redis-server'), () => {
     expect(await reader.info('rdb_last_load_keys_loaded')).toBe(String(keyCount));
     // Then in the other direction.
     await reader.client.text('SAVE');
-    cpSync(file(), join(dir, 'again.rdb'));
+    cpSync(file(), dir('again.rdb'));
     const last = await start(from, [...directives, '--dbfilename', 'again.rdb']);
     expect(await digestOf(last)).toBe(digest);
   });

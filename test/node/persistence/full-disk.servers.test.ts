@@ -9,7 +9,6 @@ import {
   smallDisk,
   smallDiskNote,
 } from '../../helpers/faults/small-disk.ts';
-import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const MISCONF = /^MISCONF Redis is configured to save RDB snapshots/;
@@ -23,7 +22,7 @@ describe.skipIf(skipWithoutSmallDisk)(`saves on a full disk${smallDiskNote}`, ()
     Buffer.from(Array.from({ length: bytes }, () => random.below(256)));
   const bgsave = async (): Promise<string> => {
     await node.client.text('BGSAVE');
-    await until(async () => (await node.info('rdb_bgsave_in_progress')) === '0', 'the end of a BGSAVE');
+    await node.untilInfo('rdb_bgsave_in_progress', '0');
     return node.info('rdb_last_bgsave_status');
   };
 

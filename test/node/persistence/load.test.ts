@@ -1,12 +1,12 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { beforeEach, describe, expect, it } from 'vitest';
-import { NodeStartError, startNode } from '../../../src/node/node.ts';
+import { describe, expect, it } from 'vitest';
+import { startNode } from '../../../src/node/node.ts';
 import { RdbWriter } from '../../../src/protocol/rdb/writer.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
-import { tempDir } from '../../helpers/data/temp-dirs.ts';
+import { useTempDir } from '../../helpers/data/temp-dirs.ts';
 import { freePort, until } from '../../helpers/servers/servers.ts';
 import { startStandalone } from '../../helpers/servers/standalone.ts';
+import { refusedStart } from './load.shared.ts';
 
 const POSITION = { id: 'a'.repeat(40), offset: 1234, streamDb: 1 };
 
@@ -29,26 +29,8 @@ function rdbOf(keys: readonly Key[], checksum = true): Buffer {
 }
 
 describe('loading an RDB file', () => {
-  let dir = '';
-  const file = (): string => join(dir, 'dump.rdb');
-
-  beforeEach(() => {
-    dir = tempDir();
-  });
-
-  /** Returns the log and the error of a start that must fail. */
-  async function failingStart(
-    directives: readonly string[] = [],
-  ): Promise<{ log: string[]; message: string }> {
-    const log: string[] = [];
-    const argv = ['--dir', dir, '--bind', '127.0.0.1', ...directives];
-    const failure = await startNode({ anyPort: true, argv, log: (line) => log.push(line.trimEnd()) }).then(
-      () => undefined,
-      (reason: unknown) => reason,
-    );
-    expect(failure).toBeInstanceOf(NodeStartError);
-    return { log, message: (failure as Error).message };
-  }
+  const dir = useTempDir();
+  const file = (): string => dir('dump.rdb');
 
   it.each([
     ['truncated', (rdb: Buffer) => rdb.subarray(0, -20), /Short read or OOM loading DB/],
@@ -58,10 +40,9 @@ describe('loading an RDB file', () => {
   ])('fails for a file that is %s', async (_name, damage, reason) => {
     writeFileSync(file(), damage(rdbOf([{ name: 'a' }, { name: 'b' }])));
     const before = readFileSync(file());
-    const { log, message } = await failingStart();
+    const { log, message } = await refusedStart(dir());
     expect(message).toBe('Terminating server after rdb file reading failure.');
-    expect(log.join('\n')).toMatch(reason);
-    expect(log.join('\n')).not.toContain('Ready to accept');
+    expect(log).toMatch(reason);
     expect(readFileSync(file()).equals(before)).toBe(true);
   });
 
@@ -70,32 +51,32 @@ describe('loading an RDB file', () => {
     ['of a later version', 'REDIS0099 whatever', /Can't handle RDB format version 99/],
   ])('fails for a file that is %s', async (_name, content, reason) => {
     writeFileSync(file(), content);
-    const { log, message } = await failingStart();
+    const { log, message } = await refusedStart(dir());
     expect(message).toBe('Fatal error loading the DB: Invalid argument. Exiting.');
-    expect(log.join('\n')).toMatch(reason);
+    expect(log).toMatch(reason);
   });
 
   it('fails for an empty file and for duplicate keys', async () => {
     writeFileSync(file(), '');
-    expect((await failingStart()).log.join('\n')).toContain('Short read or OOM loading DB');
+    expect((await refusedStart(dir())).log).toContain('Short read or OOM loading DB');
     writeFileSync(file(), rdbOf([{ name: 'twice' }, { name: 'twice' }]));
-    expect((await failingStart()).log.join('\n')).toContain("RDB has duplicated key 'twice' in DB 0");
+    expect((await refusedStart(dir())).log).toContain("RDB has duplicated key 'twice' in DB 0");
   });
 
   it('ignores the checksum with rdbchecksum no, and accepts files without one', async () => {
     writeFileSync(file(), flipped(rdbOf([{ name: 'a' }])));
-    const lax = await startStandalone('bundled', ['--dir', dir, '--rdbchecksum', 'no']);
+    const lax = await startStandalone('bundled', ['--dir', dir(), '--rdbchecksum', 'no']);
     expect(await lax.client.text('DBSIZE')).toBe('1');
     await lax.stop();
     writeFileSync(file(), rdbOf([{ name: 'a' }], false));
-    await using strict = await startStandalone('bundled', ['--dir', dir]);
+    await using strict = await startStandalone('bundled', ['--dir', dir()]);
     expect(await strict.client.text('GET', 'a')).toBe('value of a');
   });
 
   it('drops expired keys on a master, but not on a replica', async () => {
     const past = Date.now() - 1000;
     writeFileSync(file(), rdbOf([{ name: 'a' }, { name: 'gone', expireAtMs: past }]));
-    const master = await startStandalone('bundled', ['--dir', dir]);
+    const master = await startStandalone('bundled', ['--dir', dir()]);
     expect(await master.client.text('DBSIZE')).toBe('1');
     expect(await master.info('rdb_last_load_keys_expired')).toBe('1');
     expect(await master.info('rdb_last_load_keys_loaded')).toBe('1');
@@ -104,13 +85,8 @@ describe('loading an RDB file', () => {
     expect(master.log.join('\n')).toMatch(/DB loaded from disk: \d+\.\d{3} seconds/);
     expect(master.node?.parts.persistence.position).toEqual(POSITION);
     await master.stop();
-    const nobody = await freePort();
-    await using replica = await startStandalone('bundled', [
-      '--dir',
-      dir,
-      '--replicaof',
-      `127.0.0.1 ${nobody}`,
-    ]);
+    const nobody = `127.0.0.1 ${await freePort()}`;
+    await using replica = await startStandalone('bundled', ['--dir', dir(), '--replicaof', nobody]);
     expect(await replica.client.text('DBSIZE')).toBe('2');
     expect(await replica.client.text('GET', 'a')).toBe('value of a');
   });
@@ -130,7 +106,7 @@ describe('loading an RDB file', () => {
     let queries: Promise<void> | undefined;
     const node = await startNode({
       anyPort: true,
-      argv: ['--dir', dir, '--bind', '127.0.0.1', ...slow],
+      argv: ['--dir', dir(), '--bind', '127.0.0.1', ...slow],
       onListening: ({ port }) => {
         queries = (async () => {
           using client = await RawConnection.open(port);
@@ -165,7 +141,7 @@ describe('loading an RDB file', () => {
   it('can be interrupted by a shutdown, which keeps the file', async () => {
     writeFileSync(file(), rdbOf(Array.from({ length: 1000 }, (_, n) => ({ name: `key${n}` }))));
     const before = readFileSync(file());
-    const argv = ['--dir', dir, '--bind', '127.0.0.1', '--save', '1 1', '--key-load-delay', '100000'];
+    const argv = ['--dir', dir(), '--bind', '127.0.0.1', '--save', '1 1', '--key-load-delay', '100000'];
     const node = await startNode({
       anyPort: true,
       argv: [...argv, '--loading-process-events-interval-bytes', '1024'],
@@ -179,13 +155,13 @@ describe('loading an RDB file', () => {
 
   it('in cluster mode claims the unassigned slots of the loaded keys', async () => {
     writeFileSync(file(), rdbOf([{ name: 'foo' }, { name: 'bar' }]));
-    await using node = await startStandalone('bundled', ['--dir', dir, '--cluster-enabled', 'yes']);
+    await using node = await startStandalone('bundled', ['--dir', dir(), '--cluster-enabled', 'yes']);
     expect(node.log.join('\n')).toContain(
       'I have keys for unassigned slot 12182. Taking responsibility for it.',
     );
     expect(await node.client.text('CLUSTER', 'SLOTS')).toMatch(/5061.*12182/);
     expect(await node.client.text('CLUSTER', 'COUNTKEYSINSLOT', 5061)).toBe('1');
-    expect(existsSync(join(dir, 'nodes.conf'))).toBe(true);
+    expect(existsSync(dir('nodes.conf'))).toBe(true);
   });
 });
 

@@ -1,20 +1,21 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { NodeStartError, startNode } from '../../../src/node/node.ts';
 import { recordedFile } from '../../fixtures/rdb/files.ts';
 import { plainOf, readData } from '../../helpers/data/readable-data.ts';
+import { useTempDir } from '../../helpers/data/temp-dirs.ts';
 import { startStandalone } from '../../helpers/servers/standalone.ts';
-import { dir, put, useSetUp } from './newer-files.shared.ts';
+import { refusedStart } from './load.shared.ts';
 
 const LATER = 4_102_444_800_000;
 
 describe('loading files of newer servers', () => {
-  useSetUp();
+  const dir = useTempDir();
+  const put = (file: Buffer): void => writeFileSync(dir('dump.rdb'), file);
 
   it.each(['redis8', 'valkey9'] as const)('loads every type, functions and databases: %s', async (name) => {
     put(recordedFile(name));
-    await using node = await startStandalone('bundled', ['--dir', dir]);
+    await using node = await startStandalone('bundled', ['--dir', dir()]);
     const values = [...(await readData([node.port]))].map(([key, { value, expireAtMs }]) => [
       key,
       value.split('\n').slice(0, 3).join(' '),
@@ -37,14 +38,14 @@ describe('loading files of newer servers', () => {
   });
 
   it('loads an append only file with a base of Valkey 9', async () => {
-    const folder = join(dir, 'appendonlydir');
+    const folder = dir('appendonlydir');
     mkdirSync(folder);
     writeFileSync(join(folder, 'appendonly.aof.1.base.rdb'), recordedFile('valkey9'));
     writeFileSync(join(folder, 'appendonly.aof.1.incr.aof'), '*3\r\n$3\r\nSET\r\n$4\r\nmore\r\n$1\r\nv\r\n');
     const files = ['base.rdb seq 1 type b', 'incr.aof seq 1 type i'];
     const manifest = files.map((file) => `file appendonly.aof.1.${file}\n`).join('');
     writeFileSync(join(folder, 'appendonly.aof.manifest'), manifest);
-    await using node = await startStandalone('bundled', ['--dir', dir, '--appendonly', 'yes']);
+    await using node = await startStandalone('bundled', ['--dir', dir(), '--appendonly', 'yes']);
     expect([await node.client.text('GET', 's'), await node.client.text('GET', 'more')]).toEqual([
       'text',
       'v',
@@ -53,7 +54,7 @@ describe('loading files of newer servers', () => {
 
   it('skips the incomplete slots of a Valkey import', async () => {
     put(recordedFile('importing'));
-    await using node = await startStandalone('bundled', ['--dir', dir]);
+    await using node = await startStandalone('bundled', ['--dir', dir()]);
     expect(await node.client.text('DBSIZE')).toBe('0');
   });
 
@@ -62,7 +63,7 @@ describe('loading files of newer servers', () => {
     ['Valkey 9', recordedFile('hashesOfValkey9')],
   ])('loads the times to live of hash fields: %s', async (_name, file) => {
     put(file);
-    await using node = await startStandalone('bundled', ['--dir', dir]);
+    await using node = await startStandalone('bundled', ['--dir', dir()]);
     const { client } = node;
     expect([
       plainOf(await client.call('HPEXPIRETIME', 'small', 'FIELDS', 2, 'f', 'g')),
@@ -74,18 +75,14 @@ describe('loading files of newer servers', () => {
 
   it('loads the vector sets of Redis 8', async () => {
     put(recordedFile('hashesOfRedis8'));
-    await using node = await startStandalone('bundled', ['--dir', dir]);
+    await using node = await startStandalone('bundled', ['--dir', dir()]);
     expect(await node.client.text('VCARD', 'vectors')).not.toBe('0');
   });
 
   it('fails for a value of another module, and logs the key and its type', async () => {
     put(otherModule());
-    const log: string[] = [];
-    const argv = ['--dir', dir, '--bind', '127.0.0.1'];
-    await expect(startNode({ anyPort: true, argv, log: (line) => log.push(line) })).rejects.toThrow(
-      NodeStartError,
-    );
-    expect(log.join('')).toContain('key "vectors" is a value of the module type AAAAorset');
+    const { log } = await refusedStart(dir());
+    expect(log).toContain('key "vectors" is a value of the module type AAAAorset');
   });
 });
 

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { seededRandom, systemRandom } from '../../../src/core/random.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { keysOfRdb } from '../../helpers/data/rdb-file.ts';
@@ -21,12 +21,8 @@ const writeAll = (generation: number): string[] => [
 ];
 
 describe(`a node killed during a save (seed ${seed})`, () => {
-  let dir = '';
-  beforeEach(() => {
-    dir = tempDir();
-  });
-
   it(`keeps a complete and consistent RDB file, old or new (${rounds} kills)`, async () => {
+    const dir = tempDir();
     const random = seededRandom(seed);
     const port = await freePort();
     const argv = ['--port', String(port), '--bind', '127.0.0.1', '--dir', dir, '--save', ''];

@@ -3,14 +3,12 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach } from 'vitest';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
-import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 export let dir = '';
 export let node: Standalone;
 export const file = (): string => join(dir, 'dump.rdb');
-export const saved = (): Promise<void> =>
-  until(async () => (await node.info('rdb_bgsave_in_progress')) === '0', 'the end of a BGSAVE');
+export const saved = (): Promise<void> => node.untilInfo('rdb_bgsave_in_progress', '0');
 
 export function useSetUp(): void {
   beforeEach(async () => {

@@ -65,7 +65,7 @@ describe('saves', () => {
     await client.text('SET', 'b', '1');
     await until(() => existsSync(file()), 'the save');
     expect(node.log.join('\n')).toContain('2 changes in 1 seconds. Saving...');
-    await until(async () => (await node.info('rdb_changes_since_last_save')) === '0', 'the end of the save');
+    await node.untilInfo('rdb_changes_since_last_save', '0');
   });
 
   it('wait for the end of a transaction', async () => {
@@ -81,7 +81,7 @@ describe('saves', () => {
     const { client } = node;
     await client.text('CONFIG', 'SET', 'replica-ignore-disk-write-errors', 'yes');
     await client.text('REPLICAOF', '127.0.0.1', master.port);
-    await until(async () => (await node.info('master_link_status')) === 'up', 'the link');
+    await node.untilInfo('master_link_status', 'up');
     // The full sync may have left a file.
     rmSync(file(), { force: true });
     mkdirSync(file());

@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../src/core/random.ts';
 import { ConfigStore } from '../../../src/node/config/store.ts';
@@ -8,8 +7,9 @@ import { typeOf } from '../../../src/node/keyspace/types/types.ts';
 import { RdbEncoder } from '../../../src/node/persistence/rdb-encoder.ts';
 import { Snapshot } from '../../../src/node/persistence/snapshot.ts';
 import type { RdbSource } from '../../../src/protocol/rdb/objects.ts';
-import { RdbReader } from '../../../src/protocol/rdb/reader.ts';
 import type { RdbValue } from '../../../src/protocol/rdb/values.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
+import { entryReader } from '../../helpers/data/rdb-file.ts';
 import { testKeyspace } from '../../helpers/fakes/keyspace.ts';
 
 function encoderOf(databases: readonly Database[]): RdbEncoder {
@@ -41,17 +41,10 @@ function shown(value: RdbSource | RdbValue): string {
 
 function readAll(pieces: readonly Buffer[]): Map<string, string> {
   const contents = new Map<string, string>();
-  const reader = new RdbReader(
-    {
-      aux() {},
-      functionLibrary() {},
-      entry({ db, key, value, expireAtMs }) {
-        if (contents.has(`${db} ${key}`)) throw new Error(`duplicate key ${key} in database ${db}`);
-        contents.set(`${db} ${key}`, `${shown(value)} ${expireAtMs}`);
-      },
-    },
-    { checksum: true, databases: 16 },
-  );
+  const reader = entryReader(({ db, key, value, expireAtMs }) => {
+    if (contents.has(`${db} ${key}`)) throw new Error(`duplicate key ${key} in database ${db}`);
+    contents.set(`${db} ${key}`, `${shown(value)} ${expireAtMs}`);
+  });
   for (const piece of pieces) reader.feed(piece);
   reader.end();
   return contents;
@@ -117,28 +110,25 @@ describe('a snapshot', () => {
   it.each([[false], [true]])(
     'contains the data set of its start, despite concurrent changes (slots: %s)',
     (slotted) => {
-      fc.assert(
-        fc.property(fc.nat(), fc.nat(100), fc.nat(30), (seed, before, between) => {
-          const random = seededRandom(seed);
-          const keyspace = testKeyspace({ databases: slotted ? 1 : 3, slotted, seed });
-          for (let i = 0; i < 150; i++)
-            keyspace.databases[i % keyspace.databases.length]?.set(
-              `key${random.below(120)}`,
-              largeText(random),
-            );
-          for (let i = 0; i < before; i++) change(keyspace, random);
-          const expected = contentsOf(keyspace.databases);
-          const snapshot = snapshotOf(keyspace.databases);
-          const pieces: Buffer[] = [];
-          for (const piece of snapshot.pieces()) {
-            pieces.push(Buffer.from(piece));
-            for (let i = random.below(between + 1); i > 0; i--) change(keyspace, random);
-          }
-          expect(readAll(pieces)).toEqual(expected);
-          expect(keyspace.databases.every((database) => database.snapshot === undefined)).toBe(true);
-        }),
-        { numRuns: 40 },
-      );
+      forAll([fc.nat(), fc.nat(100), fc.nat(30)], { numRuns: 40 }, (seed, before, between) => {
+        const random = seededRandom(seed);
+        const keyspace = testKeyspace({ databases: slotted ? 1 : 3, slotted, seed });
+        for (let i = 0; i < 150; i++)
+          keyspace.databases[i % keyspace.databases.length]?.set(
+            `key${random.below(120)}`,
+            largeText(random),
+          );
+        for (let i = 0; i < before; i++) change(keyspace, random);
+        const expected = contentsOf(keyspace.databases);
+        const snapshot = snapshotOf(keyspace.databases);
+        const pieces: Buffer[] = [];
+        for (const piece of snapshot.pieces()) {
+          pieces.push(Buffer.from(piece));
+          for (let i = random.below(between + 1); i > 0; i--) change(keyspace, random);
+        }
+        expect(readAll(pieces)).toEqual(expected);
+        expect(keyspace.databases.every((database) => database.snapshot === undefined)).toBe(true);
+      });
     },
   );
 

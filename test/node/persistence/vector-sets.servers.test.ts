@@ -2,16 +2,22 @@
 
 import { expect, it } from 'vitest';
 import { run } from '../../helpers/data/expiring-hashes.ts';
+import { useTempDir } from '../../helpers/data/temp-dirs.ts';
 import { addVectorSets, readVectorSets, vectorKeys } from '../../helpers/data/vector-sets.ts';
-import { describeOn } from '../../helpers/servers/engines.ts';
+import { describeOn, type TestEngine } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { type Standalone, shutDown } from '../../helpers/servers/standalone.ts';
-import { dir, start, useSetUp } from './vector-sets.shared.ts';
+import {
+  replicate,
+  rewriteAof,
+  type Standalone,
+  shutDown,
+  startLoaded,
+} from '../../helpers/servers/standalone.ts';
 
-useSetUp();
+const dir = useTempDir();
 
-const isUp = async (replica: Standalone): Promise<boolean> =>
-  (await replica.info('master_link_status')) === 'up';
+const start = (engine: TestEngine, ...directives: string[]): Promise<Standalone> =>
+  startLoaded(engine, '--repl-diskless-sync-delay', '0', ...directives);
 
 describeOn(['redis-8'], (engine) => {
   const pairs = [
@@ -21,12 +27,12 @@ describeOn(['redis-8'], (engine) => {
   ] as const;
 
   it.each(pairs)('a file of %s can be loaded by %s', async (from, to) => {
-    const writer = await start(from, '--dir', dir);
+    const writer = await start(from, '--dir', dir());
     await addVectorSets(writer.client);
     await run(writer.client, [['SAVE']]);
     const expected = await readVectorSets(writer.client, true);
     await shutDown(writer);
-    const reader = await start(to, '--dir', dir);
+    const reader = await start(to, '--dir', dir());
     expect(await readVectorSets(reader.client, true)).toEqual(expected);
     await addVectorSets(reader.client);
   });
@@ -40,11 +46,10 @@ describeOn(['redis-8'], (engine) => {
   });
 
   it.each(pairs)('an append only file of %s can be continued by %s', async (from, to) => {
-    const directives = ['--dir', dir, '--appendonly', 'yes'];
+    const directives = ['--dir', dir(), '--appendonly', 'yes'];
     const writer = await start(from, ...directives);
     await addVectorSets(writer.client);
-    await run(writer.client, [['BGREWRITEAOF']]);
-    await until(async () => (await writer.info('aof_rewrite_in_progress')) === '0', 'the rewrite');
+    await rewriteAof(writer);
     await run(writer.client, [
       ['VREM', 'full', 'e1'],
       ['VADD', 'new', 'VALUES', 2, 1, 2, 'a', 'CAS', 'SETATTR', '{}'],
@@ -61,8 +66,7 @@ describeOn(['redis-8'], (engine) => {
     const master = await start(from);
     await addVectorSets(master.client);
     const replica = await start(to);
-    await run(replica.client, [['REPLICAOF', '127.0.0.1', master.port]]);
-    await until(() => isUp(replica), 'the link');
+    await replicate(replica, master);
     expect(await readVectorSets(replica.client, true)).toEqual(await readVectorSets(master.client, true));
     await run(master.client, [
       ['VREM', 'bytes', 'e2'],
@@ -96,7 +100,7 @@ describeOn(['valkey-8', 'valkey-9'], (engine) => {
     await run(replica.client, [['REPLICAOF', '127.0.0.1', master.port]]);
     await until(() => master.log.some((line) => line.includes('vector sets, which need Redis 8')), 'the log');
     await run(master.client, [['DEL', 'k']]);
-    await until(() => isUp(replica), 'the link');
+    await replica.untilInfo('master_link_status', 'up');
   });
 
   it('MIGRATE reports that the target cannot read them', async () => {

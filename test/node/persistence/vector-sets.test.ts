@@ -1,31 +1,28 @@
 /** Vector sets in files, payloads and replication, shared by bundled nodes and Redis 8. */
 
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { run } from '../../helpers/data/expiring-hashes.ts';
+import { useTempDir } from '../../helpers/data/temp-dirs.ts';
 import { addVectorSets, readVectorSets, vectorKeys } from '../../helpers/data/vector-sets.ts';
-import { until } from '../../helpers/servers/servers.ts';
-import { shutDown } from '../../helpers/servers/standalone.ts';
-import { dir, start, useSetUp } from './vector-sets.shared.ts';
+import { rewriteAof, shutDown, startLoaded } from '../../helpers/servers/standalone.ts';
 
-useSetUp();
+const dir = useTempDir();
 
 describe('vector sets of a bundled node', () => {
   it('survive a rewrite of the append only file as commands', async () => {
-    const directives = ['--dir', dir, '--appendonly', 'yes', '--aof-use-rdb-preamble', 'no'];
-    const writer = await start('bundled', ...directives);
+    const directives = ['--dir', dir(), '--appendonly', 'yes', '--aof-use-rdb-preamble', 'no'];
+    const writer = await startLoaded('bundled', ...directives);
     await addVectorSets(writer.client);
-    await run(writer.client, [['BGREWRITEAOF']]);
-    await until(async () => (await writer.info('aof_rewrite_in_progress')) === '0', 'the rewrite');
+    await rewriteAof(writer);
     const expected = await readVectorSets(writer.client, true);
     await shutDown(writer);
-    const reader = await start('bundled', ...directives);
+    const reader = await startLoaded('bundled', ...directives);
     expect(await readVectorSets(reader.client, true)).toEqual(expected);
   });
 
   it('keep their state in a snapshot while clients change them', async () => {
-    const writer = await start('bundled', '--dir', dir, '--rdb-key-save-delay', '20000');
+    const writer = await startLoaded('bundled', '--dir', dir(), '--rdb-key-save-delay', '20000');
     await addVectorSets(writer.client);
     const expected = await readVectorSets(writer.client, true);
     await run(writer.client, [['BGSAVE']]);
@@ -36,15 +33,15 @@ describe('vector sets of a bundled node', () => {
         ['VSETATTR', key, 'e3', 'changed'],
       ]),
     );
-    await until(async () => (await writer.info('rdb_bgsave_in_progress')) === '0', 'the save');
+    await writer.untilInfo('rdb_bgsave_in_progress', '0');
     await shutDown(writer);
-    const reader = await start('bundled', '--dir', dir);
+    const reader = await startLoaded('bundled', '--dir', dir());
     expect(await readVectorSets(reader.client, true)).toEqual(expected);
   });
 
   it('make a file that older servers refuse, with all hashes in the format of Redis', async () => {
-    const file = (): string => readFileSync(join(dir, 'dump.rdb')).latin1Slice(0, 9);
-    const node = await start('bundled', '--dir', dir);
+    const file = (): string => readFileSync(dir('dump.rdb')).latin1Slice(0, 9);
+    const node = await startLoaded('bundled', '--dir', dir());
     await run(node.client, [['VADD', 'k', 'VALUES', 1, 1, 'a'], ['SAVE']]);
     expect(file()).toBe('REDIS0012');
     await run(node.client, [['HSETEX', 'h', 'EX', 100, 'FIELDS', 1, 'a', 1], ['SAVE']]);

@@ -1,10 +1,11 @@
 /** Replication between bundled nodes and redis-server, in both directions, while clients write. */
 
-import { describe, expect, it } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../src/core/random.ts';
 import type { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { stringWrite as anyWrite, binary, startTraffic } from '../../helpers/clients/write-traffic.ts';
-import { inTier, needs, pairsWithBundled } from '../../helpers/servers/engines.ts';
+import { describeOnEach, pairsWithBundled } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import {
   contentsOf,
@@ -28,8 +29,7 @@ async function fill(client: RawConnection, random: Random, count: number): Promi
     );
 }
 
-const linkUp = (replica: Standalone) =>
-  until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
+const linkUp = (replica: Standalone) => replica.untilInfo('master_link_status', 'up');
 
 /** Waits until both have the same offset, then compares their data. */
 async function expectSame(master: Standalone, replica: Standalone): Promise<void> {
@@ -50,8 +50,8 @@ async function expectSame(master: Standalone, replica: Standalone): Promise<void
   }
 }
 
-describe.each(inTier(pairsWithBundled))('%s as master, %s as replica', (masterEngine, replicaEngine) => {
-  it(`syncs while clients write (seed ${seed})`, needs(masterEngine, replicaEngine), async () => {
+describeOnEach(pairsWithBundled, '%s as master, %s as replica', (masterEngine, replicaEngine) => {
+  it(`syncs while clients write (seed ${seed})`, async () => {
     const random = seededRandom(seed);
     const master = await startUndelayed(masterEngine);
     const replica = await startUndelayed(replicaEngine);
@@ -60,7 +60,7 @@ describe.each(inTier(pairsWithBundled))('%s as master, %s as replica', (masterEn
     const stop = startTraffic(master.client, random);
     expect(await replica.client.text('REPLICAOF', '127.0.0.1', master.port)).toBe('OK');
     await linkUp(replica);
-    await new Promise((resolve) => setTimeout(resolve, 300));
+    await sleep(300);
     expect(await stop()).toBeGreaterThan(0);
     await expectSame(master, replica);
     expect(await replica.client.call('GET', 'from before')).toBeNull();
@@ -72,16 +72,16 @@ describe.each(inTier(pairsWithBundled))('%s as master, %s as replica', (masterEn
     );
   });
 
-  it('resumes with a partial sync after a lost link', needs(masterEngine, replicaEngine), async () => {
+  it('resumes with a partial sync after a lost link', async () => {
     const random = seededRandom(seed);
     const master = await startUndelayed(masterEngine);
     const replica = await startUndelayed(replicaEngine);
     await replicate(replica, master);
     const stop = startTraffic(master.client, random);
     for (let round = 0; round < 3; round++) {
-      await new Promise((resolve) => setTimeout(resolve, 60));
+      await sleep(60);
       expect(await master.client.call('CLIENT', 'KILL', 'TYPE', 'replica')).toBe(1);
-      await until(async () => (await master.info('connected_slaves')) === '1', 'the replica to come back');
+      await master.untilInfo('connected_slaves', '1');
     }
     await stop();
     await linkUp(replica);
@@ -90,7 +90,7 @@ describe.each(inTier(pairsWithBundled))('%s as master, %s as replica', (masterEn
     expect(Number(await master.info('sync_full'))).toBe(1);
   });
 
-  it('WAIT counts acknowledgements', needs(masterEngine, replicaEngine), async () => {
+  it('WAIT counts acknowledgements', async () => {
     const master = await startUndelayed(masterEngine);
     const replica = await startUndelayed(replicaEngine);
     await replicate(replica, master);
@@ -104,14 +104,12 @@ describe.each(inTier(pairsWithBundled))('%s as master, %s as replica', (masterEn
     expect(await replica.client.call('WAIT', 1, 100)).toBeInstanceOf(Error);
   });
 
-  it('swaps roles with a partial sync', needs(masterEngine, replicaEngine), async () => {
+  it('swaps roles with a partial sync', async () => {
     const random = seededRandom(seed + 1);
     // Nothing may be added to the stream between the comparison of the offsets and the swap.
     const quiet = ['--repl-ping-replica-period', '1000'];
-    const [master, replica] = [
-      await startUndelayed(masterEngine, ...quiet),
-      await startUndelayed(replicaEngine, ...quiet),
-    ];
+    const master = await startUndelayed(masterEngine, ...quiet);
+    const replica = await startUndelayed(replicaEngine, ...quiet);
     await master.client.text('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
     await fill(master.client, random, 1000);
     await replicate(replica, master);
@@ -130,7 +128,7 @@ describe.each(inTier(pairsWithBundled))('%s as master, %s as replica', (masterEn
     expect(await replica.info('sync_full')).toBe('0');
   });
 
-  it('supports masterauth and does not log the password', needs(masterEngine, replicaEngine), async () => {
+  it('supports masterauth and does not log the password', async () => {
     const master = await startUndelayed(masterEngine, '--requirepass', 'se cret');
     await master.client.text('AUTH', 'se cret');
     const replica = await startUndelayed(replicaEngine, '--masterauth', 'se cret');
@@ -140,7 +138,7 @@ describe.each(inTier(pairsWithBundled))('%s as master, %s as replica', (masterEn
     expect(replica.log.concat(master.log).join('\n')).not.toContain('cret');
   });
 
-  it('supports masteruser with minimal permissions', needs(masterEngine, replicaEngine), async () => {
+  it('supports masteruser with minimal permissions', async () => {
     const master = await startUndelayed(masterEngine);
     await master.client.text('ACL', 'SETUSER', 'follower', 'on', '>pass', '+psync', '+replconf', '+ping');
     await master.client.text('ACL', 'SETUSER', 'default', 'resetpass', '>other');
@@ -158,35 +156,29 @@ describe.each(inTier(pairsWithBundled))('%s as master, %s as replica', (masterEn
     expect(await replica.client.text('CLIENT', 'LIST', 'TYPE', 'master')).toContain(' user=(superuser) ');
   });
 
-  it(
-    'the replica keeps an expired key until the master sends DEL',
-    needs(masterEngine, replicaEngine),
-    async () => {
-      const master = await startUndelayed(masterEngine);
-      const replica = await startUndelayed(replicaEngine);
-      await replicate(replica, master);
-      await master.client.text('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
-      await master.client.text('SET', 'short', 'v', 'PX', 30);
-      await master.client.call('WAIT', 1, 5000);
-      await new Promise((resolve) => setTimeout(resolve, 60));
-      expect(await replica.client.call('GET', 'short')).toBeNull();
-      expect(await replica.client.call('DBSIZE')).toBe(1);
-      expect(await master.client.call('GET', 'short')).toBeNull();
-      await until(async () => (await replica.client.call('DBSIZE')) === 0, 'the DEL');
-    },
-  );
+  it('the replica keeps an expired key until the master sends DEL', async () => {
+    const master = await startUndelayed(masterEngine);
+    const replica = await startUndelayed(replicaEngine);
+    await replicate(replica, master);
+    await master.client.text('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
+    await master.client.text('SET', 'short', 'v', 'PX', 30);
+    await master.client.call('WAIT', 1, 5000);
+    await sleep(60);
+    expect(await replica.client.call('GET', 'short')).toBeNull();
+    expect(await replica.client.call('DBSIZE')).toBe(1);
+    expect(await master.client.call('GET', 'short')).toBeNull();
+    await until(async () => (await replica.client.call('DBSIZE')) === 0, 'the DEL');
+  });
 });
 
-describe.each(
-  inTier([
+describeOnEach(
+  [
     ['redis-server', 'bundled', 'redis-server'],
     ['bundled', 'bundled', 'bundled'],
-  ] as const),
-)('a chain of %s, %s and %s', (first, second, third) => {
-  it(
-    'forwards the stream, and survives a promotion of the middle node',
-    needs(first, second, third),
-    async () => {
+  ] as const,
+  'a chain of %s, %s and %s',
+  (first, second, third) => {
+    it('forwards the stream, and survives a promotion of the middle node', async () => {
       const random = seededRandom(seed + 2);
       const [top, middle, bottom] = [
         await startUndelayed(first),
@@ -197,13 +189,13 @@ describe.each(
       await replicate(middle, top);
       const stop = startTraffic(top.client, random);
       await replicate(bottom, middle);
-      await new Promise((resolve) => setTimeout(resolve, 100));
+      await sleep(100);
       expect(await middle.client.text('CLIENT', 'LIST', 'TYPE', 'master')).toContain(
         ` addr=127.0.0.1:${top.port} `,
       );
       expect(await middle.client.call('CLIENT', 'KILL', 'TYPE', 'master')).toBe(1);
       await top.client.call('CLIENT', 'KILL', 'TYPE', 'replica');
-      await new Promise((resolve) => setTimeout(resolve, 100));
+      await sleep(100);
       await stop();
       await linkUp(middle);
       await linkUp(bottom);
@@ -216,6 +208,6 @@ describe.each(
       await linkUp(bottom);
       await expectSame(middle, bottom);
       expect(await middle.info('sync_full')).toBe('1');
-    },
-  );
-});
+    });
+  },
+);

@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Backlog } from '../../../src/node/replication/backlog.ts';
 import { request } from '../../../src/protocol/resp/encode.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 
 const textFrom = (backlog: Backlog, offset: number): string =>
   Buffer.concat(backlog.from(offset)).toString('latin1');
@@ -12,8 +12,10 @@ describe('Backlog', () => {
       fc.tuple(fc.integer({ min: 0, max: 40_000 }), fc.boolean(), fc.option(fc.nat(100_000))),
       { maxLength: 30 },
     );
-    fc.assert(
-      fc.property(pieces, fc.nat(2 ** 45), fc.integer({ min: 1, max: 200_000 }), (steps, start, capacity) => {
+    forAll(
+      [pieces, fc.nat(2 ** 45), fc.integer({ min: 1, max: 200_000 })],
+      { numRuns: 40 },
+      (steps, start, capacity) => {
         const backlog = new Backlog(start, capacity);
         let stream = '';
         let pinned = Number.POSITIVE_INFINITY;
@@ -42,8 +44,7 @@ describe('Backlog', () => {
           expect(backlog.reaches(firstOffset - 1)).toBe(false);
           expect(backlog.reaches(endOffset + 2)).toBe(false);
         }
-      }),
-      { numRuns: 40 },
+      },
     );
   });
 
@@ -68,15 +69,12 @@ describe('Backlog', () => {
       fc.constantFrom('', 'x'.repeat(9), 'x'.repeat(10), 'x'.repeat(99), 'x'.repeat(100), 'x'.repeat(20_000)),
     );
     const commands = fc.array(fc.array(word, { minLength: 1, maxLength: 130 }), { maxLength: 30 });
-    fc.assert(
-      fc.property(commands, (all) => {
-        const backlog = new Backlog(0, 100 << 20);
-        for (const argv of all) backlog.appendRequest(argv);
-        expect(textFrom(backlog, 1)).toBe(all.map(request).join(''));
-        expect(backlog.endOffset).toBe(all.map(request).join('').length);
-      }),
-      { numRuns: 50 },
-    );
+    forAll([commands], { numRuns: 50 }, (all) => {
+      const backlog = new Backlog(0, 100 << 20);
+      for (const argv of all) backlog.appendRequest(argv);
+      expect(textFrom(backlog, 1)).toBe(all.map(request).join(''));
+      expect(backlog.endOffset).toBe(all.map(request).join('').length);
+    });
   });
 
   it('returns views that later writes do not change', () => {

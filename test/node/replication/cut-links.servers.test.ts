@@ -4,17 +4,18 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
 import type { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { anyWrite, startTraffic } from '../../helpers/clients/write-traffic.ts';
 import { forward, type Listener, listen } from '../../helpers/fakes/listen.ts';
-import { needs, pairsWithBundled, runsSlowTests } from '../../helpers/servers/engines.ts';
+import { describeOnEach, pairsWithBundled, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, startUndelayed } from '../../helpers/servers/standalone.ts';
 
 const seed = Number(process.env['TRIB_SEED'] ?? 20261217);
 const CUTS = 4;
+const largeBacklog = ['--repl-backlog-size', '100mb'];
 
 /** Makes the replica connect to the master through a proxy that can cut the connection. */
 async function follow(replica: Standalone, master: Standalone): Promise<Listener> {
@@ -56,7 +57,8 @@ async function expectSame(master: Standalone, replica: Standalone): Promise<void
   expect(await digests(replica.client)).toEqual(await digests(master.client));
 }
 
-describe.each(pairsWithBundled.filter((pair) => pair.some(runsSlowTests)))(
+describeOnEach(
+  pairsWithBundled.filter((pair) => pair.some(runsSlowTests)),
   '%s as master, %s as replica',
   (masterEngine, replicaEngine) => {
     it.each([
@@ -64,16 +66,9 @@ describe.each(pairsWithBundled.filter((pair) => pair.some(runsSlowTests)))(
       ['no', 'swapdb'],
     ])(
       `resume with a partial sync (diskless-sync %s, diskless-load %s, seed ${seed})`,
-      needs(masterEngine, replicaEngine),
       async (sync, load) => {
         const random = seededRandom(seed);
-        const master = await startUndelayed(
-          masterEngine,
-          '--repl-backlog-size',
-          '100mb',
-          '--repl-diskless-sync',
-          sync,
-        );
+        const master = await startUndelayed(masterEngine, ...largeBacklog, '--repl-diskless-sync', sync);
         const replica = await startUndelayed(replicaEngine, '--repl-diskless-load', load);
         await master.client.text('DEBUG', 'POPULATE', 20_000, 'filled', 200);
         const stop = startTraffic(master.client, random, anyWrite);
@@ -100,33 +95,36 @@ describe.each(pairsWithBundled.filter((pair) => pair.some(runsSlowTests)))(
   },
 );
 
-describe.each([
-  ['redis-server', 'bundled', 'redis-server'],
-  ['bundled', 'redis-server', 'bundled'],
-  ['bundled', 'bundled', 'bundled'],
-] as const)('a chain of %s, %s and %s', (first, second, third) => {
-  it(`survives cuts of either link (seed ${seed})`, needs(first, second, third), async () => {
-    const random = seededRandom(seed + 1);
-    const more = ['--repl-backlog-size', '100mb'];
-    const top = await startUndelayed(first, ...more);
-    const middle = await startUndelayed(second, ...more);
-    const bottom = await startUndelayed(third, ...more);
-    await top.client.text('DEBUG', 'POPULATE', 2000, 'filled', 100);
-    const stop = startTraffic(top.client, random, anyWrite);
-    const links = [await follow(middle, top)];
-    await until(() => isUp(middle), 'the upper link');
-    links.push(await follow(bottom, middle));
-    await until(() => isUp(bottom), 'the lower link');
-    for (let cut = 0; cut < CUTS; cut++) {
-      await sleep(random.below(60));
-      links[random.below(2)]?.cut();
-    }
-    await stop();
-    await until(async () => (await isUp(middle)) && (await isUp(bottom)), 'both links');
-    await expectSame(top, middle);
-    await expectSame(top, bottom);
-    expect(await top.info('sync_full')).toBe('1');
-    expect(await middle.info('sync_full')).toBe('1');
-    expect(await bottom.info('master_replid')).toBe(await top.info('master_replid'));
-  });
-});
+describeOnEach(
+  [
+    ['redis-server', 'bundled', 'redis-server'],
+    ['bundled', 'redis-server', 'bundled'],
+    ['bundled', 'bundled', 'bundled'],
+  ] as const,
+  'a chain of %s, %s and %s',
+  (first, second, third) => {
+    it(`survives cuts of either link (seed ${seed})`, async () => {
+      const random = seededRandom(seed + 1);
+      const top = await startUndelayed(first, ...largeBacklog);
+      const middle = await startUndelayed(second, ...largeBacklog);
+      const bottom = await startUndelayed(third, ...largeBacklog);
+      await top.client.text('DEBUG', 'POPULATE', 2000, 'filled', 100);
+      const stop = startTraffic(top.client, random, anyWrite);
+      const links = [await follow(middle, top)];
+      await until(() => isUp(middle), 'the upper link');
+      links.push(await follow(bottom, middle));
+      await until(() => isUp(bottom), 'the lower link');
+      for (let cut = 0; cut < CUTS; cut++) {
+        await sleep(random.below(60));
+        links[random.below(2)]?.cut();
+      }
+      await stop();
+      await until(async () => (await isUp(middle)) && (await isUp(bottom)), 'both links');
+      await expectSame(top, middle);
+      await expectSame(top, bottom);
+      expect(await top.info('sync_full')).toBe('1');
+      expect(await middle.info('sync_full')).toBe('1');
+      expect(await bottom.info('master_replid')).toBe(await top.info('master_replid'));
+    });
+  },
+);

@@ -48,7 +48,7 @@ describeOn(['bundled', 'redis-8', 'valkey-9'], (engine) => {
   it('a replica has the same fields at the end', async () => {
     const master = await startForTest('bundled', '--hz', '100');
     const replica = await startForTest(engine, '--replicaof', `127.0.0.1 ${master.port}`);
-    await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
+    await replica.untilInfo('master_link_status', 'up');
     await master.client.text('RPUSH', 'list', 'h0', 'h1', 'h2', 'h3', 'h4');
     const random = seededRandom(1);
     for (let batch = 0; batch < 400; batch++)

@@ -1,10 +1,10 @@
 /** FAILOVER between bundled nodes and redis-server: no write is lost, and a partial sync suffices. */
 
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { anyWrite } from '../../helpers/clients/write-traffic.ts';
-import { inTier, needs, pairsWithBundled, type TestEngine } from '../../helpers/servers/engines.ts';
+import { describeOnEach, pairsWithBundled, type TestEngine } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { replicate, type Standalone, startUndelayed } from '../../helpers/servers/standalone.ts';
 
@@ -32,8 +32,8 @@ async function suspend(server: Standalone, seconds: number): Promise<{ end: Prom
 
 const state = (server: Standalone): Promise<string> => server.info('master_failover_state');
 
-describe.each(inTier(pairsWithBundled))('from %s to %s', (masterEngine, replicaEngine) => {
-  it(`FAILOVER loses no write (seed ${seed})`, needs(masterEngine, replicaEngine), async () => {
+describeOnEach(pairsWithBundled, 'from %s to %s', (masterEngine, replicaEngine) => {
+  it(`FAILOVER loses no write (seed ${seed})`, async () => {
     const random = seededRandom(seed);
     const { master, replica } = await startPair([masterEngine, replicaEngine]);
     await master.client.pipeline(Array.from({ length: 300 }, () => anyWrite(random)).flat());
@@ -42,8 +42,8 @@ describe.each(inTier(pairsWithBundled))('from %s to %s', (masterEngine, replicaE
     // A concurrent write is blocked, then rejected because the node is a replica. Neither node has it.
     const late = master.client.call('SET', 'late', '1');
     expect(String(await late)).toContain('READONLY');
-    await until(async () => (await replica.info('role')) === 'master', 'the change of roles');
-    await until(async () => (await master.info('master_link_status')) === 'up', 'the link back');
+    await replica.untilInfo('role', 'master');
+    await master.untilInfo('master_link_status', 'up');
     expect(await state(master)).toBe('no-failover');
     await replica.client.pipeline(Array.from({ length: 100 }, () => anyWrite(random)).flat());
     // Some keys expire within milliseconds, so the last DEL may still be in transit.
@@ -54,7 +54,7 @@ describe.each(inTier(pairsWithBundled))('from %s to %s', (masterEngine, replicaE
     expect(await replica.client.call('EXISTS', 'late')).toBe(0);
   });
 
-  it('FAILOVER can be aborted', needs(masterEngine, replicaEngine), async () => {
+  it('FAILOVER can be aborted', async () => {
     const { master, replica } = await startPair([masterEngine, replicaEngine]);
     const stalled = await suspend(replica, 2);
     // The sleeping replica does not acknowledge this.

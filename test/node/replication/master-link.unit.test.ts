@@ -1,9 +1,10 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type LinkOptions, MasterLink } from '../../../src/node/replication/master-link.ts';
-import { RdbReader } from '../../../src/protocol/rdb/reader.ts';
+import type { RdbReader } from '../../../src/protocol/rdb/reader.ts';
 import { RdbWriter } from '../../../src/protocol/rdb/writer.ts';
 import { request } from '../../../src/protocol/resp/encode.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
+import { entryReader } from '../../helpers/data/rdb-file.ts';
 
 const ID = 'ab'.repeat(20);
 const MARK = '0123456789'.repeat(4);
@@ -42,16 +43,9 @@ function linkWith(given: Partial<LinkOptions> = {}, loadAtOnce = true) {
       fullSyncBegins(id, at) {
         effects.push(`full ${id} ${at}`);
         offset = at ?? 0;
-        reader = new RdbReader(
-          {
-            aux() {},
-            functionLibrary() {},
-            entry: (entry) => {
-              keys[entry.key] = String(entry.value);
-            },
-          },
-          { checksum: true, databases: 16 },
-        );
+        reader = entryReader((entry) => {
+          keys[entry.key] = String(entry.value);
+        });
       },
       syncedOffset: () => undefined,
       transferBegins: (size) => effects.push(`transfer ${size}`),
@@ -304,18 +298,15 @@ describe('MasterLink', () => {
   });
 
   it('survives random bytes at any stage', () => {
-    fc.assert(
-      fc.property(
-        fc.integer({ min: 0, max: 3 }),
-        fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 8 }),
-        (stage, chunks) => {
-          const { receive, effects } = stage === 0 ? linkWith() : atPsync({ cached: { id: ID, offset: 7 } });
-          if (stage === 2) receive(`+FULLRESYNC ${ID} 0\r\n$EOF:${MARK}\r\n`);
-          if (stage === 3) receive('+CONTINUE\r\n');
-          for (const chunk of chunks) receive(Buffer.from(chunk));
-          expect(effects.filter((text) => text.startsWith('failed')).length).toBeLessThanOrEqual(1);
-        },
-      ),
+    forAll(
+      [fc.integer({ min: 0, max: 3 }), fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 8 })],
+      (stage, chunks) => {
+        const { receive, effects } = stage === 0 ? linkWith() : atPsync({ cached: { id: ID, offset: 7 } });
+        if (stage === 2) receive(`+FULLRESYNC ${ID} 0\r\n$EOF:${MARK}\r\n`);
+        if (stage === 3) receive('+CONTINUE\r\n');
+        for (const chunk of chunks) receive(Buffer.from(chunk));
+        expect(effects.filter((text) => text.startsWith('failed')).length).toBeLessThanOrEqual(1);
+      },
     );
   });
 });

@@ -1,6 +1,5 @@
-import { rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
+import { writeFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
 import type { Client } from '../../../src/node/clients/client.ts';
 import { ConfigStore } from '../../../src/node/config/store.ts';
@@ -10,9 +9,9 @@ import type { RdbSaves } from '../../../src/node/persistence/rdb-saves.ts';
 import { currentPieces } from '../../../src/node/persistence/snapshot.ts';
 import { MasterSide, type PsyncRequest } from '../../../src/node/replication/master-side.ts';
 import { ReplicationStream } from '../../../src/node/replication/stream.ts';
-import { RdbReader } from '../../../src/protocol/rdb/reader.ts';
 import { request } from '../../../src/protocol/resp/encode.ts';
-import { tempDir } from '../../helpers/data/temp-dirs.ts';
+import { entryReader } from '../../helpers/data/rdb-file.ts';
+import { useTempDir } from '../../helpers/data/temp-dirs.ts';
 import { testKeyspace } from '../../helpers/fakes/keyspace.ts';
 
 const endOfTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -58,11 +57,7 @@ class FakeSession {
   }
 }
 
-let folder: string | undefined;
-afterEach(() => {
-  if (folder !== undefined) rmSync(folder, { recursive: true, force: true });
-  folder = undefined;
-});
+const folder = useTempDir();
 
 const SAVE_MS = 10;
 
@@ -72,10 +67,9 @@ function setUp(directives: Record<string, string> = {}) {
   for (const [name, value] of Object.entries(directives)) expect(config.set(name, value)).toBeUndefined();
   const random = seededRandom(7);
   const log: string[] = [];
-  folder ??= tempDir();
-  expect(config.set('dir', folder)).toBeUndefined();
+  expect(config.set('dir', folder())).toBeUndefined();
   const { clock, databases } = keyspace;
-  const saveFile = join(folder, 'dump.rdb');
+  const saveFile = folder('dump.rdb');
   const background = new BackgroundWork(clock);
   let givenUp = 0;
   /** Copies the data set at once and completes after SAVE_MS. */
@@ -117,7 +111,17 @@ function setUp(directives: Record<string, string> = {}) {
     peer.psync2Capable = options.psync2 ?? true;
     return { fake, session, peer, psync: (from?: PsyncRequest) => master.sync(session, from) };
   };
-  return { ...keyspace, config, stream, master, log, replica, givenUp: () => givenUp };
+  /** A replica that has asked for a full sync. */
+  const syncing = (options?: Parameters<typeof replica>[0]) => {
+    const made = replica(options);
+    made.psync(ASK_ALL);
+    return made;
+  };
+  const tickAfter = (ms: number): void => {
+    clock.advance(ms);
+    master.tick(true, true);
+  };
+  return { ...keyspace, config, stream, master, log, replica, syncing, tickAfter, givenUp: () => givenUp };
 }
 
 const ASK_ALL: PsyncRequest = { id: '?', offset: -1 };
@@ -127,16 +131,9 @@ function readTransfer(text: string): { keys: Record<string, string>; offset: num
   const header = /^\n*\+FULLRESYNC [0-9a-f]{40} (\d+)\r\n\n*\$(?:EOF:([0-9a-f]{40})|(\d+))\r\n/.exec(text);
   if (header === null) throw new Error(`no transfer in ${JSON.stringify(text.slice(0, 200))}`);
   const keys: Record<string, string> = {};
-  const reader = new RdbReader(
-    {
-      aux() {},
-      functionLibrary() {},
-      entry: ({ db, key, value, expireAtMs }) => {
-        keys[`${db}:${key}`] = expireAtMs < 0 ? String(value) : `${value} until ${expireAtMs}`;
-      },
-    },
-    { checksum: true, databases: 16 },
-  );
+  const reader = entryReader(({ db, key, value, expireAtMs }) => {
+    keys[`${db}:${key}`] = expireAtMs < 0 ? String(value) : `${value} until ${expireAtMs}`;
+  });
   const bytes = Buffer.from(text.slice(header[0].length), 'latin1');
   const used = reader.feed(bytes);
   reader.end();
@@ -154,13 +151,12 @@ const SELECT_0 = request(['SELECT', '0']);
 
 describe('replicas of MasterSide', () => {
   it('receive a consistent snapshot, then all later writes', async () => {
-    const { db, databases, clock, stream, master, replica } = setUp();
+    const { db, databases, clock, stream, master, syncing } = setUp();
     db.set('a', 'before', clock.nowMs() + 5000);
     db.set('bits', 'abc');
     db.editString('bits');
     databases[2]?.set('other', 'x'.repeat(200_000));
-    const one = replica();
-    one.psync(ASK_ALL);
+    const one = syncing();
     expect(one.fake.kind).toBe('replica');
     stream.feed(0, ['SET', 'first', '1']);
     // The sync starts in a later turn. Earlier writes are part of the snapshot.
@@ -194,10 +190,9 @@ describe('replicas of MasterSide', () => {
       [{ eof: false }, {}],
       [{ eof: true }, { 'repl-diskless-sync': 'no' }],
     ] as const) {
-      const { db, clock, stream, replica } = setUp(directives);
+      const { db, clock, stream, syncing } = setUp(directives);
       for (let i = 0; i < 3000; i++) db.set(`key${i}`, `value ${i}`.repeat(20));
-      const one = replica(options);
-      one.psync(ASK_ALL);
+      const one = syncing(options);
       stream.feed(0, ['SET', 'a', '0']);
       clock.advance(0);
       stream.feed(0, ['SET', 'a', '1']);
@@ -209,37 +204,27 @@ describe('replicas of MasterSide', () => {
     }
   });
 
-  it('receive a PING at offset 0 in a cluster', async () => {
-    const { clock, config, master, replica, stream } = setUp();
-    config.load('cluster-enabled', ['yes']);
-    const one = replica();
-    one.psync(ASK_ALL);
+  it.each([
+    ['yes', request(['PING'])],
+    ['no', ''],
+  ])('receive a PING at offset 0 only in a cluster: cluster-enabled %s', (enabled, sent) => {
+    const { clock, config, master, syncing, stream } = setUp();
+    config.load('cluster-enabled', [enabled]);
+    const one = syncing();
     clock.advance(10);
     one.fake.take();
     master.acknowledge(one.session, 0);
-    expect(one.fake.take()).toBe(request(['PING']));
-    expect(stream.offset).toBe(request(['PING']).length);
-  });
-
-  it('receive no PING at offset 0 outside a cluster', () => {
-    const { clock, master, replica, stream } = setUp();
-    const one = replica();
-    one.psync(ASK_ALL);
-    clock.advance(10);
-    one.fake.take();
-    master.acknowledge(one.session, 0);
-    expect(one.fake.take()).toBe('');
-    expect(stream.offset).toBe(0);
+    expect(one.fake.take()).toBe(sent);
+    expect(stream.offset).toBe(sent.length);
   });
 
   it('receive old values of strings that change in place during the transfer', () => {
-    const { db, clock, replica } = setUp();
+    const { db, clock, syncing } = setUp();
     for (let i = 0; i < 500; i++) {
       db.set(`key${i}`, 'x'.repeat(1000));
       db.editString(`key${i}`);
     }
-    const one = replica();
-    one.psync(ASK_ALL);
+    const one = syncing();
     one.fake.pendingBytes = 0;
     clock.advance(0);
     one.fake.pendingBytes = 2 << 20;
@@ -256,12 +241,10 @@ describe('replicas of MasterSide', () => {
   });
 
   it('share a transfer at the speed of the slowest', () => {
-    const { db, clock, replica, stats, log } = setUp();
+    const { db, clock, stats, log, syncing } = setUp();
     for (let i = 0; i < 200; i++)
       db.set(`key${i}`, Buffer.alloc(20_000, i).toString('latin1') + Math.random());
-    const [one, two] = [replica(), replica()];
-    one.psync(ASK_ALL);
-    two.psync(ASK_ALL);
+    const [one, two] = [syncing(), syncing()];
     two.fake.pendingBytes = 2 << 20;
     clock.advance(50);
     expect(one.fake.text.length).toBeLessThan(200_000);
@@ -273,7 +256,7 @@ describe('replicas of MasterSide', () => {
   });
 
   it('join a running save for other replicas, and receive the writes since its start', async () => {
-    const { db, clock, stream, master, log, replica, givenUp } = setUp({
+    const { db, clock, stream, master, log, replica, givenUp, syncing } = setUp({
       'repl-diskless-sync': 'no',
       save: '',
     });
@@ -295,18 +278,16 @@ describe('replicas of MasterSide', () => {
       expect(transfer.rest).toBe(SELECT_0 + request(['SET', 'a', '2']));
       expect(peer.state).toBe('online');
     }
-    const late = replica();
-    late.psync(ASK_ALL);
+    const late = syncing();
     clock.advance(1);
     late.fake.destroy();
     expect(givenUp()).toBe(1);
   });
 
   it('are disconnected if FLUSHALL interrupts the transfer', () => {
-    const { db, clock, master, replica } = setUp();
+    const { db, clock, master, syncing } = setUp();
     for (let i = 0; i < 1000; i++) db.set(`key${i}`, 'x'.repeat(5000));
-    const one = replica();
-    one.psync(ASK_ALL);
+    const one = syncing();
     one.fake.pendingBytes = 2 << 20;
     clock.advance(5);
     expect(one.peer.state).toBe('transfer');
@@ -317,11 +298,9 @@ describe('replicas of MasterSide', () => {
   });
 
   it('are dropped if they make no progress, without blocking others', () => {
-    const { db, clock, replica, master } = setUp({ 'repl-timeout': '5' });
+    const { db, clock, master, syncing } = setUp({ 'repl-timeout': '5' });
     db.set('a', '1');
-    const [one, two] = [replica(), replica()];
-    one.psync(ASK_ALL);
-    two.psync(ASK_ALL);
+    const [one, two] = [syncing(), syncing()];
     two.fake.pendingBytes = 2 << 20;
     clock.advance(4000);
     expect(two.fake.destroyed).toBe(false);
@@ -332,16 +311,11 @@ describe('replicas of MasterSide', () => {
   });
 
   it('wait for others only if repl-diskless-sync-delay is set', () => {
-    const { clock, replica, master } = setUp({ 'repl-diskless-sync-delay': '3' });
-    const one = replica();
-    one.psync(ASK_ALL);
-    for (let second = 0; second < 2; second++) {
-      clock.advance(1000);
-      master.tick(true, true);
-    }
+    const { syncing, tickAfter } = setUp({ 'repl-diskless-sync-delay': '3' });
+    const one = syncing();
+    for (let second = 0; second < 2; second++) tickAfter(1000);
     expect(one.fake.take()).toBe('\n\n');
-    clock.advance(1000);
-    master.tick(true, true);
+    tickAfter(1000);
     expect(one.fake.text).toContain('+FULLRESYNC');
   });
 
@@ -362,8 +336,7 @@ describe('replicas of MasterSide', () => {
 
   async function linked(directives: Record<string, string> = {}) {
     const all = setUp(directives);
-    const one = all.replica();
-    one.psync(ASK_ALL);
+    const one = all.syncing();
     all.clock.advance(10);
     all.master.acknowledge(one.session, 0);
     await endOfTurn();
@@ -421,15 +394,14 @@ describe('replicas of MasterSide', () => {
   });
 
   it('receive PINGs, and are dropped if they do not acknowledge', async () => {
-    const { clock, master, one, stream } = await linked({
+    const { clock, master, one, stream, tickAfter } = await linked({
       'repl-timeout': '3',
       'repl-ping-replica-period': '2',
     });
     master.tick(true, true);
     await endOfTurn();
     expect(one.fake.take()).toBe('');
-    clock.advance(1000);
-    master.tick(true, true);
+    tickAfter(1000);
     await endOfTurn();
     expect(one.fake.take()).toBe(request(['PING']));
     const { offset } = stream;
@@ -440,22 +412,19 @@ describe('replicas of MasterSide', () => {
     expect(stream.offset).toBe(offset);
     clock.advance(1500);
     master.acknowledge(one.session, offset);
-    clock.advance(2900);
-    master.tick(true, true);
+    tickAfter(2900);
     expect(one.fake.destroyed).toBe(false);
-    clock.advance(1000);
-    master.tick(true, true);
+    tickAfter(1000);
     expect(one.fake.destroyed).toBe(true);
     expect(master.peers).toEqual([]);
   });
 
   it('are dropped if they exceed client-output-buffer-limit', async () => {
-    const { clock, replica, stream } = setUp({
+    const { clock, stream, syncing } = setUp({
       'client-output-buffer-limit': 'replica 100000 0 0',
       'repl-backlog-size': '16384',
     });
-    const one = replica();
-    one.psync(ASK_ALL);
+    const one = syncing();
     clock.advance(10);
     for (let i = 0; i < 20 && !one.fake.destroyed; i++) {
       stream.feed(0, ['SET', 'a', 'x'.repeat(10_000)]);
@@ -493,14 +462,12 @@ describe('replicas of MasterSide', () => {
   });
 
   it('leave a backlog that is freed after repl-backlog-ttl, which changes the replication id', async () => {
-    const { clock, master, one, stream } = await linked({ 'repl-backlog-ttl': '10' });
+    const { one, stream, tickAfter } = await linked({ 'repl-backlog-ttl': '10' });
     const { id } = stream;
     one.fake.destroy();
-    clock.advance(9000);
-    master.tick(true, true);
+    tickAfter(9000);
     expect(stream.backlog).toBeDefined();
-    clock.advance(2000);
-    master.tick(true, true);
+    tickAfter(2000);
     expect(stream.backlog).toBeUndefined();
     expect(stream.id).not.toBe(id);
     const { offset } = stream;

@@ -5,7 +5,7 @@ import { hashesWithTimes, LATER, run, writesWithTimes } from '../../helpers/data
 import { readData } from '../../helpers/data/readable-data.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { type Standalone, startUndelayed } from '../../helpers/servers/standalone.ts';
+import { replicate, type Standalone, startUndelayed } from '../../helpers/servers/standalone.ts';
 
 /** Lets one server follow the other, and expects the same data afterwards. */
 async function expectReplicated(
@@ -15,8 +15,7 @@ async function expectReplicated(
 ): Promise<void> {
   await loadAllTypes(master.client, 100, LATER, 1);
   if (expiringFields) await run(master.client, hashesWithTimes);
-  await run(replica.client, [['REPLICAOF', '127.0.0.1', master.port]]);
-  await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
+  await replicate(replica, master);
   if (expiringFields) {
     await run(master.client, writesWithTimes);
     await until(async () => (await master.client.text('HLEN', 'expires')) === '1', 'the field to expire');
@@ -41,7 +40,7 @@ describeOn(['valkey-8'], (engine) => {
     await until(() => master.log.some((line) => line.includes("Can't synchronize replica")), 'the log line');
     expect(await replica.info('master_link_status')).toBe('down');
     await run(master.client, [['DEL', 'small', 'large', 'expires']]);
-    await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
+    await replica.untilInfo('master_link_status', 'up');
   });
 });
 

@@ -9,8 +9,6 @@ import { listen } from '../../helpers/fakes/listen.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, startForTest } from '../../helpers/servers/standalone.ts';
 
-const start = (...directives: string[]): Promise<Standalone> => startForTest('bundled', ...directives);
-
 const ID = 'ab'.repeat(20);
 const MARK = '0123456789'.repeat(4);
 
@@ -58,9 +56,12 @@ async function fakeMaster(answer: (attempt: number, socket: Socket) => void): Pr
 const full = (rdb: Buffer): Buffer =>
   Buffer.concat([Buffer.from(`+FULLRESYNC ${ID} 100\r\n$EOF:${MARK}\r\n`), rdb, Buffer.from(MARK)]);
 
-async function follow(replica: Standalone, master: FakeMaster): Promise<void> {
+/** Starts a replica that has one key of its own. */
+async function startReplica(master: FakeMaster, ...directives: string[]): Promise<Standalone> {
+  const replica = await startForTest('bundled', ...directives);
   await replica.client.text('SET', 'old', 'data');
   await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
+  return replica;
 }
 
 describe('a replica', () => {
@@ -74,10 +75,9 @@ describe('a replica', () => {
         socket.write(bytes);
       } else if (attempt === 3) socket.write('-LOADING Redis is loading the dataset in memory\r\n');
     });
-    const replica = await start();
-    await follow(replica, master);
+    const replica = await startReplica(master);
     await until(() => master.psyncRequests.length === 2, 'the second attempt');
-    await until(async () => (await replica.info('master_sync_in_progress')) === '0', 'the refusal');
+    await replica.untilInfo('master_sync_in_progress', '0');
     expect(await replica.client.text('GET', 'old')).toBe('data');
     expect(await replica.client.call('DBSIZE')).toBe(1);
     expect(await replica.info('master_link_status')).toBe('down');
@@ -88,17 +88,13 @@ describe('a replica', () => {
 
   it('adopts the data, the offset and the selected database, and acknowledges them', async () => {
     const master = await fakeMaster((_attempt, socket) => socket.write(full(rdbOf(1000, 3))));
-    const replica = await start('--loglevel', 'debug');
-    await follow(replica, master);
-    await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
+    const replica = await startReplica(master, '--loglevel', 'debug');
+    await replica.untilInfo('master_link_status', 'up');
     expect(await replica.client.call('DBSIZE')).toBe(1000);
     expect(master.text).toContain(request(['REPLCONF', 'ACK', '100']));
     const write = request(['SET', 'a', '1']);
     master.socket?.write(write);
-    await until(
-      async () => (await replica.info('slave_repl_offset')) === String(100 + write.length),
-      'the write',
-    );
+    await replica.untilInfo('slave_repl_offset', String(100 + write.length));
     await replica.client.text('SELECT', 3);
     expect(await replica.client.text('GET', 'a')).toBe('1');
     expect(await replica.info('master_replid')).toBe(ID);
@@ -110,11 +106,12 @@ describe('a replica', () => {
 
   it('applies no writes during CLIENT PAUSE, and invalidates tracked keys after a full sync', async () => {
     const master = await fakeMaster((_attempt, socket) => socket.write(full(rdbOf(10))));
-    const replica = await start();
+    const replica = await startForTest('bundled');
     using reader = await Subscriber.open(replica.port);
     await reader.take('$4\r\ndata\r\n', 'HELLO 3', 'SET old data', 'CLIENT TRACKING ON', 'GET old');
-    await follow(replica, master);
-    await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
+    await replica.client.text('SET', 'old', 'data');
+    await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
+    await replica.untilInfo('master_link_status', 'up');
     expect(await reader.take('end', 'ECHO end')).toContain('>2\r\n$10\r\ninvalidate\r\n_\r\n');
     await replica.client.text('CLIENT', 'PAUSE', 100_000, 'WRITE');
     const write = request(['SET', 'a', '1']);
@@ -136,8 +133,7 @@ describe('a replica', () => {
       if (attempt === 1) socket.write(Buffer.concat([full(rdbOf(10)), Buffer.from(write + open)]));
       else socket.write(`+CONTINUE ${ID}\r\n${open}${request(['EXEC'])}`);
     });
-    const replica = await start();
-    await follow(replica, master);
+    const replica = await startReplica(master);
     await until(async () => (await replica.client.call('GET', 'a')) !== null, 'the first write');
     master.socket?.destroy();
     await until(async () => (await replica.client.call('GET', 'b')) !== null, 'the transaction');
@@ -149,8 +145,7 @@ describe('a replica', () => {
 
   it('replies LOADING while it replaces its data set', async () => {
     const master = await fakeMaster((_attempt, socket) => socket.write(full(rdbOf(150_000))));
-    const replica = await start();
-    await follow(replica, master);
+    const replica = await startReplica(master);
     const seen = new Set<string>();
     await until(async () => {
       const reply = await replica.client.call('GET', 'key149999');
@@ -164,8 +159,7 @@ describe('a replica', () => {
 
   it('completes the loading if it is promoted meanwhile', async () => {
     const master = await fakeMaster((_attempt, socket) => socket.write(full(rdbOf(150_000))));
-    const replica = await start();
-    await follow(replica, master);
+    const replica = await startReplica(master);
     await until(() => replica.node?.parts.replication.loading ?? false, 'the loading');
     replica.node?.parts.replication.follow(undefined);
     expect(await replica.client.call('DBSIZE')).toBe(150_000);
@@ -177,11 +171,10 @@ describe('a replica', () => {
   it('turns its append only file on again if it follows another master meanwhile', async () => {
     const master = await fakeMaster((_attempt, socket) => socket.write(full(rdbOf(150_000))));
     const sibling = await fakeMaster((_attempt, socket) => socket.write(`+CONTINUE ${ID}\r\n`));
-    const replica = await start('--appendonly', 'yes');
-    await follow(replica, master);
+    const replica = await startReplica(master, '--appendonly', 'yes');
     await until(() => replica.node?.parts.replication.loading ?? false, 'the loading');
     replica.node?.parts.replication.follow({ host: '127.0.0.1', port: sibling.port });
-    await until(async () => (await replica.info('master_link_status')) === 'up', 'the partial sync');
+    await replica.untilInfo('master_link_status', 'up');
     expect(sibling.psyncRequests).toEqual([`${ID} 101`]);
     expect(await replica.info('aof_enabled')).toBe('1');
   });
@@ -194,8 +187,7 @@ describe('a replica', () => {
     const rdb = writer.take();
     for (const mode of ['disabled', 'swapdb']) {
       const master = await fakeMaster((_attempt, socket) => socket.write(full(rdb)));
-      const replica = await start('--repl-diskless-load', mode);
-      await follow(replica, master);
+      const replica = await startReplica(master, '--repl-diskless-load', mode);
       const failure = /Failed trying to load the MASTER synchronization DB.*: cannot load a function library/;
       await until(() => replica.log.some((line) => failure.test(line)), 'the failure');
       expect(replica.log.join('\n')).not.toContain('Reconnecting to MASTER');
@@ -209,8 +201,7 @@ describe('a replica', () => {
       attemptsAtMs.push(performance.now());
       socket.end(bytes.subarray(0, bytes.length / 2));
     });
-    const replica = await start();
-    await follow(replica, master);
+    await startReplica(master);
     await until(() => attemptsAtMs.length === 8, '8 attempts');
     // After 3 immediate retries: 50, 75, 112 and 169 ms.
     expect((attemptsAtMs[7] ?? 0) - (attemptsAtMs[3] ?? 0)).toBeGreaterThan(400);
@@ -223,30 +214,22 @@ describe('a replica', () => {
       Buffer.from([0]),
     ]);
     const master = await fakeMaster((_attempt, socket) => socket.write(full(ofModule)));
-    const replica = await start();
-    await follow(replica, master);
-    await until(
-      () =>
-        replica.log.some((line) =>
-          line.includes('key "m" is a value of the module type AAAAAAAAA, a type that is not supported'),
-        ),
-      'the refusal',
-    );
+    const replica = await startReplica(master);
+    const refusal = 'key "m" is a value of the module type AAAAAAAAA, a type that is not supported';
+    await until(() => replica.log.some((line) => line.includes(refusal)), 'the refusal');
     expect(await replica.client.text('GET', 'old')).toBe('data');
     expect(await replica.client.call('DBSIZE')).toBe(1);
   });
 
   it('reconnects if the master does not respond', async () => {
     const master = await fakeMaster(() => {});
-    const replica = await start('--repl-timeout', '1');
-    await follow(replica, master);
+    const replica = await startReplica(master, '--repl-timeout', '1');
     await until(() => master.psyncRequests.length === 2, 'another attempt');
     expect(replica.log.join('\n')).toContain('Timeout connecting to the MASTER...');
   });
 
   it('supports replica-serve-stale-data', async () => {
-    const replica = await start();
-    await follow(replica, await fakeMaster(() => {}));
+    const replica = await startReplica(await fakeMaster(() => {}));
     expect(await replica.client.text('GET', 'old')).toBe('data');
     await replica.client.text('CONFIG', 'SET', 'replica-serve-stale-data', 'no');
     await expect(replica.client.text('GET', 'old')).rejects.toThrow(/^MASTERDOWN/);

@@ -112,7 +112,7 @@ describe('slow scripts', () => {
     await untilBusy();
     await using replica = await startStandalone('bundled', ['--replicaof', `127.0.0.1 ${node.port}`]);
     expect(String(await reply)).toBe('2');
-    await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
+    await replica.untilInfo('master_link_status', 'up');
     await other.text('INCR', 'n');
     expect(await other.text('WAIT', 1, 10_000)).toBe('1');
     expect(await replica.client.text('GET', 'n')).toBe('3');

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { needs, pairsWithBundled } from '../../helpers/servers/engines.ts';
-import { until } from '../../helpers/servers/servers.ts';
 import { contentsOf, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const script = `
@@ -18,7 +17,7 @@ describe('replication of scripts by their effects', needs('redis-server'), () =>
   it.each(pairsWithBundled)('from %s to %s', async (masterEngine, replicaEngine) => {
     await using master = await startStandalone(masterEngine, ['--repl-diskless-sync-delay', '0']);
     await using replica = await startStandalone(replicaEngine, ['--replicaof', `127.0.0.1 ${master.port}`]);
-    await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
+    await replica.untilInfo('master_link_status', 'up');
     const { client } = master;
     for (let i = 0; i < 5; i++) await client.call('EVAL', script, 1, `key ${i}`, `text ${i}`);
     await client.text(

@@ -11,7 +11,7 @@ describe('a Sentinel with host names', () => {
     const master = await startStandalone('bundled');
     const replicaOf = ['--replicaof', '127.0.0.1', String(master.port), '--replica-announce-ip', 'localhost'];
     servers = [master, await startStandalone('bundled', replicaOf)];
-    await until(async () => (await master.info('connected_slaves')) === '1', 'the replica');
+    await master.untilInfo('connected_slaves', '1');
   });
   afterAll(() => Promise.all([...sentinels, ...servers].map((each) => each.stop())));
 

@@ -25,13 +25,11 @@ describe('Sentinels of Redis, Valkey and trib together', needs(...kinds), () => 
         ),
       );
       // The failover has disconnected all clients of the new master.
-      const successor = await RawConnection.open(await group.failOver());
+      using successor = await RawConnection.open(await group.failOver());
       expect(await successor.text('ROLE')).toMatch(/^master,/);
-      successor.close();
       const leaders = sentinels.filter((sentinel) => sentinel.log().includes('+elected-leader'));
       expect(leaders).toHaveLength(leader + 1);
       expect(leaders).toContain(sentinels[leader]);
     },
-    60_000,
   );
 });

@@ -20,21 +20,16 @@ describe('the process of a Sentinel', () => {
     writeFileSync(join(dir, 'sentinel.conf'), lines.join('\n'));
     symlinkSync(resolve(import.meta.dirname, '../../../bin/trib-node.js'), join(dir, 'redis-sentinel'));
   });
-  afterEach(async () => {
-    await end('SIGKILL');
-  });
+  afterEach(() => end('SIGKILL'));
 
   /** Starts it under the name redis-sentinel, which replaces the option --sentinel. */
   async function start(): Promise<RawConnection> {
     child = spawn(join(dir, 'redis-sentinel'), [join(dir, 'sentinel.conf')], { stdio: 'ignore' });
-    let opened: RawConnection | undefined;
     await until(async () => {
-      opened = await RawConnection.open(port).catch(() => undefined);
-      return opened !== undefined && !((await opened.call('PING')) instanceof Error);
+      client = await RawConnection.open(port).catch(() => undefined);
+      return client !== undefined && !((await client.call('PING')) instanceof Error);
     }, 'the Sentinel to reply');
-    client = opened;
-    if (opened === undefined) throw new Error('the Sentinel does not reply');
-    return opened;
+    return client as RawConnection;
   }
 
   /** Returns the exit code; null after SIGKILL. */

@@ -1,10 +1,11 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
-import { cleanly, expectDone, redisCli, trib } from '../../helpers/programs/run.ts';
+import { cleanly, expectDone, expectFailure, redisCli, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
+import { expectRefused, stayPut } from './membership.shared.ts';
 
 simulated();
 
@@ -14,12 +15,7 @@ describeOnRedis7('trib add-node', (redis7) => {
   let live: LiveCluster;
   let seed: string;
   beforeAll(async () => {
-    // Keep replicas from migrating to other masters.
-    live = await startCluster(4, {
-      ...redis7,
-      spares: 6,
-      directives: [['cluster-migration-barrier', '100']],
-    });
+    live = await startCluster(4, { ...redis7, spares: 6, ...stayPut });
     seed = live.addresses[0] ?? '';
     // Three masters with slots; the second has a replica.
     await expectDone('del-node', seed, live.idOf(3), '--drain', '--yes');
@@ -28,6 +24,8 @@ describeOnRedis7('trib add-node', (redis7) => {
     await live.call(0, 'FUNCTION', 'LOAD', library);
   });
   afterAll(() => live?.stop());
+  /** An empty node that is never added. */
+  const spare = (): string => live.addresses[8] ?? '';
 
   it('adds a master with the functions of the cluster and prints the lines of redis-cli', async () => {
     const added = await expectDone('add-node', live.addresses[4] ?? '', seed);
@@ -90,7 +88,7 @@ describeOnRedis7('trib add-node', (redis7) => {
 
   it('--dry-run shows the plan and changes nothing', async () => {
     const before = await live.fingerprint(0, 1, 2, 8);
-    const dry = await trib(['add-node', live.addresses[8] ?? '', seed, '--replica', '--dry-run']);
+    const dry = await trib(['add-node', spare(), seed, '--replica', '--dry-run']);
     expect([dry.code, dry.stdout]).toEqual([
       0,
       expect.stringContaining('Nothing was changed: this was a dry run.'),
@@ -100,30 +98,25 @@ describeOnRedis7('trib add-node', (redis7) => {
 
   it.each<[string, () => string[], number, string | RegExp]>([
     ['no node', () => [], 2, 'Missing NEW_HOST:PORT.'],
-    ['no cluster', () => [live.addresses[8] ?? ''], 2, 'Missing EXISTING_HOST:PORT.'],
-    ['too many arguments', () => [live.addresses[8] ?? '', seed, 'more'], 2, '1 argument too many.'],
+    ['no cluster', () => [spare()], 2, 'Missing EXISTING_HOST:PORT.'],
+    ['too many arguments', () => [spare(), seed, 'more'], 2, '1 argument too many.'],
     ['half an address', () => ['127.0.0.1:', seed], 2, 'is not an address of a node.'],
     ['an unreachable new node', () => ['127.0.0.1:1', seed], 3, 'Cannot connect to 127.0.0.1:1'],
-    ['an unreachable cluster', () => [live.addresses[8] ?? '', '127.0.0.1:1'], 3, 'Cannot connect'],
+    ['an unreachable cluster', () => [spare(), '127.0.0.1:1'], 3, 'Cannot connect'],
     ['a node of the cluster', () => [live.addresses[2] ?? '', seed], 5, 'is already in this cluster.'],
     [
       'an unknown master',
-      () => [live.addresses[8] ?? '', seed, '--replica', '--master-id', 'ffffffff'],
+      () => [spare(), seed, '--replica', '--master-id', 'ffffffff'],
       2,
       'No node of the cluster matches "ffffffff".',
     ],
     [
       'a replica as master',
-      () => [live.addresses[8] ?? '', seed, '--replica', '--master-id', live.idOf(3)],
+      () => [spare(), seed, '--replica', '--master-id', live.idOf(3)],
       2,
       'is a replica; only masters have slots',
     ],
-    [
-      'a master for no replica',
-      () => [live.addresses[8] ?? '', seed, '--master-id', live.idOf(0)],
-      2,
-      '--replica',
-    ],
+    ['a master for no replica', () => [spare(), seed, '--master-id', live.idOf(0)], 2, '--replica'],
   ])('refuses %s and changes nothing', async (_, words, code, message) => {
     const before = await live.fingerprint(0, 1, 8);
     const refused = await trib(['add-node', ...words()]);
@@ -132,37 +125,26 @@ describeOnRedis7('trib add-node', (redis7) => {
   });
 
   it('refuses a node with keys, functions, slots or other nodes', async () => {
-    const address = live.addresses[8] ?? '';
-    const refusal = async (): Promise<string> => {
-      const before = await live.fingerprint(0, 1);
-      const refused = await trib(['add-node', address, seed]);
-      expect([refused.code, await live.fingerprint(0, 1)]).toEqual([5, before]);
-      return live.normalise(refused.stderr).split('\n')[0] ?? '';
-    };
+    const refused = (line: string) => expectRefused(live, [0, 1], ['add-node', spare(), seed], [5, line]);
     await live.call(8, 'FUNCTION', 'LOAD', library);
-    expect(await refusal()).toBe(
-      '[ERR] The new node already contains functions: 127.0.0.1:7009 has 1 library.',
-    );
+    await refused('[ERR] The new node already contains functions: 127.0.0.1:7009 has 1 library.');
     await live.call(8, 'FUNCTION', 'FLUSH');
     await live.call(8, 'CLUSTER', 'ADDSLOTS', 866);
-    expect(await refusal()).toBe('[ERR] Node 127.0.0.1:7009 is not empty: it has 1 slot.');
+    await refused('[ERR] Node 127.0.0.1:7009 is not empty: it has 1 slot.');
     await live.call(8, 'CLUSTER', 'DELSLOTS', 866);
     await live.call(8, 'CLUSTER', 'MEET', '127.0.0.1', live.ports[9] ?? 0);
     await until(
       async () => String(await live.call(8, 'CLUSTER', 'NODES')).includes(live.idOf(9)),
       'the two to meet',
     );
-    expect(await refusal()).toBe('[ERR] Node 127.0.0.1:7009 is not empty: it knows 1 other node.');
+    await refused('[ERR] Node 127.0.0.1:7009 is not empty: it knows 1 other node.');
   });
 
   it('refuses a cluster with open slots, like redis-cli', async () => {
     await live.call(0, 'CLUSTER', 'SETSLOT', 100, 'MIGRATING', live.idOf(1));
     const refused = await trib(['add-node', live.addresses[9] ?? '', seed]);
     await live.call(0, 'CLUSTER', 'SETSLOT', 100, 'STABLE');
-    expect([refused.code, refused.stderr]).toEqual([
-      5,
-      expect.stringContaining('*** Please fix your cluster problems before adding a node'),
-    ]);
+    expectFailure(refused, 5, '*** Please fix your cluster problems before adding a node');
   });
 });
 

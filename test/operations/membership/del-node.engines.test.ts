@@ -6,7 +6,7 @@ import { startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
-import { expectToStay, knows, refusalOf } from './membership.shared.ts';
+import { expectRefused, expectToStay, knows, type Refusal, stayPut } from './membership.shared.ts';
 
 simulated();
 
@@ -14,12 +14,7 @@ describeOnRedis7('trib del-node', (redis7) => {
   if (runsSlowTests(redis7.engine))
     it('assigns the replicas of a removed master to other masters and prints the lines of redis-cli', async () => {
       // Masters 0, 1 and 2 have replicas 3, 4 and 5. Node 6 becomes an empty master with replica 7.
-      await using live = await startCluster(6, {
-        ...redis7,
-        spares: 2,
-        replicas: 1,
-        directives: [['cluster-migration-barrier', '100']],
-      });
+      await using live = await startCluster(6, { ...redis7, spares: 2, replicas: 1, ...stayPut });
       const seed = live.addresses[0] ?? '';
       expect((await trib(['add-node', live.addresses[6] ?? '', seed])).code).toBe(0);
       const follow = ['add-node', live.addresses[7] ?? '', seed, '--replica', '--master-id', live.idOf(6)];
@@ -74,40 +69,28 @@ describeOnRedis7('trib del-node', (redis7) => {
 
   it('refuses data loss and invalid input, and changes nothing', async () => {
     await using live = await startCluster(3, { ...redis7, spares: 1 });
-    const refusal = (...words: string[]) => refusalOf(live, [0, 1, 2, 3], words);
-    expect(await refusal('del-node', live.seed, live.idOf(1), '--yes')).toEqual([
+    const refused = (words: string[], ...refusal: Refusal) =>
+      expectRefused(live, [0, 1, 2, 3], ['del-node', ...words], refusal);
+    await refused(
+      [live.seed, live.idOf(1), '--yes'],
       5,
       '[ERR] Node 127.0.0.1:7002 is not empty! Reshard data away and try again.',
-    ]);
-    expect(await refusal('del-node', live.seed, 'ffff', '--yes')).toEqual([
-      2,
-      'No node of the cluster matches "ffff".',
-    ]);
-    expect(await refusal('del-node', live.seed)).toEqual([2, 'Missing NODE, the node to remove.']);
-    expect(await refusal('del-node')).toEqual([2, 'Missing HOST:PORT, a node of the cluster.']);
-    expect(await refusal('del-node', live.seed, live.idOf(1), 'more')).toEqual([
-      2,
-      expect.stringContaining('too many.'),
-    ]);
-    expect(await refusal('del-node', '127.0.0.1:1', live.idOf(1))).toEqual([
-      3,
-      expect.stringContaining('Cannot connect to 127.0.0.1:1'),
-    ]);
-    expect(await refusal('del-node', live.seed, live.idOf(3), '--yes')).toEqual([
-      2,
-      expect.stringContaining('No node'),
-    ]);
-    expect(await refusal('del-node', live.seed, live.idOf(1), '--drain', '--dry-run')).toEqual([0, '']);
-    expect(await refusal('del-node', live.seed, live.idOf(1), '--drain')).toEqual([
-      2,
-      expect.stringContaining('Missing --yes.'),
-    ]);
+    );
+    await refused([live.seed, 'ffff', '--yes'], 2, 'No node of the cluster matches "ffff".');
+    await refused([live.seed], 2, 'Missing NODE, the node to remove.');
+    await refused([], 2, 'Missing HOST:PORT, a node of the cluster.');
+    await refused([live.seed, live.idOf(1), 'more'], 2, /too many\./);
+    await refused(['127.0.0.1:1', live.idOf(1)], 3, /Cannot connect to 127\.0\.0\.1:1/);
+    await refused([live.seed, live.idOf(3), '--yes'], 2, /No node/);
+    await refused([live.seed, live.idOf(1), '--drain', '--dry-run'], 0, '');
+    await refused([live.seed, live.idOf(1), '--drain'], 2, /Missing --yes\./);
     // An empty master with an open slot.
     expect((await trib(['add-node', live.addresses[3] ?? '', live.seed])).code).toBe(0);
     await live.call(3, 'CLUSTER', 'SETSLOT', 7, 'IMPORTING', live.idOf(0));
-    expect(await refusal('del-node', live.seed, live.idOf(3), '--yes')).toEqual([
+    await refused(
+      [live.seed, live.idOf(3), '--yes'],
       5,
       'Slots are still moving between 127.0.0.1:7004 and another node, and either may have keys of them.',
-    ]);
+    );
   });
 });

@@ -1,11 +1,11 @@
 import { afterEach, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
-import { expectDone, trib } from '../../helpers/programs/run.ts';
+import { expectDone, expectFailure, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
-import { refusalOf } from './membership.shared.ts';
+import { expectRefused, type Refusal, stayPut } from './membership.shared.ts';
 
 simulated();
 
@@ -24,11 +24,7 @@ async function failing(index: number, by: number): Promise<boolean> {
 
 describeOnRedis7('trib failover', (redis7) => {
   it('returns when all nodes agree on the new master and the old one replicates from it, without losing a write', async () => {
-    live = await startCluster(6, {
-      ...redis7,
-      replicas: 1,
-      directives: [['cluster-migration-barrier', '100']],
-    });
+    live = await startCluster(6, { ...redis7, replicas: 1, ...stayPut });
     const replica = await replicaOf(0);
     const done = await expectDone('failover', live.seed, live.addresses[replica] ?? '');
     expect(done).toContain('[OK] The replica is now the master.');
@@ -40,19 +36,14 @@ describeOnRedis7('trib failover', (redis7) => {
         expect.stringContaining(`slave ${live.idOf(replica)}`),
       ]);
     }
-    const refusal = (...words: string[]) => refusalOf(live, [1, 2], ['failover', ...words]);
-    expect(await refusal(live.seed, live.idOf(1))).toEqual([
-      2,
-      '127.0.0.1:7002 is a master; name the replica to promote.',
-    ]);
-    expect(await refusal(live.seed, 'ffff')).toEqual([2, 'No node of the cluster matches "ffff".']);
-    expect(await refusal(live.seed)).toEqual([2, 'Missing REPLICA, the replica to promote.']);
-    expect(await refusal(live.seed, live.idOf(0), '--force', '--takeover')).toEqual([2, expect.any(String)]);
-    expect(await refusal('127.0.0.1:1', live.idOf(0))).toEqual([
-      3,
-      expect.stringContaining('Cannot connect'),
-    ]);
-    expect((await refusal(live.seed, live.idOf(0), '--dry-run'))[0]).toBe(0);
+    const refused = (words: string[], ...refusal: Refusal) =>
+      expectRefused(live, [1, 2], ['failover', ...words], refusal);
+    await refused([live.seed, live.idOf(1)], 2, '127.0.0.1:7002 is a master; name the replica to promote.');
+    await refused([live.seed, 'ffff'], 2, 'No node of the cluster matches "ffff".');
+    await refused([live.seed], 2, 'Missing REPLICA, the replica to promote.');
+    await refused([live.seed, live.idOf(0), '--force', '--takeover'], 2, /./);
+    await refused(['127.0.0.1:1', live.idOf(0)], 3, /Cannot connect/);
+    await refused([live.seed, live.idOf(0), '--dry-run'], 0, '');
   });
 
   const directives = [['cluster-replica-no-failover', 'yes']] as const;
@@ -68,9 +59,9 @@ describeOnRedis7('trib failover', (redis7) => {
       await Promise.all([live.kill(0), live.kill(2)]);
       await untilState('state:fail');
       const manual = await trib(['failover', seed, live.idOf(one)]);
-      expect([manual.code, manual.stderr]).toEqual([5, expect.stringContaining('--takeover')]);
+      expectFailure(manual, 5, '--takeover');
       const forced = await trib(['failover', seed, live.idOf(one), '--force', '--join-timeout', '1500']);
-      expect([forced.code, forced.stderr]).toEqual([6, expect.stringContaining('which is no majority')]);
+      expectFailure(forced, 6, 'which is no majority');
       for (const replica of [one, two]) {
         await expectDone('failover', seed, live.idOf(replica), '--takeover');
       }
@@ -93,5 +84,3 @@ describeOnRedis7('trib failover', (redis7) => {
     expect(nodeById(await live.topology(1), live.idOf(replica))?.slotCount).toBe(5461);
   });
 });
-
-/** The tests above run on Redis 7.0. */

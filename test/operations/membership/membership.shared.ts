@@ -6,16 +6,20 @@ import type { LiveCluster } from '../../helpers/servers/clusters.ts';
 /** Several node timeouts, in which a removed node must not return. */
 const quietMs = 2500;
 
-/** Runs trib, which must leave the nodes with these indexes as they are. Returns its exit code and first error line. */
-export async function refusalOf(
+export type Refusal = [code: number, line: string | RegExp];
+
+/** Runs trib, and expects that these nodes stay as they are. `line` is the first of its error, or matches that. */
+export async function expectRefused(
   live: LiveCluster,
   indexes: readonly number[],
   words: readonly string[],
-): Promise<[code: number | null, line: string]> {
+  [code, line]: Refusal,
+): Promise<void> {
   const before = await live.fingerprint(...indexes);
-  const { code, stderr } = await trib(words);
+  const ran = await trib(words);
   expect(await live.fingerprint(...indexes)).toBe(before);
-  return [code, live.normalise(stderr).split('\n')[0] ?? ''];
+  const expected = typeof line === 'string' ? line : expect.stringMatching(line);
+  expect([ran.code, live.normalise(ran.stderr).split('\n')[0]], words.join(' ')).toEqual([code, expected]);
 }
 
 export async function knows(live: LiveCluster, index: number, name: string): Promise<boolean> {
@@ -34,3 +38,6 @@ export async function expectToStay(
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
 }
+
+/** Keeps replicas from migrating to other masters. */
+export const stayPut = { directives: [['cluster-migration-barrier', '100']] } as const;

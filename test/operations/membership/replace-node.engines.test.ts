@@ -3,24 +3,19 @@ import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import { startTraffic } from '../../helpers/clients/traffic.ts';
 import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
-import { cleanly, expectDone, trib } from '../../helpers/programs/run.ts';
+import { cleanly, expectDone, expectFailure, trib } from '../../helpers/programs/run.ts';
 import { startCluster } from '../../helpers/servers/clusters.ts';
 import { countCopies } from '../../helpers/servers/copies.ts';
 import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
-import { refusalOf } from './membership.shared.ts';
+import { expectRefused, type Refusal, stayPut } from './membership.shared.ts';
 
 simulated();
 
 describeOnRedis7('trib replace-node and drain', (redis7) => {
   it('replaces a master under traffic without losing a write, and its replica follows the new one', async () => {
-    await using live = await startCluster(6, {
-      ...redis7,
-      spares: 2,
-      replicas: 1,
-      directives: [['cluster-migration-barrier', '100']],
-    });
+    await using live = await startCluster(6, { ...redis7, spares: 2, replicas: 1, ...stayPut });
     const seed = live.addresses[1] ?? '';
     const dataset = makeDataset(3000, 20_261_123, Date.now());
     await loadDataset(live.ports[1] ?? 0, dataset);
@@ -67,44 +62,30 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
         directives: [['cluster-require-full-coverage', 'no']],
       });
       const [seed = '', , , spare = ''] = live.addresses;
-      const refusal = (...words: string[]) => refusalOf(live, [0, 1, 3], ['replace-node', ...words, '--yes']);
-      expect(await refusal(seed, live.idOf(0))).toEqual([2, 'Expected OLD_NODE and NEW_HOST:PORT.']);
-      expect(await refusal(seed, 'ffff', spare)).toEqual([2, 'No node of the cluster matches "ffff".']);
-      expect(await refusal(seed, live.idOf(0), '127.0.0.1:1')).toEqual([
-        3,
-        expect.stringContaining('Cannot connect'),
-      ]);
-      expect(await refusal(seed, live.idOf(0), 'nonsense')).toEqual([
-        2,
-        expect.stringContaining('is not an address'),
-      ]);
-      expect(await refusal(seed, live.idOf(0), live.addresses[1] ?? '')).toEqual([
+      const refused = (words: string[], ...refusal: Refusal) =>
+        expectRefused(live, [0, 1, 3], ['replace-node', ...words, '--yes'], refusal);
+      await refused([seed, live.idOf(0)], 2, 'Expected OLD_NODE and NEW_HOST:PORT.');
+      await refused([seed, 'ffff', spare], 2, 'No node of the cluster matches "ffff".');
+      await refused([seed, live.idOf(0), '127.0.0.1:1'], 3, /Cannot connect/);
+      await refused([seed, live.idOf(0), 'nonsense'], 2, /is not an address/);
+      await refused(
+        [seed, live.idOf(0), live.addresses[1] ?? ''],
         5,
         '[ERR] Node 127.0.0.1:7002 is already in this cluster.',
-      ]);
+      );
       await live.call(3, 'CLUSTER', 'ADDSLOTS', 9);
-      expect(await refusal(seed, live.idOf(0), spare)).toEqual([
-        5,
-        '[ERR] Node 127.0.0.1:7004 is not empty: it has 1 slot.',
-      ]);
+      await refused([seed, live.idOf(0), spare], 5, '[ERR] Node 127.0.0.1:7004 is not empty: it has 1 slot.');
       await live.call(3, 'CLUSTER', 'DELSLOTS', 9);
       await live.kill(2);
-      const refused = await trib(['replace-node', seed, live.idOf(2), spare, '--yes']);
-      expect([refused.code, refused.stderr]).toEqual([
-        5,
-        expect.stringMatching(/--takeover|fix your cluster/),
-      ]);
+      const dead = await trib(['replace-node', seed, live.idOf(2), spare, '--yes']);
+      expectFailure(dead, 5, /--takeover|fix your cluster/);
     });
 
   if (runsSlowTests(redis7.engine))
     it('drain fills up the masters with the fewest slots, and the drained node stays a master', async () => {
-      await using live = await startCluster(8, {
-        ...redis7,
-        replicas: 1,
-        directives: [['cluster-migration-barrier', '100']],
-      });
+      await using live = await startCluster(8, { ...redis7, replicas: 1, ...stayPut });
       const [seed = ''] = live.addresses;
-      const moved = [
+      await expectDone(
         'reshard',
         seed,
         '--from',
@@ -113,9 +94,8 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
         live.idOf(1),
         '--slots',
         '1000',
-        '--yes',
-      ];
-      expect((await trib(moved)).code).toBe(0);
+        '-y',
+      );
       const copies = await countCopies(live);
       const drained = await cleanly(trib(['drain', seed, live.idOf(3)], { input: 'yes\n' }));
       await copies.expect(1, drained.stdout);
@@ -135,10 +115,7 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
       // A second drain has nothing to do.
       expect((await trib(['drain', seed, live.idOf(3), '--yes'])).code).toBe(0);
       const replica = await trib(['drain', seed, live.idOf(4), '--yes']);
-      expect([replica.code, replica.stderr]).toEqual([
-        2,
-        expect.stringContaining('is a replica; only masters have slots'),
-      ]);
+      expectFailure(replica, 2, 'is a replica; only masters have slots');
     });
 
   if (runsSlowTests(redis7.engine))

@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { mergeViews } from '../../../src/cluster/merge.ts';
 import { type Topology, viewsOf } from '../../../src/cluster/topology.ts';
@@ -13,6 +12,7 @@ import { defaultMoveOptions, describeStep, type Plan } from '../../../src/plan/p
 import { parsePlan, serialisePlan } from '../../../src/plan/plan-file.ts';
 import { filledUp } from '../../../src/plan/share-out.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 import {
   clusterOf,
   idOf,
@@ -47,17 +47,15 @@ const beside = (topology: Topology, member: Member, options = {}): Topology =>
 describe('filledUp', () => {
   it('distributes the whole amount, and gives nothing to those above the level', () => {
     const counts = fc.array(fc.nat(5000), { minLength: 1, maxLength: 20 });
-    fc.assert(
-      fc.property(counts, fc.nat(16_384), (before, amount) => {
-        const given = filledUp(before, amount);
-        const after = before.map((count, index) => count + (given[index] ?? 0));
-        expect(given.reduce((sum, count) => sum + count, 0)).toBe(amount);
-        expect(Math.min(...given)).toBeGreaterThanOrEqual(0);
-        const level = Math.max(...after.filter((_, index) => (given[index] ?? 0) > 0), 0);
-        for (const [index, count] of after.entries())
-          expect(given[index] === 0 ? before[index] : count).toBeGreaterThanOrEqual(level - 1);
-      }),
-    );
+    forAll([counts, fc.nat(16_384)], (before, amount) => {
+      const given = filledUp(before, amount);
+      const after = before.map((count, index) => count + (given[index] ?? 0));
+      expect(given.reduce((sum, count) => sum + count, 0)).toBe(amount);
+      expect(Math.min(...given)).toBeGreaterThanOrEqual(0);
+      const level = Math.max(...after.filter((_, index) => (given[index] ?? 0) > 0), 0);
+      for (const [index, count] of after.entries())
+        expect(given[index] === 0 ? before[index] : count).toBeGreaterThanOrEqual(level - 1);
+    });
   });
 });
 

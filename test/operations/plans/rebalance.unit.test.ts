@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Topology } from '../../../src/cluster/topology.ts';
 import { planRebalance, type RebalanceRequest } from '../../../src/operations/rebalance/plan.ts';
@@ -11,6 +10,7 @@ import {
 } from '../../../src/plan/plan.ts';
 import { SLOT_COUNT } from '../../../src/protocol/slots/key-slot.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../../src/protocol/slots/slot-set.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 import {
   clusterOf,
   idOf,
@@ -206,50 +206,47 @@ describe('For random clusters', () => {
   const seed = 20_251_120;
 
   it('slots reach their shares with the fewest moves and few ranges', () => {
-    fc.assert(
-      fc.property(clusters, ({ members, weights, threshold, useEmptyMasters }) => {
-        const given = Object.fromEntries(weights.map((weight, index) => [index + 1, weight]));
-        const topology = clusterOf(members);
-        const part = topology.nodes.filter(({ slotCount }) => useEmptyMasters || slotCount > 0);
-        const weightOf = (id: string): number => weights[Number(id.slice(0, 4)) - 1] ?? 1;
-        const total = part.reduce((sum, { id }) => sum + weightOf(id), 0);
-        fc.pre(total > 0);
-        const wishes = { weights: given, threshold, useEmptyMasters };
-        const made = plan(topology, wishes);
-        const sets = expectSound(topology, made);
-        const moved = [...sets.values()].reduce((sum, { before, after }) => {
-          return sum + [...after].filter((slot) => !before.has(slot)).length;
-        }, 0);
-        const exact = part.map(({ id }) => (SLOT_COUNT * weightOf(id)) / total);
-        if (made.steps.length > 0) {
-          for (const [index, { id }] of part.entries()) {
-            expect(Math.abs((sets.get(id)?.after.size ?? 0) - (exact[index] ?? 0))).toBeLessThan(1);
-          }
-          // The surplus, rounded up, must move away, and the deficit, rounded down, must arrive.
-          const over = part.reduce(
-            (sum, node, i) => sum + Math.max(0, node.slotCount - Math.ceil(exact[i] ?? 0)),
-            0,
-          );
-          const under = part.reduce(
-            (sum, node, i) => sum + Math.max(0, Math.floor(exact[i] ?? 0) - node.slotCount),
-            0,
-          );
-          expect(moved).toBe(Math.max(over, under));
-          const before = rangeCount([...sets.values()].map((set) => set.before));
-          const after = rangeCount([...sets.values()].map((set) => set.after));
-          expect(after - before).toBeLessThanOrEqual(movesOf(made).length);
+    forAll([clusters], { seed, numRuns: 60 }, ({ members, weights, threshold, useEmptyMasters }) => {
+      const given = Object.fromEntries(weights.map((weight, index) => [index + 1, weight]));
+      const topology = clusterOf(members);
+      const part = topology.nodes.filter(({ slotCount }) => useEmptyMasters || slotCount > 0);
+      const weightOf = (id: string): number => weights[Number(id.slice(0, 4)) - 1] ?? 1;
+      const total = part.reduce((sum, { id }) => sum + weightOf(id), 0);
+      fc.pre(total > 0);
+      const wishes = { weights: given, threshold, useEmptyMasters };
+      const made = plan(topology, wishes);
+      const sets = expectSound(topology, made);
+      const moved = [...sets.values()].reduce((sum, { before, after }) => {
+        return sum + [...after].filter((slot) => !before.has(slot)).length;
+      }, 0);
+      const exact = part.map(({ id }) => (SLOT_COUNT * weightOf(id)) / total);
+      if (made.steps.length > 0) {
+        for (const [index, { id }] of part.entries()) {
+          expect(Math.abs((sets.get(id)?.after.size ?? 0) - (exact[index] ?? 0))).toBeLessThan(1);
         }
-        // Repeating the request changes nothing.
-        const settled = clusterOf(
-          [...sets].map(([id, { after }]) => ({
-            number: Number(id.slice(0, 4)),
-            slots: formatRanges(after.ranges()),
-          })),
+        // The surplus, rounded up, must move away, and the deficit, rounded down, must arrive.
+        const over = part.reduce(
+          (sum, node, i) => sum + Math.max(0, node.slotCount - Math.ceil(exact[i] ?? 0)),
+          0,
         );
-        expect(plan(settled, wishes).steps).toEqual([]);
-      }),
-      { seed, numRuns: 60 },
-    );
+        const under = part.reduce(
+          (sum, node, i) => sum + Math.max(0, Math.floor(exact[i] ?? 0) - node.slotCount),
+          0,
+        );
+        expect(moved).toBe(Math.max(over, under));
+        const before = rangeCount([...sets.values()].map((set) => set.before));
+        const after = rangeCount([...sets.values()].map((set) => set.after));
+        expect(after - before).toBeLessThanOrEqual(movesOf(made).length);
+      }
+      // Repeating the request changes nothing.
+      const settled = clusterOf(
+        [...sets].map(([id, { after }]) => ({
+          number: Number(id.slice(0, 4)),
+          slots: formatRanges(after.ranges()),
+        })),
+      );
+      expect(plan(settled, wishes).steps).toEqual([]);
+    });
   });
 
   it('keys come within the threshold if slots are light, and otherwise no master gets farther from it', () => {
@@ -258,8 +255,10 @@ describe('For random clusters', () => {
       step: fc.integer({ min: 1, max: 97 }),
       heavy: fc.uniqueArray(fc.integer({ min: 0, max: SLOT_COUNT - 1 }), { maxLength: 3 }),
     });
-    fc.assert(
-      fc.property(clusters, loads, ({ members, weights, useEmptyMasters }, { lightest, step, heavy }) => {
+    forAll(
+      [clusters, loads],
+      { seed, numRuns: 60 },
+      ({ members, weights, useEmptyMasters }, { lightest, step, heavy }) => {
         const keys = Array.from({ length: SLOT_COUNT }, (_, slot) => lightest + ((slot * step) % 7));
         for (const slot of heavy) keys[slot] = 20_000;
         const topology = clusterOf(members);
@@ -283,8 +282,7 @@ describe('For random clusters', () => {
             expect(Math.abs(after - share)).toBeLessThanOrEqual(bound + 1e-6);
           }
         }
-      }),
-      { seed, numRuns: 60 },
+      },
     );
   });
 

@@ -1,8 +1,8 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { planReshard } from '../../../src/operations/reshard/plan.ts';
 import { countMovedSlots } from '../../../src/plan/slots-of-plan.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 import { clusterOf } from '../../helpers/fakes/views.ts';
 import { request } from './reshard.shared.ts';
 
@@ -18,30 +18,25 @@ describe('planReshard', () => {
           slots: `${first}-${(cuts[index + 1] ?? 16384) - 1}`,
         })),
       );
-    fc.assert(
-      fc.property(cluster, fc.integer({ min: 1, max: 16384 }), (members, slots) => {
-        const topology = clusterOf(members);
-        let plan: ReturnType<typeof planReshard>;
-        try {
-          plan = planReshard(topology, request(1, slots));
-        } catch (error) {
-          expect(error).toMatchObject({ code: 'usage' });
-          return;
-        }
-        const seen = new SlotSet();
-        for (const step of plan.steps) {
-          if (step.kind !== 'move-slots') continue;
-          const owned = SlotSet.fromRanges(
-            topology.nodes.find(({ id }) => id === step.source.id)?.slots ?? [],
-          );
-          const moved = [...SlotSet.fromRanges(step.slots)];
-          expect(moved.filter((slot) => !owned.has(slot))).toEqual([]);
-          expect(moved.filter((slot) => !seen.add(slot))).toEqual([]);
-        }
-        expect(seen.size).toBeLessThanOrEqual(slots);
-        expect(seen.size).toBe(countMovedSlots(plan));
-      }),
-      { numRuns: 60 },
-    );
+    forAll([cluster, fc.integer({ min: 1, max: 16384 })], { numRuns: 60 }, (members, slots) => {
+      const topology = clusterOf(members);
+      let plan: ReturnType<typeof planReshard>;
+      try {
+        plan = planReshard(topology, request(1, slots));
+      } catch (error) {
+        expect(error).toMatchObject({ code: 'usage' });
+        return;
+      }
+      const seen = new SlotSet();
+      for (const step of plan.steps) {
+        if (step.kind !== 'move-slots') continue;
+        const owned = SlotSet.fromRanges(topology.nodes.find(({ id }) => id === step.source.id)?.slots ?? []);
+        const moved = [...SlotSet.fromRanges(step.slots)];
+        expect(moved.filter((slot) => !owned.has(slot))).toEqual([]);
+        expect(moved.filter((slot) => !seen.add(slot))).toEqual([]);
+      }
+      expect(seen.size).toBeLessThanOrEqual(slots);
+      expect(seen.size).toBe(countMovedSlots(plan));
+    });
   });
 });

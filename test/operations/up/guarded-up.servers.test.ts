@@ -7,7 +7,7 @@ import { systemRandom } from '../../../src/core/random.ts';
 import { engines } from '../../../src/local/engine.ts';
 import { makeTlsFiles, tlsFilesOf } from '../../../src/local/tls.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
-import { cleanly, redisCli, trib } from '../../helpers/programs/run.ts';
+import { cleanly, expectFailure, redisCli, trib } from '../../helpers/programs/run.ts';
 import { describeOn, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { dir, parent, useSetUp } from './folder.shared.ts';
@@ -55,10 +55,7 @@ describeOn(engines, (engine) => {
     expect((await trib(['check', `127.0.0.1:${port}`], { env })).code).toBe(0);
     expect((await trib(['status', '--dir', dir], { env })).code).toBe(0);
     const withoutPassword = await trib(['status', '--dir', dir]);
-    expect([withoutPassword.code, withoutPassword.stderr]).toEqual([
-      4,
-      expect.stringMatching(/^The cluster in \S+ has a password, and none was given\.\n/),
-    ]);
+    expectFailure(withoutPassword, 4, /^The cluster in \S+ has a password, and none was given\.\n/);
 
     const replica = cluster.processes.slice(1).map(({ port: other }) => other);
     process.kill(cluster.processes[0]?.pid ?? 0, 'SIGKILL');
@@ -71,12 +68,9 @@ describeOn(engines, (engine) => {
     // The killed node returns as a replica and logs in to its new master.
     const again = ['up', '--dir', dir, '--detach'];
     const wrong = await trib([...again, '--askpass'], { input: 'hunter3\n' });
-    expect([wrong.code, wrong.stderr]).toEqual([
-      4,
-      expect.stringContaining('was made with another password.'),
-    ]);
+    expectFailure(wrong, 4, 'was made with another password.');
     const missing = await trib(again);
-    expect([missing.code, missing.stderr]).toEqual([4, expect.stringContaining('and none was given.')]);
+    expectFailure(missing, 4, 'and none was given.');
     expect((await trib(again, { env })).code).toBe(0);
     expect(await askWithPassword(port, 'ROLE')).toContain('connected');
 

@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BytesError } from '../../../src/core/bytes.ts';
 import { decodeMessage } from '../../../src/protocol/bus/decode.ts';
@@ -6,6 +5,7 @@ import { encodeMessage } from '../../../src/protocol/bus/encode.ts';
 import type { BusHeader, ForeignBody, MessageBody, SentBody } from '../../../src/protocol/bus/message.ts';
 import { nodeFlag } from '../../../src/protocol/bus/wire.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 import { recorded, recordedPackets } from './recorded.ts';
 
 const id = fc
@@ -72,12 +72,10 @@ function isForeign(kind: MessageBody): kind is ForeignBody {
 
 describe('bus messages', () => {
   it('decode to what was encoded', () => {
-    fc.assert(
-      fc.property(header, body, (someHeader, someBody) => {
-        const message = decodeMessage(encodeMessage(someHeader, someBody));
-        expect(message).toEqual({ header: someHeader, body: someBody });
-      }),
-    );
+    forAll([header, body], (someHeader, someBody) => {
+      const message = decodeMessage(encodeMessage(someHeader, someBody));
+      expect(message).toEqual({ header: someHeader, body: someBody });
+    });
   });
 
   it.each([...recordedPackets.keys()])('are encoded like those of redis-server: %s', (name) => {
@@ -132,21 +130,17 @@ describe('bus messages', () => {
 
 describe('malformed packets', () => {
   it('of random bytes throw a BytesError', () => {
-    fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 4000 }), (bytes) => {
-        expect(() => decodeMessage(Buffer.from(bytes))).toThrow(BytesError);
-      }),
-    );
+    forAll([fc.uint8Array({ maxLength: 4000 })], (bytes) => {
+      expect(() => decodeMessage(Buffer.from(bytes))).toThrow(BytesError);
+    });
   });
 
   it.each([...recordedPackets.keys()])('throw a BytesError if they are truncated or too long: %s', (name) => {
-    fc.assert(
-      fc.property(fc.nat(recorded(name).length - 1), fc.boolean(), (length, consistent) => {
-        const packet = recorded(name).subarray(0, length);
-        if (consistent && length >= 8) packet.writeUInt32BE(length, 4);
-        expect(() => decodeMessage(packet)).toThrow(BytesError);
-      }),
-    );
+    forAll([fc.nat(recorded(name).length - 1), fc.boolean()], (length, consistent) => {
+      const packet = recorded(name).subarray(0, length);
+      if (consistent && length >= 8) packet.writeUInt32BE(length, 4);
+      expect(() => decodeMessage(packet)).toThrow(BytesError);
+    });
     const longer = Buffer.concat([recorded(name), Buffer.alloc(8)]);
     expect(() => decodeMessage(longer)).toThrow(BytesError);
     longer.writeUInt32BE(longer.length, 4);
@@ -158,19 +152,16 @@ describe('malformed packets', () => {
       minLength: 1,
       maxLength: 6,
     });
-    fc.assert(
-      fc.property(fc.constantFrom(...recordedPackets.keys()), flips, (name, changes) => {
-        const packet = recorded(name);
-        for (const { offset, value } of changes) packet[offset % packet.length] = value;
-        try {
-          const { header: read, body: kind } = decodeMessage(packet);
-          if (!isForeign(kind)) encodeMessage(read, kind);
-        } catch (error) {
-          expect(error).toBeInstanceOf(BytesError);
-        }
-      }),
-      { numRuns: 2000 },
-    );
+    forAll([fc.constantFrom(...recordedPackets.keys()), flips], { numRuns: 2000 }, (name, changes) => {
+      const packet = recorded(name);
+      for (const { offset, value } of changes) packet[offset % packet.length] = value;
+      try {
+        const { header: read, body: kind } = decodeMessage(packet);
+        if (!isForeign(kind)) encodeMessage(read, kind);
+      } catch (error) {
+        expect(error).toBeInstanceOf(BytesError);
+      }
+    });
   });
 
   it('throw an error that names the problem', () => {

@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BusError } from '../../../src/protocol/bus/message.ts';
 import { PacketSplitter } from '../../../src/protocol/bus/splitter.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 import { recorded, recordedPackets } from './recorded.ts';
 
 const all = [...recordedPackets.values()];
@@ -9,20 +9,17 @@ const stream = Buffer.concat(all);
 
 describe('PacketSplitter', () => {
   it('splits a stream of packets that arrives in any chunks', () => {
-    fc.assert(
-      fc.property(fc.array(fc.nat(stream.length), { maxLength: 40 }), (cuts) => {
-        const splitter = new PacketSplitter();
-        const edges = [0, ...cuts.sort((a, b) => a - b), stream.length];
-        const packets = edges
-          .slice(1)
-          .flatMap((end, index) => splitter.push(stream.subarray(edges[index], end)));
-        expect(packets.map((packet) => packet.toString('hex'))).toEqual(
-          all.map((packet) => packet.toString('hex')),
-        );
-        expect(splitter.pendingBytes).toBe(0);
-      }),
-      { numRuns: 50 },
-    );
+    forAll([fc.array(fc.nat(stream.length), { maxLength: 40 })], { numRuns: 50 }, (cuts) => {
+      const splitter = new PacketSplitter();
+      const edges = [0, ...cuts.sort((a, b) => a - b), stream.length];
+      const packets = edges
+        .slice(1)
+        .flatMap((end, index) => splitter.push(stream.subarray(edges[index], end)));
+      expect(packets.map((packet) => packet.toString('hex'))).toEqual(
+        all.map((packet) => packet.toString('hex')),
+      );
+      expect(splitter.pendingBytes).toBe(0);
+    });
   });
 
   it('splits a stream that arrives byte by byte', () => {

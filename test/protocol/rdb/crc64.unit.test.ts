@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Crc64 } from '../../../src/protocol/rdb/crc64.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 
 /** Bitwise reference implementation. */
 function slowCrc64(bytes: Uint8Array): bigint {
@@ -20,12 +20,10 @@ describe('CRC64', () => {
   });
 
   it('equals a bitwise calculation, for any chunks', () => {
-    fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(200), fc.nat(200), (bytes, a, b) => {
-        const [first, second] = [Math.min(a, b, bytes.length), Math.min(Math.max(a, b), bytes.length)];
-        const crc = new Crc64().update(bytes, 0, first).update(bytes, first, second).update(bytes, second);
-        expect(sumOf(crc)).toBe(slowCrc64(bytes));
-      }),
-    );
+    forAll([fc.uint8Array({ maxLength: 200 }), fc.nat(200), fc.nat(200)], (bytes, a, b) => {
+      const [first, second] = [Math.min(a, b, bytes.length), Math.min(Math.max(a, b), bytes.length)];
+      const crc = new Crc64().update(bytes, 0, first).update(bytes, first, second).update(bytes, second);
+      expect(sumOf(crc)).toBe(slowCrc64(bytes));
+    });
   });
 });

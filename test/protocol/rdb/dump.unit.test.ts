@@ -1,8 +1,8 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BytesError, ByteWriter } from '../../../src/core/bytes.ts';
 import { Crc64 } from '../../../src/protocol/rdb/crc64.ts';
 import { isDumpIntact, readDump, writeDump } from '../../../src/protocol/rdb/dump.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 import { dumps } from './recorded.ts';
 
 function dump(value: string | Uint8Array, compress = true): Buffer {
@@ -31,14 +31,12 @@ describe('DUMP payloads', () => {
   it('decode to what was encoded, compressed or not', () => {
     const text = fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes).toString('latin1'));
     const number = fc.integer().map(String);
-    fc.assert(
-      fc.property(fc.oneof(text, number, fc.string({ maxLength: 30 })), fc.boolean(), (value, compress) => {
-        const latin1 = Buffer.from(value).toString('latin1');
-        const payload = dump(latin1, compress);
-        expect(isDumpIntact(payload)).toBe(true);
-        expect(readDump(payload)).toBe(latin1);
-      }),
-    );
+    forAll([fc.oneof(text, number, fc.string({ maxLength: 30 })), fc.boolean()], (value, compress) => {
+      const latin1 = Buffer.from(value).toString('latin1');
+      const payload = dump(latin1, compress);
+      expect(isDumpIntact(payload)).toBe(true);
+      expect(readDump(payload)).toBe(latin1);
+    });
   });
 
   it('use the longer length encodings', () => {
@@ -71,15 +69,13 @@ describe('DUMP payloads', () => {
   });
 
   it('with a random body and a valid footer decode or throw a BytesError', () => {
-    fc.assert(
-      fc.property(fc.uint8Array({ minLength: 0, maxLength: 40 }), (body) => {
-        try {
-          expect(readDump(withFooter(body))).not.toBeUndefined();
-        } catch (error) {
-          expect(error).toBeInstanceOf(BytesError);
-        }
-      }),
-    );
+    forAll([fc.uint8Array({ minLength: 0, maxLength: 40 })], (body) => {
+      try {
+        expect(readDump(withFooter(body))).not.toBeUndefined();
+      } catch (error) {
+        expect(error).toBeInstanceOf(BytesError);
+      }
+    });
   });
 
   it.each([

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type RdbEntry, RdbError, RdbReader } from '../../../src/protocol/rdb/reader.ts';
 import { RdbWriter } from '../../../src/protocol/rdb/writer.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 import { fileKeys, files } from './recorded.ts';
 
 interface Contents {
@@ -116,43 +116,43 @@ describe('RdbReader', () => {
   it('reads what RdbWriter wrote', () => {
     const text = fc.uint8Array({ maxLength: 120 }).map((bytes) => Buffer.from(bytes).toString('latin1'));
     const expire = fc.oneof(fc.constant(-1), fc.integer({ min: 0, max: 2 ** 45 }));
-    fc.assert(
-      fc.property(
+    forAll(
+      [
         fc.array(fc.tuple(text, text, expire), { maxLength: 20 }),
         fc.boolean(),
         fc.boolean(),
         fc.integer({ min: 1, max: 100 }),
-        (keys, compress, checksum, chunkBytes) => {
-          const writer = new RdbWriter({ compress, checksum });
-          const pieces: Buffer[] = [];
-          writer.header({
-            redisVersion: '7.0.15',
-            createdAtSeconds: 1_700_000_000,
-            usedMemoryBytes: 123_456_789,
-            replication: { streamDb: 0, id: 'a'.repeat(40), offset: 2 ** 40 },
-          });
-          writer.resizeDb(2, keys.length, 0);
-          for (const [key, value, expireAtMs] of keys) {
-            writer.entry(key, value, expireAtMs);
-            if (writer.pendingBytes > chunkBytes) pieces.push(writer.take());
-          }
-          writer.end();
-          pieces.push(writer.take());
-          const contents = read(Buffer.concat(pieces), chunkBytes);
-          expect(contents.keys).toEqual(keys.map((key) => [2, ...key]));
-          expect(contents.aux).toEqual({
-            'redis-ver': '7.0.15',
-            'redis-bits': '64',
-            ctime: '1700000000',
-            'used-mem': '123456789',
-            'repl-stream-db': '0',
-            'repl-id': 'a'.repeat(40),
-            'repl-offset': String(2 ** 40),
-            'aof-base': '0',
-          });
-        },
-      ),
+      ],
       { numRuns: 50 },
+      (keys, compress, checksum, chunkBytes) => {
+        const writer = new RdbWriter({ compress, checksum });
+        const pieces: Buffer[] = [];
+        writer.header({
+          redisVersion: '7.0.15',
+          createdAtSeconds: 1_700_000_000,
+          usedMemoryBytes: 123_456_789,
+          replication: { streamDb: 0, id: 'a'.repeat(40), offset: 2 ** 40 },
+        });
+        writer.resizeDb(2, keys.length, 0);
+        for (const [key, value, expireAtMs] of keys) {
+          writer.entry(key, value, expireAtMs);
+          if (writer.pendingBytes > chunkBytes) pieces.push(writer.take());
+        }
+        writer.end();
+        pieces.push(writer.take());
+        const contents = read(Buffer.concat(pieces), chunkBytes);
+        expect(contents.keys).toEqual(keys.map((key) => [2, ...key]));
+        expect(contents.aux).toEqual({
+          'redis-ver': '7.0.15',
+          'redis-bits': '64',
+          ctime: '1700000000',
+          'used-mem': '123456789',
+          'repl-stream-db': '0',
+          'repl-id': 'a'.repeat(40),
+          'repl-offset': String(2 ** 40),
+          'aof-base': '0',
+        });
+      },
     );
   });
 
@@ -218,15 +218,16 @@ describe('RdbReader', () => {
   });
 
   it('throws only RdbError for random data', () => {
-    fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 80 }), fc.integer({ min: 1, max: 20 }), (body, chunkBytes) => {
+    forAll(
+      [fc.uint8Array({ maxLength: 80 }), fc.integer({ min: 1, max: 20 })],
+      { numRuns: 500 },
+      (body, chunkBytes) => {
         try {
           read(file(...body), chunkBytes);
         } catch (error) {
           expect(error).toBeInstanceOf(RdbError);
         }
-      }),
-      { numRuns: 500 },
+      },
     );
   });
 

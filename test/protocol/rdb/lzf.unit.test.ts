@@ -1,8 +1,8 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BytesError } from '../../../src/core/bytes.ts';
 import { seededRandom } from '../../../src/core/random.ts';
 import { lzfCanExpandTo, lzfCompress, lzfDecompress } from '../../../src/protocol/rdb/lzf.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 
 /** Returns undefined if the result is not at least `gain` bytes smaller. */
 function compress(input: Uint8Array, gain = 4): Buffer | undefined {
@@ -30,15 +30,13 @@ const repetitive = fc
 
 describe('LZF', () => {
   it('decompresses what it compressed', () => {
-    fc.assert(
-      fc.property(fc.oneof(repetitive, fc.uint8Array({ minLength: 5, maxLength: 400 })), (input) => {
-        const compressed = compress(input);
-        if (compressed === undefined) return;
-        expect(compressed.length).toBeLessThanOrEqual(input.length - 4);
-        expect(lzfCanExpandTo(compressed.length, input.length)).toBe(true);
-        expect(decompress(compressed, input.length).equals(Buffer.from(input))).toBe(true);
-      }),
-    );
+    forAll([fc.oneof(repetitive, fc.uint8Array({ minLength: 5, maxLength: 400 }))], (input) => {
+      const compressed = compress(input);
+      if (compressed === undefined) return;
+      expect(compressed.length).toBeLessThanOrEqual(input.length - 4);
+      expect(lzfCanExpandTo(compressed.length, input.length)).toBe(true);
+      expect(decompress(compressed, input.length).equals(Buffer.from(input))).toBe(true);
+    });
   });
 
   it('uses back references up to the maximum distance', () => {
@@ -70,15 +68,13 @@ describe('LZF', () => {
   });
 
   it('throws only BytesError for random data', () => {
-    fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat(600), (bytes, length) => {
-        try {
-          decompress(bytes, length);
-        } catch (error) {
-          expect(error).toBeInstanceOf(BytesError);
-        }
-      }),
-    );
+    forAll([fc.uint8Array({ maxLength: 60 }), fc.nat(600)], (bytes, length) => {
+      try {
+        decompress(bytes, length);
+      } catch (error) {
+        expect(error).toBeInstanceOf(BytesError);
+      }
+    });
   });
 
   it('detects lengths that no compressed string can expand to', () => {

@@ -1,5 +1,4 @@
 import assert from 'node:assert';
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ByteReader, ByteWriter, EndOfInputError } from '../../../src/core/bytes.ts';
 import { Crc64 } from '../../../src/protocol/rdb/crc64.ts';
@@ -9,6 +8,7 @@ import { isSameObject } from '../../../src/protocol/rdb/raw-object.ts';
 import type { RdbItem } from '../../../src/protocol/rdb/scanner.ts';
 import { skipObject, walkOver } from '../../../src/protocol/rdb/skip.ts';
 import { writeString } from '../../../src/protocol/rdb/strings.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 import { check, keysOf, scan, seed } from './scanner.shared.ts';
 
 /** Builds a file with its end and checksum. */
@@ -94,24 +94,23 @@ const layouts: readonly (readonly [number, fc.Arbitrary<Part>])[] = [
 
 describe('raw RDB values', () => {
   it.each(layouts)('of type %i are skipped up to their end', (type, part) => {
-    fc.assert(
-      fc.property(part, fc.nat(), (write, cutSeed) => {
-        const writer = new ByteWriter();
-        write(writer);
-        const body = Buffer.from(writer.bytes());
-        const reader = new ByteReader(Buffer.concat([body, Buffer.from([7, 7, 7])]));
-        skipObject(reader, type);
-        expect(reader.offset).toBe(body.length);
-        const cut = cutSeed % body.length;
-        expect(() => skipObject(new ByteReader(body.subarray(0, cut)), type)).toThrow(EndOfInputError);
-      }),
-      { seed, numRuns: 60 },
-    );
+    forAll([part, fc.nat()], { seed, numRuns: 60 }, (write, cutSeed) => {
+      const writer = new ByteWriter();
+      write(writer);
+      const body = Buffer.from(writer.bytes());
+      const reader = new ByteReader(Buffer.concat([body, Buffer.from([7, 7, 7])]));
+      skipObject(reader, type);
+      expect(reader.offset).toBe(body.length);
+      const cut = cutSeed % body.length;
+      expect(() => skipObject(new ByteReader(body.subarray(0, cut)), type)).toThrow(EndOfInputError);
+    });
   });
 
   it.each(layouts)('of type %i are skipped in parts, without going back', (type, part) => {
-    fc.assert(
-      fc.property(part, fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1 }), (write, steps) => {
+    forAll(
+      [part, fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1 })],
+      { seed, numRuns: 25 },
+      (write, steps) => {
         const writer = new ByteWriter();
         write(writer);
         const body = Buffer.from(writer.bytes());
@@ -130,8 +129,7 @@ describe('raw RDB values', () => {
             at = reader.offset;
           }
         }
-      }),
-      { seed, numRuns: 25 },
+      },
     );
   });
 

@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { request } from '../../../src/protocol/resp/encode.ts';
 import { RequestParser } from '../../../src/protocol/resp/request-parser.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 
@@ -53,21 +53,19 @@ describe('RequestParser', () => {
   });
 
   it('parses what request() encoded, in any chunks', () => {
-    fc.assert(
-      fc.property(fc.array(args, { maxLength: 5 }), fc.infiniteStream(fc.nat()), (requests, numbers) => {
-        const input = bytes(requests.map(request).join(''));
-        const cuts: number[] = [];
-        for (const number of numbers) {
-          const next = (cuts.at(-1) ?? 0) + 1 + (number % 50);
-          if (next >= input.length) break;
-          cuts.push(next);
-        }
-        const { requests: read, parser } = parse(input, cuts);
-        expect(read).toEqual(requests);
-        expect(parser.consumedBytes).toBe(input.length);
-        expect(parser.pendingBytes).toBe(0);
-      }),
-    );
+    forAll([fc.array(args, { maxLength: 5 }), fc.infiniteStream(fc.nat())], (requests, numbers) => {
+      const input = bytes(requests.map(request).join(''));
+      const cuts: number[] = [];
+      for (const number of numbers) {
+        const next = (cuts.at(-1) ?? 0) + 1 + (number % 50);
+        if (next >= input.length) break;
+        cuts.push(next);
+      }
+      const { requests: read, parser } = parse(input, cuts);
+      expect(read).toEqual(requests);
+      expect(parser.consumedBytes).toBe(input.length);
+      expect(parser.pendingBytes).toBe(0);
+    });
   });
 
   it('behaves the same with and without reading ahead', () => {
@@ -94,16 +92,14 @@ describe('RequestParser', () => {
         return { read, consumedBytes, pendingBytes, bufferedBytes, fedBytes, error };
       });
     };
-    fc.assert(
-      fc.property(fc.array(args, { maxLength: 40 }), fc.array(step, { maxLength: 40 }), (requests, steps) => {
-        const input = bytes(requests.map(request).join(''));
-        const all = [...steps, { feed: input.length }, { take: 41 }];
-        const ahead: (readonly string[])[] = [];
-        const reading = new RequestParser(undefined, (read) => ahead.push(...read));
-        expect(trace(reading, input, all)).toEqual(trace(new RequestParser(), input, all));
-        for (const read of ahead) expect(requests).toContainEqual(read);
-      }),
-    );
+    forAll([fc.array(args, { maxLength: 40 }), fc.array(step, { maxLength: 40 })], (requests, steps) => {
+      const input = bytes(requests.map(request).join(''));
+      const all = [...steps, { feed: input.length }, { take: 41 }];
+      const ahead: (readonly string[])[] = [];
+      const reading = new RequestParser(undefined, (read) => ahead.push(...read));
+      expect(trace(reading, input, all)).toEqual(trace(new RequestParser(), input, all));
+      for (const read of ahead) expect(requests).toContainEqual(read);
+    });
   });
 
   it('reports requests that arrived together before it returns the first', () => {
@@ -123,13 +119,10 @@ describe('RequestParser', () => {
   });
 
   it('parses input that arrives byte by byte', () => {
-    fc.assert(
-      fc.property(fc.array(args, { maxLength: 3 }), (requests) => {
-        const input = bytes(requests.map(request).join(''));
-        expect(parse(input, everyByte(input)).requests).toEqual(requests);
-      }),
-      { numRuns: 30 },
-    );
+    forAll([fc.array(args, { maxLength: 3 })], { numRuns: 30 }, (requests) => {
+      const input = bytes(requests.map(request).join(''));
+      expect(parse(input, everyByte(input)).requests).toEqual(requests);
+    });
   });
 
   it('counts only complete requests as consumed', () => {
@@ -225,35 +218,29 @@ describe('RequestParser', () => {
 
   it('parses corrupt requests the same in any chunks', () => {
     const damage = fc.record({ at: fc.nat(), value: fc.nat(255), cut: fc.nat(), cuts: fc.boolean() });
-    fc.assert(
-      fc.property(
-        fc.array(args, { minLength: 1, maxLength: 4 }),
-        damage,
-        (requests, { at, value, cut, cuts }) => {
-          const input = bytes(requests.map(request).join(''));
-          input[at % input.length] = value;
-          const damaged = input.subarray(0, (cut % input.length) + 1);
-          const whole = parse(damaged);
-          const pieces = parse(damaged, cuts ? everyByte(damaged) : []);
-          expect(pieces.requests).toEqual(whole.requests);
-          expect(pieces.parser.error).toBe(whole.parser.error);
-          for (const one of whole.requests) expect(one.length).toBeGreaterThan(0);
-        },
-      ),
+    forAll(
+      [fc.array(args, { minLength: 1, maxLength: 4 }), damage],
       { numRuns: 500 },
+      (requests, { at, value, cut, cuts }) => {
+        const input = bytes(requests.map(request).join(''));
+        input[at % input.length] = value;
+        const damaged = input.subarray(0, (cut % input.length) + 1);
+        const whole = parse(damaged);
+        const pieces = parse(damaged, cuts ? everyByte(damaged) : []);
+        expect(pieces.requests).toEqual(whole.requests);
+        expect(pieces.parser.error).toBe(whole.parser.error);
+        for (const one of whole.requests) expect(one.length).toBeGreaterThan(0);
+      },
     );
   });
 
   it('parses random bytes the same in any chunks', () => {
-    fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 300 }), (array) => {
-        const input = Buffer.from(array);
-        const whole = parse(input);
-        const pieces = parse(input, everyByte(input));
-        expect(pieces.requests).toEqual(whole.requests);
-        expect(pieces.parser.error).toBe(whole.parser.error);
-      }),
-      { numRuns: 500 },
-    );
+    forAll([fc.uint8Array({ maxLength: 300 })], { numRuns: 500 }, (array) => {
+      const input = Buffer.from(array);
+      const whole = parse(input);
+      const pieces = parse(input, everyByte(input));
+      expect(pieces.requests).toEqual(whole.requests);
+      expect(pieces.parser.error).toBe(whole.parser.error);
+    });
   });
 });

@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { quote } from '../../../src/node/config/value.ts';
 import { splitArgs } from '../../../src/protocol/resp/split-args.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 
 describe('splitArgs', () => {
   it.each([
@@ -30,10 +30,8 @@ describe('splitArgs', () => {
 
   it('splits what quote() wrote, for any bytes', () => {
     const bytes = fc.uint8Array({ maxLength: 40 }).map((array) => Buffer.from(array).toString('latin1'));
-    fc.assert(
-      fc.property(fc.array(bytes, { maxLength: 5 }), (args) => {
-        expect(splitArgs(args.map(quote).join(' '))).toEqual(args);
-      }),
-    );
+    forAll([fc.array(bytes, { maxLength: 5 })], (args) => {
+      expect(splitArgs(args.map(quote).join(' '))).toEqual(args);
+    });
   });
 });

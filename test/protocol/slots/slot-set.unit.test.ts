@@ -1,35 +1,31 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatRanges, rangesOf, SlotSet } from '../../../src/protocol/slots/slot-set.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 
 const slots = fc.array(fc.integer({ min: 0, max: 16383 }), { maxLength: 200 });
 
 describe('SlotSet', () => {
   it('behaves like a Set of numbers', () => {
-    fc.assert(
-      fc.property(slots, slots, (added, removed) => {
-        const model = new Set<number>();
-        const set = new SlotSet();
-        for (const slot of added) {
-          expect(set.add(slot)).toBe(!model.has(slot));
-          model.add(slot);
-        }
-        for (const slot of removed) expect(set.delete(slot)).toBe(model.delete(slot));
-        expect(set.size).toBe(model.size);
-        expect([...set]).toEqual([...model].sort((a, b) => a - b));
-      }),
-    );
+    forAll([slots, slots], (added, removed) => {
+      const model = new Set<number>();
+      const set = new SlotSet();
+      for (const slot of added) {
+        expect(set.add(slot)).toBe(!model.has(slot));
+        model.add(slot);
+      }
+      for (const slot of removed) expect(set.delete(slot)).toBe(model.delete(slot));
+      expect(set.size).toBe(model.size);
+      expect([...set]).toEqual([...model].sort((a, b) => a - b));
+    });
   });
 
   it('can be restored from its bitmap and ranges', () => {
-    fc.assert(
-      fc.property(slots, (members) => {
-        const set = new SlotSet(members);
-        expect(SlotSet.fromBitmap(set.bitmap).equals(set)).toBe(true);
-        expect(SlotSet.fromRanges(set.ranges()).equals(set)).toBe(true);
-        expect(SlotSet.fromBitmap(set.bitmap).size).toBe(set.size);
-      }),
-    );
+    forAll([slots], (members) => {
+      const set = new SlotSet(members);
+      expect(SlotSet.fromBitmap(set.bitmap).equals(set)).toBe(true);
+      expect(SlotSet.fromRanges(set.ranges()).equals(set)).toBe(true);
+      expect(SlotSet.fromBitmap(set.bitmap).size).toBe(set.size);
+    });
   });
 
   it('uses the bit order of the cluster bus', () => {

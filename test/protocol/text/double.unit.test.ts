@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatDouble, formatScore, parseDouble } from '../../../src/protocol/text/double.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 
 describe('floating-point numbers', () => {
   it.each([
@@ -28,12 +28,10 @@ describe('floating-point numbers', () => {
   });
 
   it('are parsed back to the same number', () => {
-    fc.assert(
-      fc.property(fc.double({ noNaN: true }), (value) => {
-        expect(parseDouble(formatDouble(value))).toBe(value);
-        expect(parseDouble(formatScore(value))).toBe(value);
-      }),
-    );
+    forAll([fc.double({ noNaN: true })], (value) => {
+      expect(parseDouble(formatDouble(value))).toBe(value);
+      expect(parseDouble(formatScore(value))).toBe(value);
+    });
   });
 
   it('are formatted as scores with all integer digits up to 2^62', () => {

@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { globMatches } from '../../../src/protocol/text/glob.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 
 const cases: readonly (readonly [pattern: string, text: string, matches: boolean])[] = [
   ['*', 'anything', true],
@@ -54,13 +54,10 @@ describe('globMatches', () => {
       maxLength: 8,
     });
     const text = fc.string({ unit: fc.constantFrom('a', 'b', 'c', '*', '?'), minLength: 1, maxLength: 10 });
-    fc.assert(
-      fc.property(pattern, text, (parts, subject) => {
-        const regex = parts.map((part) => (part === '*' ? '.*' : part === '?' ? '.' : part)).join('');
-        expect(globMatches(parts.join(''), subject)).toBe(new RegExp(`^${regex}$`, 's').test(subject));
-      }),
-      { numRuns: 500 },
-    );
+    forAll([pattern, text], { numRuns: 500 }, (parts, subject) => {
+      const regex = parts.map((part) => (part === '*' ? '.*' : part === '?' ? '.' : part)).join('');
+      expect(globMatches(parts.join(''), subject)).toBe(new RegExp(`^${regex}$`, 's').test(subject));
+    });
   });
 
   it('takes at most pattern length times text length steps', () => {

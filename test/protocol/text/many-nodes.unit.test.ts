@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { NodesParser } from '../../../src/protocol/text/many-nodes.ts';
 import { formatNodeLine, type NodeLine, parseNodes } from '../../../src/protocol/text/nodes.ts';
+import { fc, forAll } from '../../helpers/data/for-all.ts';
 
 /** Pairs of them begin alike. */
 const ids = Array.from({ length: 6 }, (_, index) => String(index >> 1).repeat(39) + index);
@@ -51,22 +51,20 @@ const common = (lines: readonly NodeLine[]): unknown =>
 
 describe('the replies of many nodes', () => {
   it('are parsed like single ones, except for ping times', () => {
-    fc.assert(
-      fc.property(fc.array(reply, { minLength: 1, maxLength: 6 }), (replies) => {
-        const parser = new NodesParser();
-        const parsed = replies.map((lines) => parser.parse(Buffer.from(textOf(lines))));
-        for (const [index, { lines, kind }] of parsed.entries()) {
-          const alone = inOrder(parseNodes(textOf(replies[index] ?? [])));
-          const withoutPings = alone.map((one) => ({ ...one, pongReceivedMs: expect.any(Number) }));
-          expect(inOrder(lines)).toEqual(withoutPings);
-          for (const other of parsed) {
-            const isSame = JSON.stringify(common(other.lines)) === JSON.stringify(common(lines));
-            expect(other.kind === kind).toBe(isSame);
-            if (isSame) expect(other.lines.map(({ id }) => id)).toEqual(lines.map(({ id }) => id));
-          }
+    forAll([fc.array(reply, { minLength: 1, maxLength: 6 })], (replies) => {
+      const parser = new NodesParser();
+      const parsed = replies.map((lines) => parser.parse(Buffer.from(textOf(lines))));
+      for (const [index, { lines, kind }] of parsed.entries()) {
+        const alone = inOrder(parseNodes(textOf(replies[index] ?? [])));
+        const withoutPings = alone.map((one) => ({ ...one, pongReceivedMs: expect.any(Number) }));
+        expect(inOrder(lines)).toEqual(withoutPings);
+        for (const other of parsed) {
+          const isSame = JSON.stringify(common(other.lines)) === JSON.stringify(common(lines));
+          expect(other.kind === kind).toBe(isSame);
+          if (isSame) expect(other.lines.map(({ id }) => id)).toEqual(lines.map(({ id }) => id));
         }
-      }),
-    );
+      }
+    });
   });
 
   it('differ if any digit outside the ping times does', () => {

@@ -33,26 +33,22 @@ const given = process.env['TRIB_SEED'];
 const seeds = given === undefined ? [1, 20_260_101] : [Number(given)];
 const ids = ({ nodes }: Simulation): string[] => nodes.map(({ id }) => id);
 
-/** Six masters that share all slots and know each other, on a calm network. */
-function sixMasters(seed: number): Simulation {
-  const simulation = new Simulation(seed, 6);
+/** Masters that know each other, on a calm network. Those in `owners` share all slots. */
+function joined(seed: number, count: number, owners: number[], withinMs?: number): Simulation {
+  const simulation = new Simulation(seed, count);
   for (const [index, node] of simulation.nodes.entries())
     node.command(() => setConfigEpoch(node.core, index + 1));
   meetAll(simulation);
-  shareSlots(simulation, [0, 1, 2, 3, 4, 5]);
-  simulation.runUntil(() => allNodesConnected(simulation) && allOk(simulation), 'six masters');
+  shareSlots(simulation, owners);
+  simulation.runUntil(() => allNodesConnected(simulation) && allOk(simulation), 'joined', withinMs);
   return simulation;
 }
 
+const sixMasters = (seed: number): Simulation => joined(seed, 6, [0, 1, 2, 3, 4, 5]);
+
 describe.each(seeds)('a simulated cluster (seed %i)', (seed) => {
   it('of eight nodes converges within half a second on a calm network', () => {
-    const simulation = new Simulation(seed, 8);
-    for (const [index, node] of simulation.nodes.entries())
-      node.command(() => setConfigEpoch(node.core, index + 1));
-    meetAll(simulation);
-    shareSlots(simulation, [0, 1, 2]);
-    simulation.runUntil(() => allNodesConnected(simulation) && allOk(simulation), 'joined', 500);
-    expect(doublyOwnedSlots(simulation)).toEqual([]);
+    expect(doublyOwnedSlots(joined(seed, 8, [0, 1, 2], 500))).toEqual([]);
   });
 
   it('converges despite packet loss, delay and duplication', () => {

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NodeStartError, type RunningNode, startNode } from '../../../../src/node/node.ts';
 import { bulk } from '../../../../src/protocol/resp/encode.ts';
 import { TextSocket } from '../../../helpers/clients/text-socket.ts';
@@ -8,6 +8,7 @@ import { tempDir } from '../../../helpers/data/temp-dirs.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 
 const OK = '+OK\r\n';
+const WRONGPASS = '-WRONGPASS invalid username-password pair or user is disabled.\r\n';
 const allRights = 'on nopass ~* &* +@all';
 
 describe('ACL users of a running node', () => {
@@ -34,11 +35,7 @@ describe('ACL users of a running node', () => {
     });
     return open();
   };
-  const open = async (): Promise<TextSocket> => {
-    const client = await TextSocket.open(node?.port ?? 0);
-    onTestFinished(() => client.close());
-    return client;
-  };
+  const open = (): Promise<TextSocket> => TextSocket.openForTest(node?.port ?? 0);
   const users = (): string[] => node?.parts.acl.lines() ?? [];
 
   it('ACL DELUSER disconnects the user, and the caller after its reply', async () => {
@@ -93,10 +90,7 @@ describe('ACL users of a running node', () => {
     await client.expect('PING\r\n', '-NOAUTH Authentication required.\r\n');
     await client.expect('AUTH secret\r\nACL SETUSER default off\r\n', OK + OK);
     const late = await open();
-    await late.expect(
-      'AUTH secret\r\n',
-      '-WRONGPASS invalid username-password pair or user is disabled.\r\n',
-    );
+    await late.expect('AUTH secret\r\n', WRONGPASS);
     await client.expect('PING\r\n', '+PONG\r\n');
   });
 
@@ -110,31 +104,17 @@ describe('ACL users of a running node', () => {
     );
     const entries = () => node?.parts.acl.log.latest(20) ?? [];
     await ann.take(400);
-    expect(
-      entries().map(({ count, reason, context, object, username }) => ({
-        count,
-        reason,
-        context,
-        object,
-        username,
-      })),
-    ).toEqual([
+    expect(entries()).toMatchObject([
       { count: 1, reason: 'key', context: 'multi', object: 'b', username: 'ann' },
       { count: 1, reason: 'command', context: 'lua', object: 'set', username: 'ann' },
       { count: 1, reason: 'key', context: 'toplevel', object: 'b', username: 'ann' },
       { count: 2, reason: 'command', context: 'toplevel', object: 'set', username: 'ann' },
     ]);
     expect(entries()[0]?.clientInfo).toContain(' user=ann ');
-    await admin.expect(
-      'AUTH ann wrong\r\n',
-      '-WRONGPASS invalid username-password pair or user is disabled.\r\n',
-    );
+    await admin.expect('AUTH ann wrong\r\n', WRONGPASS);
     expect(entries()[0]).toMatchObject({ reason: 'auth', object: 'AUTH', username: 'ann' });
     await admin.expect('CONFIG SET acllog-max-len 2\r\n', OK);
-    await admin.expect(
-      'AUTH none wrong\r\n',
-      '-WRONGPASS invalid username-password pair or user is disabled.\r\n',
-    );
+    await admin.expect('AUTH none wrong\r\n', WRONGPASS);
     expect(entries()).toHaveLength(2);
   });
 

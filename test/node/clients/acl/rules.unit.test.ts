@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CommandIndex } from '../../../../src/node/clients/acl/command-index.ts';
 import { userLine } from '../../../../src/node/clients/acl/describe.ts';
@@ -7,6 +6,7 @@ import { User } from '../../../../src/node/clients/acl/user.ts';
 import { readAclFile, type UserTable } from '../../../../src/node/clients/acl/user-table.ts';
 import { allRows } from '../../../../src/node/command-list.ts';
 import { type Command, createCommandTable } from '../../../../src/node/commands/table/table.ts';
+import { fc, forAll } from '../../../helpers/data/for-all.ts';
 
 const table = createCommandTable(allRows);
 const settings = { commands: new CommandIndex(table.rows), allChannels: false, warn: () => {} };
@@ -60,22 +60,19 @@ const userRules = fc.tuple(
 
 describe('userLine', () => {
   it('describes a user in rules that recreate it', () => {
-    fc.assert(
-      fc.property(userRules, ([flags, root, selectors]) => {
-        const user = userWith(...flags, ...root, ...selectors);
-        const line = userLine(user);
-        const again = (readAclFile(line, 'users.acl', settings) as UserTable).get('ann') as User;
-        expect(userLine(again)).toBe(line);
-        for (const [i, selector] of user.selectors.entries()) {
-          const allowedBy = (one: typeof selector | undefined): unknown[] =>
-            [...settings.commands.all].map(
-              (command) => one?.commands.has(command) || one?.commands.firstArgumentsOf(command),
-            );
-          expect(allowedBy(again.selectors[i])).toEqual(allowedBy(selector));
-        }
-      }),
-      { numRuns: 60 },
-    );
+    forAll([userRules], { numRuns: 60 }, ([flags, root, selectors]) => {
+      const user = userWith(...flags, ...root, ...selectors);
+      const line = userLine(user);
+      const again = (readAclFile(line, 'users.acl', settings) as UserTable).get('ann') as User;
+      expect(userLine(again)).toBe(line);
+      for (const [i, selector] of user.selectors.entries()) {
+        const allowedBy = (one: typeof selector | undefined): unknown[] =>
+          [...settings.commands.all].map(
+            (command) => one?.commands.has(command) || one?.commands.firstArgumentsOf(command),
+          );
+        expect(allowedBy(again.selectors[i])).toEqual(allowedBy(selector));
+      }
+    });
   });
 });
 
@@ -153,11 +150,9 @@ describe('readAclFile', () => {
   });
 
   it('accepts or rejects any input without throwing', () => {
-    fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
-        const text = String.fromCharCode(...bytes);
-        expect(['string', 'object']).toContain(typeof readAclFile(`user x ${text}`, 'f.acl', settings));
-      }),
-    );
+    forAll([fc.uint8Array({ maxLength: 200 })], (bytes) => {
+      const text = String.fromCharCode(...bytes);
+      expect(['string', 'object']).toContain(typeof readAclFile(`user x ${text}`, 'f.acl', settings));
+    });
   });
 });

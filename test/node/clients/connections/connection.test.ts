@@ -12,7 +12,7 @@ describe('client connections', () => {
 
   let node: RunningNode;
   let log: string[];
-  const open = (): Promise<TextSocket> => TextSocket.open(node.port);
+  const open = (): Promise<TextSocket> => TextSocket.openForTest(node.port);
   const set = (name: string, value: string): void => {
     expect(node.parts.config.set(name, value)).toBeUndefined();
   };
@@ -34,7 +34,6 @@ describe('client connections', () => {
     await client.expect(requests, replies);
     for (const character of requests) client.send(character);
     expect(await client.take(replies.length)).toBe(replies);
-    client.close();
   });
 
   it('keys and values may contain any bytes and be larger than a read', async () => {
@@ -43,7 +42,6 @@ describe('client connections', () => {
     const large = every.repeat(4000);
     await client.expect(request(['SET', every, large]), '+OK\r\n');
     await client.expect(request(['GET', every]), bulk(large));
-    client.close();
   });
 
   it.each([
@@ -58,11 +56,8 @@ describe('client connections', () => {
       client.send(`PING\r\n${wrong}PING\r\n`);
       await client.untilClosed();
       expect(client.received).toBe(PONG + error);
-      expect(log.some((line) => line.includes('Protocol error (') && line.includes('from client: id='))).toBe(
-        true,
-      );
+      expect(log.join('')).toMatch(/Protocol error \(.*from client: id=/);
       await other.expect('PING\r\n', PONG);
-      other.close();
     },
   );
 
@@ -85,7 +80,6 @@ describe('client connections', () => {
     }
     await other.expect('GET a\r\n', bulk('1'));
     await until(() => Promise.resolve(node.parts.clients.count === 1), 'the other clients to disconnect');
-    other.close();
   });
 
   it('HTTP requests are closed without a reply', async () => {
@@ -93,7 +87,7 @@ describe('client connections', () => {
     client.send('POST / HTTP/1.1\r\nHost: example\r\n\r\n');
     await client.untilClosed();
     expect(client.received).toBe('');
-    expect(log.some((line) => line.includes('Possible SECURITY ATTACK detected'))).toBe(true);
+    expect(log.join('')).toContain('Possible SECURITY ATTACK detected');
   });
 
   it('requests after QUIT are ignored', async () => {
@@ -103,7 +97,6 @@ describe('client connections', () => {
     expect(client.received).toBe('+OK\r\n+OK\r\n');
     const other = await open();
     await other.expect('GET a\r\n', bulk('1'));
-    other.close();
   });
 
   it('maxclients limits connections', async () => {
@@ -118,8 +111,6 @@ describe('client connections', () => {
     await until(() => Promise.resolve(node.parts.clients.count === 1), 'the first client to disconnect');
     const fourth = await open();
     await fourth.expect('PING\r\n', PONG);
-    second.close();
-    fourth.close();
   });
 
   it('client-query-buffer-limit closes a client whose request never ends', async () => {
@@ -128,9 +119,7 @@ describe('client connections', () => {
     client.send('*2\r\n$3\r\nGET\r\n$3000000\r\n');
     for (let sent = 0; sent < 20 && !client.closed; sent++) client.send('x'.repeat(100_000));
     await client.untilClosed();
-    expect(log.some((line) => line.includes('Closing client that reached max query buffer length'))).toBe(
-      true,
-    );
+    expect(log.join('')).toContain('Closing client that reached max query buffer length');
   });
 
   it('client-query-buffer-limit applies to an argument that is as long and just complete', async () => {
@@ -149,10 +138,8 @@ describe('client connections', () => {
     client.socket.pause();
     for (let i = 0; i < 40; i++) client.send('GET a\r\n');
     await until(() => Promise.resolve(node.parts.clients.count === 1), 'the client to be closed');
-    expect(log.some((line) => line.includes('closed for overcoming of output buffer limits'))).toBe(true);
+    expect(log.join('')).toContain('closed for overcoming of output buffer limits');
     await other.expect('PING\r\n', PONG);
-    client.close();
-    other.close();
   });
 
   it('client-output-buffer-limit applies to the output of a whole turn, even if the client reads', async () => {
@@ -174,14 +161,12 @@ describe('client connections', () => {
     }
     const client = await open();
     await client.expect('GET b\r\n', bulk('done'));
-    client.close();
   });
 
   it('a client leaves the client list with the reply to QUIT', async () => {
-    const [client, other] = await Promise.all([open(), open()]);
+    const [client] = await Promise.all([open(), open()]);
     await client.expect('QUIT\r\n', '+OK\r\n');
     expect(node.parts.clients.count).toBe(1);
-    other.close();
   });
 
   it('timeout closes idle clients', async () => {
@@ -198,7 +183,6 @@ describe('client connections', () => {
     );
     expect(await client.take(19)).toBe(`+OK\r\n${PONG}${bulk('a')}`);
     await client.expect('CLIENT REPLY SKIP\r\nCLIENT REPLY ON\r\nPING\r\n', `+OK\r\n${PONG}`);
-    client.close();
   });
 
   it('MONITOR shows requests without passwords', async () => {
@@ -209,8 +193,6 @@ describe('client connections', () => {
     await until(() => Promise.resolve(monitor.received.includes('"HELLO"')), 'the last line');
     expect(monitor.received).toMatch(/^\+\d+\.\d{6} \[0 127\.0\.0\.1:\d+\] "SET" "a" "x\\"y"\r\n/);
     expect(monitor.received).not.toContain('secret');
-    monitor.close();
-    client.close();
   });
 
   it('CONFIG SET changes nothing if one directive cannot be applied', async () => {
@@ -221,7 +203,6 @@ describe('client connections', () => {
     );
     expect([node.parts.config.number('timeout'), node.parts.config.flag('tls-cluster')]).toEqual([0, false]);
     expect(log.filter((line) => line.includes('No tls-cert-file configured!'))).toHaveLength(1);
-    client.close();
   });
 
   it('CONFIG SET port moves to another port, or back if that one is in use', async () => {
@@ -244,8 +225,6 @@ describe('client connections', () => {
     await expect(TextSocket.open(first)).rejects.toThrow('ECONNREFUSED');
     const moved = await open();
     await moved.expect('PING\r\n', PONG);
-    moved.close();
-    client.close();
   });
 
   it('CLIENT KILL closes others at once, and the caller after its reply', async () => {

@@ -5,34 +5,20 @@ import { keySlot } from '../../../../src/protocol/slots/key-slot.ts';
 import { Subscriber } from '../../../helpers/clients/subscriber.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers/servers.ts';
 
 /** Two masters, one of each engine, and a replica of the other engine for each. */
 const [NODE, REDIS, NODE_REPLICA, REDIS_REPLICA] = [0, 1, 2, 3];
 
 describe('Pub/Sub in a mixed cluster', needs('redis-server'), () => {
-  let cluster: MixedCluster | undefined;
-  const member = (index: number): ClusterMember => {
-    if (cluster === undefined) throw new Error('the cluster is not started yet');
-    return cluster.member(index);
-  };
+  let cluster: MixedCluster;
+  const member = (index: number): ClusterMember => cluster.member(index);
 
   beforeAll(async () => {
     cluster = await MixedCluster.start(['bundled', 'redis-server', 'bundled', 'redis-server']);
-    await cluster.shareSlots(NODE, REDIS);
-    for (const other of [REDIS, NODE_REPLICA, REDIS_REPLICA]) await member(other).meet(member(NODE));
-    await cluster.untilJoined();
+    await cluster.join(NODE, REDIS);
     // Each replica has another engine than its master.
-    for (const [replica, master] of [
-      [NODE_REPLICA, REDIS],
-      [REDIS_REPLICA, NODE],
-    ] as const) {
-      const id = await member(master).id();
-      await until(
-        async () => String(await member(replica).call('CLUSTER', 'REPLICATE', id)) === 'OK',
-        'the replica to accept its master',
-      );
-    }
+    await member(NODE_REPLICA).replicate(member(REDIS));
+    await member(REDIS_REPLICA).replicate(member(NODE));
     await cluster.untilAgreed();
   });
   afterAll(() => cluster?.stop());
@@ -40,7 +26,7 @@ describe('Pub/Sub in a mixed cluster', needs('redis-server'), () => {
   /** Opens a subscriber on every node. */
   async function everywhere(resp: 2 | 3, ...commands: string[]): Promise<Subscriber[]> {
     const found: Subscriber[] = [];
-    for (const { port } of cluster?.members ?? []) {
+    for (const { port } of cluster.members) {
       const subscriber = await Subscriber.open(port);
       await subscriber.take(
         '$4\r\nlast\r\n',

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { Subscriber } from '../../../helpers/clients/subscriber.ts';
 import { needs, pairsWithBundled } from '../../../helpers/servers/engines.ts';
-import { until } from '../../../helpers/servers/servers.ts';
 import { startStandalone } from '../../../helpers/servers/standalone.ts';
 
 describe('Pub/Sub and replication', needs('redis-server'), () => {
@@ -17,7 +16,7 @@ describe('Pub/Sub and replication', needs('redis-server'), () => {
       '0',
     ]);
     await using replica = await startStandalone(replicaEngine, ['--replicaof', `127.0.0.1 ${master.port}`]);
-    await until(async () => (await replica.info('master_link_status')) === 'up', 'the link to be up');
+    await replica.untilInfo('master_link_status', 'up');
     using subscriber = await Subscriber.open(replica.port);
     await subscriber.take('ssubscribe', 'SUBSCRIBE a last', 'SSUBSCRIBE a');
     subscriber.received = '';

@@ -31,6 +31,7 @@ describe('TLS for clients', () => {
   const log: string[] = [];
   const open = (tls: RawTls = secure): Promise<RawConnection> => RawConnection.open(port, '127.0.0.1', tls);
   const set = (...pairs: string[]): Promise<string> => plain.call('CONFIG', 'SET', ...pairs).then(String);
+  const file = (name: string): string => join(authority.dir, name);
   const identityOf = ({ cert, key }: { cert: string; key: string }) => ({
     cert: readFileSync(cert),
     key: readFileSync(key),
@@ -76,7 +77,7 @@ describe('TLS for clients', () => {
   });
 
   it('the plain and the TLS port work together and alone', async () => {
-    const client = await open();
+    using client = await open();
     expect(await client.text('SET', 'a', 'over TLS')).toBe('OK');
     expect(await plain.text('GET', 'a')).toBe('over TLS');
     const plainPort = node.port;
@@ -91,7 +92,6 @@ describe('TLS for clients', () => {
     expect(await client.text('CONFIG', 'SET', 'port', '0', 'tls-port', plainPort)).toBe('OK');
     using moved = await RawConnection.open(plainPort, '127.0.0.1', secure);
     expect(await moved.text('CONFIG', 'SET', 'tls-port', port, 'port', plainPort)).toBe('OK');
-    client.close();
   });
 
   it('ioredis and node-redis connect over TLS', async () => {
@@ -110,13 +110,12 @@ describe('TLS for clients', () => {
   });
 
   it('the replies of one read are sent in one write', async () => {
-    const client = await open();
+    using client = await open();
     const { stats } = node.parts;
     const before = stats.writesProcessed;
     await client.pipeline(Array.from({ length: 50 }, () => ['PING']));
     // Allow as many writes as reads: TLS may split the requests into two records.
     expect(stats.writesProcessed - before).toBeLessThan(4);
-    client.close();
   });
 
   const ours = (): Identity => ({ cert: secure.cert, key: secure.key });
@@ -195,16 +194,8 @@ describe('TLS for clients', () => {
     await set('tls-protocols', 'TLSv1.3', 'tls-ciphersuites', 'TLS_AES_128_GCM_SHA256');
     expect(await protocolOf({ maxVersion: 'TLSv1.2' })).toBe('none');
     expect(await protocolOf()).toBe('TLSv1.3 TLS_AES_128_GCM_SHA256');
-    await set(
-      'tls-protocols',
-      '',
-      'tls-ciphers',
-      '',
-      'tls-ciphersuites',
-      '',
-      'tls-prefer-server-ciphers',
-      'no',
-    );
+    await set('tls-protocols', '', 'tls-ciphers', '', 'tls-ciphersuites', '');
+    await set('tls-prefer-server-ciphers', 'no');
   });
 
   it('a new certificate applies without a restart and keeps open connections', async () => {
@@ -217,7 +208,7 @@ describe('TLS for clients', () => {
           socket.destroy();
         });
       });
-    const before = await open();
+    using before = await open();
     const renewed = authority.sign('renewed');
     expect(await set('tls-cert-file', renewed.cert, 'tls-key-file', renewed.key)).toBe('OK');
     expect(await shownName()).toBe('renewed');
@@ -231,7 +222,6 @@ describe('TLS for clients', () => {
     expect(await set('tls-key-file', renewed.key, 'tls-cert-file', certLink)).toBe('OK');
     expect(await shownName()).toBe('renewed');
     expect(await before.text('PING')).toBe('PONG');
-    before.close();
   });
 
   it('tls-key-file-pass opens an encrypted key and appears in no log', async () => {
@@ -244,19 +234,16 @@ describe('TLS for clients', () => {
     expect(
       await set('tls-key-file-pass', 'open sesame', 'tls-cert-file', cert, 'tls-key-file', encryptedKey),
     ).toBe('OK');
-    const client = await open();
+    using client = await open();
     expect(await client.text('PING')).toBe('PONG');
-    client.close();
-    const slow = JSON.stringify(await plain.call('SLOWLOG', 'GET', 100), (_, value) =>
-      value?.type === 'Buffer' ? Buffer.from(value.data).toString() : value,
-    );
+    const slow = await plain.text('SLOWLOG', 'GET', 100);
     expect(slow).toContain('tls-key-file-pass');
     expect(slow + log.join('')).not.toContain('sesame');
     await plain.text('CONFIG', 'SET', 'slowlog-log-slower-than', 10_000);
   });
 
   it('stalled handshakes time out without delaying other clients', async () => {
-    const client = await open();
+    using client = await open();
     const strangers = ['', 'PING\r\n', 'GET / HTTP/1.1\r\n\r\n', '\x16\x03\x01\x40\x00\x01', '\x16\x03'].map(
       (text) => {
         const socket = connectPlain(port, '127.0.0.1', () => socket.write(text, 'latin1'));
@@ -282,7 +269,6 @@ describe('TLS for clients', () => {
     await strangers[2]?.closed;
     for (const { socket } of strangers) socket.destroy();
     expect(await client.text('PING')).toBe('PONG');
-    client.close();
   });
 
   it('maxclients includes unfinished handshakes', async () => {
@@ -310,7 +296,6 @@ describe('TLS for clients', () => {
   it('a replica connects to its master only after it trusts the certificate', async () => {
     const lines: string[] = [];
     const dir = mkdtempSync(join(authority.dir, 'replica-'));
-    const file = (name: string): string => join(authority.dir, name);
     const replica = await startNode({
       anyPort: true,
       config: {
@@ -343,7 +328,6 @@ describe('TLS for clients', () => {
 
   it('a node stops during unfinished handshakes', async () => {
     const tlsPort = await freePort();
-    const file = (name: string): string => join(authority.dir, name);
     const other = await startNode({
       config: {
         ...{ port: '0', bind: '127.0.0.1', dir: authority.dir, save: '""', 'tls-port': String(tlsPort) },
@@ -362,18 +346,12 @@ describe('TLS for clients', () => {
   });
 
   it('CONFIG SET rejects the same TLS settings as redis-server', needs('redis-server'), async () => {
-    const directives = [
-      '--tls-cert-file',
-      `${authority.dir}/node.crt`,
-      '--tls-key-file',
-      `${authority.dir}/node.key`,
-    ];
+    const directives = ['--tls-cert-file', file('node.crt'), '--tls-key-file', file('node.key')];
     const servers = await Promise.all([
       startStandalone('redis-server', directives),
       startStandalone('bundled', [...directives, '--compatibility', 'redis-7.0']),
     ]);
     const spare = await freePort();
-    const file = (name: string): string => join(authority.dir, name);
     const scripts = [
       ['tls-replication', 'yes'],
       ['tls-ca-cert-file', authority.cert],

@@ -86,11 +86,7 @@ describe('a cluster with TLS, of bundled nodes and redis-server', needs('redis-s
       const masterId = await cluster.member(replica - 3).id();
       await cluster.member(replica).text('CLUSTER', 'REPLICATE', masterId);
     }
-    for (const replica of [3, 4])
-      await until(
-        async () => (await cluster.member(replica).infoLine('master_link_status')) === 'up',
-        'the link to the master',
-      );
+    for (const replica of [3, 4]) await cluster.member(replica).untilInfo('master_link_status', 'up');
   });
   afterAll(async () => {
     await cluster?.stop();

@@ -242,7 +242,7 @@ describeOn(['redis-server', 'valkey-8'], (server) => {
         // One write, so that a broadcast follows the last command.
         if (step.waits) {
           trackingClient.send(...commands);
-          await until(async () => (await server.info('blocked_clients')) === '1', 'the client to wait');
+          await server.untilInfo('blocked_clients', '1');
         } else received.push(await trackingClient.take('done\r\n', ...commands, 'ECHO done'));
       }
       if (!('tracker' in step && step.waits))
@@ -316,7 +316,7 @@ describeOn(['redis-server', 'valkey-8'], (server) => {
         await second.take('mark\r\n', 'CLIENT TRACKING ON', 'MGET k0 k1', 'ECHO mark');
         const seen = await counts(server);
         await server.client.call('CONFIG', 'SET', 'tracking-table-max-keys', '10');
-        await until(async () => (await server.info('tracking_total_keys')) === '10', 'the table to shrink');
+        await server.untilInfo('tracking_total_keys', '10');
         const invalidations = (await reader.take('mark\r\n', 'ECHO mark')).split('invalidate').length - 1;
         await reader.take(
           'mark\r\n',
@@ -325,10 +325,7 @@ describeOn(['redis-server', 'valkey-8'], (server) => {
           'ECHO mark',
         );
         second.close();
-        await until(
-          async () => (await server.info('tracking_clients')) === '1',
-          'the second client to disconnect',
-        );
+        await server.untilInfo('tracking_clients', '1');
         return [seen, invalidations, await server.info('tracking_total_prefixes')];
       } finally {
         reader.close();

@@ -1,28 +1,24 @@
 /** Atomic slot migrations that do not succeed: the source keeps its slots and keys, and the target deletes its copies. */
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
 import {
   type ClusterEngine,
   type ClusterMember,
-  MixedCluster,
+  startJoined,
 } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 
 const KEY_COUNT = 2000;
 const script = "for i = 1, tonumber(ARGV[1]) do redis.call('SET', KEYS[1] .. i, string.rep('x', 5000)) end";
 
-/** Three masters, and a replica of the second. The keys are in slot 0. */
-async function start(
-  engines: readonly ClusterEngine[] = ['bundled', 'bundled', 'bundled', 'bundled'],
-  directives: readonly string[] = [],
-): Promise<ClusterMember[]> {
-  const mixed = await MixedCluster.start(engines, ['--cluster-node-timeout', '1500', ...directives]);
-  onTestFinished(() => mixed.stop());
-  await mixed.join(0, 1, 2);
-  await mixed.member(3).text('CLUSTER', 'REPLICATE', await mixed.member(1).id());
-  await until(async () => (await mixed.member(3).infoLine('master_link_status')) === 'up', 'the replica');
-  await mixed.member(0).call('EVAL', script, 1, `{${slotTags()[0]}}`, KEY_COUNT);
-  return [...mixed.members];
+/** Three masters, and a replica of the second, which is the target. The keys are in slot 0. */
+async function start(ofTarget: ClusterEngine = 'bundled', ...directives: string[]) {
+  const engines = ['bundled', ofTarget, 'bundled', 'bundled'] as const;
+  const mixed = await startJoined(engines, '--cluster-node-timeout', '1500', ...directives);
+  const [source, target, replica] = mixed.pick(0, 1, 3);
+  await replica.replicate(target);
+  await source.call('EVAL', script, 1, `{${slotTags()[0]}}`, KEY_COUNT);
+  return { source, target, replica };
 }
 
 const keysOn = async (member: ClusterMember): Promise<number> => Number(await member.text('DBSIZE'));
@@ -31,17 +27,10 @@ async function migrate(from: ClusterMember, to: ClusterMember): Promise<void> {
   expect(await from.text('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', 0, 99, 'NODE', await to.id())).toBe('OK');
 }
 
-async function listed(member: ClusterMember): Promise<string> {
-  return JSON.stringify(await member.call('CLUSTER', 'GETSLOTMIGRATIONS'), (_key, value: unknown) =>
-    typeof value === 'object' && value !== null && 'data' in value
-      ? Buffer.from(value.data as number[]).toString('latin1')
-      : value,
-  );
-}
+const listed = (member: ClusterMember): Promise<string> => member.text('CLUSTER', 'GETSLOTMIGRATIONS');
 
 it('a cancelled migration leaves nothing on the target and its replica', async () => {
-  const [source, target, , replica] = await start();
-  if (!source || !target || !replica) throw new Error('not started');
+  const { source, target, replica } = await start();
   await migrate(source, target);
   await until(async () => (await keysOn(target)) > 0, 'the first keys');
   const reply = String(await source.call('CLUSTER', 'CANCELSLOTMIGRATIONS'));
@@ -54,8 +43,7 @@ it('a cancelled migration leaves nothing on the target and its replica', async (
 });
 
 it('FLUSHALL on the source ends a migration', async () => {
-  const [source, target] = await start();
-  if (!source || !target) throw new Error('not started');
+  const { source, target } = await start();
   await migrate(source, target);
   await source.text('FLUSHALL');
   await until(async () => /Data was flushed|success/.test(await listed(source)), 'the end');
@@ -63,11 +51,8 @@ it('FLUSHALL on the source ends a migration', async () => {
 });
 
 it('a target that is killed while it imports deletes the copies when it starts again', async () => {
-  const [source, target] = await start(
-    ['bundled', 'bundled-process', 'bundled', 'bundled'],
-    ['--appendonly', 'yes', '--cluster-replica-no-failover', 'yes'],
-  );
-  if (!source || !target) throw new Error('not started');
+  const directives = ['--appendonly', 'yes', '--cluster-replica-no-failover', 'yes'];
+  const { source, target } = await start('bundled-process', ...directives);
   await migrate(source, target);
   await until(async () => (await keysOn(target)) > 0, 'the first keys');
   await target.stop();
@@ -79,18 +64,16 @@ it('a target that is killed while it imports deletes the copies when it starts a
 });
 
 it('a replica that takes over for a target deletes the copies', async () => {
-  const [source, target, , replica] = await start(['bundled', 'bundled-process', 'bundled', 'bundled']);
-  if (!source || !target || !replica) throw new Error('not started');
+  const { source, target, replica } = await start('bundled-process');
   await migrate(source, target);
   await until(async () => (await keysOn(replica)) > 0, 'the first keys on the replica');
   await target.stop();
-  await until(async () => (await replica.infoLine('role')) === 'master', 'the promotion');
+  await replica.untilInfo('role', 'master');
   await until(async () => (await keysOn(source)) + (await keysOn(replica)) === KEY_COUNT, 'each key once');
 });
 
 it('works with a password and several databases', async () => {
-  const [source, target] = await start(undefined, ['--cluster-databases', '3']);
-  if (!source || !target) throw new Error('not started');
+  const { source, target } = await start('bundled', '--cluster-databases', '3');
   const key = `{${slotTags()[1]}}`;
   await source.text('SELECT', 2);
   await source.text('SET', key, 'in database 2');
@@ -107,13 +90,8 @@ it('works with a password and several databases', async () => {
 });
 
 it('waits for the writes of a slow script', async () => {
-  const [source, target] = await start(undefined, [
-    '--busy-reply-threshold',
-    '20',
-    '--cluster-node-timeout',
-    '30000',
-  ]);
-  if (!source || !target) throw new Error('not started');
+  const directives = ['--busy-reply-threshold', '20', '--cluster-node-timeout', '30000'];
+  const { source, target } = await start('bundled', ...directives);
   const { cluster: parts, scripts } = source.node.parts;
   if (parts === undefined) throw new Error('no cluster');
   parts.atomic.preventsPause = true;

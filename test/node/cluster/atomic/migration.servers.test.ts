@@ -5,7 +5,6 @@ import { startTraffic } from '../../../helpers/clients/traffic.ts';
 import { loadAllTypesIntoCluster } from '../../../helpers/data/all-types.ts';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
-import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 import { keyCount, move, seed, startMasters } from './migration.shared.ts';
 
@@ -33,15 +32,9 @@ describeOn(['valkey-9'], (server) => {
   });
 
   it('a bundled replica follows the imports and open slots of its master', async () => {
-    await using mixed = await MixedCluster.start(
-      ['bundled', server, 'bundled', 'bundled'],
-      ['--cluster-node-timeout', '3000', '--appendonly', 'no'],
-    );
-    const [source, master, replica] = [0, 1, 3].map((index) => mixed.member(index));
-    if (!source || !master || !replica) throw new Error('not started');
-    await mixed.join(0, 1, 2);
-    await replica.text('CLUSTER', 'REPLICATE', await master.id());
-    await until(async () => (await replica.infoLine('master_link_status')) === 'up', 'the link');
+    const mixed = await startMasters(['bundled', server, 'bundled', 'bundled']);
+    const [source, master, replica] = mixed.pick(0, 1, 3);
+    await replica.replicate(master);
     await loadAllTypesIntoCluster(source.port, keyCount, Date.now() + 3_600_000, seed);
     await move(source, master, 0, 3000);
     const keys = await master.text('DBSIZE');
@@ -49,8 +42,7 @@ describeOn(['valkey-9'], (server) => {
 
     const id = await source.id();
     expect(await master.text('CLUSTER', 'SETSLOT', 7, 'MIGRATING', id)).toBe('OK');
-    const open = `[7->-${id}]`;
-    await until(async () => (await replica.text('CLUSTER', 'NODES')).includes(open), 'the open slot');
+    await replica.untilLists(`[7->-${id}]`);
     expect(replica.log.filter((line) => line.includes('CRITICAL'))).toEqual([]);
   });
 });

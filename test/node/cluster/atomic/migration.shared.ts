@@ -1,17 +1,18 @@
 /** What the tests of migration.*test.ts share. */
-import { expect, onTestFinished } from 'vitest';
+import { expect } from 'vitest';
 import type { TestEngine } from '../../../helpers/servers/engines.ts';
-import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import {
+  type ClusterMember,
+  type MixedCluster,
+  startJoined,
+} from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 
 export const seed = 20_261_220;
 export const keyCount = 600;
 
-export async function startMasters(engines: readonly TestEngine[]): Promise<MixedCluster> {
-  const mixed = await MixedCluster.start(engines, ['--cluster-node-timeout', '3000', '--appendonly', 'no']);
-  onTestFinished(() => mixed.stop());
-  await mixed.join(0, 1, 2);
-  return mixed;
+export function startMasters(engines: readonly TestEngine[]): Promise<MixedCluster> {
+  return startJoined(engines, '--cluster-node-timeout', '3000', '--appendonly', 'no');
 }
 
 /** The state and the message of the latest migration that the node lists. */
@@ -35,6 +36,11 @@ export async function move(
     reply = String(await from.call(...command).catch((error: unknown) => error));
     return reply === 'OK';
   }, 'the start').catch(() => expect(reply).toBe('OK'));
-  await until(async () => /^(?:success|failed|cancelled)/.test(await latest(from)), 'the end');
-  expect(await latest(from)).toBe('success');
+  expect(await untilEnded(from)).toBe('success');
+}
+
+/** Waits for the end of the latest migration, and returns its state and message. */
+export async function untilEnded(source: ClusterMember): Promise<string> {
+  await until(async () => /^(?:success|failed|cancelled)/.test(await latest(source)), 'the end');
+  return latest(source);
 }

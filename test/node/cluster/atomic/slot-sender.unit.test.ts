@@ -1,9 +1,9 @@
-import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { SlotSender } from '../../../../src/node/cluster/atomic/slot-sender.ts';
 import type { Database } from '../../../../src/node/keyspace/database.ts';
 import { slotOf } from '../../../../src/node/keyspace/slot-of.ts';
 import { SlotSet } from '../../../../src/protocol/slots/slot-set.ts';
+import { fc, forAll } from '../../../helpers/data/for-all.ts';
 import { testKeyspace } from '../../../helpers/fakes/keyspace.ts';
 
 const keys = Array.from({ length: 60 }, (_, index) => `{${index % 2}}${index}`);
@@ -37,30 +37,27 @@ const contents = (databases: readonly Database[]): unknown =>
 
 it('the target has what the source has, whatever is written meanwhile', () => {
   const writes = fc.array(write, { minLength: 1, maxLength: 60 });
-  fc.assert(
-    fc.property(writes, fc.array(writes, { maxLength: 8 }), (before, between) => {
-      const source = testKeyspace({ slotted: true, databases: 2 }).databases;
-      const target = testKeyspace({ slotted: true, databases: 2 }).databases;
-      const argvOf = ({ command, key, db, value }: Write): string[] =>
-        command === 'MOVE'
-          ? [command, key, String(1 - db)]
-          : command === 'SET'
-            ? [command, key, value]
-            : [command, key];
-      for (const key of keys) run(source, 0, ['SET', key, 'first']);
-      for (const one of before) run(source, one.db, argvOf(one));
-      const sender = new SlotSender(source, slots, (dbIndex, argv) => run(target, dbIndex, argv));
-      for (const some of between) {
-        // At most one group of keys, so that writes come in the middle of slots.
-        sender.step(() => true);
-        for (const one of some) {
-          run(source, one.db, argvOf(one));
-          sender.forward(one.db, slotOf(one.key), [one.key], argvOf(one));
-        }
+  forAll([writes, fc.array(writes, { maxLength: 8 })], { numRuns: 300 }, (before, between) => {
+    const source = testKeyspace({ slotted: true, databases: 2 }).databases;
+    const target = testKeyspace({ slotted: true, databases: 2 }).databases;
+    const argvOf = ({ command, key, db, value }: Write): string[] =>
+      command === 'MOVE'
+        ? [command, key, String(1 - db)]
+        : command === 'SET'
+          ? [command, key, value]
+          : [command, key];
+    for (const key of keys) run(source, 0, ['SET', key, 'first']);
+    for (const one of before) run(source, one.db, argvOf(one));
+    const sender = new SlotSender(source, slots, (dbIndex, argv) => run(target, dbIndex, argv));
+    for (const some of between) {
+      // At most one group of keys, so that writes come in the middle of slots.
+      sender.step(() => true);
+      for (const one of some) {
+        run(source, one.db, argvOf(one));
+        sender.forward(one.db, slotOf(one.key), [one.key], argvOf(one));
       }
-      while (!sender.step(() => false));
-      expect(contents(target)).toEqual(contents(source));
-    }),
-    { numRuns: 300 },
-  );
+    }
+    while (!sender.step(() => false));
+    expect(contents(target)).toEqual(contents(source));
+  });
 });

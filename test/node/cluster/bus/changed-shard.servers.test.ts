@@ -14,18 +14,12 @@ const LONG_HISTORY = 3000;
 simulated();
 
 it('does not promote a replica during its first synchronisation, although its offset was higher', async () => {
-  await using mixed = await MixedCluster.start(
-    ['bundled', 'bundled', 'bundled', 'bundled', 'bundled'],
-    ['--cluster-node-timeout', '1500', '--cluster-replica-validity-factor', '0'],
-  );
-  const [master, other, good, moved] = [0, 1, 3, 4].map((index) => mixed.member(index));
-  if (!master || !other || !good || !moved) throw new Error('not started');
+  const directives = ['--cluster-node-timeout', '1500', '--cluster-replica-validity-factor', '0'];
+  await using mixed = await MixedCluster.start(Array(5).fill('bundled'), directives);
+  const [master, other, good, moved] = mixed.pick(0, 1, 3, 4);
   await mixed.join(0, 1, 2);
-  await good.text('CLUSTER', 'REPLICATE', await master.id());
-  await moved.text('CLUSTER', 'REPLICATE', await other.id());
-  const isUp = async (member = good): Promise<boolean> =>
-    (await member.infoLine('master_link_status')) === 'up';
-  await until(async () => (await isUp()) && (await isUp(moved)), 'both replicas in sync');
+  await good.replicate(master);
+  await moved.replicate(other);
 
   const tags = slotTags();
   for (let key = 0; key < KEY_COUNT; key++) await master.text('SET', `${key}{${tags[0]}}`, 'value');
@@ -39,7 +33,8 @@ it('does not promote a replica during its first synchronisation, although its of
   await until(() => core?.state.node(id)?.master === core?.state.myself.master, 'the move of the replica');
   expect(core?.state.node(id)?.offset).toBe(0);
   await master.stop();
-  await until(async () => (await good.infoLine('role')) === 'master', 'the promotion');
+  await good.untilInfo('role', 'master');
   expect(await good.text('DBSIZE')).toBe(String(KEY_COUNT));
-  await until(async () => (await isUp(moved)) && (await moved.text('DBSIZE')) === String(KEY_COUNT), 'sync');
+  await moved.untilInfo('master_link_status', 'up');
+  await until(async () => (await moved.text('DBSIZE')) === String(KEY_COUNT), 'sync');
 });

@@ -7,6 +7,8 @@ import { allNodesConnected, allOk, meetAll, shareSlots } from '../../../sim/bus/
 import type { SimNode } from '../../../sim/bus/sim-node.ts';
 import { Simulation } from '../../../sim/bus/simulation.ts';
 
+const usualHeader = { port: 6379, busPort: 16_379, plainPort: 0, ip: '', offset: 0, messageFlags: 0 };
+
 /** Three masters. The fourth node is a replica of the first, which has failed. */
 describe('the vote of a master', () => {
   let simulation: Simulation;
@@ -29,19 +31,14 @@ describe('the vote of a master', () => {
     const master = candidate.state.node(simulation.node(0).id);
     if (master === undefined) throw new Error('unknown master');
     return {
+      ...usualHeader,
       sender: candidate.id,
-      port: 6379,
-      busPort: 16_379,
-      plainPort: 0,
-      ip: '',
       currentEpoch: voter.state.currentEpoch + 1,
       configEpoch: master.configEpoch,
       slots: master.slots.bitmap,
-      offset: 0,
       masterId: master.id,
       flags: nodeFlag.replica | nodeFlag.myself,
       stateOk: false,
-      messageFlags: 0,
       ...change,
     };
   };
@@ -119,19 +116,14 @@ describe('the election of a replica', () => {
     if (link === undefined) throw new Error('the voter has no link');
     const { myself } = voter.state;
     const header: BusHeader = {
+      ...usualHeader,
       sender: voter.id,
-      port: 6379,
-      busPort: 16_379,
-      plainPort: 0,
-      ip: '',
       currentEpoch,
       configEpoch: myself.configEpoch,
       slots: myself.slots.bitmap,
-      offset: 0,
       masterId: undefined,
       flags: nodeFlag.master | nodeFlag.myself,
       stateOk: true,
-      messageFlags: 0,
     };
     candidate.machine.received(link, { header, body: { type: 'auth-ack' } });
     candidate.machine.settle();

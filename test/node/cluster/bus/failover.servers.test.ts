@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { startTraffic } from '../../../helpers/clients/traffic.ts';
 import { loadAllTypesIntoCluster } from '../../../helpers/data/all-types.ts';
 import { compareCopies, copiesOn } from '../../../helpers/data/copies.ts';
@@ -6,7 +6,8 @@ import { needs } from '../../../helpers/servers/engines.ts';
 import {
   type ClusterEngine,
   type ClusterMember,
-  MixedCluster,
+  type MixedCluster,
+  startJoined,
 } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 import { simulated } from '../../../sim/world/vitest.ts';
@@ -53,14 +54,9 @@ async function handOver(from: ClusterMember, to: ClusterMember): Promise<void> {
 
 /** Starts three masters, and a replica of the first. */
 async function startShards([master, replica, third]: Engines): Promise<MixedCluster> {
-  const mixed = await MixedCluster.start(
-    [master, 'bundled', third, replica],
-    ['--cluster-node-timeout', String(NODE_TIMEOUT_MS), '--appendonly', 'no'],
-  );
-  onTestFinished(() => mixed.stop());
-  await mixed.join(0, 1, 2);
-  await mixed.member(3).text('CLUSTER', 'REPLICATE', await mixed.member(0).id());
-  await until(async () => (await mixed.member(3).infoLine('master_link_status')) === 'up', 'the link');
+  const directives = ['--cluster-node-timeout', String(NODE_TIMEOUT_MS), '--appendonly', 'no'];
+  const mixed = await startJoined([master, 'bundled', third, replica], ...directives);
+  await mixed.member(3).replicate(mixed.member(0));
   await mixed.untilAgreed();
   return mixed;
 }

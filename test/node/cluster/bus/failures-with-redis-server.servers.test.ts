@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { needs } from '../../../helpers/servers/engines.ts';
-import { type ClusterMember, MixedCluster, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
+import { MixedCluster, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 
 describe('failures of nodes among redis-servers', needs('redis-server'), () => {
@@ -9,13 +9,7 @@ describe('failures of nodes among redis-servers', needs('redis-server'), () => {
       ['bundled', 'bundled', 'redis-server', 'redis-server', 'redis-server'],
       ['--cluster-node-timeout', '1000', '--repl-ping-replica-period', '1'],
     );
-    const [first, second, third, successor, otherSuccessor] = mixed.members as [
-      ClusterMember,
-      ClusterMember,
-      ClusterMember,
-      ClusterMember,
-      ClusterMember,
-    ];
+    const [first, second, third, successor, otherSuccessor] = mixed.pick(0, 1, 2, 3, 4);
     await mixed.join(0, 1, 2);
     await successor.text('CLUSTER', 'REPLICATE', await third.id());
     await otherSuccessor.text('CLUSTER', 'REPLICATE', await second.id());
@@ -28,20 +22,11 @@ describe('failures of nodes among redis-servers', needs('redis-server'), () => {
       [second, otherSuccessor],
     ] as const) {
       await dead.stop();
-      await until(
-        async () =>
-          new RegExp(`:${replica.port}@\\S+ master .* connected \\d`).test(
-            await first.text('CLUSTER', 'NODES'),
-          ),
-        'the replica in place of its master',
-      );
+      await first.untilLists(new RegExp(`:${replica.port}@\\S+ master .* connected \\d`));
       await mixed.untilAgreed([first, replica]);
       await dead.start();
       // The replaced master comes back as a replica, whichever server it is.
-      await until(
-        async () => new RegExp(`:${dead.port}@\\S+ slave `).test(await first.text('CLUSTER', 'NODES')),
-        'the old master as a replica',
-      );
+      await first.untilLists(new RegExp(`:${dead.port}@\\S+ slave `));
       await mixed.untilAgreed();
     }
     expect(first.log.filter((line) => line.includes('Failover auth granted')).length).toBe(2);

@@ -1,22 +1,18 @@
 /** SETSLOT reaches the replicas, so that open slots survive a failover. */
 
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { startCluster } from '../../../../src/testing/index.ts';
 import { describeOn, type TestEngine } from '../../../helpers/servers/engines.ts';
-import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers/servers.ts';
+import { startJoined } from '../../../helpers/servers/mixed-cluster.ts';
 import { simulated } from '../../../sim/world/vitest.ts';
 
 async function followsAsNewReplica(ofMaster: TestEngine, ofReplica: TestEngine): Promise<void> {
-  const mixed = await MixedCluster.start([ofMaster, 'bundled', 'bundled', ofReplica]);
-  onTestFinished(() => mixed.stop());
-  await mixed.join(0, 1, 2);
+  const mixed = await startJoined([ofMaster, 'bundled', 'bundled', ofReplica]);
   const [master, replica] = [mixed.member(0), mixed.member(3)];
   const id = await mixed.member(1).id();
   await master.text('CLUSTER', 'SETSLOT', 7, 'MIGRATING', id);
   await master.text('CLUSTER', 'SETSLOT', 6000, 'IMPORTING', id);
-  await replica.text('CLUSTER', 'REPLICATE', await master.id());
-  await until(async () => (await replica.infoLine('master_link_status')) === 'up', 'the link');
+  await replica.replicate(master);
   expect(await replica.text('CLUSTER', 'NODES')).toContain(`[7->-${id}] [6000-<-${id}]`);
 }
 
@@ -24,28 +20,19 @@ simulated();
 
 describeOn(['bundled'], () => {
   it('a promoted replica continues with the open slots of its master', async () => {
-    await using mixed = await MixedCluster.start(
-      ['bundled', 'bundled', 'bundled', 'bundled'],
-      ['--cluster-node-timeout', '1500'],
-    );
-    const [master, other, replica] = [0, 1, 3].map((index) => mixed.member(index));
-    if (!master || !other || !replica) throw new Error('not started');
-    await mixed.join(0, 1, 2);
-    await replica.text('CLUSTER', 'REPLICATE', await master.id());
-    await until(async () => (await replica.infoLine('master_link_status')) === 'up', 'the link');
+    const mixed = await startJoined(Array(4).fill('bundled'), '--cluster-node-timeout', '1500');
+    const [master, other, replica] = mixed.pick(0, 1, 3);
+    await replica.replicate(master);
     const id = await other.id();
     const open = `[7->-${id}] [6000-<-${id}]`;
-    await until(
-      async () => (await master.text('CLUSTER', 'NODES')).includes(' slave '),
-      'the replica in the table',
-    );
+    await master.untilLists(' slave ');
     await master.text('CLUSTER', 'SETSLOT', 7, 'MIGRATING', id);
     await master.text('CLUSTER', 'SETSLOT', 8, 'MIGRATING', id);
     await master.text('CLUSTER', 'SETSLOT', 6000, 'IMPORTING', id);
     await master.text('CLUSTER', 'SETSLOT', 8, 'STABLE');
     expect(await replica.text('CLUSTER', 'NODES')).toContain(open);
     await replica.text('CLUSTER', 'FAILOVER');
-    await until(async () => (await replica.infoLine('role')) === 'master', 'the promotion');
+    await replica.untilInfo('role', 'master');
     expect(await replica.text('CLUSTER', 'NODES')).toContain(open);
   });
 

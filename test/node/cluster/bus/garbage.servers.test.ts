@@ -11,10 +11,7 @@ describe(`garbage on the bus port (seed ${seed})`, () => {
   let cluster: MixedCluster;
   beforeAll(async () => {
     cluster = await MixedCluster.start(['bundled', 'bundled'], ['--cluster-node-timeout', '3000']);
-    await cluster.shareSlots(0, 1);
-    await cluster.member(0).meet(cluster.member(1));
-    await cluster.untilJoined();
-    await cluster.untilAgreed();
+    await cluster.join(0, 1);
   });
   afterAll(() => cluster.stop());
 

@@ -2,30 +2,26 @@
 import { expect, it } from 'vitest';
 import { Subscriber } from '../../../helpers/clients/subscriber.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
-import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { type ClusterMember, startJoined } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 
 const shardOf = (member: ClusterMember): Promise<string> => member.text('CLUSTER', 'MYSHARDID');
 
 async function failOver(from: ClusterMember, to: ClusterMember): Promise<void> {
-  await until(async () => (await to.infoLine('master_link_status')) === 'up', 'the link');
+  await to.untilInfo('master_link_status', 'up');
   await until(async () => {
     if ((await to.infoLine('role')) === 'master') return true;
     await to.call('CLUSTER', 'FAILOVER');
     return false;
   }, 'the promotion');
-  await until(async () => (await from.infoLine('role')) === 'slave', 'the former master as a replica');
+  await from.untilInfo('role', 'slave');
 }
 
 describeOn(['redis-8', 'valkey-8', 'valkey-9'], (server) => {
   it('share shard ids, PUBLISH and forgotten nodes, and fail over both ways', async () => {
-    await using mixed = await MixedCluster.start(
-      ['bundled', server, 'bundled', server, 'bundled'],
-      ['--cluster-node-timeout', '1500', '--cluster-announce-human-nodename', 'named'],
-    );
-    const [first, second, , third, spare] = mixed.members as ClusterMember[] & { length: 5 };
-    if (!first || !second || !third || !spare) throw new Error('not started');
-    await mixed.join(0, 1, 2);
+    const directives = ['--cluster-node-timeout', '1500', '--cluster-announce-human-nodename', 'named'];
+    const mixed = await startJoined(['bundled', server, 'bundled', server, 'bundled'], ...directives);
+    const [first, second, third, spare] = mixed.pick(0, 1, 3, 4);
 
     await third.text('CLUSTER', 'REPLICATE', await first.id());
     await until(async () => (await shardOf(third)) === (await shardOf(first)), 'the shard id on the replica');

@@ -2,8 +2,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ConfFile } from '../../../../src/node/cluster/bus/conf-file.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
-import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers/servers.ts';
+import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 
 describe('nodes.conf shared with redis-server', needs('redis-server'), () => {
   it('is compatible in both directions', async () => {
@@ -11,16 +10,12 @@ describe('nodes.conf shared with redis-server', needs('redis-server'), () => {
       ['bundled', 'redis-server', 'bundled'],
       ['--cluster-node-timeout', '2000', '--cluster-announce-hostname', 'same.example'],
     );
-    const [first, second, third] = mixed.members as [ClusterMember, ClusterMember, ClusterMember];
-    await mixed.shareSlots(0, 1);
-    await first.meet(second);
-    await first.meet(third);
-    await mixed.untilJoined();
-    await mixed.untilAgreed();
+    const [first, second, third] = mixed.pick(0, 1, 2);
+    await mixed.join(0, 1);
     await first.text('CLUSTER', 'SETSLOT', 5, 'MIGRATING', await second.id());
     await second.text('CLUSTER', 'SETSLOT', 5, 'IMPORTING', await first.id());
     await third.text('CLUSTER', 'REPLICATE', await second.id());
-    await until(async () => (await first.text('CLUSTER', 'NODES')).includes(' slave '), 'the replica known');
+    await first.untilLists(' slave ');
     const ids = await Promise.all(mixed.members.map((member) => member.id()));
     for (const member of mixed.members) {
       await member.text('CLUSTER', 'SAVECONFIG');

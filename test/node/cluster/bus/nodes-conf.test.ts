@@ -12,8 +12,7 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs';
-import { join } from 'node:path';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { startIdOf } from '../../../../src/core/platform.ts';
 import { seededRandom } from '../../../../src/core/random.ts';
 import { type ConfDisk, ConfFile, ConfFileError } from '../../../../src/node/cluster/bus/conf-file.ts';
@@ -22,16 +21,11 @@ import { formatNodesConf, parseNodesConf } from '../../../../src/node/cluster/bu
 import { startNode } from '../../../../src/node/node.ts';
 import { NodesTextError } from '../../../../src/protocol/text/nodes.ts';
 import { RawConnection } from '../../../helpers/clients/raw-connection.ts';
-import { tempDir } from '../../../helpers/data/temp-dirs.ts';
+import { useTempDir } from '../../../helpers/data/temp-dirs.ts';
 import { nodeReady, runNode } from '../../../helpers/servers/node-process.ts';
 import { freePort } from '../../../helpers/servers/servers.ts';
 
-const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(40)) as [
-  string,
-  string,
-  string,
-  string,
-];
+const [a, b, c, d] = ['a'.repeat(40), 'b'.repeat(40), 'c'.repeat(40), 'd'.repeat(40)];
 const sample = [
   `${a} 10.0.0.1:7000@17000,host.example myself,master - 0 1700000000000 5 connected 0-99 200 [7->-${b}] [300-<-${c}]`,
   `${b} 10.0.0.2:7000@17000 master,fail? - 1700000000000 1700000000001 6 connected 100-199`,
@@ -42,10 +36,7 @@ const sample = [
 ].join('\n');
 const nowMs = 1_800_000_000_000;
 
-let dir = '';
-beforeEach(() => {
-  dir = tempDir();
-});
+const dir = useTempDir();
 
 describe('the text of nodes.conf', () => {
   it('survives parsing and formatting', () => {
@@ -92,25 +83,25 @@ describe('the text of nodes.conf', () => {
 
 describe('the file nodes.conf', () => {
   it('is replaced atomically and leaves no temp file', () => {
-    const file = new ConfFile(join(dir, 'nodes.conf'), 'one');
+    const file = new ConfFile(dir('nodes.conf'), 'one');
     expect(file.read()).toBeUndefined();
     file.write('first, and longer\n');
     file.write('second\n');
     expect(file.read()).toBe('second\n');
-    expect(readdirSync(dir).sort()).toEqual(['nodes.conf', 'nodes.conf.lock']);
+    expect(readdirSync(dir()).sort()).toEqual(['nodes.conf', 'nodes.conf.lock']);
     file.release();
-    expect(readdirSync(dir)).toEqual(['nodes.conf']);
+    expect(readdirSync(dir())).toEqual(['nodes.conf']);
   });
 
   it('keeps the old text if a write fails', () => {
-    const file = new ConfFile(join(dir, 'nodes.conf'), 'one');
+    const file = new ConfFile(dir('nodes.conf'), 'one');
     file.write('old\n');
-    rmSync(dir, { recursive: true });
+    rmSync(dir(), { recursive: true });
     expect(() => file.write('new\n')).toThrow();
   });
 
   it('stays complete after a failure at any step, and the next save works', () => {
-    const path = join(dir, 'nodes.conf');
+    const path = dir('nodes.conf');
     const [old, young] = ['old\n'.repeat(50), 'new\n'.repeat(50)];
     const stepsOf = (failsAt: number): { disk: ConfDisk; taken: () => number } => {
       let taken = 0;
@@ -152,7 +143,7 @@ describe('the file nodes.conf', () => {
   });
 
   it('is locked against other nodes, in this process and others', async () => {
-    const path = join(dir, 'nodes.conf');
+    const path = dir('nodes.conf');
     const file = new ConfFile(path, 'one');
     expect(() => new ConfFile(path, 'two')).toThrow(ConfFileError);
     expect(() => new ConfFile(path, 'two')).toThrow(/already used by a different Redis Cluster node/);
@@ -172,26 +163,26 @@ describe('the file nodes.conf', () => {
     new ConfFile(path, 'six').release();
     writeFileSync(`${path}.lock`, '');
     new ConfFile(path, 'seven').release();
-    expect(readdirSync(dir).filter((name) => name !== 'nodes.conf')).toEqual([]);
+    expect(readdirSync(dir()).filter((name) => name !== 'nodes.conf')).toEqual([]);
   });
 
   it('prevents startup if it is corrupted or cannot be created', async () => {
     const start = (file: string) =>
       startNode({
-        argv: ['--cluster-enabled', 'yes', '--dir', dir, '--cluster-config-file', file],
+        argv: ['--cluster-enabled', 'yes', '--dir', dir(), '--cluster-config-file', file],
         anyPort: true,
       });
-    writeFileSync(join(dir, 'broken.conf'), 'no line of a cluster\n');
+    writeFileSync(dir('broken.conf'), 'no line of a cluster\n');
     await expect(start('broken.conf')).rejects.toThrow('Unrecoverable error: corrupted cluster config file.');
-    expect(readFileSync(join(dir, 'broken.conf'), 'latin1')).toBe('no line of a cluster\n');
+    expect(readFileSync(dir('broken.conf'), 'latin1')).toBe('no line of a cluster\n');
     await expect(start('missing/nodes.conf')).rejects.toThrow("Can't open");
-    expect(readdirSync(dir)).toEqual(['broken.conf']);
+    expect(readdirSync(dir())).toEqual(['broken.conf']);
   });
 });
 
 describe('a node that cannot save nodes.conf', () => {
   it('logs the error and exits', async () => {
-    const own = join(dir, 'node');
+    const own = dir('node');
     mkdirSync(own);
     const port = await freePort();
     const log: string[] = [];
@@ -214,7 +205,7 @@ describe('a node killed while it saves nodes.conf', () => {
     const port = await freePort();
     const seed = 20_260_917;
     const random = seededRandom(seed);
-    const argv = ['--port', String(port), '--cluster-enabled', 'yes', '--dir', dir, '--bind', '127.0.0.1'];
+    const argv = ['--port', String(port), '--cluster-enabled', 'yes', '--dir', dir(), '--bind', '127.0.0.1'];
     let acknowledged = 0;
     for (let round = 0; round < 6; round++) {
       const running = runNode([...argv, '--save', '']);
@@ -239,7 +230,6 @@ describe('a node killed while it saves nodes.conf', () => {
           // The connection ended with the process.
         }
         client.close();
-        await running.ended;
       } finally {
         running.child.kill('SIGKILL');
         await running.ended;

@@ -1,13 +1,11 @@
-import { once } from 'node:events';
-import { type AddressInfo, connect, createServer } from 'node:net';
+import { connect } from 'node:net';
 import { expect, it } from 'vitest';
 import { BusLink } from '../../../../src/node/cluster/bus/link.ts';
 import { TcpLinks, type TcpLinksOptions } from '../../../../src/node/cluster/bus/tcp-links.ts';
+import { listen } from '../../../helpers/fakes/listen.ts';
 
 it('TcpLinks drops a node that accepts the connection but never completes the TLS handshake', async () => {
-  const silent = createServer();
-  silent.listen(0, '127.0.0.1');
-  await once(silent, 'listening');
+  await using silent = await listen();
   const tls: TcpLinksOptions['tls'] = {
     acceptor: () => ({ accept: () => {}, close: () => {} }),
     dial: (_, target) => ({ socket: connect(target), isTls: true, readyEvent: 'secureConnect' }),
@@ -32,8 +30,7 @@ it('TcpLinks drops a node that accepts the connection but never completes the TL
         accepted: () => {},
       },
     );
-    links.dial('127.0.0.1', (silent.address() as AddressInfo).port, link);
+    links.dial('127.0.0.1', silent.port, link);
   });
   expect(await ended).toBe(false);
-  silent.close();
 });

@@ -3,7 +3,7 @@ import { freePorts } from '../../../../src/core/ports.ts';
 import { systemRandom } from '../../../../src/core/random.ts';
 import { redisCli } from '../../../helpers/programs/run.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
-import { type ClusterMember, MixedCluster, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
+import { MixedCluster, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 
 const soonTimeout = ['--cluster-node-timeout', '2000'];
@@ -14,12 +14,7 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
       ['bundled', 'redis-server', 'bundled', 'redis-server'],
       soonTimeout,
     );
-    const [ours, theirs, oursToo, theirsToo] = mixed.members as [
-      ClusterMember,
-      ClusterMember,
-      ClusterMember,
-      ClusterMember,
-    ];
+    const [ours, theirs, oursToo, theirsToo] = mixed.pick(0, 1, 2, 3);
     await mixed.shareSlots(0, 1, 2);
     await ours.meet(theirs);
     await theirs.meet(oursToo);
@@ -48,11 +43,7 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
       const [sourceId, targetId] = [await source.id(), await target.id()];
       // Wait for the source's epoch: a late claim with a newer epoch than the target's would take the slot back.
       const epoch = await source.info('cluster_my_epoch');
-      await until(
-        async () =>
-          new RegExp(`${sourceId} .* ${epoch} connected`).test(await target.text('CLUSTER', 'NODES')),
-        "the source's epoch known to the target",
-      );
+      await target.untilLists(new RegExp(`${sourceId} .* ${epoch} connected`));
       await target.text('CLUSTER', 'SETSLOT', slot, 'IMPORTING', sourceId);
       await source.text('CLUSTER', 'SETSLOT', slot, 'MIGRATING', targetId);
       await target.text('CLUSTER', 'SETSLOT', slot, 'NODE', targetId);
@@ -71,12 +62,7 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
       ['bundled', 'redis-server', 'bundled', 'redis-server'],
       [...soonTimeout, '--repl-ping-replica-period', '1'],
     );
-    const [ours, theirs, ourReplica, theirReplica] = mixed.members as [
-      ClusterMember,
-      ClusterMember,
-      ClusterMember,
-      ClusterMember,
-    ];
+    const [ours, theirs, ourReplica, theirReplica] = mixed.pick(0, 1, 2, 3);
     await mixed.join(0, 1);
     await ourReplica.text('CLUSTER', 'REPLICATE', await theirs.id());
     await theirReplica.text('CLUSTER', 'REPLICATE', await ours.id());
@@ -134,10 +120,6 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
     await mixed.untilJoined();
     expect(await theirs.text('CLUSTER', 'NODES')).toContain(`127.0.0.1:${announced}@${bus} master`);
     await ours.text('CONFIG', 'SET', 'cluster-announce-port', String(announced + 1));
-    await until(
-      async () =>
-        (await theirs.text('CLUSTER', 'NODES')).includes(`127.0.0.1:${announced + 1}@${bus} master`),
-      'the new port known',
-    );
+    await theirs.untilLists(`127.0.0.1:${announced + 1}@${bus} master`);
   });
 });

@@ -1,25 +1,12 @@
 /** Commands and replies of the cluster in Redis 8 and Valkey 9, compared with one node of each. */
-import { beforeAll, describe } from 'vitest';
-import { itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { describe } from 'vitest';
+import { itAnswersAlike, serveAllSlots, usePair } from '../../../helpers/compat/compat.ts';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
-import { until } from '../../../helpers/servers/servers.ts';
 
 const directives = ['--cluster-enabled', 'yes', '--cluster-node-timeout', '1000'];
 const first = slotTags()[0] ?? '';
 const unknownId = 'f'.repeat(40);
-
-/** Gives all slots to each server and waits until it accepts commands. */
-function serveAllSlots(pair: ReturnType<typeof usePair>): void {
-  beforeAll(async () => {
-    await pair().reset();
-    await pair().run(['CLUSTER ADDSLOTSRANGE 0 16383']);
-    await until(async () => {
-      const { redis, node } = await pair().run(['SET k v']);
-      return [...redis, ...node].every((reply) => reply === '+OK\r\n');
-    }, 'both clusters to be available');
-  });
-}
 
 const common = {
   help: ['CLUSTER HELP'],

@@ -1,12 +1,12 @@
 /** MIGRATE between a bundled node and redis-server, and to targets that fail. */
 
-import { describe, expect, it } from 'vitest';
-import { inTier, needs, pairsWithBundled } from '../../../helpers/servers/engines.ts';
+import { expect, it } from 'vitest';
+import { describeOnEach, pairsWithBundled } from '../../../helpers/servers/engines.ts';
 import { contentsOf, differences, startForTest } from '../../../helpers/servers/standalone.ts';
 import { messageOf } from './migrate.shared.ts';
 
-describe.each(inTier(pairsWithBundled))('MIGRATE from %s to %s', (sourceEngine, targetEngine) => {
-  it('moves binary keys with their TTL', needs(sourceEngine, targetEngine), async () => {
+describeOnEach(pairsWithBundled, 'MIGRATE from %s to %s', (sourceEngine, targetEngine) => {
+  it('moves binary keys with their TTL', async () => {
     const [source, target] = [await startForTest(sourceEngine), await startForTest(targetEngine)];
     const { client } = source;
     const names: Buffer[] = [];
@@ -44,39 +44,35 @@ describe.each(inTier(pairsWithBundled))('MIGRATE from %s to %s', (sourceEngine, 
     expect(await client.text('MIGRATE', '127.0.0.1', target.port, 'number', 0, 5000)).toBe('NOKEY');
   });
 
-  it(
-    'supports COPY and REPLACE, and keeps keys that the target rejects',
-    needs(sourceEngine, targetEngine),
-    async () => {
-      const [source, target] = [await startForTest(sourceEngine), await startForTest(targetEngine)];
-      const migrate = (...args: (string | number)[]) =>
-        source.client.call('MIGRATE', '127.0.0.1', target.port, ...args);
-      await source.client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
-      await target.client.text('SET', 'b', 'old');
-      expect(messageOf(await migrate('', 0, 5000, 'KEYS', 'a', 'b', 'c'))).toBe(
-        'ERR Target instance replied with error: BUSYKEY Target key name already exists.',
-      );
-      expect(await source.client.call('EXISTS', 'a', 'c')).toBe(0);
-      expect(await source.client.text('GET', 'b')).toBe('2');
-      expect(await target.client.text('GET', 'b')).toBe('old');
-      expect(messageOf(await migrate('b', 0, 5000, 'COPY', 'REPLACE'))).toBe('OK');
-      expect(await source.client.text('GET', 'b')).toBe('2');
-      expect(await target.client.text('GET', 'b')).toBe('2');
-      expect(messageOf(await migrate('b', 3, 5000))).toBe('OK');
-      await target.client.text('SELECT', 3);
-      expect(await target.client.text('GET', 'b')).toBe('2');
-      await source.client.text('SET', 'd', '4');
-      expect(messageOf(await migrate('d', 9999, 5000))).toBe(
-        'ERR Target instance replied with error: ERR DB index is out of range',
-      );
-      expect(await source.client.text('GET', 'd')).toBe('4');
-      expect(messageOf(await migrate('d', 2, 5000))).toBe('OK');
-      await target.client.text('SELECT', 2);
-      expect(await target.client.text('GET', 'd')).toBe('4');
-    },
-  );
+  it('supports COPY and REPLACE, and keeps keys that the target rejects', async () => {
+    const [source, target] = [await startForTest(sourceEngine), await startForTest(targetEngine)];
+    const migrate = (...args: (string | number)[]) =>
+      source.client.call('MIGRATE', '127.0.0.1', target.port, ...args);
+    await source.client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
+    await target.client.text('SET', 'b', 'old');
+    expect(messageOf(await migrate('', 0, 5000, 'KEYS', 'a', 'b', 'c'))).toBe(
+      'ERR Target instance replied with error: BUSYKEY Target key name already exists.',
+    );
+    expect(await source.client.call('EXISTS', 'a', 'c')).toBe(0);
+    expect(await source.client.text('GET', 'b')).toBe('2');
+    expect(await target.client.text('GET', 'b')).toBe('old');
+    expect(messageOf(await migrate('b', 0, 5000, 'COPY', 'REPLACE'))).toBe('OK');
+    expect(await source.client.text('GET', 'b')).toBe('2');
+    expect(await target.client.text('GET', 'b')).toBe('2');
+    expect(messageOf(await migrate('b', 3, 5000))).toBe('OK');
+    await target.client.text('SELECT', 3);
+    expect(await target.client.text('GET', 'b')).toBe('2');
+    await source.client.text('SET', 'd', '4');
+    expect(messageOf(await migrate('d', 9999, 5000))).toBe(
+      'ERR Target instance replied with error: ERR DB index is out of range',
+    );
+    expect(await source.client.text('GET', 'd')).toBe('4');
+    expect(messageOf(await migrate('d', 2, 5000))).toBe('OK');
+    await target.client.text('SELECT', 2);
+    expect(await target.client.text('GET', 'd')).toBe('4');
+  });
 
-  it('supports AUTH and AUTH2', needs(sourceEngine, targetEngine), async () => {
+  it('supports AUTH and AUTH2', async () => {
     const [source, target] = [
       await startForTest(sourceEngine),
       await startForTest(targetEngine, '--requirepass', 'pass'),

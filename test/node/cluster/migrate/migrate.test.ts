@@ -1,11 +1,11 @@
 /** MIGRATE between a bundled node and redis-server, and to targets that fail. */
 
 import type { Socket } from 'node:net';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { RawConnection, type RawReply } from '../../../helpers/clients/raw-connection.ts';
 import { listen } from '../../../helpers/fakes/listen.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { startForTest } from '../../../helpers/servers/standalone.ts';
+import { type Standalone, startForTest } from '../../../helpers/servers/standalone.ts';
 import { messageOf } from './migrate.shared.ts';
 
 interface FakeTarget {
@@ -38,38 +38,41 @@ async function fakeTarget(
 }
 
 describe('MIGRATE of a bundled node', () => {
+  let source: Standalone;
+  beforeEach(async () => {
+    source = await startForTest('bundled');
+  });
+  const migrate = ({ port }: FakeTarget, ...args: (string | number)[]): Promise<string> =>
+    source.client.call('MIGRATE', '127.0.0.1', port, ...args).then(messageOf);
+
   it('blocks other clients on the keys until they are moved', async () => {
-    const source = await startForTest('bundled');
     const target = await fakeTarget(() => '');
-    const [reader, writer, transaction, other] = await Promise.all(
-      [1, 2, 3, 4].map(async () => {
-        const connection = await RawConnection.open(source.port);
-        onTestFinished(() => connection.close());
-        return connection;
-      }),
-    );
+    using reader = await RawConnection.open(source.port);
+    using writer = await RawConnection.open(source.port);
+    using transaction = await RawConnection.open(source.port);
+    using other = await RawConnection.open(source.port);
     await source.client.text('MSET', 'a', '1', 'b', '2');
-    const migration = source.client.text('MIGRATE', '127.0.0.1', target.port, 'a', 0, 5000);
+    const migration = migrate(target, 'a', 0, 5000);
     await until(() => target.received.length > 0, 'the keys on their way');
     const order: string[] = [];
     const held = [
       reader
-        ?.pipeline([
+        .pipeline([
           ['GET', 'a'],
           ['GET', 'b'],
         ])
         .then((replies) => order.push(`read ${replies}`)),
-      writer?.call('APPEND', 'a', 'new').then((reply) => order.push(`append ${reply}`)),
+      writer.call('APPEND', 'a', 'new').then((reply) => order.push(`append ${reply}`)),
       transaction
-        ?.pipeline([['MULTI'], ['INCR', 'n'], ['GET', 'a'], ['EXEC']])
+        .pipeline([['MULTI'], ['INCR', 'n'], ['GET', 'a'], ['EXEC']])
         .then((replies) => order.push(`exec ${replies[3]}`)),
     ];
-    expect(await other?.text('SET', 'b', '3')).toBe('OK');
+    expect(await other.text('SET', 'b', '3')).toBe('OK');
     await until(
-      async () => (await other?.text('INFO', 'clients'))?.includes('blocked_clients:4\r\n') ?? false,
-      'the others to wait',
+      async () => (await other.text('INFO', 'clients')).includes('blocked_clients:4\r\n'),
+      'the others',
     );
-    expect(await other?.call('GET', 'n')).toBeNull();
+    expect(await other.call('GET', 'n')).toBeNull();
     expect(order).toEqual([]);
     target.say('+OK\r\n+OK\r\n');
     expect(await migration).toBe('OK');
@@ -78,7 +81,6 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('propagates DEL for the accepted keys only', async () => {
-    const source = await startForTest('bundled');
     const target = await fakeTarget((text) =>
       text.startsWith('*2\r\n$6\r\nSELECT') ? '+OK\r\n+OK\r\n-ERR no\r\n+OK\r\n' : '+OK\r\n',
     );
@@ -86,46 +88,25 @@ describe('MIGRATE of a bundled node', () => {
     source.node?.parts.propagation.subscribe((db, argv) => propagated.push(`${db} ${argv.join(' ')}`));
     await source.client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
     propagated.length = 0;
-    expect(
-      messageOf(
-        await source.client.call(
-          'MIGRATE',
-          '127.0.0.1',
-          target.port,
-          '',
-          0,
-          5000,
-          'KEYS',
-          'a',
-          'b',
-          'none',
-          'c',
-        ),
-      ),
-    ).toBe('ERR Target instance replied with error: ERR no');
+    expect(await migrate(target, '', 0, 5000, 'KEYS', 'a', 'b', 'none', 'c')).toBe(
+      'ERR Target instance replied with error: ERR no',
+    );
     expect(propagated).toEqual(['0 DEL a c']);
     expect(await source.client.call('EXISTS', 'a', 'b', 'c')).toBe(1);
   });
 
   it('sends all keys in one batch, and SELECT only if needed', async () => {
-    const source = await startForTest('bundled');
     const target = await fakeTarget((text) =>
       '+OK\r\n'.repeat(text.match(/\$(?:6\r\nSELECT|7\r\nRESTORE)/g)?.length ?? 0),
     );
     await source.client.text('MSET', 'a', '1', 'b', '2', 'c', '3', 'd', '4');
-    for (const [args, commands] of [
-      [
-        ['a', 0],
-        ['SELECT', 'RESTORE'],
-      ],
-      [['b', 0], ['RESTORE']],
-      [
-        ['c', 2],
-        ['SELECT', 'RESTORE'],
-      ],
-      [['d', 2], ['RESTORE']],
+    for (const [key, db, commands] of [
+      ['a', 0, ['SELECT', 'RESTORE']],
+      ['b', 0, ['RESTORE']],
+      ['c', 2, ['SELECT', 'RESTORE']],
+      ['d', 2, ['RESTORE']],
     ] as const) {
-      expect(await source.client.text('MIGRATE', '127.0.0.1', target.port, ...args, 1000)).toBe('OK');
+      expect(await migrate(target, key, db, 1000)).toBe('OK');
       expect(target.received.at(-1)?.match(/SELECT|RESTORE/g)).toEqual(commands);
     }
     expect(await source.info('migrate_cached_sockets')).toBe('1');
@@ -133,38 +114,31 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('retries once if a cached connection is dead', async () => {
-    const source = await startForTest('bundled');
     const target = await fakeTarget((text, connection) =>
       connection === 1 && text.includes('second') ? undefined : '+OK\r\n+OK\r\n',
     );
     await source.client.text('MSET', 'first', '1', 'second', '2');
-    expect(await source.client.text('MIGRATE', '127.0.0.1', target.port, 'first', 0, 1000)).toBe('OK');
-    expect(await source.client.text('MIGRATE', '127.0.0.1', target.port, 'second', 0, 1000)).toBe('OK');
+    expect(await migrate(target, 'first', 0, 1000)).toBe('OK');
+    expect(await migrate(target, 'second', 0, 1000)).toBe('OK');
     expect(await source.client.call('DBSIZE')).toBe(0);
   });
 
   it('deletes only acknowledged keys after a lost connection', async () => {
-    const source = await startForTest('bundled');
     const target = await fakeTarget((text) => (text.includes('RESTORE') ? '+OK\r\n+OK\r\n' : ''));
     await source.client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
     // The target replies to SELECT and the first key only.
-    expect(
-      messageOf(
-        await source.client.call('MIGRATE', '127.0.0.1', target.port, '', 0, 60, 'KEYS', 'a', 'b', 'c'),
-      ),
-    ).toBe('IOERR error or timeout reading to target instance');
+    expect(await migrate(target, '', 0, 60, 'KEYS', 'a', 'b', 'c')).toBe(
+      'IOERR error or timeout reading to target instance',
+    );
     expect(await source.client.call('EXISTS', 'a')).toBe(0);
     expect(await source.client.call('EXISTS', 'b', 'c')).toBe(2);
     expect(await source.info('migrate_cached_sockets')).toBe('0');
   });
 
   it('fails if the target does not reply or does not exist', async () => {
-    const source = await startForTest('bundled');
     const target = await fakeTarget(() => '');
     await source.client.text('SET', 'a', '1');
-    expect(messageOf(await source.client.call('MIGRATE', '127.0.0.1', target.port, 'a', 0, 50))).toBe(
-      'IOERR error or timeout reading to target instance',
-    );
+    expect(await migrate(target, 'a', 0, 50)).toBe('IOERR error or timeout reading to target instance');
     expect(messageOf(await source.client.call('MIGRATE', 'no.such.host.invalid', 1, 'a', 0, 2000))).toBe(
       'IOERR error or timeout connecting to the client',
     );
@@ -172,16 +146,14 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('closes a connection with unexpected replies', async () => {
-    const source = await startForTest('bundled');
     const target = await fakeTarget(() => '+OK\r\n+OK\r\n+OK\r\nwhat else');
     await source.client.text('MSET', 'a', '1', 'b', '2');
-    expect(await source.client.text('MIGRATE', '127.0.0.1', target.port, 'a', 0, 1000)).toBe('OK');
+    expect(await migrate(target, 'a', 0, 1000)).toBe('OK');
     expect(await source.info('migrate_cached_sockets')).toBe('0');
     expect(await source.client.text('GET', 'b')).toBe('2');
   });
 
   it('completes after the client has disconnected', async () => {
-    const source = await startForTest('bundled');
     const target = await fakeTarget(() => '');
     await source.client.text('SET', 'a', '1');
     const gone = await RawConnection.open(source.port);
@@ -195,13 +167,10 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('keeps keys that changed during the migration, and reports them', async () => {
-    const source = await startForTest('bundled');
     const target = await fakeTarget(() => '');
     await source.client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
     await source.client.text('SETRANGE', 'd', 2, 'x');
-    const migration = source.client.call(
-      ...(['MIGRATE', '127.0.0.1', target.port, '', 0, 5000, 'KEYS', 'a', 'b', 'c', 'd'] as const),
-    );
+    const migration = migrate(target, '', 0, 5000, 'KEYS', 'a', 'b', 'c', 'd');
     await until(() => target.received.length > 0, 'the keys on their way');
     // Clients are blocked on these keys, so simulate changes by the node itself.
     const db = source.node?.parts.databases[0];
@@ -209,7 +178,7 @@ describe('MIGRATE of a bundled node', () => {
     db?.delete('b');
     db?.editString('d').writeAt(0, 'changed');
     target.say('+OK\r\n'.repeat(5));
-    expect(messageOf(await migration)).toMatch(/^ERR 2 keys were not deleted here/);
+    expect(await migration).toMatch(/^ERR 2 keys were not deleted here/);
     expect(await source.client.call('MGET', 'a', 'b', 'c', 'd')).toEqual([
       Buffer.from('another'),
       null,
@@ -219,7 +188,6 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('allows a key to expire during the migration', async () => {
-    const source = await startForTest('bundled');
     const target = await fakeTarget(() => '');
     const atMs = Date.now() + 100;
     // One pipeline, so that the key is sent before it expires.
@@ -235,20 +203,18 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('deletes nothing if the node has become a replica', async () => {
-    const source = await startForTest('bundled');
     const target = await fakeTarget(() => '');
     await source.client.text('SET', 'a', '1');
     using other = await RawConnection.open(source.port);
-    const migration = source.client.call('MIGRATE', '127.0.0.1', target.port, 'a', 0, 5000);
+    const migration = migrate(target, 'a', 0, 5000);
     await until(() => target.received.length > 0, 'the key on its way');
     await other.text('REPLICAOF', '127.0.0.1', 1);
     target.say('+OK\r\n+OK\r\n');
-    expect(messageOf(await migration)).toMatch(/^ERR 1 keys were not deleted here/);
+    expect(await migration).toMatch(/^ERR 1 keys were not deleted here/);
     expect(await source.client.text('GET', 'a')).toBe('1');
   });
 
   it('is rejected inside a transaction', async () => {
-    const source = await startForTest('bundled');
     await source.client.text('SET', 'a', '1');
     const replies = await source.client.pipeline([
       ['MULTI'],

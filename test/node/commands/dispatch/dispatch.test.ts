@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type RunningNode, startNode } from '../../../../src/node/node.ts';
 import { bulk, request } from '../../../../src/protocol/resp/encode.ts';
 import { TextSocket } from '../../../helpers/clients/text-socket.ts';
@@ -10,11 +10,7 @@ const QUEUED = '+QUEUED\r\n';
 describe('Dispatcher', () => {
   let node: RunningNode;
   let log: string[];
-  const open = async (): Promise<TextSocket> => {
-    const client = await TextSocket.open(node.port);
-    onTestFinished(() => client.close());
-    return client;
-  };
+  const open = (): Promise<TextSocket> => TextSocket.openForTest(node.port);
   /** The writes that replicas receive, in order. */
   const stream: string[][] = [];
 

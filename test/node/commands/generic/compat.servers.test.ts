@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { fc, forAllAsync } from '../../../helpers/data/for-all.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 const LFU = 'CONFIG SET maxmemory-policy allkeys-lfu';
@@ -238,31 +238,31 @@ describe('generic commands compared with redis-server', needs('redis-server'), (
       '[a-\xff]',
     );
     const word = fc.string({ unit: fc.constantFrom('a', 'b', 'c', '\\', '*', '\xff', '^'), maxLength: 5 });
-    await fc.assert(
-      fc.asyncProperty(
+    await forAllAsync(
+      [
         fc.uniqueArray(word, { minLength: 20, maxLength: 40 }),
         fc.array(fc.array(piece, { maxLength: 6 }), { minLength: 20, maxLength: 20 }),
-        async (keys, patterns) => {
-          const filling: Command[] = ['FLUSHALL', ...keys.map((key) => ['SET', key, '1'])];
-          await pair().same(...filling);
-          const sorted = async (command: Command): Promise<string[][]> => {
-            const { redis, node } = await pair().run([command]);
-            return [redis, node].map(([reply = '']) =>
-              reply
-                .slice(0, -2)
-                .split(/\r\n\$\d+\r\n/)
-                .sort(),
-            );
-          };
-          for (const pattern of patterns) {
-            const [redisKeys, nodeKeys] = await sorted(['KEYS', pattern.join('')]);
-            expect(nodeKeys).toEqual(redisKeys);
-            const [redisScan, nodeScan] = await sorted(['SCAN', 0, 'COUNT', 1000, 'MATCH', pattern.join('')]);
-            expect(nodeScan).toEqual(redisScan);
-          }
-        },
-      ),
+      ],
       { numRuns: 20 },
+      async (keys, patterns) => {
+        const filling: Command[] = ['FLUSHALL', ...keys.map((key) => ['SET', key, '1'])];
+        await pair().same(...filling);
+        const sorted = async (command: Command): Promise<string[][]> => {
+          const { redis, node } = await pair().run([command]);
+          return [redis, node].map(([reply = '']) =>
+            reply
+              .slice(0, -2)
+              .split(/\r\n\$\d+\r\n/)
+              .sort(),
+          );
+        };
+        for (const pattern of patterns) {
+          const [redisKeys, nodeKeys] = await sorted(['KEYS', pattern.join('')]);
+          expect(nodeKeys).toEqual(redisKeys);
+          const [redisScan, nodeScan] = await sorted(['SCAN', 0, 'COUNT', 1000, 'MATCH', pattern.join('')]);
+          expect(nodeScan).toEqual(redisScan);
+        }
+      },
     );
   });
 
@@ -294,11 +294,12 @@ describe('generic commands compared with redis-server', needs('redis-server'), (
       fc.tuple(fc.constant('SELECT'), fc.constantFrom(0, 1)),
       fc.tuple(fc.constant('OBJECT'), fc.constant('ENCODING'), key),
     );
-    await fc.assert(
-      fc.asyncProperty(fc.array(command, { minLength: 30, maxLength: 60 }), async (commands) => {
-        await pair().same('FLUSHALL', 'SELECT 0', ...commands, 'MGET k1 k2 k3 k4', 'DBSIZE');
-      }),
+    await forAllAsync(
+      [fc.array(command, { minLength: 30, maxLength: 60 })],
       { numRuns: 60 },
+      async (commands) => {
+        await pair().same('FLUSHALL', 'SELECT 0', ...commands, 'MGET k1 k2 k3 k4', 'DBSIZE');
+      },
     );
   });
 });

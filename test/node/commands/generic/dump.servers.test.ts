@@ -1,8 +1,8 @@
 /** Compares DUMP and RESTORE byte by byte with redis-server. */
 
-import { afterAll, beforeAll, beforeEach, describe, it } from 'vitest';
+import { describe, it } from 'vitest';
 import { seededRandom } from '../../../../src/core/random.ts';
-import { type Command, type Pair, startPair } from '../../../helpers/compat/compat.ts';
+import { type Command, usePair } from '../../../helpers/compat/compat.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 import { dumps } from '../../../protocol/rdb/recorded.ts';
 
@@ -148,21 +148,14 @@ const scripts: Record<string, readonly Command[]> = {
 };
 
 describe('DUMP, RESTORE and replication commands', needs('redis-server'), () => {
-  let pair: Pair;
-  beforeAll(async () => {
-    pair = await startPair();
-  });
-  afterAll(() => pair?.stop());
-  beforeEach(() => pair.reset());
+  const pair = usePair();
 
-  for (const [name, commands] of Object.entries(scripts)) {
-    for (const resp of [2, 3] as const) {
-      it(`${name}, RESP${resp}`, async () => {
-        await pair.reset(resp);
-        await pair.same(...commands);
-      });
-    }
-  }
+  describe.each([2, 3] as const)('with RESP%i', (resp) => {
+    it.each(Object.entries(scripts))('%s', async (_name, commands) => {
+      await pair().reset(resp);
+      await pair().same(...commands);
+    });
+  });
 
   it('DUMP gives the same payload for random strings', async () => {
     const random = seededRandom(11);
@@ -178,7 +171,8 @@ describe('DUMP, RESTORE and replication commands', needs('redis-server'), () => 
       }
       return Buffer.from(bytes).toString('latin1');
     });
-    await pair.same(
+    await pair().reset();
+    await pair().same(
       ...values.flatMap((value, i): Command[] => [
         ['SET', `k${i}`, value],
         ['DUMP', `k${i}`],

@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { fc, forAllAsync } from '../../../helpers/data/for-all.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 const sicily: readonly Command[] = [
@@ -196,8 +196,8 @@ describe('geospatial commands compared with redis-server', needs('redis-server')
 
   it('random searches have the same results', async () => {
     let found = 0;
-    await fc.assert(
-      fc.asyncProperty(
+    await forAllAsync(
+      [
         fc.uniqueArray(fc.tuple(longitude, latitude), {
           minLength: 1,
           maxLength: 60,
@@ -206,26 +206,26 @@ describe('geospatial commands compared with redis-server', needs('redis-server')
         longitude,
         latitude,
         fc.array(size, { minLength: 1, maxLength: 8 }),
-        async (points, x, y, sizes) => {
-          await pair().reset();
-          await pair().same(
-            places(points),
-            'ZRANGE g 0 -1 WITHSCORES',
-            'GEOPOS g m0 m1 m2',
-            'GEOHASH g m0 m1 m2',
-          );
-          const searches = sizes.flatMap((each): Command[] => [
-            ['GEOSEARCH', 'g', 'FROMLONLAT', x, y, ...each, 'WITHCOORD', 'WITHDIST'],
-            ['GEOSEARCH', 'g', 'FROMMEMBER', 'm0', ...each, 'WITHHASH', 'COUNT', 5, 'ANY'],
-            ['GEOSEARCHSTORE', 't', 'g', 'FROMMEMBER', 'm0', ...each],
-            'ZRANGE t 0 -1 WITHSCORES',
-          ]);
-          await pair().same(...searches);
-          const { node } = await pair().run(searches);
-          found += node.filter((reply) => reply !== '*0\r\n').length;
-        },
-      ),
+      ],
       { numRuns: 150 },
+      async (points, x, y, sizes) => {
+        await pair().reset();
+        await pair().same(
+          places(points),
+          'ZRANGE g 0 -1 WITHSCORES',
+          'GEOPOS g m0 m1 m2',
+          'GEOHASH g m0 m1 m2',
+        );
+        const searches = sizes.flatMap((each): Command[] => [
+          ['GEOSEARCH', 'g', 'FROMLONLAT', x, y, ...each, 'WITHCOORD', 'WITHDIST'],
+          ['GEOSEARCH', 'g', 'FROMMEMBER', 'm0', ...each, 'WITHHASH', 'COUNT', 5, 'ANY'],
+          ['GEOSEARCHSTORE', 't', 'g', 'FROMMEMBER', 'm0', ...each],
+          'ZRANGE t 0 -1 WITHSCORES',
+        ]);
+        await pair().same(...searches);
+        const { node } = await pair().run(searches);
+        found += node.filter((reply) => reply !== '*0\r\n').length;
+      },
     );
     expect(found).toBeGreaterThan(1000);
   });

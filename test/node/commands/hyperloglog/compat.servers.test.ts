@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { type Command, itAnswersAlike, type Pair, usePair } from '../../../helpers/compat/compat.ts';
+import { fc, forAllAsync } from '../../../helpers/data/for-all.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 const header = (encoding: number, rest: string): string =>
@@ -173,9 +173,8 @@ describe('HyperLogLog commands compared with redis-server', needs('redis-server'
     });
 
     it('after random commands', async () => {
-      await fc.assert(
-        fc.asyncProperty(fc.array(command, { maxLength: 40 }), (commands) => sameValues(pair(), commands)),
-        { numRuns: 60 },
+      await forAllAsync([fc.array(command, { maxLength: 40 })], { numRuns: 60 }, (commands) =>
+        sameValues(pair(), commands),
       );
     });
 
@@ -192,16 +191,16 @@ describe('HyperLogLog commands compared with redis-server', needs('redis-server'
     });
 
     it('after random commands on corrupt opcodes', async () => {
-      await fc.assert(
-        fc.asyncProperty(opcodes, fc.array(command, { maxLength: 10 }), (damaged, commands) =>
+      await forAllAsync(
+        [opcodes, fc.array(command, { maxLength: 10 })],
+        { numRuns: 150 },
+        (damaged, commands) =>
           sameValues(pair(), [
             ['SET', 'a', header(1, damaged)],
             'PFDEBUG DECODE a',
             ...commands,
             'PFDEBUG TODENSE a',
           ]),
-        ),
-        { numRuns: 150 },
       );
     });
   });

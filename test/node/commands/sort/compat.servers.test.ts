@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { fc, forAllAsync } from '../../../helpers/data/for-all.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 const fill: readonly Command[] = [
@@ -158,28 +158,28 @@ describe('SORT compared with redis-server', needs('redis-server'), () => {
       fc.constant(undefined),
     );
     const direction = fc.constantFrom('ASC', 'DESC');
-    await fc.assert(
-      fc.asyncProperty(
+    await forAllAsync(
+      [
         fc.array(fc.tuple(element, weight), { minLength: 1, maxLength: 30 }),
         direction,
         fc.constantFrom(['ALPHA'], []),
         fc.constantFrom(['STORE', 't'], []),
         fc.integer({ min: -1, max: 10 }),
-        async (pairs, order, alpha, store, limit) => {
-          await pair().reset();
-          const weights = pairs.flatMap(([each, own]): Command[] =>
-            own === undefined ? [] : [['SET', `w${each}`, own]],
-          );
-          await pair().same(
-            ['RPUSH', 'l', ...pairs.map(([each]) => each)],
-            ...weights,
-            ['SORT', 'l', order, ...alpha, 'LIMIT', 2, limit, ...store],
-            ['SORT', 'l', order, ...alpha, 'BY', 'w*', 'GET', '#', 'GET', 'w*', ...store],
-            'LRANGE t 0 -1',
-          );
-        },
-      ),
+      ],
       { numRuns: 100 },
+      async (pairs, order, alpha, store, limit) => {
+        await pair().reset();
+        const weights = pairs.flatMap(([each, own]): Command[] =>
+          own === undefined ? [] : [['SET', `w${each}`, own]],
+        );
+        await pair().same(
+          ['RPUSH', 'l', ...pairs.map(([each]) => each)],
+          ...weights,
+          ['SORT', 'l', order, ...alpha, 'LIMIT', 2, limit, ...store],
+          ['SORT', 'l', order, ...alpha, 'BY', 'w*', 'GET', '#', 'GET', 'w*', ...store],
+          'LRANGE t 0 -1',
+        );
+      },
     );
   });
 

@@ -5,7 +5,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/core/random.ts';
-import { until } from '../../../helpers/servers/servers.ts';
+import { rewriteAof } from '../../../helpers/servers/standalone.ts';
 import { commandsOf, KEYS, seed, start, told, write } from './replication-and-persistence.shared.ts';
 
 describe('streams in append only files', () => {
@@ -26,8 +26,7 @@ describe('streams in append only files', () => {
           ['g', 'h'].map((group) => ['XAUTOCLAIM', key, group, 'anna', '0', '0', 'COUNT', '1000']),
         ),
       );
-      await node.client.text('BGREWRITEAOF');
-      await until(async () => (await node.info('aof_rewrite_in_progress')) === '0', 'the end of the rewrite');
+      await rewriteAof(node);
       const before = await told(node, unsent);
       const digest = await node.client.text('DEBUG', 'DIGEST');
       await node.client.text('DEBUG', 'LOADAOF');

@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import { beforeEach, describe, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { fc, forAllAsync } from '../../../helpers/data/for-all.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
@@ -318,19 +318,17 @@ describe('string commands compared with redis-server', needs('redis-server'), ()
         fc.integer().map(String),
         fc.integer({ min: -10_000, max: 10_000 }).map((n) => String(n / 100)),
       );
-      await fc.assert(
-        fc.asyncProperty(
-          fc.array(fc.tuple(float, float), { minLength: 20, maxLength: 20 }),
-          async (pairs) => {
-            const commands = pairs.flatMap(([a, b]) => [
-              ['SET', 'f', a],
-              ['INCRBYFLOAT', 'f', b],
-              ['INCRBYFLOAT', 'f', a],
-            ]);
-            await pair().same(...commands);
-          },
-        ),
+      await forAllAsync(
+        [fc.array(fc.tuple(float, float), { minLength: 20, maxLength: 20 })],
         { numRuns: 40 },
+        async (pairs) => {
+          const commands = pairs.flatMap(([a, b]) => [
+            ['SET', 'f', a],
+            ['INCRBYFLOAT', 'f', b],
+            ['INCRBYFLOAT', 'f', a],
+          ]);
+          await pair().same(...commands);
+        },
       );
     });
 
@@ -356,11 +354,12 @@ describe('string commands compared with redis-server', needs('redis-server'), ()
         fc.tuple(fc.constant('COPY'), key, key, fc.constant('REPLACE')),
         fc.tuple(fc.constantFrom('RENAME', 'RENAMENX'), key, key),
       );
-      await fc.assert(
-        fc.asyncProperty(fc.array(command, { minLength: 30, maxLength: 60 }), async (commands) => {
-          await pair().same('FLUSHALL', ...commands, 'MGET k1 k2 k3', 'DBSIZE');
-        }),
+      await forAllAsync(
+        [fc.array(command, { minLength: 30, maxLength: 60 })],
         { numRuns: 60 },
+        async (commands) => {
+          await pair().same('FLUSHALL', ...commands, 'MGET k1 k2 k3', 'DBSIZE');
+        },
       );
     });
   });

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bitmapRows } from '../../../../src/node/commands/bitmap/index.ts';
 import type { Context } from '../../../../src/node/commands/dispatch/context.ts';
 import { stringRows } from '../../../../src/node/commands/string/index.ts';
 import type { CommandRow } from '../../../../src/node/commands/table/row.ts';
 import { bulk, integer } from '../../../../src/protocol/resp/encode.ts';
+import { fc, forAll } from '../../../helpers/data/for-all.ts';
 import { testKeyspace } from '../../../helpers/fakes/keyspace.ts';
 
 const rows = new Map([...stringRows, ...bitmapRows].map((row) => [row.name, row]));
@@ -68,36 +68,33 @@ describe('string commands compared with a model', () => {
       fc.record({ do: fc.constant('setbit' as const), offset, bit: fc.constantFrom('0', '1') }),
       fc.record({ do: fc.constant('getrange' as const), offset, text }),
     );
-    fc.assert(
-      fc.property(fc.array(operation, { minLength: 1, maxLength: 30 }), (operations) => {
-        const run = runner();
-        const model = new Model();
-        for (const op of operations) {
-          if (op.do === 'set') {
-            run('set', 'k', op.text);
-            model.set(op.text);
-          } else if (op.do === 'append') {
-            model.write(model.text.length, op.text);
-            expect(run('append', 'k', op.text)).toBe(integer(model.text.length));
-          } else if (op.do === 'setrange') {
-            if (op.text !== '') model.write(op.offset, op.text);
-            expect(run('setrange', 'k', String(op.offset), op.text)).toBe(integer(model.text.length));
-          } else if (op.do === 'setbit') {
-            const before = model.bits[op.offset] ?? '0';
-            model.setBit(op.offset, op.bit);
-            expect(run('setbit', 'k', String(op.offset), op.bit)).toBe(`:${before}\r\n`);
-          } else {
-            const end = op.offset + op.text.length;
-            const part = model.text.slice(op.offset, end + 1);
-            expect(run('getrange', 'k', String(op.offset), String(end))).toBe(bulk(part));
-          }
-          expect(run('strlen', 'k')).toBe(integer(model.text.length));
+    forAll([fc.array(operation, { minLength: 1, maxLength: 30 })], { numRuns: 300 }, (operations) => {
+      const run = runner();
+      const model = new Model();
+      for (const op of operations) {
+        if (op.do === 'set') {
+          run('set', 'k', op.text);
+          model.set(op.text);
+        } else if (op.do === 'append') {
+          model.write(model.text.length, op.text);
+          expect(run('append', 'k', op.text)).toBe(integer(model.text.length));
+        } else if (op.do === 'setrange') {
+          if (op.text !== '') model.write(op.offset, op.text);
+          expect(run('setrange', 'k', String(op.offset), op.text)).toBe(integer(model.text.length));
+        } else if (op.do === 'setbit') {
+          const before = model.bits[op.offset] ?? '0';
+          model.setBit(op.offset, op.bit);
+          expect(run('setbit', 'k', String(op.offset), op.bit)).toBe(`:${before}\r\n`);
+        } else {
+          const end = op.offset + op.text.length;
+          const part = model.text.slice(op.offset, end + 1);
+          expect(run('getrange', 'k', String(op.offset), String(end))).toBe(bulk(part));
         }
-        if (model.text !== '') expect(run('get', 'k')).toBe(bulk(model.text));
-        expect(run('bitcount', 'k')).toBe(integer(model.bits.replaceAll('0', '').length));
-      }),
-      { numRuns: 300 },
-    );
+        expect(run('strlen', 'k')).toBe(integer(model.text.length));
+      }
+      if (model.text !== '') expect(run('get', 'k')).toBe(bulk(model.text));
+      expect(run('bitcount', 'k')).toBe(integer(model.bits.replaceAll('0', '').length));
+    });
   });
 
   it('add integers exactly within 64 bits', () => {
@@ -106,19 +103,17 @@ describe('string commands compared with a model', () => {
       fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
       fc.constantFrom(2n ** 53n - 1n, -(2n ** 53n), 1n),
     );
-    fc.assert(
-      fc.property(fc.array(amount, { minLength: 1, maxLength: 20 }), (amounts) => {
-        const run = runner();
-        let total = 0n;
-        for (const by of amounts) {
-          const next = total + BigInt(by);
-          const fits = BigInt.asIntN(64, next) === next;
-          const reply = run('incrby', 'k', String(by));
-          if (fits) total = next;
-          expect(reply).toBe(fits ? `:${total}\r\n` : '-ERR increment or decrement would overflow\r\n');
-          expect(run('get', 'k')).toBe(bulk(String(total)));
-        }
-      }),
-    );
+    forAll([fc.array(amount, { minLength: 1, maxLength: 20 })], (amounts) => {
+      const run = runner();
+      let total = 0n;
+      for (const by of amounts) {
+        const next = total + BigInt(by);
+        const fits = BigInt.asIntN(64, next) === next;
+        const reply = run('incrby', 'k', String(by));
+        if (fits) total = next;
+        expect(reply).toBe(fits ? `:${total}\r\n` : '-ERR increment or decrement would overflow\r\n');
+        expect(run('get', 'k')).toBe(bulk(String(total)));
+      }
+    });
   });
 });

@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   absoluteTimeMs,
@@ -10,17 +9,16 @@ import {
   parseInteger,
 } from '../../../../src/node/commands/table/arguments.ts';
 import { NOT_32_BIT, NOT_AN_INTEGER } from '../../../../src/node/commands/table/errors.ts';
+import { fc, forAll } from '../../../helpers/data/for-all.ts';
 
 describe('parseInt64', () => {
   it('parses every canonical 64-bit integer exactly', () => {
-    fc.assert(
-      fc.property(fc.bigInt({ min: INT64_MIN, max: INT64_MAX }), (n) => {
-        const parsed = parseInt64(n.toString());
-        expect(parsed).toBeDefined();
-        expect(BigInt(parsed ?? 0)).toBe(n);
-        expect(typeof parsed).toBe(Number.isSafeInteger(Number(n)) ? 'number' : 'bigint');
-      }),
-    );
+    forAll([fc.bigInt({ min: INT64_MIN, max: INT64_MAX })], (n) => {
+      const parsed = parseInt64(n.toString());
+      expect(parsed).toBeDefined();
+      expect(BigInt(parsed ?? 0)).toBe(n);
+      expect(typeof parsed).toBe(Number.isSafeInteger(Number(n)) ? 'number' : 'bigint');
+    });
   });
 
   it.each(['', '-', '+1', '01', '-0', '-01', ' 1', '1 ', '1.0', '1e3', '0x1', '9223372036854775808'])(
@@ -29,13 +27,11 @@ describe('parseInt64', () => {
   );
 
   it('accepts only canonical integers', () => {
-    fc.assert(
-      fc.property(fc.string(), (text) => {
-        const canonical =
-          /^(?:0|-?[1-9]\d{0,18})$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
-        expect(parseInt64(text) !== undefined).toBe(canonical);
-      }),
-    );
+    forAll([fc.string()], (text) => {
+      const canonical =
+        /^(?:0|-?[1-9]\d{0,18})$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
+      expect(parseInt64(text) !== undefined).toBe(canonical);
+    });
   });
 
   it('parses the limits of the range', () => {
@@ -55,14 +51,12 @@ describe('addInt64', () => {
       fc.bigInt({ min: -10n, max: 10n }),
     );
     const small = (n: bigint): number | bigint => parseInt64(n.toString()) ?? 0;
-    fc.assert(
-      fc.property(int64, int64, (a, b) => {
-        const sum = a + b;
-        const fits = sum >= INT64_MIN && sum <= INT64_MAX;
-        const added = addInt64(small(a), small(b));
-        expect(added === undefined ? undefined : BigInt(added)).toBe(fits ? sum : undefined);
-      }),
-    );
+    forAll([int64, int64], (a, b) => {
+      const sum = a + b;
+      const fits = sum >= INT64_MIN && sum <= INT64_MAX;
+      const added = addInt64(small(a), small(b));
+      expect(added === undefined ? undefined : BigInt(added)).toBe(fits ? sum : undefined);
+    });
   });
 });
 

@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Histogram } from '../../../../src/node/commands/table/histogram.ts';
+import { fc, forAll } from '../../../helpers/data/for-all.ts';
 
 describe('Histogram', () => {
   it('returns percentiles with two significant digits', () => {
@@ -8,19 +8,17 @@ describe('Histogram', () => {
       minLength: 1,
       maxLength: 300,
     });
-    fc.assert(
-      fc.property(durations, fc.constantFrom(50, 90, 99, 99.9, 100), (values, percent) => {
-        const histogram = new Histogram();
-        for (const value of values) histogram.record(value);
-        expect(histogram.count).toBe(values.length);
-        const sorted = [...values].sort((a, b) => a - b);
-        const rank = Math.max(1, Math.trunc((percent / 100) * values.length + 0.5));
-        const exact = sorted[rank - 1] as number;
-        const told = histogram.percentile(percent);
-        expect(told).toBeGreaterThanOrEqual(exact - 0.001);
-        expect(told).toBeLessThanOrEqual(exact * 1.01 + 0.001);
-      }),
-    );
+    forAll([durations, fc.constantFrom(50, 90, 99, 99.9, 100)], (values, percent) => {
+      const histogram = new Histogram();
+      for (const value of values) histogram.record(value);
+      expect(histogram.count).toBe(values.length);
+      const sorted = [...values].sort((a, b) => a - b);
+      const rank = Math.max(1, Math.trunc((percent / 100) * values.length + 0.5));
+      const exact = sorted[rank - 1] as number;
+      const told = histogram.percentile(percent);
+      expect(told).toBeGreaterThanOrEqual(exact - 0.001);
+      expect(told).toBeLessThanOrEqual(exact * 1.01 + 0.001);
+    });
   });
 
   it('counts durations above one second as one second', () => {

@@ -9,7 +9,7 @@ import {
   smallDiskNote,
 } from '../../../helpers/faults/small-disk.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
+import { rewriteAof, type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
 const MISCONF = /^MISCONF Errors writing to the AOF file: No space left on device/;
 
@@ -85,29 +85,19 @@ describe.skipIf(skipWithoutSmallDisk)(`an append only file on a full disk${small
   });
 
   it('survives a failed rewrite, and is rewritten once there is space', async () => {
-    const first = await start(
-      '--appendonly',
-      'yes',
-      '--auto-aof-rewrite-percentage',
-      '0',
-      '--rdbcompression',
-      'no',
-    );
+    const plain = ['--auto-aof-rewrite-percentage', '0', '--rdbcompression', 'no'];
+    const first = await start('--appendonly', 'yes', ...plain);
     for (let n = 0; n < 10; n++) await first.client.text('SET', `key:${n}`, 'y'.repeat(20_000));
     const free = (1 << 20) - 10 * 20_000 - 120_000;
     writeFileSync(filler(), Buffer.alloc(free));
     const digest = await first.client.text('DEBUG', 'DIGEST');
-    await first.client.text('BGREWRITEAOF');
-    await until(async () => (await first.info('aof_rewrite_in_progress')) === '0', 'the end of the rewrite');
-    expect(await first.info('aof_last_bgrewrite_status')).toBe('err');
+    expect(await rewriteAof(first)).toBe('err');
     expect(await first.info('aof_rewrites_consecutive_failures')).toBe('1');
     expect(readdirSync(disk.dir).sort()).toEqual(['appendonlydir', 'filler']);
     const second = await again('--appendonly', 'yes');
     expect(await second.client.text('DEBUG', 'DIGEST')).toBe(digest);
     rmSync(filler());
-    await second.client.text('BGREWRITEAOF');
-    await until(async () => (await second.info('aof_rewrite_in_progress')) === '0', 'the end of the rewrite');
-    expect(await second.info('aof_last_bgrewrite_status')).toBe('ok');
+    expect(await rewriteAof(second)).toBe('ok');
     const third = await again('--appendonly', 'yes');
     expect(await third.client.text('DEBUG', 'DIGEST')).toBe(digest);
   });
@@ -127,7 +117,7 @@ describe.skipIf(skipWithoutSmallDisk)(`an append only file on a full disk${small
     await expect(startNode({ anyPort: true, argv })).rejects.toThrow(NodeStartError);
     disk.remount('rw');
     expect(await first.client.text('CONFIG', 'SET', 'appendonly', 'yes')).toBe('OK');
-    await until(async () => (await first.info('aof_rewrite_in_progress')) === '0', 'the first base');
+    await first.untilInfo('aof_rewrite_in_progress', '0');
     expect(existsSync(increment(1))).toBe(true);
     const second = await again('--appendonly', 'yes');
     expect(await second.client.text('GET', 'a')).toBe('1');

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../src/core/ports.ts';
 import { type Random, seededRandom, systemRandom } from '../../../../src/core/random.ts';
 import { RawConnection, type RawReply } from '../../../helpers/clients/raw-connection.ts';
@@ -98,17 +98,14 @@ async function countOf(client: RawConnection, { name }: Writer): Promise<number>
 }
 
 describe(`an append only file after kills under load (seed ${seed})`, () => {
-  let dir: string;
   let node: NodeProcess | undefined;
-  beforeEach(() => {
-    dir = tempDir();
-  });
   afterEach(async () => {
     node?.child.kill('SIGKILL');
     await node?.ended;
   });
 
   const killRepeatedly = async (kills: number, appendfsync: string, lossMs: number): Promise<void> => {
+    const dir = tempDir();
     const random = seededRandom(seed);
     const [port = 0] = await freePorts(1, random);
     const writers = Array.from({ length: WRITERS }, (_, index) => new Writer(`w${index}`));

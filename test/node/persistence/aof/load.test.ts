@@ -1,12 +1,16 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { NodeStartError, startNode } from '../../../../src/node/node.ts';
+import { startNode } from '../../../../src/node/node.ts';
 import { request } from '../../../../src/protocol/resp/encode.ts';
 import { RawConnection } from '../../../helpers/clients/raw-connection.ts';
 import { tempDir } from '../../../helpers/data/temp-dirs.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
+import { rewriteAof, type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
+import { refusedStart } from '../load.shared.ts';
+
+/** Encodes commands such as "SET a 1" as the file has them. */
+const aof = (...lines: string[]): string => lines.map((line) => request(line.split(' '))).join('');
 
 const INCR = 'appendonly.aof.1.incr.aof';
 
@@ -26,32 +30,14 @@ describe('loading an append only file', () => {
     for (const [name, text] of Object.entries(files)) writeFileSync(file(name), text, 'latin1');
   }
 
+  const failingStart = (...directives: string[]) => refusedStart(dir, '--appendonly', 'yes', ...directives);
   const start = (...directives: string[]): Promise<Standalone> =>
     startStandalone('bundled', ['--dir', dir, '--appendonly', 'yes', ...directives]);
 
-  /** Returns the log and the error of a start that must fail. */
-  async function failingStart(...directives: string[]): Promise<{ log: string; message: string }> {
-    const log: string[] = [];
-    const argv = ['--dir', dir, '--bind', '127.0.0.1', '--appendonly', 'yes', ...directives];
-    const failure = await startNode({ anyPort: true, argv, log: (line) => log.push(line) }).then(
-      async (node) => node.close(),
-      (reason: unknown) => reason,
-    );
-    expect(failure).toBeInstanceOf(NodeStartError);
-    expect(log.at(-1)).toContain((failure as Error).message);
-    expect(log.join('')).not.toContain('Ready to accept');
-    return { log: log.join(''), message: (failure as Error).message };
-  }
-
   it('reads the base and the increments in order, and appends to the last', async () => {
     given([`appendonly.aof.3.base.aof 3 b`, 'old 1 h', 'one 4 i', 'two 7 i'], {
-      'appendonly.aof.3.base.aof': request(['SELECT', '1']) + request(['SET', 'a', '1']),
-      one:
-        request(['SET', 'a', '5']) +
-        request(['MULTI']) +
-        request(['INCR', 'a']) +
-        request(['INCR', 'a']) +
-        request(['EXEC']),
+      'appendonly.aof.3.base.aof': aof('SELECT 1', 'SET a 1'),
+      one: aof('SET a 5', 'MULTI', 'INCR a', 'INCR a', 'EXEC'),
       two: '',
       old: 'obsolete',
     });
@@ -65,7 +51,7 @@ describe('loading an append only file', () => {
     await until(() => !existsSync(file('old')), 'the removal of the history');
     expect(await node.info('total_commands_processed')).not.toBe('0');
     await node.stop();
-    expect(readFileSync(file('two'), 'latin1')).toBe(request(['SELECT', '0']) + request(['INCR', 'a']));
+    expect(readFileSync(file('two'), 'latin1')).toBe(aof('SELECT 0', 'INCR a'));
     expect(node.log.join('\n')).toMatch(
       /DB loaded from base file appendonly\.aof\.3\.base\.aof: .*DB loaded from incr file one: .*DB loaded from append only file: /s,
     );
@@ -87,8 +73,8 @@ describe('loading an append only file', () => {
     expect(existsSync(file('appendonly.aof.1.base.rdb'))).toBe(true);
   });
 
-  const whole = request(['SET', 'a', '1']) + request(['SET', 'b', 'two words']);
-  const tail = request(['SET', 'c', '3']);
+  const whole = aof('SET a 1') + request(['SET', 'b', 'two words']);
+  const tail = aof('SET c 3');
 
   it('drops a truncated command at the end', async () => {
     for (let cut = 1; cut < tail.length; cut += 3) {
@@ -101,14 +87,12 @@ describe('loading an append only file', () => {
       expect(node.log.join('\n')).toContain(
         `AOF ${INCR} loaded anyway because aof-load-truncated is enabled`,
       );
-      expect(readFileSync(file(INCR), 'latin1')).toBe(
-        whole + request(['SELECT', '0']) + request(['SET', 'd', '4']),
-      );
+      expect(readFileSync(file(INCR), 'latin1')).toBe(whole + aof('SELECT 0', 'SET d 4'));
     }
   });
 
   it('drops an incomplete transaction', async () => {
-    const open = request(['MULTI']) + request(['SET', 'a', '2']) + request(['SET', 'c', '3']);
+    const open = aof('MULTI', 'SET a 2', 'SET c 3');
     for (const text of [open, open + tail.slice(0, 5)]) {
       given([`${INCR} 1 i`], { [INCR]: whole + text });
       const node = await start();
@@ -119,7 +103,7 @@ describe('loading an append only file', () => {
   });
 
   it('rejects truncated files without changing them if aof-load-truncated is no', async () => {
-    for (const text of [tail.slice(0, 5), request(['MULTI']) + tail]) {
+    for (const text of [tail.slice(0, 5), aof('MULTI') + tail]) {
       given([`${INCR} 1 i`], { [INCR]: whole + text });
       const { message } = await failingStart('--aof-load-truncated', 'no');
       expect(message).toContain(`Unexpected end of file reading the append only file ${INCR}. You can: 1)`);
@@ -139,7 +123,7 @@ describe('loading an append only file', () => {
     ['\0\0\0\0', 'Bad file format reading the append only file'],
     ['*0\r\n', 'Bad file format reading the append only file'],
     ['*1\r\n!4\r\nPING\r\n', 'Bad file format reading the append only file'],
-    [request(['BLA', 'x']), "Unknown command 'BLA' reading the append only file"],
+    [aof('BLA x'), "Unknown command 'BLA' reading the append only file"],
   ])('rejects a file that contains %j', async (wrong, sentence) => {
     const text = whole + wrong + tail;
     given([`${INCR} 1 i`], { [INCR]: text });
@@ -149,7 +133,7 @@ describe('loading an append only file', () => {
 
   it('skips timestamp annotations, and logs commands that fail', async () => {
     given([`${INCR} 1 i`], {
-      [INCR]: `#TS:1628217470\r\n${whole}#TS:1\r\n${request(['INCR', 'b'])}${request(['GET'])}${tail}#TS:2\r\n`,
+      [INCR]: `#TS:1628217470\r\n${whole}#TS:1\r\n${aof('INCR b')}${aof('GET')}${tail}#TS:2\r\n`,
     });
     const node = await start();
     expect(await node.client.text('GET', 'c')).toBe('3');
@@ -161,7 +145,7 @@ describe('loading an append only file', () => {
   });
 
   it('rejects a file with a command that fails if propagation-error-behavior is panic', async () => {
-    given([`${INCR} 1 i`], { [INCR]: request(['SET', 'b', 'x']) + request(['INCR', 'b']) + tail });
+    given([`${INCR} 1 i`], { [INCR]: aof('SET b x', 'INCR b') + tail });
     const { message } = await failingStart('--propagation-error-behavior', 'panic');
     expect(message).toBe(
       "This server panicked sending an error to its AOF-loading-client after processing the command 'incr'",
@@ -184,8 +168,7 @@ describe('loading an append only file', () => {
   it('rejects a corrupted RDB base without changing it', async () => {
     const maker = await start();
     await maker.client.text('SET', 'a', 'x'.repeat(100));
-    await maker.client.text('BGREWRITEAOF');
-    await until(async () => (await maker.info('aof_rewrite_in_progress')) === '0', 'the end of the rewrite');
+    await rewriteAof(maker);
     await maker.stop();
     const base = file('appendonly.aof.2.base.rdb');
     const rdb = readFileSync(base);
@@ -214,8 +197,7 @@ describe('loading an append only file', () => {
     given(['appendonly.aof 1 b'], {});
     const second = await start();
     expect(await second.client.text('GET', 'c')).toBe('3');
-    await second.client.text('BGREWRITEAOF');
-    await until(async () => (await second.info('aof_rewrite_in_progress')) === '0', 'the end of the rewrite');
+    await rewriteAof(second);
     await second.stop();
     expect(readFileSync(file('appendonly.aof.manifest'), 'latin1')).toBe(
       'file appendonly.aof.2.base.rdb seq 2 type b\nfile appendonly.aof.2.incr.aof seq 2 type i\n',
@@ -245,7 +227,7 @@ describe('loading an append only file', () => {
   });
 
   it('makes commands fail with LOADING', async () => {
-    given([`${INCR} 1 i`], { [INCR]: request(['SET', 'a', '1']).repeat(300) });
+    given([`${INCR} 1 i`], { [INCR]: aof('SET a 1').repeat(300) });
     let early: { ping: string; loading: string } | undefined;
     const node = await startNode({
       anyPort: true,
@@ -268,16 +250,13 @@ describe('loading an append only file', () => {
   it('serves clients during a slow script, then runs the commands after it', async () => {
     const slow = "redis.call('set', KEYS[1], 'y') for i = 1, 300000 do redis.call('ping') end";
     given([`${INCR} 1 i`], {
-      [INCR]: request(['EVAL', slow, '1', 'x']) + request(['APPEND', 'x', 'z']) + request(['INCR', 'n']),
+      [INCR]: request(['EVAL', slow, '1', 'x']) + aof('APPEND x z', 'INCR n'),
     });
     let early = '';
     const log: string[] = [];
     const node = await startNode({
       anyPort: true,
-      argv: [
-        ...['--dir', dir, '--bind', '127.0.0.1'],
-        ...['--appendonly', 'yes', '--busy-reply-threshold', '5'],
-      ],
+      argv: ['--dir', dir, '--bind', '127.0.0.1', '--appendonly', 'yes', '--busy-reply-threshold', '5'],
       log: (line) => log.push(line),
       onListening: ({ port }) => {
         void (async () => {
@@ -295,35 +274,23 @@ describe('loading an append only file', () => {
 
   it('keeps expired keys until all commands have run, then deletes them', async () => {
     given([`${INCR} 1 i`], {
-      [INCR]:
-        request(['RPUSH', 'list', 'a']) +
-        request(['PEXPIREAT', 'list', '1000']) +
-        request(['RPUSH', 'list', 'b']),
+      [INCR]: aof('RPUSH list a', 'PEXPIREAT list 1000', 'RPUSH list b'),
     });
     const node = await start();
     expect(await node.client.text('LLEN', 'list')).toBe('0');
     await node.stop();
-    expect(readFileSync(file(INCR), 'latin1')).toContain(request(['DEL', 'list']));
+    expect(readFileSync(file(INCR), 'latin1')).toContain(aof('DEL list'));
   });
 
   it('works at runtime with DEBUG LOADAOF', async () => {
     const node = await start();
     await node.client.text('SET', 'a', '1');
-    appendFileSync(file(INCR), request(['SET', 'b', '2']));
+    appendFileSync(file(INCR), aof('SET b 2'));
     expect(await node.client.text('DEBUG', 'LOADAOF')).toBe('OK');
     expect(await node.client.text('MGET', 'a', 'b')).toBe('1,2');
     expect(await node.info('rdb_changes_since_last_save')).toBe('0');
     await node.client.text('SET', 'c', '3');
     await node.stop();
-    expect(readFileSync(file(INCR), 'latin1')).toBe(
-      [
-        ['SELECT', '0'],
-        ['SET', 'a', '1'],
-        ['SET', 'b', '2'],
-        ['SET', 'c', '3'],
-      ]
-        .map(request)
-        .join(''),
-    );
+    expect(readFileSync(file(INCR), 'latin1')).toBe(aof('SELECT 0', 'SET a 1', 'SET b 2', 'SET c 3'));
   });
 });

@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   emptyManifest,
@@ -13,6 +12,7 @@ import {
   withoutHistory,
   withoutRewritten,
 } from '../../../../src/node/persistence/aof/manifest.ts';
+import { fc, forAll } from '../../../helpers/data/for-all.ts';
 
 const good = `file appendonly.aof.2.base.rdb seq 2 type b
 file appendonly.aof.1.incr.aof seq 1 type h
@@ -69,38 +69,33 @@ describe('an AOF manifest', () => {
       .uint8Array({ minLength: 1, maxLength: 60 })
       .map((bytes) => String.fromCharCode(...bytes).replace(/[/\\\0]/g, '_'));
     const steps = fc.array(fc.constantFrom('base', 'increment', 'rewritten', 'forget'), { maxLength: 20 });
-    fc.assert(
-      fc.property(name, steps, (appendfilename, changes) => {
-        let manifest: Manifest = emptyManifest;
-        for (const change of changes) {
-          if (change === 'base') manifest = withNewBase(manifest, appendfilename, 'rdb');
-          else if (change === 'increment') manifest = withNewIncrement(manifest, appendfilename);
-          else if (change === 'rewritten') manifest = withoutRewritten(manifest, true);
-          else manifest = withoutHistory(manifest);
-        }
-        const text = formatManifest(manifest);
-        if (text === '') return;
-        const { base, history, increments } = parseManifest(text);
-        expect({ base, history, increments }).toEqual({
-          base: manifest.base,
-          history: manifest.history,
-          increments: manifest.increments,
-        });
-      }),
-      { examples: [["it's.aof", ['base']]] },
-    );
+    forAll([name, steps], { examples: [["it's.aof", ['base']]] }, (appendfilename, changes) => {
+      let manifest: Manifest = emptyManifest;
+      for (const change of changes) {
+        if (change === 'base') manifest = withNewBase(manifest, appendfilename, 'rdb');
+        else if (change === 'increment') manifest = withNewIncrement(manifest, appendfilename);
+        else if (change === 'rewritten') manifest = withoutRewritten(manifest, true);
+        else manifest = withoutHistory(manifest);
+      }
+      const text = formatManifest(manifest);
+      if (text === '') return;
+      const { base, history, increments } = parseManifest(text);
+      expect({ base, history, increments }).toEqual({
+        base: manifest.base,
+        history: manifest.history,
+        increments: manifest.increments,
+      });
+    });
   });
 
   it('made of random text causes no other error than ManifestError', () => {
-    fc.assert(
-      fc.property(fc.string({ unit: fc.constantFrom(...'file seq type bih12"\\\n#x ') }), (text) => {
-        try {
-          parseManifest(text);
-        } catch (error) {
-          expect(error).toBeInstanceOf(ManifestError);
-        }
-      }),
-    );
+    forAll([fc.string({ unit: fc.constantFrom(...'file seq type bih12"\\\n#x ') })], (text) => {
+      try {
+        parseManifest(text);
+      } catch (error) {
+        expect(error).toBeInstanceOf(ManifestError);
+      }
+    });
   });
 });
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { tempDir } from '../../../helpers/data/temp-dirs.ts';
 import { inTier, needs } from '../../../helpers/servers/engines.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { startForTest } from '../../../helpers/servers/standalone.ts';
+import { replicate, startForTest } from '../../../helpers/servers/standalone.ts';
 
 describe('the append only file of a replica', () => {
   for (const engine of inTier(['bundled', 'redis-server']))
@@ -14,15 +14,11 @@ describe('the append only file of a replica', () => {
       await master.client.text('SET', 'from the master', '1');
       const replica = await startForTest('bundled', '--dir', dir, '--appendonly', 'yes');
       await replica.client.text('SET', 'its own', '1');
-      await replica.client.text('REPLICAOF', '127.0.0.1', String(master.port));
-      await until(async () => (await replica.info('master_link_status')) === 'up', 'the synchronisation');
-      await until(
-        async () => (await replica.info('aof_rewrite_in_progress')) === '0',
-        'the base of the replica',
-      );
+      await replicate(replica, master);
+      await replica.untilInfo('aof_rewrite_in_progress', '0');
       await master.client.pipeline([['SELECT', 2], ['MULTI'], ['INCR', 'n'], ['INCR', 'n'], ['EXEC']]);
       await master.client.text('SET', 'gone soon', '1', 'PX', '50');
-      await until(async () => (await master.info('expired_keys')) === '1', 'the key to expire');
+      await master.untilInfo('expired_keys', '1');
       const increment = (): string => {
         const manifest = readFileSync(join(dir, 'appendonlydir', 'appendonly.aof.manifest'), 'latin1');
         const [, name = ''] = /file (\S+) seq \d+ type i\n$/.exec(manifest) ?? [];

@@ -1,71 +1,61 @@
 import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { RawConnection } from '../../../helpers/clients/raw-connection.ts';
 import { allTypeCommands } from '../../../helpers/data/all-types.ts';
-import { tempDir } from '../../../helpers/data/temp-dirs.ts';
+import { run } from '../../../helpers/data/expiring-hashes.ts';
+import { useTempDir } from '../../../helpers/data/temp-dirs.ts';
 import { needs, pairsWithBundled, type TestEngine } from '../../../helpers/servers/engines.ts';
-import { until } from '../../../helpers/servers/servers.ts';
-import { type Standalone, shutDown, startForTest, startLoaded } from '../../../helpers/servers/standalone.ts';
+import {
+  rewriteAof,
+  type Standalone,
+  shutDown,
+  startForTest,
+  startLoaded,
+} from '../../../helpers/servers/standalone.ts';
 
 const LATER_MS = Date.now() + 3_600_000;
 
 /** Writes keys of every type to a database. */
 async function write(client: RawConnection, db: number, count: number): Promise<void> {
   const commands = allTypeCommands(count, LATER_MS, db);
-  const replies = await client.pipeline([['SELECT', db], ...commands, ['SELECT', 0]]);
-  const refused = replies.find((reply) => reply instanceof Error);
-  if (refused !== undefined) throw refused;
-}
-
-async function rewritten(server: Standalone): Promise<void> {
-  await server.client.text('BGREWRITEAOF');
-  await until(async () => (await server.info('aof_rewrite_in_progress')) === '0', 'the end of the rewrite');
-  expect(await server.info('aof_last_bgrewrite_status')).toBe('ok');
+  await run(client, [['SELECT', db], ...commands, ['SELECT', 0]]);
 }
 
 describe('append only files shared with redis-server', needs('redis-server'), () => {
-  let dir = '';
-  beforeEach(() => {
-    dir = tempDir();
-  });
+  const dir = useTempDir();
 
   const start = (engine: TestEngine, ...directives: string[]): Promise<Standalone> =>
-    startLoaded(engine, '--dir', dir, '--appendonly', 'yes', ...directives);
+    startLoaded(engine, '--dir', dir(), '--appendonly', 'yes', ...directives);
   const check = (): string => {
-    const manifest = join(dir, 'appendonlydir', 'appendonly.aof.manifest');
+    const manifest = dir('appendonlydir', 'appendonly.aof.manifest');
     return execFileSync('redis-check-aof', [manifest], { encoding: 'utf8' });
   };
 
   describe.each(['yes', 'no'])('with aof-use-rdb-preamble %s', (preamble) => {
-    it.each(pairsWithBundled)(
-      'written by %s can be read and continued by %s',
-      async (writer, reader) => {
-        const one = await start(writer, '--aof-use-rdb-preamble', preamble);
-        await write(one.client, 1, 60);
-        await one.client.text('SELECT', 3);
-        await one.client.text('SET', 'elsewhere', 'x\r\n\xff');
-        await one.client.text('SELECT', 0);
-        await rewritten(one);
-        await write(one.client, 2, 40);
-        const digest = await one.client.text('DEBUG', 'DIGEST');
-        await shutDown(one);
-        expect(check()).toContain('All AOF files and manifest are valid');
+    it.each(pairsWithBundled)('written by %s can be read and continued by %s', async (writer, reader) => {
+      const one = await start(writer, '--aof-use-rdb-preamble', preamble);
+      await write(one.client, 1, 60);
+      await one.client.text('SELECT', 3);
+      await one.client.text('SET', 'elsewhere', 'x\r\n\xff');
+      await one.client.text('SELECT', 0);
+      expect(await rewriteAof(one)).toBe('ok');
+      await write(one.client, 2, 40);
+      const digest = await one.client.text('DEBUG', 'DIGEST');
+      await shutDown(one);
+      expect(check()).toContain('All AOF files and manifest are valid');
 
-        const two = await start(reader, '--aof-use-rdb-preamble', preamble);
-        expect(await two.client.text('DEBUG', 'DIGEST')).toBe(digest);
-        await two.client.text('SET', 'of the second', '1');
-        await rewritten(two);
-        await two.client.text('APPEND', 'of the second', '2');
-        await shutDown(two);
+      const two = await start(reader, '--aof-use-rdb-preamble', preamble);
+      expect(await two.client.text('DEBUG', 'DIGEST')).toBe(digest);
+      await two.client.text('SET', 'of the second', '1');
+      expect(await rewriteAof(two)).toBe('ok');
+      await two.client.text('APPEND', 'of the second', '2');
+      await shutDown(two);
 
-        const three = await start(writer);
-        expect(await three.client.text('GET', 'of the second')).toBe('12');
-        await three.client.text('DEL', 'of the second');
-        expect(await three.client.text('DEBUG', 'DIGEST')).toBe(digest);
-      },
-      60_000,
-    );
+      const three = await start(writer);
+      expect(await three.client.text('GET', 'of the second')).toBe('12');
+      await three.client.text('DEL', 'of the second');
+      expect(await three.client.text('DEBUG', 'DIGEST')).toBe(digest);
+    });
   });
 
   it('have the same INFO fields and BGREWRITEAOF replies', async () => {

@@ -72,20 +72,26 @@ function scene(appendfsync: string, directives: Readonly<Record<string, string>>
   });
   writer.switchTo(disk.openNew('/aof'), 0);
   const text = (): string => disk.bytesOf('/aof').toString('latin1');
-  return { disk, clock, config, log, fatal, waits, busy, writer, text };
+  /** Feeds a command of database 0, and flushes as a node does before it replies. */
+  const write = (...argv: string[]): void => {
+    writer.feed(0, argv);
+    writer.flush();
+  };
+  /** Lets time pass until the next tick. */
+  const tickAfter = (ms: number): void => {
+    clock.advance(ms);
+    writer.tick();
+  };
+  return { disk, clock, config, log, fatal, waits, busy, writer, text, write, tickAfter };
 }
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe('AofWriter', () => {
   it('reports the latency of writes and syncs, and of writes during a snapshot', () => {
-    const { disk, clock, writer, waits, busy } = scene('always');
+    const { disk, clock, waits, busy, write } = scene('always');
     disk.onWrite = () => clock.advance(30);
     disk.onSync = () => clock.advance(50);
-    const write = (): void => {
-      writer.feed(0, ['INCR', 'a']);
-      writer.flush();
-    };
     write();
     expect(waits.splice(0)).toEqual([
       ['aof-write-alone', 30_000],
@@ -93,16 +99,15 @@ describe('AofWriter', () => {
       ['aof-fsync-always', 50_000],
     ]);
     busy.snapshot = true;
-    write();
+    write('INCR', 'a');
     expect(waits[0]).toEqual(['aof-write-active-child', 30_000]);
   });
 
   it('reports the latency of writes during a sync', () => {
-    const { disk, clock, writer, waits } = scene('everysec');
+    const { writer, disk, clock, waits, write } = scene('everysec');
     disk.holdsSyncs = true;
     clock.advance(2000);
-    writer.feed(0, ['INCR', 'a']);
-    writer.flush();
+    write('INCR', 'a');
     writer.feed(0, ['INCR', 'a']);
     writer.flush(true);
     expect(waits.map(([event]) => event)).toEqual([
@@ -115,7 +120,7 @@ describe('AofWriter', () => {
   });
 
   it('writes commands with SELECT and optional timestamps', () => {
-    const { writer, text, config, clock } = scene('no');
+    const { writer, clock, config, text } = scene('no');
     writer.feed(0, ['SET', 'a', '1']);
     writer.feed(0, ['SET', 'b', '\xff\0']);
     writer.feed(3, ['DEL', 'a']);
@@ -149,20 +154,18 @@ describe('AofWriter', () => {
   });
 
   it('writes large values and many commands', () => {
-    const { writer, text } = scene('no');
+    const { writer, text, write } = scene('no');
     const large = 'x'.repeat(3_000_000);
     writer.feed(0, ['SET', 'a', large]);
-    for (let i = 0; i < 5000; i++) writer.feed(0, ['SET', `key:${i}`, String(i)]);
-    writer.flush();
+    for (let i = 0; i < 5000; i++) write('SET', `key:${i}`, String(i));
     expect(text().length).toBe(writer.sizeBytes);
     expect(text().endsWith(request(['SET', 'key:4999', '4999']))).toBe(true);
   });
 
   it('syncs before each reply with appendfsync always', () => {
-    const { writer, disk } = scene('always');
+    const { writer, disk, write } = scene('always');
     for (let i = 1; i <= 3; i++) {
-      writer.feed(0, ['INCR', 'a']);
-      writer.flush();
+      write('INCR', 'a');
       expect(disk.syncs).toBe(i);
     }
     writer.flush();
@@ -170,22 +173,17 @@ describe('AofWriter', () => {
   });
 
   it('syncs once a second with everysec, and never with no', async () => {
-    const { writer, disk, clock, config } = scene('everysec');
-    for (let i = 0; i < 10; i++) {
-      writer.feed(0, ['INCR', 'a']);
-      writer.flush();
-    }
+    const { writer, disk, config, write, tickAfter } = scene('everysec');
+    for (let i = 0; i < 10; i++) write('INCR', 'a');
     expect(disk.syncs).toBe(0);
     for (let i = 0; i < 30; i++) {
-      clock.advance(100);
-      writer.tick();
+      tickAfter(100);
       await turn();
     }
     expect(disk.syncs).toBe(1);
     config.set('appendfsync', 'no');
     writer.feed(0, ['INCR', 'a']);
-    clock.advance(5000);
-    writer.tick();
+    tickAfter(5000);
     expect(disk.syncs).toBe(1);
     // Earlier writes are synced when the policy changes.
     config.set('appendfsync', 'always');
@@ -194,28 +192,22 @@ describe('AofWriter', () => {
   });
 
   it('waits at most two seconds for a slow sync', async () => {
-    const { writer, disk, clock, log, text } = scene('everysec');
+    const { writer, disk, log, text, write, tickAfter } = scene('everysec');
     disk.holdsSyncs = true;
-    writer.feed(0, ['INCR', 'a']);
-    writer.flush();
-    clock.advance(1100);
-    writer.tick();
+    write('INCR', 'a');
+    tickAfter(1100);
     expect(writer.pendingSyncs).toBe(1);
     const before = text();
-    writer.feed(0, ['INCR', 'b']);
-    writer.flush();
-    clock.advance(1900);
-    writer.tick();
+    write('INCR', 'b');
+    tickAfter(1900);
     expect(text()).toBe(before);
     expect(writer.waitingBytes).toBeGreaterThan(0);
-    clock.advance(200);
-    writer.tick();
+    tickAfter(200);
     expect(text()).toBe(before + request(['INCR', 'b']));
     expect(writer.delayedSyncs).toBe(1);
     expect(log.join()).toContain('Asynchronous AOF fsync is taking too long');
     // If the sync ends in time, the buffer is written then.
-    writer.feed(0, ['INCR', 'c']);
-    writer.flush();
+    write('INCR', 'c');
     disk.releaseSyncs();
     await turn();
     expect(text()).toBe(before + request(['INCR', 'b']) + request(['INCR', 'c']));
@@ -223,10 +215,9 @@ describe('AofWriter', () => {
   });
 
   it('does not sync during a snapshot with no-appendfsync-on-rewrite', () => {
-    const { writer, disk, busy } = scene('always', { 'no-appendfsync-on-rewrite': 'yes' });
+    const { writer, disk, busy, write } = scene('always', { 'no-appendfsync-on-rewrite': 'yes' });
     busy.snapshot = true;
-    writer.feed(0, ['INCR', 'a']);
-    writer.flush();
+    write('INCR', 'a');
     expect(disk.syncs).toBe(0);
     busy.snapshot = false;
     writer.flush();
@@ -234,26 +225,22 @@ describe('AofWriter', () => {
   });
 
   it('truncates a partial write, and recovers once there is space', () => {
-    const { writer, disk, clock, log, text } = scene('everysec');
-    writer.feed(0, ['SET', 'a', '1']);
-    writer.flush();
+    const { writer, disk, log, text, write, tickAfter } = scene('everysec');
+    write('SET', 'a', '1');
     const before = text();
     disk.roomBytes = 10;
-    writer.feed(0, ['SET', 'b', '2']);
-    writer.flush();
+    write('SET', 'b', '2');
     expect(text()).toBe(before);
     expect(writer.error).toBe('No space left on device');
     expect(log.at(-1)).toContain('Short write while writing to the AOF file: (nwritten=10, expected=27)');
     disk.roomBytes = 0;
-    clock.advance(1000);
-    writer.tick();
+    tickAfter(1000);
     expect(writer.error).toBe('No space left on device');
     disk.roomBytes = Number.POSITIVE_INFINITY;
     writer.flush();
     // Retries every second, not with every reply.
     expect(writer.error).toBeDefined();
-    clock.advance(1000);
-    writer.tick();
+    tickAfter(1000);
     expect(writer.error).toBeUndefined();
     expect(log.at(-1)).toBe('AOF write error looks solved, Redis can write again.');
     expect(text()).toBe(before + request(['SET', 'b', '2']));
@@ -261,30 +248,26 @@ describe('AofWriter', () => {
   });
 
   it('continues after a partial write that it cannot truncate', () => {
-    const { writer, disk, clock, text } = scene('no');
+    const { disk, text, write, tickAfter } = scene('no');
     disk.roomBytes = 10;
     disk.truncateFails = true;
-    writer.feed(0, ['SET', 'b', '2']);
-    writer.flush();
+    write('SET', 'b', '2');
     expect(text()).toHaveLength(10);
     disk.roomBytes = Number.POSITIVE_INFINITY;
-    clock.advance(1000);
-    writer.tick();
+    tickAfter(1000);
     expect(text()).toBe(SELECT_0 + request(['SET', 'b', '2']));
   });
 
   it('makes the node exit on write and sync errors with appendfsync always', () => {
     const full = scene('always');
     full.disk.roomBytes = 0;
-    full.writer.feed(0, ['INCR', 'a']);
-    full.writer.flush();
+    full.write('INCR', 'a');
     expect(full.fatal).toEqual([
       "Can't recover from AOF write error when the AOF fsync policy is 'always'. Exiting...",
     ]);
     const broken = scene('always');
     broken.disk.syncFails = true;
-    broken.writer.feed(0, ['INCR', 'a']);
-    broken.writer.flush();
+    broken.write('INCR', 'a');
     broken.writer.flush();
     expect(broken.fatal).toEqual([
       "Can't persist AOF for fsync error when the AOF fsync policy is 'always': Input/output error. Exiting...",
@@ -292,20 +275,17 @@ describe('AofWriter', () => {
   });
 
   it('reports a failed background sync until one succeeds', async () => {
-    const { writer, disk, clock, log } = scene('everysec');
+    const { writer, disk, log, write, tickAfter } = scene('everysec');
     disk.syncFails = true;
-    writer.feed(0, ['INCR', 'a']);
-    writer.flush();
+    write('INCR', 'a');
     for (let i = 0; i < 3; i++) {
-      clock.advance(1000);
-      writer.tick();
+      tickAfter(1000);
       await turn();
     }
     expect(writer.error).toBe('Input/output error');
     expect(log.filter((line) => line === 'Fail to fsync the AOF file: Input/output error')).toHaveLength(1);
     disk.syncFails = false;
-    clock.advance(1000);
-    writer.tick();
+    tickAfter(1000);
     await turn();
     expect(writer.error).toBeUndefined();
   });

@@ -154,7 +154,7 @@ describe('a replica', () => {
       await client.begin(mode, { body: "redis.call('incr', KEYS[1]) return 1", keys: [key] });
       return await client.say('c');
     };
-    await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
+    await replica.untilInfo('master_link_status', 'up');
     expect(await debug(master.port, 'YES', 'copied')).toContain(':1');
     expect(await debug(master.port, 'SYNC', 'kept')).toContain(':1');
     await master.client.text('SET', 'after', 1);

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { type Reply, ReplyError } from '../../../../src/client/command.ts';
 import type { Request } from '../../../../src/node/sentinel/machine/link.ts';
 import { helloOf, infoReply, PONG, TestHost } from './test-host.ts';
@@ -15,9 +15,13 @@ const answers =
 
 const healthy = answers(PONG);
 
+let host: TestHost;
+beforeEach(() => {
+  host = new TestHost();
+});
+
 describe('detection of failures', () => {
   it('reports a silent master as down, and as up again', () => {
-    const host = new TestHost();
     const master = host.watch('mymaster', '10.0.0.1', 1);
     host.run(2000, healthy);
     expect(host.takeEvents()).toEqual([]);
@@ -33,7 +37,6 @@ describe('detection of failures', () => {
   });
 
   it('ends a script that keeps a server busy', () => {
-    const host = new TestHost();
     const master = host.watch('mymaster', '10.0.0.1', 9);
     const kills: string[] = [];
     host.run(5000, (request) => {
@@ -45,7 +48,6 @@ describe('detection of failures', () => {
   });
 
   it('counts a master that loads its data as up, but not one that refuses PING', () => {
-    const host = new TestHost();
     const master = host.watch('mymaster', '10.0.0.1', 9);
     host.run(3000, answers(new ReplyError('LOADING Redis is loading the dataset in memory')));
     expect(master.isSubjectivelyDown).toBe(false);
@@ -54,7 +56,6 @@ describe('detection of failures', () => {
   });
 
   it('reports a master as down that is a replica now', () => {
-    const host = new TestHost();
     const master = host.watch('mymaster', '10.0.0.1', 9);
     host.run(1000, healthy);
     host.run(20_000, answers(PONG, infoReply('10.0.0.2')));
@@ -64,7 +65,6 @@ describe('detection of failures', () => {
   });
 
   it('reports a master as down that takes too long to restart', () => {
-    const host = new TestHost();
     const master = host.watch('mymaster', '10.0.0.1', 9);
     master.rebootDownAfterMs = 3000;
     const info = (runId: string): Buffer => infoReply(undefined, [`run_id:${runId.repeat(40)}`]);
@@ -79,7 +79,6 @@ describe('detection of failures', () => {
   });
 
   it('does not act in TILT mode, and leaves it after 30 s', () => {
-    const host = new TestHost();
     host.watch('mymaster', '10.0.0.1', 1);
     host.run(1000, healthy);
     host.clock.run(5000);
@@ -93,7 +92,6 @@ describe('detection of failures', () => {
   });
 
   it('asks the other Sentinels every second while the master is down', () => {
-    const host = new TestHost();
     const master = host.watch();
     host.machine.start();
     host.machine.hello(helloOf(first));
@@ -115,7 +113,6 @@ describe('detection of failures', () => {
 
 describe('connections', () => {
   it('to a Sentinel are shared by all masters that it watches', () => {
-    const host = new TestHost();
     const masters = [host.watch(), host.watch('other', '10.0.0.9')];
     host.machine.hello(helloOf(first));
     host.machine.hello(helloOf(first, { master: 'other', masterIp: '10.0.0.9' }));
@@ -131,7 +128,6 @@ describe('connections', () => {
   });
 
   it('log in and use renamed commands', () => {
-    const host = new TestHost();
     const master = host.watch();
     host.machine.set('mymaster', ['auth-user', 'u', 'auth-pass', 'secret', 'rename-command', 'ping', 'PONG']);
     host.run(100);
@@ -144,7 +140,6 @@ describe('connections', () => {
   });
 
   it('count as missing if the server refuses SUBSCRIBE', () => {
-    const host = new TestHost();
     const master = host.watch();
     host.run(200, ({ purpose }) => {
       return purpose === 'subscribe' ? new ReplyError('NOAUTH Authentication required.') : undefined;

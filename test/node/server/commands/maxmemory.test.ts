@@ -11,8 +11,9 @@ describe('memory limits of a node', () => {
   afterAll(() => node.stop());
 
   it('maxmemory-clients disconnects the largest client, except after CLIENT NO-EVICT', async () => {
-    const [small, large, kept] = await Promise.all([1, 2, 3].map(() => RawConnection.open(node.port)));
-    if (small === undefined || large === undefined || kept === undefined) throw new Error('no connection');
+    using small = await RawConnection.open(node.port);
+    using large = await RawConnection.open(node.port);
+    using kept = await RawConnection.open(node.port);
     await kept.text('CLIENT', 'NO-EVICT', 'ON');
     const queued = ['SET', 'key', 'x'.repeat(200_000)];
     await kept.pipeline([['MULTI'], queued]);
@@ -24,8 +25,6 @@ describe('memory limits of a node', () => {
     expect(await kept.text('EXEC')).toBe('OK');
     expect(await node.info('evicted_clients')).toBe('1');
     expect(node.log.some((line) => line.includes('Evicting client: id='))).toBe(true);
-    small.close();
-    kept.close();
   });
 
   it.each([

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../../src/core/random.ts';
 import { ExpiringHash, type FieldClock } from '../../../../../src/node/keyspace/types/hash/expiring-hash.ts';
 import { Hash } from '../../../../../src/node/keyspace/types/hash/hash.ts';
 import { hashType } from '../../../../../src/node/keyspace/types/hash/row.ts';
 import type { ExpiringHashFormat } from '../../../../../src/protocol/rdb/version.ts';
+import { fc, forAll } from '../../../../helpers/data/for-all.ts';
 import { throughRdb, valueHost } from '../../../../helpers/data/values.ts';
 
 const host = valueHost({ 'hash-max-listpack-entries': 8, 'hash-max-listpack-value': 6 });
@@ -38,66 +38,63 @@ const step = fc.oneof(
 
 describe('ExpiringHash', () => {
   it('behaves like a Map whose fields have expiries, also after copy and RDB in both formats', () => {
-    fc.assert(
-      fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
-        let nowMs = 1;
-        let hash = new ExpiringHash(host, new Hash(host));
-        hash.clock = clockAt(nowMs);
-        const model = new Map<string, ModelField>();
-        const isHidden = ({ expireAtMs }: ModelField): boolean => expireAtMs >= 0 && expireAtMs < nowMs;
-        const visible = (name: string): ModelField | undefined => {
-          const found = model.get(name);
-          return found === undefined || isHidden(found) ? undefined : found;
-        };
-        for (const each of steps) {
-          switch (each.do) {
-            case 'set':
-              expect(hash.set(each.field, each.value)).toBe(visible(each.field) === undefined);
-              model.set(each.field, { value: each.value, expireAtMs: -1 });
-              break;
-            case 'update': {
-              const expireAtMs = visible(each.field)?.expireAtMs ?? -1;
-              expect(hash.update(each.field, each.value)).toBe(visible(each.field) === undefined);
-              model.set(each.field, { value: each.value, expireAtMs });
-              break;
-            }
-            case 'expire': {
-              const found = visible(each.field);
-              if (found === undefined) break;
-              hash.setExpiry(each.field, nowMs + each.time);
-              model.set(each.field, { ...found, expireAtMs: nowMs + each.time });
-              break;
-            }
-            case 'persist': {
-              const found = visible(each.field);
-              if (found === undefined) break;
-              expect(hash.persist(each.field)).toBe(found.expireAtMs >= 0);
-              model.set(each.field, { ...found, expireAtMs: -1 });
-              break;
-            }
-            case 'delete':
-              expect(hash.delete(each.field)).toBe(visible(each.field) !== undefined);
-              if (visible(each.field) !== undefined) model.delete(each.field);
-              break;
-            case 'wait':
-              nowMs += each.time;
-              hash.clock = clockAt(nowMs);
-              break;
-            case 'remove expired': {
-              const expired = [...model].filter(([, found]) => isHidden(found)).map(([name]) => name);
-              expect(hash.removeExpired(nowMs, 100).sort()).toEqual(expired.sort());
-              for (const name of expired) model.delete(name);
-              break;
-            }
-            default:
-              if (model.size > 0) hash = each.do === 'copy' ? hash.copy() : reloaded(hash, each.do);
-              hash.clock = clockAt(nowMs);
+    forAll([fc.array(step, { maxLength: 80 })], { numRuns: 300 }, (steps) => {
+      let nowMs = 1;
+      let hash = new ExpiringHash(host, new Hash(host));
+      hash.clock = clockAt(nowMs);
+      const model = new Map<string, ModelField>();
+      const isHidden = ({ expireAtMs }: ModelField): boolean => expireAtMs >= 0 && expireAtMs < nowMs;
+      const visible = (name: string): ModelField | undefined => {
+        const found = model.get(name);
+        return found === undefined || isHidden(found) ? undefined : found;
+      };
+      for (const each of steps) {
+        switch (each.do) {
+          case 'set':
+            expect(hash.set(each.field, each.value)).toBe(visible(each.field) === undefined);
+            model.set(each.field, { value: each.value, expireAtMs: -1 });
+            break;
+          case 'update': {
+            const expireAtMs = visible(each.field)?.expireAtMs ?? -1;
+            expect(hash.update(each.field, each.value)).toBe(visible(each.field) === undefined);
+            model.set(each.field, { value: each.value, expireAtMs });
+            break;
           }
-          expectSame(hash, model, isHidden);
+          case 'expire': {
+            const found = visible(each.field);
+            if (found === undefined) break;
+            hash.setExpiry(each.field, nowMs + each.time);
+            model.set(each.field, { ...found, expireAtMs: nowMs + each.time });
+            break;
+          }
+          case 'persist': {
+            const found = visible(each.field);
+            if (found === undefined) break;
+            expect(hash.persist(each.field)).toBe(found.expireAtMs >= 0);
+            model.set(each.field, { ...found, expireAtMs: -1 });
+            break;
+          }
+          case 'delete':
+            expect(hash.delete(each.field)).toBe(visible(each.field) !== undefined);
+            if (visible(each.field) !== undefined) model.delete(each.field);
+            break;
+          case 'wait':
+            nowMs += each.time;
+            hash.clock = clockAt(nowMs);
+            break;
+          case 'remove expired': {
+            const expired = [...model].filter(([, found]) => isHidden(found)).map(([name]) => name);
+            expect(hash.removeExpired(nowMs, 100).sort()).toEqual(expired.sort());
+            for (const name of expired) model.delete(name);
+            break;
+          }
+          default:
+            if (model.size > 0) hash = each.do === 'copy' ? hash.copy() : reloaded(hash, each.do);
+            hash.clock = clockAt(nowMs);
         }
-      }),
-      { numRuns: 300 },
-    );
+        expectSame(hash, model, isHidden);
+      }
+    });
   });
 
   it('counts its memory up to the bytes of an empty one', () => {

@@ -1,8 +1,8 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../../src/core/random.ts';
 import { Hash } from '../../../../../src/node/keyspace/types/hash/hash.ts';
 import { hashType } from '../../../../../src/node/keyspace/types/hash/row.ts';
+import { fc, forAll } from '../../../../helpers/data/for-all.ts';
 import { digestOf, throughRdb, valueHost } from '../../../../helpers/data/values.ts';
 
 const host = valueHost({ 'hash-max-listpack-entries': 8, 'hash-max-listpack-value': 6 });
@@ -38,44 +38,41 @@ describe('Hash', () => {
       { weight: 3, arbitrary: fc.record({ do: fc.constant('delete' as const), field: text }) },
       { weight: 1, arbitrary: fc.record({ do: fc.constantFrom('rdb' as const, 'copy' as const) }) },
     );
-    fc.assert(
-      fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
-        let hash = new Hash(host);
-        let model = new Map<string, string>();
-        let large = false;
-        for (const op of operations) {
-          if (op.do === 'set') {
-            const isNew = !model.has(op.field);
-            model.set(op.field, op.value);
-            expect(hash.set(op.field, op.value)).toBe(isNew);
-            large ||= model.size > 8 || op.field.length > 6 || op.value.length > 6;
-          } else if (op.do === 'delete') {
-            expect(hash.delete(op.field)).toBe(model.delete(op.field));
-          } else if (model.size > 0) {
-            const before = hash;
-            hash = op.do === 'copy' ? hash.copy() : throughRdb(hashType, hash, host);
-            // copy keeps the encoding; loading from RDB chooses it again.
-            const fits = model.size <= 8 && [...model].flat().every((each) => each.length <= 6);
-            if (op.do === 'rdb' && large && fits) {
-              large = false;
-              // RDB has the order of the hash table.
-              expect(sorted(hash.entries())).toEqual(sorted(model));
-              model = new Map(hash.entries());
-            }
-            expect(digestOf(hashType, hash)).toBe(digestOf(hashType, before));
-            before.set('only there', 'x');
+    forAll([fc.array(operation, { maxLength: 60 })], { numRuns: 200 }, (operations) => {
+      let hash = new Hash(host);
+      let model = new Map<string, string>();
+      let large = false;
+      for (const op of operations) {
+        if (op.do === 'set') {
+          const isNew = !model.has(op.field);
+          model.set(op.field, op.value);
+          expect(hash.set(op.field, op.value)).toBe(isNew);
+          large ||= model.size > 8 || op.field.length > 6 || op.value.length > 6;
+        } else if (op.do === 'delete') {
+          expect(hash.delete(op.field)).toBe(model.delete(op.field));
+        } else if (model.size > 0) {
+          const before = hash;
+          hash = op.do === 'copy' ? hash.copy() : throughRdb(hashType, hash, host);
+          // copy keeps the encoding; loading from RDB chooses it again.
+          const fits = model.size <= 8 && [...model].flat().every((each) => each.length <= 6);
+          if (op.do === 'rdb' && large && fits) {
+            large = false;
+            // RDB has the order of the hash table.
+            expect(sorted(hash.entries())).toEqual(sorted(model));
+            model = new Map(hash.entries());
           }
-          expect(hash.encoding).toBe(large ? 'hashtable' : 'listpack');
-          expect(hash.size).toBe(model.size);
-          if (large) expect(sorted(hash.entries())).toEqual(sorted(model));
-          else expect([...hash.entries()]).toEqual([...model]);
-          for (const [field, value] of model) expect(hash.get(field)).toBe(value);
-          expect(hash.get('never set')).toBeUndefined();
-          expect(scanAll(hash)).toEqual(new Set(model.keys()));
+          expect(digestOf(hashType, hash)).toBe(digestOf(hashType, before));
+          before.set('only there', 'x');
         }
-      }),
-      { numRuns: 200 },
-    );
+        expect(hash.encoding).toBe(large ? 'hashtable' : 'listpack');
+        expect(hash.size).toBe(model.size);
+        if (large) expect(sorted(hash.entries())).toEqual(sorted(model));
+        else expect([...hash.entries()]).toEqual([...model]);
+        for (const [field, value] of model) expect(hash.get(field)).toBe(value);
+        expect(hash.get('never set')).toBeUndefined();
+        expect(scanAll(hash)).toEqual(new Set(model.keys()));
+      }
+    });
   });
 
   it('scan returns all fields that exist throughout, while others are added and removed', () => {

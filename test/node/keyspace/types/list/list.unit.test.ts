@@ -1,8 +1,8 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CHUNK_SIZE } from '../../../../../src/node/keyspace/types/list/chunk.ts';
 import { List } from '../../../../../src/node/keyspace/types/list/list.ts';
 import { listType } from '../../../../../src/node/keyspace/types/list/row.ts';
+import { fc, forAll } from '../../../../helpers/data/for-all.ts';
 import { digestOf, throughRdb, valueHost } from '../../../../helpers/data/values.ts';
 
 const host = valueHost({});
@@ -100,50 +100,44 @@ function apply(list: List, model: string[], op: Operation): List {
 
 describe('List', () => {
   it('behaves like an array, also after RDB and copy', () => {
-    fc.assert(
-      fc.property(
-        fc.array(operation, { maxLength: 25 }),
-        fc.array(place, { maxLength: 5 }),
-        (operations, places) => {
-          let list = new List();
-          const model: string[] = [];
-          for (const op of operations) {
-            list = apply(list, model, op);
-            expect(list.size).toBe(model.length);
-            for (const each of places) {
-              const index = Math.floor(each * model.length);
-              expect(list.at(index)).toBe(model[index]);
-              const range = model.slice(index, index + 200);
-              for (const backwards of [false, true]) {
-                const visited: string[] = [];
-                list.visit(index, range.length, backwards, (element) => visited.push(element));
-                expect(visited).toEqual(backwards ? range.toReversed() : range);
-              }
+    forAll(
+      [fc.array(operation, { maxLength: 25 }), fc.array(place, { maxLength: 5 })],
+      { numRuns: 150 },
+      (operations, places) => {
+        let list = new List();
+        const model: string[] = [];
+        for (const op of operations) {
+          list = apply(list, model, op);
+          expect(list.size).toBe(model.length);
+          for (const each of places) {
+            const index = Math.floor(each * model.length);
+            expect(list.at(index)).toBe(model[index]);
+            const range = model.slice(index, index + 200);
+            for (const backwards of [false, true]) {
+              const visited: string[] = [];
+              list.visit(index, range.length, backwards, (element) => visited.push(element));
+              expect(visited).toEqual(backwards ? range.toReversed() : range);
             }
           }
-          expect([...list.elements()]).toEqual(model);
-          expect(list.at(model.length)).toBeUndefined();
-          expect(list.at(-1)).toBeUndefined();
-        },
-      ),
-      { numRuns: 150 },
+        }
+        expect([...list.elements()]).toEqual(model);
+        expect(list.at(model.length)).toBeUndefined();
+        expect(list.at(-1)).toBeUndefined();
+      },
     );
   });
 
   it('finds all equal elements from both ends, within a limit', () => {
-    fc.assert(
-      fc.property(
-        fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 400 }),
-        fc.nat({ max: 420 }),
-        (model, limit) => {
-          const list = listOf(model);
-          const all = model.flatMap((each, index) => (each === 'a' ? [index] : []));
-          expect([...list.placesOf('a', limit)]).toEqual(all.filter((index) => index < limit));
-          expect([...list.lastPlacesOf('a', limit)]).toEqual(
-            all.filter((index) => index >= model.length - limit).reverse(),
-          );
-        },
-      ),
+    forAll(
+      [fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 400 }), fc.nat({ max: 420 })],
+      (model, limit) => {
+        const list = listOf(model);
+        const all = model.flatMap((each, index) => (each === 'a' ? [index] : []));
+        expect([...list.placesOf('a', limit)]).toEqual(all.filter((index) => index < limit));
+        expect([...list.lastPlacesOf('a', limit)]).toEqual(
+          all.filter((index) => index >= model.length - limit).reverse(),
+        );
+      },
     );
   });
 

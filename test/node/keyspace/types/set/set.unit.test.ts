@@ -1,8 +1,8 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../../src/core/random.ts';
 import { setType } from '../../../../../src/node/keyspace/types/set/row.ts';
 import { MemberSet } from '../../../../../src/node/keyspace/types/set/set.ts';
+import { fc, forAll } from '../../../../helpers/data/for-all.ts';
 import { digestOf, throughRdb, valueHost } from '../../../../helpers/data/values.ts';
 
 const host = valueHost({ 'set-max-intset-entries': 10 });
@@ -35,37 +35,34 @@ describe('MemberSet', () => {
       { weight: 3, arbitrary: fc.record({ do: fc.constant('delete' as const), member }) },
       { weight: 1, arbitrary: fc.record({ do: fc.constantFrom('rdb' as const, 'copy' as const) }) },
     );
-    fc.assert(
-      fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
-        let set = new MemberSet(host);
-        const model = new Set<string>();
-        let large = false;
-        for (const op of operations) {
-          if (op.do === 'add') {
-            const isNew = !model.has(op.member);
-            model.add(op.member);
-            expect(set.add(op.member)).toBe(isNew);
-            large ||= model.size > 10 || !isNumber(op.member);
-          } else if (op.do === 'delete') {
-            expect(set.delete(op.member)).toBe(model.delete(op.member));
-          } else if (model.size > 0) {
-            const before = set;
-            set = op.do === 'copy' ? set.copy() : throughRdb(setType, set, host);
-            // copy keeps the encoding; loading from RDB chooses it again.
-            if (op.do === 'rdb') large = model.size > 10 || ![...model].every(isNumber);
-            expect(digestOf(setType, set)).toBe(digestOf(setType, before));
-            before.add('only there');
-          }
-          expect(set.encoding).toBe(large ? 'hashtable' : 'intset');
-          expect(set.size).toBe(model.size);
-          if (large) expect([...set].sort()).toEqual([...model].sort());
-          else expect([...set]).toEqual(bySize(model));
-          for (const each of model) expect(set.has(each)).toBe(true);
-          expect(set.has('never added')).toBe(false);
+    forAll([fc.array(operation, { maxLength: 60 })], { numRuns: 200 }, (operations) => {
+      let set = new MemberSet(host);
+      const model = new Set<string>();
+      let large = false;
+      for (const op of operations) {
+        if (op.do === 'add') {
+          const isNew = !model.has(op.member);
+          model.add(op.member);
+          expect(set.add(op.member)).toBe(isNew);
+          large ||= model.size > 10 || !isNumber(op.member);
+        } else if (op.do === 'delete') {
+          expect(set.delete(op.member)).toBe(model.delete(op.member));
+        } else if (model.size > 0) {
+          const before = set;
+          set = op.do === 'copy' ? set.copy() : throughRdb(setType, set, host);
+          // copy keeps the encoding; loading from RDB chooses it again.
+          if (op.do === 'rdb') large = model.size > 10 || ![...model].every(isNumber);
+          expect(digestOf(setType, set)).toBe(digestOf(setType, before));
+          before.add('only there');
         }
-      }),
-      { numRuns: 200 },
-    );
+        expect(set.encoding).toBe(large ? 'hashtable' : 'intset');
+        expect(set.size).toBe(model.size);
+        if (large) expect([...set].sort()).toEqual([...model].sort());
+        else expect([...set]).toEqual(bySize(model));
+        for (const each of model) expect(set.has(each)).toBe(true);
+        expect(set.has('never added')).toBe(false);
+      }
+    });
   });
 
   it.each([7, 300])('with %i members scans all of them and returns random ones uniformly', (count) => {

@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fieldsOf, streamType } from '../../../../../src/node/keyspace/types/stream/row.ts';
 import { Stream } from '../../../../../src/node/keyspace/types/stream/stream.ts';
@@ -12,6 +11,7 @@ import {
   type StreamId,
   toUint64,
 } from '../../../../../src/protocol/text/stream-id.ts';
+import { fc, forAll } from '../../../../helpers/data/for-all.ts';
 import { digestOf, throughRdb, valueHost } from '../../../../helpers/data/values.ts';
 
 const host = valueHost({ 'stream-node-max-bytes': 150, 'stream-node-max-entries': 5 });
@@ -210,16 +210,13 @@ function nodesOf(stream: Stream): string[] {
 
 describe('Stream', () => {
   it('behaves like an array of entries', () => {
-    fc.assert(
-      fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
-        const both = new Both();
-        for (const op of operations) {
-          both.apply(op);
-          both.check();
-        }
-      }),
-      { seed: 20_261, numRuns: 400 },
-    );
+    forAll([fc.array(operation, { maxLength: 60 })], { seed: 20_261, numRuns: 400 }, (operations) => {
+      const both = new Both();
+      for (const op of operations) {
+        both.apply(op);
+        both.check();
+      }
+    });
   });
 
   it('stays fast with many entries and many pending ones', () => {

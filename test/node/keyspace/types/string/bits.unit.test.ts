@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   countOnes,
@@ -8,6 +7,7 @@ import {
   setBit,
   setField,
 } from '../../../../../src/node/keyspace/types/string/bits.ts';
+import { fc, forAll } from '../../../../helpers/data/for-all.ts';
 
 /** The bits as a text of "0" and "1". */
 const bitsOf = (bytes: Uint8Array): string =>
@@ -20,8 +20,10 @@ const view = fc
 
 describe('bit functions', () => {
   it('count and find bits in any range', () => {
-    fc.assert(
-      fc.property(view, fc.nat(), fc.nat(), fc.constantFrom(0 as const, 1 as const), (bytes, a, b, bit) => {
+    forAll(
+      [view, fc.nat(), fc.nat(), fc.constantFrom(0 as const, 1 as const)],
+      { numRuns: 500 },
+      (bytes, a, b, bit) => {
         const bits = bitsOf(bytes);
         const start = a % (bits.length + 1);
         const end = b % (bits.length + 1);
@@ -29,34 +31,28 @@ describe('bit functions', () => {
         expect(countOnes(bytes, start, end)).toBe(range.replaceAll('0', '').length);
         const found = range.indexOf(String(bit));
         expect(findBit(bytes, bit, start, end)).toBe(found < 0 ? -1 : start + found);
-      }),
-      { numRuns: 500 },
+      },
     );
   });
 
   it('read and write single bits and integers', () => {
-    fc.assert(
-      fc.property(
-        view,
-        fc.nat(),
-        fc.integer({ min: 1, max: 64 }),
-        fc.bigInt(),
-        (bytes, place, width, value) => {
-          const bits = bitsOf(bytes);
-          const offset = place % bits.length;
-          expect(getBit(bytes, offset)).toBe(Number(bits[offset]));
-          const padded = bits.padEnd(offset + width, '0').slice(offset, offset + width);
-          expect(getField(bytes, offset, width)).toBe(BigInt(`0b${padded}`));
-          if (offset + width > bits.length) return;
-          setField(bytes, offset, width, value);
-          expect(getField(bytes, offset, width)).toBe(BigInt.asUintN(width, value));
-          expect(bitsOf(bytes).slice(0, offset)).toBe(bits.slice(0, offset));
-          expect(bitsOf(bytes).slice(offset + width)).toBe(bits.slice(offset + width));
-          setBit(bytes, offset, 1);
-          expect(getBit(bytes, offset)).toBe(1);
-        },
-      ),
+    forAll(
+      [view, fc.nat(), fc.integer({ min: 1, max: 64 }), fc.bigInt()],
       { numRuns: 500 },
+      (bytes, place, width, value) => {
+        const bits = bitsOf(bytes);
+        const offset = place % bits.length;
+        expect(getBit(bytes, offset)).toBe(Number(bits[offset]));
+        const padded = bits.padEnd(offset + width, '0').slice(offset, offset + width);
+        expect(getField(bytes, offset, width)).toBe(BigInt(`0b${padded}`));
+        if (offset + width > bits.length) return;
+        setField(bytes, offset, width, value);
+        expect(getField(bytes, offset, width)).toBe(BigInt.asUintN(width, value));
+        expect(bitsOf(bytes).slice(0, offset)).toBe(bits.slice(0, offset));
+        expect(bitsOf(bytes).slice(offset + width)).toBe(bits.slice(offset + width));
+        setBit(bytes, offset, 1);
+        expect(getBit(bytes, offset)).toBe(1);
+      },
     );
   });
 

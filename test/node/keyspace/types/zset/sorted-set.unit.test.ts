@@ -1,9 +1,9 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../../src/core/random.ts';
 import { sortedSetType } from '../../../../../src/node/keyspace/types/zset/row.ts';
 import { ScoreTree } from '../../../../../src/node/keyspace/types/zset/score-tree.ts';
 import { SortedSet } from '../../../../../src/node/keyspace/types/zset/sorted-set.ts';
+import { fc, forAll } from '../../../../helpers/data/for-all.ts';
 import { digestOf, throughRdb, valueHost } from '../../../../helpers/data/values.ts';
 
 const MAX_ENTRIES = 8;
@@ -101,16 +101,13 @@ class Both {
 
 describe('SortedSet', () => {
   it('behaves like a sorted array in any encoding, also after RDB and copy', () => {
-    fc.assert(
-      fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
-        const both = new Both();
-        for (const op of operations) {
-          both.apply(op);
-          both.check();
-        }
-      }),
-      { numRuns: 200 },
-    );
+    forAll([fc.array(operation, { maxLength: 60 })], { numRuns: 200 }, (operations) => {
+      const both = new Both();
+      for (const op of operations) {
+        both.apply(op);
+        both.check();
+      }
+    });
   });
 
   it('scan returns all members that exist throughout, while others are added and removed', () => {
