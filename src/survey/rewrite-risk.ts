@@ -32,6 +32,6 @@ export async function askRewriteRisk(client: NodeClient): Promise<RewriteRisk | 
   return {
     outcome: hasModules ? 'warning' : 'note',
     message: `If a node has ${directives.join(' or ')} lines in an included file or on its command line, CONFIG REWRITE repeats them in the main file, and the node does not start again.`,
-    remedy: `Before a restart, remove such lines from the main file of each node. To list them on ${formatAddress(client.address)}: ${search}`,
+    remedy: `Before a restart, remove the repeated lines, and no others, from the main file of each node. To list the candidates on ${formatAddress(client.address)}: ${search}`,
   };
 }
