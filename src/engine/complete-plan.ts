@@ -5,7 +5,7 @@ import type { ClientPool } from '../client/pool.ts';
 import { nodeById, type Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
 import { filterAsync } from '../core/collections.ts';
-import { emptiedShards, newFollowers, withHeldFollowers } from '../plan/hold-followers.ts';
+import { emptiedShards, hasLoneReceiver, newFollowers, withHeldFollowers } from '../plan/hold-followers.ts';
 import { isPinned, isPlaced, membersToPin, withEmptyTaker, withPinnedMembers } from '../plan/pin-members.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
 import { withShards } from '../plan/shards.ts';
@@ -48,7 +48,8 @@ export async function completePlan(
   const members = await pinnable(membersToPin(given, topology, unfitShards), context.pool);
   // The last slot of a held node moves separately.
   const always = withEmptyTaker(members, given, topology);
-  const { held: followers, unheld } = await nodesToHold(newFollowers(given, topology), always, context);
+  const risks = { always, isAlone: hasLoneReceiver(given, topology) };
+  const { held: followers, unheld } = await nodesToHold(newFollowers(given, topology), risks, context);
   const pinned = withPinnedMembers(
     { ...given, ...(listed.length > 0 && { listed }), options, steps },
     members,

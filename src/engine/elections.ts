@@ -1,6 +1,6 @@
 /**
  * Waits for elections before a plan continues. A replica that an interrupted plan barred from elections is allowed to
- * be elected again.
+ * replace its own master again. One that has come from another shard may lack the data, and stays barred.
  */
 
 import { nameOfNode, replicasOf, type Topology } from '../cluster/topology.ts';
@@ -8,6 +8,7 @@ import { type Context, joinLimits, stillWaiting } from '../context/context.ts';
 import { poll } from '../core/poll.ts';
 import { awaitingElection } from '../plan/follow-failovers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
+import { isOfOtherShard } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { noFailover, setBack } from '../steps/temporary-settings.ts';
 
@@ -26,8 +27,10 @@ export async function surveyAfterElections(
     const failed = awaitingElection(steps, plan, topology);
     const [master] = failed;
     if (master === undefined) return { topology, isOver: true };
-    const candidates = replicasOf(topology, master.id).filter(({ id }) => held.delete(id));
-    await setBack(candidates, noFailover, 'no', context);
+    const candidates = replicasOf(topology, master.id).filter(
+      (replica) => !isOfOtherShard(replica, master.id, plan) && held.delete(replica.id),
+    );
+    if (context.dryRun !== true) await setBack(candidates, noFailover, 'no', context);
     const example = `${nameOfNode(master)} does not answer, and no replica has been promoted yet`;
     stillWaiting(context, example, failed.length);
     return { topology, isOver: false };

@@ -5,10 +5,10 @@
  * Until its first synchronization ends, such a replica reports the replication offset of its former shard. If that
  * exceeds the offset of an up-to-date replica and the master fails meanwhile, the empty replica wins the election,
  * and the other one replicates from it. Source: Redis 7.0 cluster.c clusterGetSlaveRank, replication.c
- * replicationSetMaster.
+ * replicationSetMaster. On any release, it also wins if the master has no other replica.
  */
 
-import { nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
+import { nameOfNode, nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
 import { groupBy, sumOf } from '../core/collections.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Plan } from './plan.ts';
@@ -22,6 +22,23 @@ export function newFollowers({ operation, steps }: Plan, topology: Topology): No
   const found = new Map(emptiedShards(steps, topology).map(({ node }) => [node.id, node]));
   for (const step of steps) if (isNewFollower(step, steps)) found.set(step.node.id, step.node);
   return [...found.values()];
+}
+
+/** True if a master that can get new followers has no replica that would win an election against them. */
+export function hasLoneReceiver({ steps }: Plan, topology: Topology): boolean {
+  const receivers = steps.flatMap((step) => {
+    if (step.kind === 'move-slots') return step.target;
+    return isNewFollower(step, steps) ? step.master : [];
+  });
+  return receivers.some(({ id }) => !replicasOf(topology, id).some(({ view }) => view?.masterLinkUp));
+}
+
+/** A sentence for a plan that will not be finished, if nodes still have its bar. */
+export function describeBarred({ steps }: Plan, topology: Topology): string | undefined {
+  const held = idsOf(stepsOf(steps, 'replica-failover').flatMap(({ nodes }) => nodes));
+  const barred = topology.nodes.filter(({ id, flags }) => held.includes(id) && flags.includes('nofailover'));
+  if (barred.length === 0) return undefined;
+  return `The plan has left cluster-replica-no-failover yes on ${barred.map(nameOfNode).join(', ')}. Set it to no once they are in sync with their master.`;
 }
 
 /** The plan with `nodes` barred from elections between its first and last step that concerns them. */

@@ -12,7 +12,7 @@ import {
 } from '../cluster/topology.ts';
 import type { Plan, Shard } from './plan.ts';
 import { mastersIn, stepsOf } from './steps/kinds.ts';
-import { type NodeRef, refTo } from './steps/step-kind.ts';
+import { idsOf, type NodeRef, refTo } from './steps/step-kind.ts';
 
 /** Adds the shards of all masters that the plan names, unless it has them already. */
 export function withShards(plan: Plan, topology: Topology): Plan {
@@ -40,6 +40,17 @@ export function shardsIn({ shards, steps }: Pick<Plan, 'shards' | 'steps'>): rea
       .map((master) => [master.id, master]),
   );
   return [...masters.values()].map((master) => ({ master, replicas: [] }));
+}
+
+/** True if the master belongs to a shard of the plan of which the node was no member. */
+export function isOfOtherShard(
+  node: Pick<NodeRef, 'id'>,
+  masterId: string,
+  plan: Pick<Plan, 'shards' | 'steps'>,
+): boolean {
+  return shardsIn(plan)
+    .map(({ master, replicas }) => idsOf([master, ...replicas]))
+    .some((ids) => ids.includes(masterId) && !ids.includes(node.id));
 }
 
 /**

@@ -42,13 +42,13 @@ export async function replicaFailover(
 }
 
 /**
- * `held`: the nodes that could win an election with the offset of another shard. They run a server with this bug, have a
- * replication history, and do not have the setting yet. `unheld`: those that would need it, but deny CONFIG. A node that
- * does not answer cannot be elected. `always`: IDs of nodes to hold even without a history.
+ * `held`: the nodes that could win an election without the data. They have a replication history, do not have the setting
+ * yet, and report the offset of their former shard or may have no rival (`isAlone`). `unheld`: those that would need it, but
+ * deny CONFIG. A node that does not answer cannot be elected. `always`: IDs of nodes to hold even without a history.
  */
 export async function nodesToHold(
   nodes: readonly NodeRef[],
-  always: readonly string[],
+  { always, isAlone }: { readonly always: readonly string[]; readonly isAlone: boolean },
   { pool }: Pick<StepContext, 'pool'>,
 ): Promise<{ readonly held: NodeRef[]; readonly unheld: NodeRef[] }> {
   const questions = [
@@ -62,7 +62,8 @@ export async function nodesToHold(
       const [setting, server, replication] = await asking.catch(ifFailed([]));
       const offset = infoNumber(parseInfo(String(replication)), 'master_repl_offset') ?? 0;
       const isNew = offset === 0 && !always.includes(node.id);
-      if (isNew || !hasBug(versionOf(parseInfo(String(server))), 'keeps-foreign-offset')) return 'safe';
+      const canWin = isAlone || hasBug(versionOf(parseInfo(String(server))), 'keeps-foreign-offset');
+      if (isNew || !canWin) return 'safe';
       if (!Array.isArray(setting)) return 'unheld';
       return String(setting[1]) === 'no' ? 'held' : 'safe';
     }),

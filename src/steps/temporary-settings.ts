@@ -10,9 +10,8 @@ import { advice } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef, Step } from '../plan/plan.ts';
-import { shardsIn } from '../plan/shards.ts';
+import { isOfOtherShard } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
-import { idsOf } from '../plan/steps/step-kind.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
 
@@ -65,14 +64,13 @@ export class TemporarySettings {
 /** The nodes that follow the master of another shard by now, have no link to it, and stay in the cluster. */
 export function lackingData(nodes: readonly NodeRef[], { plan, pool }: StepContext): Promise<NodeRef[]> {
   const removed = stepsOf(plan.steps, 'forget').map(({ id }) => id);
-  const shards = shardsIn(plan).map(({ master, replicas }) => idsOf([master, ...replicas]));
   return filterAsync(nodes, async (node) => {
     if (removed.includes(node.id)) return false;
     const info = await pool.at(node).info('replication', { waitMs: 0 }).catch(ifFailed(undefined));
     if (info?.get('master_link_status') !== 'down') return false;
     // Redis 6 does not list the nodes while it loads.
     const masterId = ownLineOf(await fetchNodes(pool.at(node), { waitMs: 0 }).catch(ifFailed([])))?.masterId;
-    return masterId === undefined || shards.some((ids) => ids.includes(masterId) && !ids.includes(node.id));
+    return masterId === undefined || isOfOtherShard(node, masterId, plan);
   });
 }
 

@@ -138,6 +138,21 @@ describe('With a simulated cluster', () => {
     expect(String(await settings())).toBe(`${setting},no,${setting},no`);
   });
 
+  it.each(['redis-7.0', 'valkey-9.1'] as const)(
+    'On %s, no empty follower replaces a receiver that crashes without a replica, even after resume',
+    async (version) => {
+      const { taker, giver, ofTaker, ofGiver } = await prepare('bundled', { version });
+      await trib(['del-node', taker.address, ofTaker.address, '--yes']);
+      await taker.call('CONFIG', 'SET', 'repl-diskless-sync-delay', 1000);
+      const stopped = await trib(['reshard', taker.address, '--range', '0', '--to', taker.id, '--yes']);
+      await taker.kill();
+      const resumed = await trib(['resume', giver.address, '--yes']);
+      expect([stopped.code, resumed.code, giver.role, ofGiver.role]).toEqual([6, 6, 'replica', 'replica']);
+      const { stdout, stderr } = await trib(['resume', giver.address, '--forget']);
+      expect(stdout + stderr).toContain(`has left ${setting} yes on`);
+    },
+  );
+
   it('An interrupted operation restores cluster-replica-no-failover', async () => {
     await using live = await startCluster(6, { engine: 'bundled', version: 'redis-7.0', replicas: 1 });
     await loadDataset(live.ports[0] ?? 0, makeDataset(3000, 20_261_220, Date.now()));

@@ -5,7 +5,7 @@ import type { ClientPool } from '../../client/pool.ts';
 import { mergeViews, withViews } from '../../cluster/merge.ts';
 import { type Topology, viewsOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import type { TribEvent } from '../../context/events.ts';
+import { type TribEvent, warning } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { surveyAfterElections } from '../../engine/elections.ts';
@@ -16,6 +16,7 @@ import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-no
 import { membersOf, withContext } from '../../engine/with-context.ts';
 import { nodesInPlan, remedyFor, whyStale } from '../../plan/assess.ts';
 import { followFailovers, successionsIn, withSuccessions } from '../../plan/follow-failovers.ts';
+import { describeBarred } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { relocate } from '../../plan/relocate.ts';
 import { kindOf, outsidersOf, stepsOf } from '../../plan/steps/kinds.ts';
@@ -47,6 +48,8 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
     const plan = followFailovers(given, topology);
     const reasons = whyStale(plan, topology);
     if (reasons.length > 0) {
+      const barred = describeBarred(plan, topology);
+      if (barred !== undefined) yield warning(barred);
       throw new TribError('unsafe', `The plan no longer fits the cluster:\n  ${reasons.join('\n  ')}`, {
         hint: `Nothing was changed. ${remedyFor(plan, topology)}`,
       });

@@ -9,6 +9,7 @@ import type { RunningJob } from '../../context/jobs/messages.ts';
 import { TribError } from '../../core/errors.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
+import { describeBarred } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { type Address, type Endpoint, formatAddress } from '../../protocol/text/addresses.ts';
 import { surveyCluster } from '../check/run.ts';
@@ -22,6 +23,8 @@ export interface Candidate extends Unfinished {
   readonly failure?: string;
   /** True if slots outside the plan have changed owners since it was started. */
   readonly hasChanged: boolean;
+  /** The warning if nodes are still barred from elections by it. */
+  readonly barred?: string | undefined;
 }
 
 export function isDone({ plan, left }: Candidate): boolean {
@@ -37,7 +40,8 @@ function beside(entry: Unfinished, topology: Topology | undefined): Candidate {
   const hasChanged = entry.otherSlots !== undefined && entry.otherSlots.join() !== now.join();
   // Restarted nodes may have left all addresses of the plan.
   const plan = entry.plan.operation === 'restart' ? { ...entry.plan, seed: topology.seed } : entry.plan;
-  return { ...entry, plan, left: leftOf(followFailovers(plan, topology), topology), hasChanged };
+  const left = leftOf(followFailovers(plan, topology), topology);
+  return { ...entry, plan, left, hasChanged, barred: describeBarred(plan, topology) };
 }
 
 /** Plans for the cluster, matched by node ID, since addresses may be reused. */

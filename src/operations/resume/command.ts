@@ -119,6 +119,7 @@ function forget(
   if (session.mode === 'human')
     session.write(`Deleted plans: ${deleted.join(', ')}. The cluster was not changed.\n`);
   else session.write(`${JSON.stringify({ ok: true, deleted })}\n`);
+  for (const { barred } of found) if (barred !== undefined) writeWarning(barred, session);
   for (const { operation, host, pid } of jobs) {
     if (!deleted.some((name) => name === operation)) continue;
     const text = `Process ${pid} on ${host} is still running trib ${operation}. Deleting a plan does not stop it: end that process.`;
