@@ -19,7 +19,7 @@ const nameOf = (index: number): string => `${prefixes[index % 3]}:${index}`;
 /** maxRSS would include the peak of the parent before the fork. */
 const printPeak = `data:text/javascript,import fs from 'node:fs'; process.on('exit', () => console.error(fs.readFileSync('/proc/self/status', 'utf8').split('VmHWM:')[1]))`;
 
-export async function keysRows(): Promise<Row[]> {
+export async function keysRows(isLarge = false): Promise<Row[]> {
   await using cluster = await clusterOn('redis-8.8', { config: { save: '', appendonly: 'no' } });
   const words = ['bin/run.js', 'keys', cluster.masters[0]?.address ?? ''];
   const cli = join(programOf('redis-8.8'), '../redis-cli');
@@ -35,15 +35,14 @@ export async function keysRows(): Promise<Row[]> {
       goal,
     );
   };
-  await fill(cluster, 0, million);
-  const rows = [
+  await fill(cluster, 0, isLarge ? 10 * million : million);
+  if (isLarge) return memoryRows(words, 'ten million');
+  return [
     await accuracyRow(cluster, words),
     beside([], '--scan --count 1000', 1),
     beside(['--biggest', '20'], '--memkeys', 2),
     ...memoryRows(words, 'a million'),
   ];
-  await fill(cluster, million, 10 * million);
-  return [...rows, ...memoryRows(words, 'ten million')];
 }
 
 async function fill(cluster: TestCluster, from: number, to: number): Promise<void> {

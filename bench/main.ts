@@ -44,6 +44,7 @@ const groups: Readonly<Record<string, () => Promise<Row[]>>> = {
   data: dataRows,
   sync: syncRows,
   keys: keysRows,
+  'ten-million': async () => [...(await syncRows(true)), ...(await keysRows(true))],
   node: nodeSpeed,
   rdb: rdbRows,
   replication: replicationRows,

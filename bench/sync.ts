@@ -26,15 +26,13 @@ const loadMs = 10_000;
 const trib = (...words: string[]): number => timeCommand(process.execPath, ['bin/run.js', ...words]);
 const syncWords = ({ words, dir }: Bench): string[] => ['sync', ...words, '--yes', '--state-dir', dir];
 
-export async function syncRows(): Promise<Row[]> {
+export async function syncRows(isLarge = false): Promise<Row[]> {
   const directives = ['--rdbcompression', 'no', '--repl-backlog-size', '100mb'];
   await using scene = await fromServer(['redis-8.8', 'valkey-9'], directives, { config: { save: '' } });
-  await scene.from.call('DEBUG', 'POPULATE', million, 'key', value.length);
-  const rows = [...(await copyRows(scene)), await memoryRow(scene, million), ...(await followRows(scene))];
-  trib('sync', ...scene.words, '--release');
-  await scene.from.call('FLUSHALL');
-  await scene.from.call('DEBUG', 'POPULATE', 10 * million, 'key', value.length);
-  return [...rows, await memoryRow(scene, 10 * million)];
+  const keys = isLarge ? 10 * million : million;
+  await scene.from.call('DEBUG', 'POPULATE', keys, 'key', value.length);
+  if (isLarge) return [await memoryRow(scene, keys)];
+  return [...(await copyRows(scene)), await memoryRow(scene, keys), ...(await followRows(scene))];
 }
 
 async function copyRows(scene: Bench): Promise<Row[]> {

@@ -3,6 +3,7 @@ import { seedsOf } from '../cluster/remedy.ts';
 import { nodeById, type Topology } from '../cluster/topology.ts';
 import { type TribEvent, warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
+import { describeBarred } from '../plan/hold-followers.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import type { Journal } from './journal.ts';
 
@@ -19,7 +20,16 @@ export class EarlierRuns {
     if (event.type === 'planned' || event.type === 'checked' || event.type === 'surveyed')
       this.#seen[event.type] = event.topology;
     if (event.type !== 'finished') return [];
-    return [...this.#ofRules(ownFile), ...(event.operation === 'delete-keys' ? this.#ofDeletion() : [])];
+    const ofDeletion = event.operation === 'delete-keys' ? this.#ofDeletion() : [];
+    return [...this.#ofRules(ownFile), ...this.#ofBars(ownFile), ...ofDeletion];
+  }
+
+  /** A command that is repeated finds the slots and roles in place, and would not mention these settings. */
+  #ofBars(ownFile: string | undefined): TribEvent[] {
+    const topology = this.#seen.planned ?? this.#seen.checked ?? this.#seen.surveyed;
+    if (topology === undefined) return [];
+    const others = this.#journal.unfinished().filter(({ file }) => file !== ownFile);
+    return others.flatMap(({ plan }) => describeBarred(plan, topology) ?? []).map(warning);
   }
 
   /** No server shows that compaction rules were lost with an earlier run. */

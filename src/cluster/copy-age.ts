@@ -2,7 +2,7 @@
  * Finds copies that may be far older than the data of their master, whose disk trib cannot see. Pure.
  */
 import { counted } from '../core/counted.ts';
-import { hasSynced } from './copies.ts';
+import { hasSynced, keysOf } from './copies.ts';
 import { isUp } from './node-state.ts';
 import { type ClusterNode, nameOfNode, type Topology, viewsOf } from './topology.ts';
 
@@ -15,6 +15,7 @@ const toleranceSeconds = 2;
  */
 export function writesMissed(topology: Topology, copy: ClusterNode, master: ClusterNode): string | undefined {
   const [name, writer] = [nameOfNode(copy), nameOfNode(master)];
+  if (awaitsFirstCopy(copy)) return `every key of ${writer}`;
   if (!hasSynced(copy)) return `every write of ${writer} that is not in the file that ${name} has loaded`;
   const downSeconds = copy.view?.replication.downSeconds ?? 0;
   const missedSeconds = Math.floor(downSeconds - (secondsGone(topology, master) ?? downSeconds));
@@ -23,8 +24,14 @@ export function writesMissed(topology: Topology, copy: ClusterNode, master: Clus
     : undefined;
 }
 
+/** A plan bars a replica that it gives another master. Its server still reports the link to the former one as recent. */
+function awaitsFirstCopy(copy: ClusterNode): boolean {
+  return copy.flags.includes('nofailover') && copy.view?.masterLinkUp === false && keysOf(copy) === 0;
+}
+
 /** Completes the name of a copy for which `writesMissed` has a result. */
 export function describeAge(copy: ClusterNode): string {
+  if (awaitsFirstCopy(copy)) return 'is empty and barred from elections, so it may never have got its copy';
   return hasSynced(copy)
     ? 'lost its link while the master still ran'
     : 'has not been connected to the master since it started, so its data may be of any age';

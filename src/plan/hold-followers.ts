@@ -8,7 +8,7 @@
  * replicationSetMaster. On any release, it also wins if the master has no other replica.
  */
 
-import { nameOfNode, nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
+import { type ClusterNode, nameOfNode, nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
 import { groupBy, sumOf } from '../core/collections.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Plan } from './plan.ts';
@@ -30,15 +30,17 @@ export function hasLoneReceiver({ steps }: Plan, topology: Topology): boolean {
     if (step.kind === 'move-slots') return step.target;
     return isNewFollower(step, steps) ? step.master : [];
   });
-  return receivers.some(({ id }) => !replicasOf(topology, id).some(({ view }) => view?.masterLinkUp));
+  const canWin = ({ view, flags }: ClusterNode) =>
+    view?.masterLinkUp === true && !flags.includes('nofailover');
+  return receivers.some(({ id }) => !replicasOf(topology, id).some(canWin));
 }
 
-/** A sentence for a plan that will not be finished, if nodes still have its bar. */
+/** A sentence for a plan that has not been finished, if nodes still have its bar. */
 export function describeBarred({ steps }: Plan, topology: Topology): string | undefined {
   const held = idsOf(stepsOf(steps, 'replica-failover').flatMap(({ nodes }) => nodes));
   const barred = topology.nodes.filter(({ id, flags }) => held.includes(id) && flags.includes('nofailover'));
   if (barred.length === 0) return undefined;
-  return `The plan has left cluster-replica-no-failover yes on ${barred.map(nameOfNode).join(', ')}. Set it to no once they are in sync with their master.`;
+  return `An unfinished plan has left cluster-replica-no-failover yes on ${barred.map(nameOfNode).join(', ')}. Set it to no once they are in sync with their master.`;
 }
 
 /** The plan with `nodes` barred from elections between its first and last step that concerns them. */

@@ -5,6 +5,7 @@ import { peerOfLine } from '../client/peer.ts';
 import { lineIn } from '../cluster/topology.ts';
 import { type Outcome, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { warning } from '../context/events.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { ReplicaFailover } from '../plan/steps/replica-failover.ts';
@@ -35,7 +36,7 @@ export async function replicaFailover(
   const names = (await lackingData(late, context)).map(nameOfRef);
   if (names.length > 0)
     throw new TribError('timeout', `The copy for ${names.join(', ')} has not ended in time.`, {
-      hint: 'For a large master, raise --join-timeout.',
+      hint: `For a large master, raise --join-timeout. If the master may be down, see ${advice`trib check`} first.`,
     });
   if (await setBack(nodes, noFailover, 'no', context)) return 'done';
   throw new TribError('failed', `A replica still has ${noFailover} yes, so it would not replace its master.`);

@@ -56,6 +56,18 @@ it('names listed addresses that do not answer before it advises a new cluster', 
   ]);
 });
 
+it('does not offer an empty, barred replica as the copy of a failed master', () => {
+  const members = failing(threeAndThree, (number) => number === 1).map((member) =>
+    member.number === 4 ? { ...member, flags: 'nofailover' } : member,
+  );
+  const fresh = viewOf(4, members, { masterLinkUp: false, replication: { downSeconds: 1 } });
+  const topology = topologyOf([...[2, 3, 5, 6].map((number) => viewOf(number, members)), fresh]);
+  expect(remediesOf(topology, 'master-unavailable').filter(({ action }) => action !== 'list')).toMatchObject([
+    { action: 'start' },
+    { action: 'run', command: expect.stringContaining('--allow-data-loss') },
+  ]);
+});
+
 it('removes an old ID by that ID, since peers may drop its address at any time', () => {
   const members = failing(threeAndThree, (number) => number === 4);
   const topology = topologyOf([1, 2, 3, 5, 6].map((number) => viewOf(number, members)));

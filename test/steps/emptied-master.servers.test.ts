@@ -134,15 +134,18 @@ describe('With a simulated cluster', () => {
     const stopped = await trib(['reshard', taker.address, '--range', '0', '--to', taker.id, '--yes']);
     expect([stopped.code, stopped.stdout]).toEqual([6, expect.stringContaining(`keeps ${setting} yes`)]);
     expect(String(await settings())).toBe(`${setting},yes,${setting},yes`);
+    const again = await trib(['reshard', taker.address, '--range', '0', '--to', taker.id, '--yes']);
+    expect(again.stdout).toContain(`has left ${setting} yes on`);
     expect(await trib(['resume', taker.address, '--yes'])).toMatchObject({ code: 0 });
     expect(String(await settings())).toBe(`${setting},no,${setting},no`);
   });
 
   it.each(['redis-7.0', 'valkey-9.1'] as const)(
-    'On %s, no empty follower replaces a receiver that crashes without a replica, even after resume',
+    'On %s, no empty follower replaces a receiver whose own replica is barred, even after resume',
     async (version) => {
       const { taker, giver, ofTaker, ofGiver } = await prepare('bundled', { version });
-      await trib(['del-node', taker.address, ofTaker.address, '--yes']);
+      await ofTaker.call('CONFIG', 'SET', setting, 'yes');
+      await until(async () => String(await giver.call('CLUSTER', 'NODES')).includes('nofailover'), 'gossip');
       await taker.call('CONFIG', 'SET', 'repl-diskless-sync-delay', 1000);
       const stopped = await trib(['reshard', taker.address, '--range', '0', '--to', taker.id, '--yes']);
       await taker.kill();
