@@ -15,7 +15,9 @@ const toleranceSeconds = 2;
  */
 export function writesMissed(topology: Topology, copy: ClusterNode, master: ClusterNode): string | undefined {
   const [name, writer] = [nameOfNode(copy), nameOfNode(master)];
-  if (awaitsFirstCopy(copy)) return `every key of ${writer}`;
+  // In a cluster without keys, an empty replica is no sign.
+  if (awaitsFirstCopy(copy) && topology.nodes.some((node) => keysOf(node) > 0))
+    return `every key of ${writer}`;
   if (!hasSynced(copy)) return `every write of ${writer} that is not in the file that ${name} has loaded`;
   const downSeconds = copy.view?.replication.downSeconds ?? 0;
   const missedSeconds = Math.floor(downSeconds - (secondsGone(topology, master) ?? downSeconds));

@@ -61,7 +61,10 @@ it('does not offer an empty, barred replica as the copy of a failed master', () 
     member.number === 4 ? { ...member, flags: 'nofailover' } : member,
   );
   const fresh = viewOf(4, members, { masterLinkUp: false, replication: { downSeconds: 1 } });
-  const topology = topologyOf([...[2, 3, 5, 6].map((number) => viewOf(number, members)), fresh]);
+  const topology = topologyOf([
+    ...[2, 3, 5, 6].map((number) => viewOf(number, members, { keyCount: 9 })),
+    fresh,
+  ]);
   expect(remediesOf(topology, 'master-unavailable').filter(({ action }) => action !== 'list')).toMatchObject([
     { action: 'start' },
     { action: 'run', command: expect.stringContaining('--allow-data-loss') },
