@@ -15,7 +15,7 @@ const toleranceSeconds = 2;
  */
 export function writesMissed(topology: Topology, copy: ClusterNode, master: ClusterNode): string | undefined {
   const [name, writer] = [nameOfNode(copy), nameOfNode(master)];
-  // In a cluster without keys, an empty replica is no sign.
+  // In a cluster without keys, every replica is empty.
   if (awaitsFirstCopy(copy) && topology.nodes.some((node) => keysOf(node) > 0))
     return `every key of ${writer}`;
   if (!hasSynced(copy)) return `every write of ${writer} that is not in the file that ${name} has loaded`;

@@ -50,7 +50,7 @@ import { type Pair, runConcurrently } from './side-by-side.ts';
 /** Limit for one step. */
 const maxFailovers = 5;
 
-/** When a step fails, waits for the concurrent ones, then throws a TribError. Temporary settings are always restored. */
+/** When a step fails, waits for the concurrent ones, then throws a TribError. Restores temporary settings where that is safe. */
 export async function execute(plan: Plan, base: Omit<StepContext, 'failovers'>): Promise<void> {
   const pieces = inPieces(plan);
   const changed = new TemporarySettings();
