@@ -19,6 +19,7 @@ import {
   parseInfo,
 } from '../protocol/text/info.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
+import type { NodeLine } from '../protocol/text/nodes.ts';
 import {
   isBundledNode,
   isClusterDisabledError,
@@ -141,12 +142,13 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
     throw new TribError('failed', `${formatAddress(address)} does not list itself in CLUSTER NODES.`);
   }
   const clusterInfo = parseInfo(String(cluster));
+  // A link that is being opened is listed as connected, also to an address where no node is any more.
+  const isUnheard = lines.length > 1 && clusterInfo.get('cluster_stats_messages_received') === '0';
   const linkStatus = info.get('master_link_status');
   return {
     id: own.id,
     address,
-    lines,
-    kind,
+    ...(isUnheard ? { lines: lines.map(withoutLink), kind: undefined } : { lines, kind }),
     state: clusterInfo.get('cluster_state') === 'ok' ? 'ok' : 'fail',
     currentEpoch: infoNumber(clusterInfo, 'cluster_current_epoch') ?? 0,
     keyCount: infoKeyCount(info),
@@ -173,6 +175,10 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
         ? undefined
         : await readMigrations(client, migrationsOf, answers[basics.length]),
   };
+}
+
+function withoutLink(line: NodeLine): NodeLine {
+  return line.flags.includes('myself') ? line : { ...line, linkState: 'disconnected' };
 }
 
 async function refuseNonMember(client: NodeClient, { message }: ReplyError, info: InfoFields): Promise<void> {

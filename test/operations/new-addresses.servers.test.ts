@@ -1,4 +1,5 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { createServer } from 'node:net';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { inspectDataset, loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { expectDone, trib } from '../helpers/programs/run.ts';
 import { describeOn, runsSlowTests, serversAnd, type TestEngine } from '../helpers/servers/engines.ts';
@@ -36,6 +37,12 @@ describe('A cluster restarted at new addresses', () => {
       const dataset = makeDataset(300, 7, Date.now());
       await loadDataset(ports[0] ?? 0, dataset);
       const addresses = await live.restartElsewhere(async () => {
+        // A link to a port that does not answer is listed as connected, like one to a host that is gone.
+        for (const port of taken ? [] : ports) {
+          const silent = createServer((socket) => socket.on('error', () => {}).resume());
+          silent.listen(port + 10_000, '127.0.0.1');
+          onTestFinished(() => void silent.close());
+        }
         if (!taken) return;
         const started = await Promise.allSettled(ports.map((port) => startServers([engine], { port })));
         // A server of another test may have taken a port meanwhile, which serves as well.
