@@ -35,7 +35,7 @@ export async function replicaFailover(
   // The executor restores the setting of the others.
   const names = (await lackingData(late, context)).map(nameOfRef);
   if (names.length > 0)
-    throw new TribError('timeout', `The copy for ${names.join(', ')} has not ended in time.`, {
+    throw new TribError('timeout', `The copy for ${names.join(', ')} does not advance.`, {
       hint: `For a large master, raise --join-timeout. If the master may be down, see ${advice`trib check`} first.`,
     });
   if (await setBack(nodes, noFailover, 'no', context)) return 'done';
@@ -78,19 +78,38 @@ export async function nodesToHold(
 /** A replica of a master without slots may stay there for good. After this time it counts as staying. */
 const followsWithinMs = 5000;
 
-/** Waits until the node is synchronized or a master. Otherwise warns, and returns false. Throws only Interrupted. */
+/**
+ * Waits until the node is synchronized or a master. Warns, and returns false, after a join timeout without progress.
+ * Throws only Interrupted.
+ */
 async function untilSynchronised(node: NodeRef, context: StepContext): Promise<boolean> {
-  const { emit } = context;
+  const most = { master_sync_read_bytes: 0, loading_loaded_bytes: 0 };
   try {
     const giveUp = (reason: string) => new TribError('timeout', `${reason}.`);
-    await waitFor(context, giveUp, ({ elapsedMs }) => whyUnsynchronised(node, elapsedMs, context));
+    await waitFor(context, giveUp, async ({ elapsedMs, renew }) => {
+      const reason = await whyUnsynchronised(node, elapsedMs, context);
+      if (reason !== undefined && (await hasAdvanced(node, most, context))) renew();
+      return reason;
+    });
     return true;
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
     const message = `${error.message.replace(/\.$/, '')}. Do not stop its master until it does.`;
-    emit(warning(message));
+    context.emit(warning(message));
     return false;
   }
+}
+
+/** True if a field of INFO is higher than ever; updates `most`. A copy that fails and starts again makes no progress. */
+async function hasAdvanced(
+  node: NodeRef,
+  most: Record<string, number>,
+  { pool }: StepContext,
+): Promise<boolean> {
+  const info = await pool.at(node).info(undefined, { waitMs: 0 }).catch(ifFailed(new Map<string, string>()));
+  const higher = Object.keys(most).filter((field) => (infoNumber(info, field) ?? 0) > (most[field] ?? 0));
+  for (const field of higher) most[field] = Number(info.get(field));
+  return higher.length > 0;
 }
 
 async function whyUnsynchronised(

@@ -127,7 +127,18 @@ for (const engine of ['redis-6', 'redis-6.2'] as const)
 describe('With a simulated cluster', () => {
   simulated();
 
-  it('Replicas stay barred while their copy outlasts the wait, until the plan is resumed', async () => {
+  it('A copy may outlast the join timeout as long as it advances', async () => {
+    const { taker, giver, ofGiver } = await prepare('bundled', { version: 'redis-7.0' });
+    for (const node of [giver, ofGiver]) {
+      await node.call('CONFIG', 'SET', 'key-load-delay', 200_000);
+      await node.call('CONFIG', 'SET', 'loading-process-events-interval-bytes', 1024);
+    }
+    const move = ['reshard', taker.address, '--range', '0', '--to', taker.id, '--join-timeout', '15s'];
+    const { code, stdout } = await trib([...move, '--yes', '--json']);
+    expect([code, JSON.parse(stdout).tookMs > 20_000]).toEqual([0, true]);
+  });
+
+  it('Replicas stay barred while their copy does not advance, until the plan is resumed', async () => {
     const { taker, giver, ofGiver } = await prepare('bundled', { version: 'redis-7.0' });
     const settings = () => Promise.all([giver, ofGiver].map((node) => node.call('CONFIG', 'GET', setting)));
     await taker.call('CONFIG', 'SET', 'repl-diskless-sync-delay', 80);
