@@ -1,11 +1,14 @@
 /** Reads the replies to SCAN. A Buffer for each name would cost more than the server needs to find it. Pure. */
 import { BULK } from '../protocol/resp/write-request.ts';
+import { crc16With, keySlot, SLOT_COUNT } from '../protocol/slots/key-slot.ts';
+import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Command, Reply } from './command.ts';
 
 const CR = 13;
 const LF = 10;
 const BACKSLASH = 92;
 const ZERO = 48;
+const BRACE = 123;
 const head = /^\*2\r\n\$\d+\r\n(\d+)\r\n\*(\d+)\r\n/;
 const maxHeadBytes = 64;
 /** V8 does not copy a longer part of a string, so a name that is kept would keep its whole page in memory. */
@@ -52,26 +55,28 @@ export interface Lines {
   readonly length: number;
 }
 
-/** The wanted names, if the reply is packed and none has to be escaped. Several times as fast as joining `namesIn`. */
-export function plainLinesIn(
-  list: Reply | undefined,
-  isWanted: (name: string) => boolean,
-): Lines | undefined {
+/** The names in these slots, if the reply is packed and none has to be escaped. Makes no string for a name without a hash tag. */
+export function plainLinesIn(list: Reply | undefined, slots: SlotSet): Lines | undefined {
   if (!Buffer.isBuffer(list)) return undefined;
-  const [text, lines] = [list.latin1Slice(), Buffer.allocUnsafe(list.length)];
+  const lines = Buffer.allocUnsafe(list.length);
   let [size, count] = [0, 0];
-  for (let at = 1; at < list.length; ) {
+  for (let at = 1; at < list.length; at += 3) {
     let length = 0;
     while (list[at] !== CR) length = length * 10 + (list[at++] as number) - ZERO;
-    const [start, end] = [at + 2, at + 2 + length];
-    at = end + 3;
-    if (!isWanted(text.slice(start, end))) continue;
-    for (let from = start; from < end; from++) {
-      const byte = list[from] as number;
+    at += 2;
+    let end = size;
+    let crc = 0;
+    let hasTag = false;
+    while (end < size + length) {
+      const byte = list[at++] as number;
       if (!isPlainByte(byte)) return undefined;
-      lines[size++] = byte;
+      hasTag ||= byte === BRACE;
+      crc = crc16With(crc, byte);
+      lines[end++] = byte;
     }
-    lines[size++] = LF;
+    if (!slots.has(hasTag ? keySlot(lines.latin1Slice(size, end)) : crc % SLOT_COUNT)) continue;
+    lines[end] = LF;
+    size = end + 1;
     count++;
   }
   return { text: lines.latin1Slice(0, size), length: count };

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
 import { encodeCommands } from '../../src/client/command.ts';
 import { namesIn, plainLinesIn, readPackedScan } from '../../src/client/scan-page.ts';
+import { keySlot } from '../../src/protocol/slots/key-slot.ts';
+import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
 import { fc, forAll } from '../helpers/data/for-all.ts';
 
 it('A reply to SCAN is packed only if it is complete, and keeps every byte of its names', () => {
@@ -17,9 +19,10 @@ it('A reply to SCAN is packed only if it is complete, and keeps every byte of it
   });
 });
 
-it('Names become lines only if none of the wanted ones has to be escaped', () => {
-  const linesOf = (...names: string[]) =>
-    plainLinesIn(encodeCommands([names]).subarray(4), (name) => !name.startsWith('-'));
-  expect(linesOf('a b', '', '-\r\n', '~'.repeat(12))).toEqual({ text: 'a b\n\n~~~~~~~~~~~~\n', length: 3 });
+it('The names in the wanted slots become lines, unless one has to be escaped', () => {
+  const slots = new SlotSet(['a b', '', 'tag', '{}'].map(keySlot));
+  const linesOf = (...names: string[]) => plainLinesIn(encodeCommands([names]).subarray(4), slots);
+  const lines = linesOf('a b', 'other', '', 'a long {tag}', '{other}', '{}');
+  expect(lines).toEqual({ text: 'a b\n\na long {tag}\n{}\n', length: 4 });
   for (const odd of ['\n', '\\', '\x7f', 'é']) expect(linesOf('a', `b${odd}`)).toBeUndefined();
 });

@@ -12,12 +12,15 @@ for (let byte = 0; byte < 256; byte++) {
   crc16Table[byte] = crc & 0xffff;
 }
 
+/** The CRC16 after one more byte. */
+export function crc16With(crc: number, byte: number): number {
+  return ((crc << 8) & 0xffff) ^ (crc16Table[((crc >> 8) ^ byte) & 0xff] as number);
+}
+
 /** Calculates the CRC16 of the characters [start, end) of a latin1 string. */
 export function crc16(text: string, start = 0, end = text.length): number {
   let crc = 0;
-  for (let i = start; i < end; i++) {
-    crc = ((crc << 8) & 0xffff) ^ (crc16Table[((crc >> 8) ^ text.charCodeAt(i)) & 0xff] as number);
-  }
+  for (let i = start; i < end; i++) crc = crc16With(crc, text.charCodeAt(i));
   return crc;
 }
 

@@ -67,10 +67,10 @@ export class KeyScan {
     if (this.#filter.noTtl) return this.batches((names) => names);
     const throttle = this.#context.pace?.throttle;
     for (const lister of this.#listers) lister.isIdle = (master) => throttle?.trafficOn([master]) === 'none';
-    return this.#pages(
-      async (page) =>
-        (takesLines && page.db === 0 && plainLinesIn(page.list, page.isWanted)) || namesOf(page),
-    );
+    return this.#pages(async (page) => {
+      const asLines = takesLines && page.db === 0 && !page.scope.hasPatterns;
+      return (asLines && plainLinesIn(page.list, page.slots)) || namesOf(page);
+    });
   }
 
   /** Those of the keys whose type and time to live pass the filter now. */

@@ -33,12 +33,13 @@ interface Scan {
 export interface Page {
   readonly db: number;
   readonly list: Reply | undefined;
-  readonly isWanted: (key: string) => boolean;
+  readonly slots: SlotSet;
+  readonly scope: Scope;
 }
 
-export function namesOf({ db, list, isWanted }: Page): KeyName[] {
+export function namesOf({ db, list, slots, scope }: Page): KeyName[] {
   return namesIn(list)
-    .filter(isWanted)
+    .filter((key) => slots.has(keySlot(key)) && scope.hasKey(key))
     .map((key) => ({ db, key }));
 }
 
@@ -90,7 +91,7 @@ export class KeyLister {
     }
     if (scan === undefined) {
       this.#planPass();
-      return { db: 0, list: [], isWanted: () => false };
+      return { db: 0, list: [], slots: this.#slots, scope: this.#scope };
     }
     try {
       const page = await this.#advance(scan);
@@ -147,6 +148,6 @@ export class KeyLister {
       throw new NotNow(`${formatAddress(shard.address)} has restarted or failed over.`);
     scan.cursor = String(reply[0]);
     this.scanned += scanCount;
-    return { db, list: reply[1], isWanted: (key) => slots.has(keySlot(key)) && this.#scope.hasKey(key) };
+    return { db, list: reply[1], slots, scope: this.#scope };
   }
 }
