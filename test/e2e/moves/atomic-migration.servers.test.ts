@@ -40,6 +40,8 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
       engine,
       processes: true,
       replicas: 1,
+      // On a busy machine, loading the keys keeps a bundled node silent for more than a second.
+      nodeTimeoutMs: 3000,
       directives: [
         ['cluster-databases', '4'],
         ['enable-debug-command', 'yes'],

@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import { Redis } from 'ioredis';
 import { expect, it } from 'vitest';
-import { trib } from '../../helpers/programs/run.ts';
+import { expectDone, trib } from '../../helpers/programs/run.ts';
+import { textAt } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { dir, useSetUp } from '../up/folder.shared.ts';
 
@@ -35,9 +36,12 @@ describeOn(['bundled', 'redis-server'], (engine) => {
     try {
       await client.set('name', 'trib');
       await client.wait(1, 5000);
+      // On a busy machine the Sentinels may split their votes, and by default they try again after six minutes.
+      for (const address of made.sentinels)
+        await textAt(addressOf(address).port, 'SENTINEL', 'SET', 'mymaster', 'failover-timeout', 5000);
       process.kill(made.processes[0]?.pid ?? 0, 'SIGKILL');
       const [seed = ''] = made.sentinels;
-      expect((await trib(['wait', seed, '--timeout', '30000'])).stdout).toContain('ready');
+      expect(await expectDone('wait', seed, '--timeout', '60000')).toContain('ready');
       expect(await client.get('name')).toBe('trib');
     } finally {
       client.disconnect();
