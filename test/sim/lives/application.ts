@@ -35,6 +35,7 @@ export class Application {
   /** Most writes go to these. */
   busySlots: readonly number[] = usedSlots;
   deletionCount = 0;
+  readonly failures: string[] = [];
   readonly #deletes: boolean;
   readonly #world: World;
   readonly #cluster: Cluster;
@@ -42,7 +43,6 @@ export class Application {
   readonly #underWay = new Map<string, Promise<void>>();
   readonly #routes = new Map<number, Node>();
   readonly #connections = new Map<Node, Promise<RawConnection>>();
-  readonly #failures: string[] = [];
   #count = 0;
   #timer: { cancel(): void } | undefined;
 
@@ -118,7 +118,7 @@ export class Application {
 
   /** Call it after `stop`. */
   async differences(): Promise<string[]> {
-    const found = [...this.#failures];
+    const found = [...this.failures];
     for (const [key, writes] of this.#writes) {
       const { reply } = await this.#send(['GET', key]);
       const value = reply === null ? null : String(reply);
@@ -138,7 +138,7 @@ export class Application {
       value === null ? ['DEL', key] : [isLog ? 'APPEND' : 'SET', key, value],
     );
     if (reply instanceof Error) {
-      if (!refusals.test(reply.message)) this.#failures.push(`A write to ${key} failed: ${reply.message}`);
+      if (!refusals.test(reply.message)) this.failures.push(`A write to ${key} failed: ${reply.message}`);
       return;
     }
     const offset = node?.report?.offset ?? Number.POSITIVE_INFINITY;

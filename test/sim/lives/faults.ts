@@ -1,7 +1,7 @@
 /** What can happen to a node, to the network or to trib while a command runs. Each fault resolves when it is over. */
 import { keepBusy } from '../world/dispatch.ts';
 import type { Child, World } from '../world/world.ts';
-import type { Application } from './application.ts';
+import { type Application, usedSlots } from './application.ts';
 import type { Cluster, Node } from './cluster.ts';
 
 interface Moment {
@@ -73,19 +73,33 @@ function losingLag(fault: Fault): Fault {
 }
 
 /** The last packets of its host to other nodes are lost, and never sent again. */
+const cutPower = losingLag(async ({ world, cluster, node }) => {
+  const reconnect = cluster.isolate(node);
+  await world.sleep(20);
+  await node.kill();
+  await world.sleep(2 * cluster.nodeTimeoutMs + 2000);
+  await node.restart();
+  reconnect();
+});
+
+/** For the moment at which a target takes its first slot. A slot that only the target knows of would lose its master. */
 export const powerFailure: Record<string, Fault> = {
-  'a power failure': losingLag(async ({ world, cluster, node }) => {
-    const reconnect = cluster.isolate(node);
-    await world.sleep(20);
-    await node.kill();
-    await world.sleep(2 * cluster.nodeTimeoutMs + 2000);
-    await node.restart();
-    reconnect();
-  }),
+  async 'a power failure at a hand-over'(moment) {
+    const { world, cluster, application, node } = moment;
+    const heirs = cluster.replicasOf(node).filter(({ report }) => report?.linkUp);
+    const over = cutPower(moment);
+    await world.sleep(19);
+    for (const slot of usedSlots.filter((one) => cluster.ownersOf(one).every((owner) => owner === node)))
+      if (
+        heirs.some(({ core }) => !core.state.nodes.some(({ id, slots }) => id === node.id && slots.has(slot)))
+      )
+        application.failures.push(`Slot ${slot} was given up before the replicas of ${node.address} knew.`);
+    await over;
+  },
 };
 
 export const nodeFaults: Record<string, Fault> = {
-  ...powerFailure,
+  'a power failure': cutPower,
   'a crash': losingLag(async (moment) => {
     await moment.node.kill();
     await outage(moment);

@@ -88,7 +88,8 @@ class Life {
     await application.stop();
     await this.#succeed('check', this.#seed);
     const differences = await application.differences();
-    if (differences.length > 0) throw new Error(`Writes were lost:\n${differences.slice(0, 5).join('\n')}`);
+    if (differences.length > 0)
+      throw new Error(`The application was harmed:\n${differences.slice(0, 5).join('\n')}`);
     return { ...this.#counts, writes: application.writeCount };
   }
 
