@@ -1,6 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { isPropagating } from '../../src/cluster/disagreement.ts';
-import { clusterOf, idOf, type Member, threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';
+import {
+  clusterOf,
+  idOf,
+  type Member,
+  mastersWith,
+  threeAndThree,
+  topologyOf,
+  viewOf,
+} from '../helpers/fakes/views.ts';
 
 const others = threeAndThree.filter(({ number }) => number !== 1 && number !== 4);
 
@@ -25,11 +33,7 @@ describe('isPropagating', () => {
       { number: 2, slots: '5460-10922', epoch: 9 },
       { number: 3, slots: '10923-16383' },
     ];
-    const before: Member[] = [
-      { number: 1, slots: '0-5459' },
-      { number: 2, slots: '5461-10922' },
-      { number: 3, slots: '10923-16383' },
-    ];
+    const before: Member[] = mastersWith('0-5459', '5461-10922', '10923-16383');
     expect(isPropagating(topologyOf([viewOf(1, moved), viewOf(2, moved), viewOf(3, before)]))).toBe(true);
   });
 
@@ -46,14 +50,8 @@ describe('isPropagating', () => {
   });
 
   it('is false if the owner of a slot in other views does not claim it', () => {
-    const given: Member[] = [
-      { number: 1, slots: '1-8191' },
-      { number: 2, slots: '8192-16383' },
-    ];
-    const before: Member[] = [
-      { number: 1, slots: '0-8191' },
-      { number: 2, slots: '8192-16383' },
-    ];
+    const given: Member[] = mastersWith('1-8191', '8192-16383');
+    const before: Member[] = mastersWith('0-8191', '8192-16383');
     expect(isPropagating(topologyOf([viewOf(1, given), viewOf(2, before)]))).toBe(false);
   });
 

@@ -7,6 +7,7 @@ import {
   clusterOf,
   idOf,
   type Member,
+  mastersWith,
   threeAndThree,
   threeMasters,
   topologyOf,
@@ -47,11 +48,7 @@ describe('findProblems', () => {
   });
 
   it('reports the view of each node in a disagreement', () => {
-    const moved = [
-      { number: 1, slots: '0-5459' },
-      { number: 2, slots: '5460-10922' },
-      { number: 3, slots: '10923-16383' },
-    ];
+    const moved = mastersWith('0-5459', '5460-10922', '10923-16383');
     const topology = topologyOf([viewOf(1, threeMasters), viewOf(2, moved), viewOf(3, threeMasters)]);
     expect(only(topology, 'disagreement').message).toBe(
       'Nodes disagree about slots 5460: of 127.0.0.1:7001 according to 127.0.0.1:7001, 127.0.0.1:7003; of 127.0.0.1:7002 according to 127.0.0.1:7002.',

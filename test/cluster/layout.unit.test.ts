@@ -8,6 +8,7 @@ import {
   sharesZone,
 } from '../../src/cluster/layout.ts';
 import { fc, forAll } from '../helpers/data/for-all.ts';
+import { expectThrown } from '../helpers/programs/events-of.ts';
 
 type Short = Partial<Omit<LayoutNode, 'address' | 'replicaOf'>> & {
   readonly host?: string;
@@ -98,9 +99,7 @@ describe('layOut', () => {
       'h2:2 would have 0 replicas, but each master needs 1',
     ],
   ])('refuses %s', (_, layout, message) => {
-    expect(() => layOut(layout, absent)).toThrow(
-      expect.objectContaining({ code: 'usage', message: expect.stringContaining(message) }),
-    );
+    expectThrown(() => layOut(layout, absent), 'usage', message);
   });
 
   it('spreads replicas evenly over zones, and gives the same result when repeated', () => {

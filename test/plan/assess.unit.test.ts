@@ -9,6 +9,7 @@ import {
   clusterOf,
   idOf,
   type Member,
+  mastersWith,
   threeAndThree,
   threeMasters,
   topologyOf,
@@ -23,11 +24,7 @@ const reshard = planReshard(before, {
   options: defaultMoveOptions,
 });
 const withSlots = (one: string, two: string, three = '10923-16383'): Topology =>
-  clusterOf([
-    { number: 1, slots: one },
-    { number: 2, slots: two },
-    { number: 3, slots: three },
-  ]);
+  clusterOf(mastersWith(one, two, three));
 
 describe('A resumed reshard', () => {
   it.each<[string, Topology]>([

@@ -6,7 +6,7 @@ import { defaultMoveOptions, type MoveSlots, type RebalancePlan } from '../../sr
 import { SLOT_COUNT } from '../../src/protocol/slots/key-slot.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
 import { fc, forAll } from '../helpers/data/for-all.ts';
-import { clusterOf, idOf, type Member, threeMasters } from '../helpers/fakes/views.ts';
+import { clusterOf, idOf, type Member, mastersWith, threeMasters } from '../helpers/fakes/views.ts';
 
 /** `background`: load of every slot that is not listed. */
 function loadsOf(hot: Readonly<Record<number, number>>, background = 0): Float64Array {
@@ -49,11 +49,7 @@ describe('A rebalance by load', () => {
   });
 
   it('moves ranges if no slot is hot', () => {
-    const uneven: Member[] = [
-      { number: 1, slots: '0-9999' },
-      { number: 2, slots: '10000-12999' },
-      { number: 3, slots: '13000-16383' },
-    ];
+    const uneven: Member[] = mastersWith('0-9999', '10000-12999', '13000-16383');
     const made = plan(uneven, loadsOf({}, 1));
     expect(made.shares.every(({ isOff }) => !isOff)).toBe(true);
     for (const { slots } of movesOf(made)) {

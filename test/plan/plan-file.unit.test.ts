@@ -5,6 +5,7 @@ import { planReshard } from '../../src/operations/reshard/plan.ts';
 import { defaultMoveOptions, engines, type Plan } from '../../src/plan/plan.ts';
 import { parsePlan, serialisePlan } from '../../src/plan/plan-file.ts';
 import { clusterOf, idOf, threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';
+import { expectThrown } from '../helpers/programs/events-of.ts';
 
 const fresh = topologyOf([1, 2, 3, 4, 5, 6].map((number) => viewOf(number, [{ number, epoch: 0 }])));
 const plans: [string, Plan][] = [
@@ -43,9 +44,7 @@ describe('Plans in files', () => {
   ])('are refused with %s', (_, spoil) => {
     const plan: Record<string, unknown> = JSON.parse(serialisePlan((plans[1] as [string, Plan])[1]));
     spoil(plan);
-    expect(() => parsePlan(JSON.stringify(plan))).toThrow(
-      expect.objectContaining({ code: 'usage', message: expect.stringContaining('is not a trib plan') }),
-    );
+    expectThrown(() => parsePlan(JSON.stringify(plan)), 'usage', 'is not a trib plan');
   });
 
   const anImport = { kind: 'import-keys', source: { host: 'h', port: 1 }, masters: [], keys: 0 };

@@ -6,7 +6,7 @@ import { type Checked, problemLines, problemsOf } from '../../../src/cli/views/t
 import { findProblems } from '../../../src/cluster/health.ts';
 import type { Topology } from '../../../src/cluster/topology.ts';
 import type { MovingSlots } from '../../../src/context/jobs/moving-slots.ts';
-import { clusterOf, idOf, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
+import { clusterOf, idOf, mastersWith, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 const session = { width: 80, paint: plainPaint, signs: signsFor({}), isTerminal: true };
 
@@ -17,11 +17,11 @@ function linesOf(topology: Topology, moves: readonly MovingSlots[] = [], setting
 
 /** Opens slots 0 to 99 between the first two masters, except every tenth. */
 const open = Array.from({ length: 100 }, (_, slot) => slot).filter((slot) => slot % 10 !== 9);
-const half = [
-  { number: 1, slots: `0-5460 ${open.map((slot) => `[${slot}->-${idOf(2)}]`).join(' ')}` },
-  { number: 2, slots: `5461-10922 ${open.map((slot) => `[${slot}-<-${idOf(1)}]`).join(' ')}` },
-  { number: 3, slots: '10923-16383' },
-];
+const half = mastersWith(
+  `0-5460 ${open.map((slot) => `[${slot}->-${idOf(2)}]`).join(' ')}`,
+  `5461-10922 ${open.map((slot) => `[${slot}-<-${idOf(1)}]`).join(' ')}`,
+  '10923-16383',
+);
 
 describe('problems on a terminal', () => {
   it('show one entry for all open slots between two masters, with the command that fixes them', () => {
@@ -80,13 +80,7 @@ describe('problems on a terminal', () => {
 
 describe('findings', () => {
   it('have a cure if one exists', () => {
-    const broken = clusterOf(
-      [
-        { number: 1, slots: '0-100' },
-        { number: 2, slots: '100-200' },
-      ],
-      { state: 'fail' },
-    );
+    const broken = clusterOf(mastersWith('0-100', '100-200'), { state: 'fail' });
     const found = findProblems(broken);
     expect(found.length).toBeGreaterThan(3);
     expect(found.filter(({ cure }) => cure === undefined)).toEqual([]);

@@ -87,3 +87,8 @@ export const threeAndThree: readonly Member[] = [
   { number: 5, replicaOf: 2, epoch: 2 },
   { number: 6, replicaOf: 3, epoch: 3 },
 ];
+
+/** Returns masters 1, 2 and so on, with these slots. */
+export function mastersWith(...slots: string[]): Member[] {
+  return slots.map((own, index) => ({ number: index + 1, slots: own }));
+}

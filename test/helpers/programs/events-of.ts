@@ -18,3 +18,8 @@ export function expectRejection(
     typeof reason === 'string' ? expect.stringContaining(reason) : expect.stringMatching(reason);
   return expect(work).rejects.toMatchObject({ code, message });
 }
+
+/** Like `expectRejection`, for work that is not asynchronous. */
+export function expectThrown(work: () => unknown, code: string, reason: string): void {
+  expect(work).toThrow(expect.objectContaining({ code, message: expect.stringContaining(reason) }));
+}

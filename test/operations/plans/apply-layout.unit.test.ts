@@ -14,6 +14,7 @@ import {
   topologyOf,
   viewOf,
 } from '../../helpers/fakes/views.ts';
+import { expectThrown } from '../../helpers/programs/events-of.ts';
 
 const at = (number: number) => ({ host: '127.0.0.1', port: 7000 + number });
 
@@ -179,8 +180,6 @@ describe('planApplyLayout', () => {
       '*** Please fix your cluster problems before applying a topology file',
     ],
   ])('refuses %s', (_, wishes, found, code, message) => {
-    expect(() => steps(wishes, found)).toThrow(
-      expect.objectContaining({ code, message: expect.stringContaining(message) }),
-    );
+    expectThrown(() => steps(wishes, found), code, message);
   });
 });

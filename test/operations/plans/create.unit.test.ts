@@ -4,6 +4,7 @@ import { seededRandom } from '../../../src/core/random.ts';
 import { type CreateRequest, planCreate, planCreateAs } from '../../../src/operations/create/plan.ts';
 import { describeStep } from '../../../src/plan/plan.ts';
 import { type Member, topologyOf, type ViewOptions, viewOf } from '../../helpers/fakes/views.ts';
+import { expectThrown } from '../../helpers/programs/events-of.ts';
 
 /** Nodes that do not know each other. */
 function apart(members: readonly Member[], options: ViewOptions = {}): Topology {
@@ -45,11 +46,10 @@ describe('planCreate', () => {
   });
 
   it("refuses too few nodes with redis-cli's message", () => {
-    expect(() => plan(apart(fresh(5)))).toThrow(
-      expect.objectContaining({
-        code: 'usage',
-        message: expect.stringContaining('*** This is not possible with 5 nodes and 1 replicas per node.'),
-      }),
+    expectThrown(
+      () => plan(apart(fresh(5))),
+      'usage',
+      '*** This is not possible with 5 nodes and 1 replicas per node.',
     );
   });
 
@@ -107,8 +107,6 @@ describe('planCreateAs', () => {
     ['no weight at all', [0, 0, 0], 'All weights are 0'],
     ['a weight of less than one slot', [1, 1, 0.00001], 'is too small compared to the others'],
   ])('refuses %s', (_, weights, message) => {
-    expect(() => made(weights)).toThrow(
-      expect.objectContaining({ code: 'usage', message: expect.stringContaining(message) }),
-    );
+    expectThrown(() => made(weights), 'usage', message);
   });
 });

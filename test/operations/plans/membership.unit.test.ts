@@ -17,6 +17,7 @@ import {
   clusterOf,
   idOf,
   type Member,
+  mastersWith,
   threeAndThree,
   threeMasters,
   topologyOf,
@@ -68,11 +69,7 @@ describe('planDrain', () => {
     expect(moved).toHaveLength(5461);
     expect(new Set(moved).size).toBe(5461);
     expect(inWords(plan).at(-1)).toBe('wait until all 3 nodes agree about slots and replicas');
-    const uneven = clusterOf([
-      { number: 1, slots: '0-99' },
-      { number: 2, slots: '100-199' },
-      { number: 3, slots: '200-16383' },
-    ]);
+    const uneven = clusterOf(mastersWith('0-99', '100-199', '200-16383'));
     expect(inWords(planDrain(uneven, { nodeId: idOf(1), options }))).toContain(
       'move slots 0-99 from 7001 to 7002',
     );
@@ -91,11 +88,9 @@ describe('planDrain', () => {
   });
 
   it('completes a started move to its original target', () => {
-    const open = clusterOf([
-      { number: 1, slots: `0-5460 [7->-${idOf(3)}]` },
-      { number: 2, slots: '5461-10922' },
-      { number: 3, slots: `10923-16383 [7-<-${idOf(1)}]` },
-    ]);
+    const open = clusterOf(
+      mastersWith(`0-5460 [7->-${idOf(3)}]`, '5461-10922', `10923-16383 [7-<-${idOf(1)}]`),
+    );
     const plan = planDrain(open, { nodeId: idOf(1), options });
     const toThird = plan.steps.find((step) => step.kind === 'move-slots' && step.target.id === idOf(3));
     expect(toThird?.kind === 'move-slots' && SlotSet.fromRanges(toThird.slots).has(7)).toBe(true);

@@ -15,11 +15,13 @@ import {
   clusterOf,
   idOf,
   type Member,
+  mastersWith,
   threeAndThree,
   threeMasters,
   topologyOf,
   viewOf,
 } from '../../helpers/fakes/views.ts';
+import { expectThrown } from '../../helpers/programs/events-of.ts';
 
 interface Wishes {
   readonly weights?: Readonly<Record<number, number>>;
@@ -86,10 +88,7 @@ describe('planRebalance', () => {
   });
 
   it('moves slots adjacent to ranges of the target', () => {
-    const topology = clusterOf([
-      { number: 1, slots: '0-999 8192-16383' },
-      { number: 2, slots: '1000-8191' },
-    ]);
+    const topology = clusterOf(mastersWith('0-999 8192-16383', '1000-8191'));
     expect(words(plan(topology))[0]).toBe('move slots 0-999 from 127.0.0.1:7001 to 127.0.0.1:7002');
   });
 
@@ -107,17 +106,11 @@ describe('planRebalance', () => {
     ['a weight names an unknown node', { weights: { 9: 2 } }, '*** No such master node'],
     ['a weight is negative', { weights: { 1: -1 } }, 'A weight must be a number of at least 0'],
   ])('refuses the request if %s', (_, wishes, message) => {
-    expect(() => plan(clusterOf(threeAndThree), wishes)).toThrow(
-      expect.objectContaining({ code: 'usage', message: expect.stringContaining(message) }),
-    );
+    expectThrown(() => plan(clusterOf(threeAndThree), wishes), 'usage', message);
   });
 
   it('moves nothing within the threshold, and the whole surplus beyond it', () => {
-    const uneven = clusterOf([
-      { number: 1, slots: '0-5560' },
-      { number: 2, slots: '5561-10922' },
-      { number: 3, slots: '10923-16383' },
-    ]);
+    const uneven = clusterOf(mastersWith('0-5560', '5561-10922', '10923-16383'));
     expect(plan(uneven).steps).toEqual([]);
     expect(words(plan(uneven, { threshold: 1 }))[0]).toBe(
       'move slots 5462-5560 from 127.0.0.1:7001 to 127.0.0.1:7002',
@@ -126,11 +119,12 @@ describe('planRebalance', () => {
   });
 
   it('continues with slots that a rebalance left open, and refuses others', () => {
-    const open = (target: number, source = 1): Member[] => [
-      { number: 1, slots: `0-8000${source === 1 ? ` [77->-${idOf(target)}]` : ''}` },
-      { number: 2, slots: '8001-16383' },
-      { number: 3, slots: target === 3 ? `[77-<-${idOf(1)}]` : '' },
-    ];
+    const open = (target: number, source = 1): Member[] =>
+      mastersWith(
+        `0-8000${source === 1 ? ` [77->-${idOf(target)}]` : ''}`,
+        '8001-16383',
+        target === 3 ? `[77-<-${idOf(1)}]` : '',
+      );
     const [first] = movesOf(plan(clusterOf(open(3)), { useEmptyMasters: true }));
     const all = movesOf(plan(clusterOf(open(3)), { useEmptyMasters: true }));
     expect(first?.target.id).toBe(idOf(3));
@@ -146,12 +140,7 @@ describe('planRebalance', () => {
   });
 
   it('refuses a cluster in which a master does not know another, even one that gives and takes nothing', () => {
-    const four: Member[] = [
-      { number: 1, slots: '0-5999' },
-      { number: 2, slots: '6000-8191' },
-      { number: 3, slots: '8192-12287' },
-      { number: 4, slots: '12288-16383' },
-    ];
+    const four: Member[] = mastersWith('0-5999', '6000-8191', '8192-12287', '12288-16383');
     const views = four.map(({ number }) => viewOf(number, number === 3 ? four.slice(0, 3) : four));
     expect(() => plan(topologyOf(views))).toThrow(
       expect.objectContaining({
@@ -288,10 +277,7 @@ describe('For random clusters', () => {
 
   it('no more keys move than necessary for the threshold', () => {
     const keys = new Array(SLOT_COUNT).fill(1);
-    const topology = clusterOf([
-      { number: 1, slots: '0-9999' },
-      { number: 2, slots: '10000-16383' },
-    ]);
+    const topology = clusterOf(mastersWith('0-9999', '10000-16383'));
     const made = plan(topology, { by: 'keys', threshold: 10 }, keys);
     // 8192 / 0.9 = 9102.2 is the maximum for a master, 8192 / 1.1 = 7447.3 the minimum.
     expect(made.shares.map(({ after }) => after)).toEqual([8936, 7448]);
