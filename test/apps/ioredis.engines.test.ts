@@ -3,7 +3,7 @@ import { Cluster, Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { slotTags } from '../helpers/data/slot-tags.ts';
 import { describePlaces, type Place } from '../helpers/servers/places.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { until, untilShown } from '../helpers/servers/servers.ts';
 
 /** Hash tag for commands with several keys. */
 const tag = '{app}';
@@ -298,8 +298,5 @@ async function portOf(client: Redis | Cluster, place: Place, key: string): Promi
 }
 
 async function untilBlocked(place: Place): Promise<void> {
-  await until(async () => {
-    const texts = await place.tell('INFO', 'clients');
-    return texts.some((text) => text.includes('blocked_clients:1'));
-  }, 'a client to wait');
+  await untilShown(() => place.tell('INFO', 'clients'), 'blocked_clients:1');
 }

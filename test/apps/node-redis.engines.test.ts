@@ -12,7 +12,7 @@ import {
 } from 'redis';
 import { describe, expect, it } from 'vitest';
 import { describePlaces, type Place } from '../helpers/servers/places.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { until, untilIs } from '../helpers/servers/servers.ts';
 
 const tag = '{app}';
 
@@ -138,10 +138,7 @@ describePlaces((place) => {
       await client.set('key', 'kept');
       await place.tell('CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'yes');
       // Commands fail until the client notices the closed connection and reconnects.
-      await until(
-        async () => (await client.get('key').catch(() => undefined)) === 'kept',
-        'the client to be back',
-      );
+      await untilIs(() => client.get('key').catch(() => undefined), 'kept');
     });
   });
 

@@ -3,9 +3,9 @@
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { beforeEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { tempDir } from '../helpers/data/temp-dirs.ts';
+import { useTempDir } from '../helpers/data/temp-dirs.ts';
 import { trib } from '../helpers/programs/run.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -17,17 +17,14 @@ interface Action {
   };
 }
 
-let temp: string;
-beforeEach(() => {
-  temp = tempDir();
-});
+const temp = useTempDir();
 
 /** Runs the steps until one fails. Returns its exit code, and the outputs of all. */
 async function runAction(
   given: Readonly<Record<string, string>>,
 ): Promise<{ code: number; outputs: string }> {
   const { inputs, runs } = parse(readFileSync(join(root, 'action.yml'), 'utf8')) as Action;
-  const outputFile = join(temp, 'outputs');
+  const outputFile = temp('outputs');
   writeFileSync(outputFile, '');
   const evaluate = (expression: string): string =>
     expression.replaceAll(
@@ -37,7 +34,7 @@ async function runAction(
   let code = 0;
   for (const { run, env = {} } of runs.steps) {
     const values = Object.entries(env).map(([name, text]) => [name, evaluate(text)]);
-    const github = { GITHUB_ACTION_PATH: root, GITHUB_OUTPUT: outputFile, RUNNER_TEMP: temp };
+    const github = { GITHUB_ACTION_PATH: root, GITHUB_OUTPUT: outputFile, RUNNER_TEMP: temp() };
     const child = spawn('bash', ['--noprofile', '--norc', '-eo', 'pipefail', '-c', run], {
       env: { ...process.env, ...github, ...Object.fromEntries(values) },
       stdio: 'ignore',
@@ -55,7 +52,7 @@ it('starts a cluster and returns its addresses', async () => {
     const [first = ''] = outputs.slice('addresses='.length).split(',');
     expect((await trib(['check', first])).code).toBe(0);
   } finally {
-    expect((await trib(['down', '--dir', join(temp, 'trib-0')])).code).toBe(0);
+    expect((await trib(['down', '--dir', temp('trib-0')])).code).toBe(0);
   }
 });
 

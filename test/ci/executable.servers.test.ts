@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { untilShown } from '../helpers/servers/servers.ts';
 
 const run = promisify(execFile);
 
@@ -43,10 +43,7 @@ describe('the executable of npm run package', () => {
       const node = await RawConnection.open(Number(seed.split(':')[1]));
       expect(await node.text('EVAL', 'return 1 + 1', 0)).toBe('2');
       expect(await node.text('BGSAVE')).toBe('Background saving started');
-      await until(
-        async () => (await node.text('INFO', 'persistence')).includes('rdb_bgsave_in_progress:0'),
-        'the end of the save',
-      );
+      await untilShown(() => node.text('INFO', 'persistence'), 'rdb_bgsave_in_progress:0');
       expect(await node.text('INFO', 'persistence')).toContain('rdb_last_bgsave_status:ok');
       node.close();
       expect((await trib('check', seed)).stdout).toContain('[OK] All 16384 slots covered.');

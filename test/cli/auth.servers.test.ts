@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { type Ran, trib } from '../helpers/programs/run.ts';
+import { expectOutput, type Ran, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOn, serversAnd } from '../helpers/servers/engines.ts';
 
@@ -81,8 +81,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
       const moved = checked(
         await trib(['reshard', live.seed, ...ends, '--yes', '--events', '--plan', file, ...words]),
       );
-      expect(moved.code).toBe(0);
-      expect(moved.stdout).toContain(`"slots":10,"keys":${keys.length}`);
+      expectOutput(moved, 0, `"slots":10,"keys":${keys.length}`);
       const plan = await readFile(file, 'utf8');
       expect(plan).not.toContain(password);
       expect(plan).not.toContain(userPassword);

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { moveCount } from '../helpers/programs/reshards.ts';
 import { cleanly, expectDone, trib } from '../helpers/programs/run.ts';
 import { startCluster, textsOf } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
@@ -65,16 +66,7 @@ describeOnRedis7('connecting to a cluster', (redis7) => {
   it.each(['REDISCLI_CLUSTER_YES', 'VALKEYCLI_CLUSTER_YES'])(
     'takes yes for an answer from %s',
     async (name) => {
-      const words = [
-        'reshard',
-        live.addresses[0] ?? '',
-        '--from',
-        live.idOf(1),
-        '--to',
-        live.idOf(0),
-        '--slots',
-        '1',
-      ];
+      const words = moveCount(live.addresses[0] ?? '', live.idOf(1), live.idOf(0), 1);
       const env = { REDISCLI_AUTH: password, [name]: '1' };
       expect((await trib(words, { env })).code).toBe(0);
       const unanswered = await trib(words, { env: { ...env, [name]: '0' } });

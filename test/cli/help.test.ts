@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { commands } from '../../src/operations/index.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectFailure, expectOutput, trib } from '../helpers/programs/run.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
 describe('trib --help', () => {
@@ -42,8 +42,7 @@ describe('habits', () => {
     [['version'], 'trib/'],
     [['help', 'connect'], '--pass-command COMMAND'],
   ])('are met: %j', async (words, text) => {
-    const { code, stdout } = await trib(words);
-    expect([code, stdout]).toEqual([0, expect.stringContaining(text)]);
+    expectOutput(await trib(words), 0, text);
   });
 });
 
@@ -64,8 +63,7 @@ describe('habits that trib does not meet', () => {
     [['reshard', '--from', '5b2c', '10a4', '--to', '8f30'], '--from A,B'],
     [['--user', 'ops', '--cacert', 'ca.crt', 'check', 'a:1'], '--cacert needs --tls.'],
   ])('get an answer that helps: %j', async (words, text) => {
-    const { code, stderr } = await trib(words);
-    expect([code, stderr]).toEqual([2, expect.stringContaining(text)]);
+    expectFailure(await trib(words), 2, text);
   });
 });
 
@@ -78,8 +76,7 @@ describe('a mistyped command or flag', () => {
     [['reshard', '--slot', '3'], 'Did you mean --slots?'],
     [['add-node', '--slve'], 'Did you mean --slave?'],
   ])('gets a suggestion: %j', async (words, suggestion) => {
-    const { code, stderr } = await trib(words);
-    expect([code, stderr]).toEqual([2, expect.stringContaining(suggestion)]);
+    expectFailure(await trib(words), 2, suggestion);
   });
 
   it('gets no suggestion if nothing is similar, and values are never printed', async () => {
@@ -98,7 +95,6 @@ describe('flags and arguments that do not fit together', () => {
     [['add-node', '--master-id', '8f30'], '--master-id needs --replica.\n'],
     [['restore', '127.0.0.1:7000', 'backup'], 'Usage: trib restore DIR HOST:PORT\n'],
   ])('are explained: %j', async (words, explanation) => {
-    const { code, stderr } = await trib(words);
-    expect([code, stderr]).toEqual([2, expect.stringContaining(explanation)]);
+    expectFailure(await trib(words), 2, explanation);
   });
 });

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vit
 import type { PaceChange } from '../../src/context/jobs/messages.ts';
 import { changePace, type PacedJob } from '../../src/operations/pace/run.ts';
 import { countOpenSlots, fillSlots } from '../helpers/data/filled-slots.ts';
-import { expectDone, trib } from '../helpers/programs/run.ts';
+import { cleanly, expectDone, expectOutput, trib } from '../helpers/programs/run.ts';
 import { type RunningProgram, startProgram, startTrib } from '../helpers/programs/running-program.ts';
 import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../helpers/servers/clusters.ts';
 import { needs, type TestEngine } from '../helpers/servers/engines.ts';
@@ -29,8 +29,7 @@ const startReshard = async (...flags: string[]): Promise<RunningProgram> => {
 };
 
 const expectAllMoved = async (before: readonly number[], program: RunningProgram): Promise<void> => {
-  const { code, stderr } = await program.ended;
-  expect([code, stderr]).toEqual([0, '']);
+  await cleanly(program.ended);
   const [first = 0, second = 0, third = 0] = before;
   expect(await slotCountsOf(live)).toEqual([first - slots, second + slots, third]);
   expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);
@@ -68,10 +67,7 @@ describe('Beside a job', () => {
       expect(stderr).not.toMatch(/\bfix\b/);
     }
     const paused = await trib(['pace', live.seed, '--pause', '--max-pause', '2']);
-    expect([paused.code, paused.stdout]).toEqual([
-      0,
-      expect.stringContaining('Paused; at most 100 keys a second, pauses up to 2 ms, at most 15% of'),
-    ]);
+    expectOutput(paused, 0, 'Paused; at most 100 keys a second, pauses up to 2 ms, at most 15% of');
     // Wait for the keys in progress.
     let [now, former] = [0, -1];
     const keysDone = async (): Promise<number> => (await jobsOf(live))[0]?.keys.done ?? 0;

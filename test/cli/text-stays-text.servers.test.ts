@@ -6,6 +6,7 @@ import { paintFor, plainPaint, printable, signsFor } from '../../src/cli/style.t
 import { notice } from '../../src/cli/views/terminal/text.ts';
 import { redisCli } from '../../src/cluster/remedy.ts';
 import { advice, commandLine } from '../../src/core/advice.ts';
+import { moveCount } from '../helpers/programs/reshards.ts';
 import { outputOf, trib } from '../helpers/programs/run.ts';
 import { startCluster } from '../helpers/servers/clusters.ts';
 import { needs } from '../helpers/servers/engines.ts';
@@ -101,19 +102,7 @@ describe(`odd text (seed ${seed})`, () => {
       ['export', first],
       ['locate', first, text],
       ['failover', first, '--away-from', `${text}?`],
-      [
-        'reshard',
-        first,
-        '--from',
-        first,
-        '--to',
-        second,
-        '--slots',
-        '1',
-        '--dry-run',
-        '--plan',
-        `${live.dir}/${text}`,
-      ],
+      [...moveCount(first, first, second, 1), '--dry-run', '--plan', `${live.dir}/${text}`],
     ]) {
       for (const mode of [[], ['--json']]) {
         const { stdout, stderr } = await trib([...words, ...mode]);

@@ -164,8 +164,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
       for (const [port, message] of cases) {
         const address = `127.0.0.1:${port}`;
         const refused = await run(['info', address, '--tls', '--cacert', authority.cert]);
-        expect(refused.stderr).toContain(`The certificate of ${address} ${message}`);
-        expect(refused.code).toBe(4);
+        expectFailure(refused, 4, `The certificate of ${address} ${message}`);
         await cleanly(run(['info', address, '--tls', '--insecure']));
       }
       const ours = ['--tls', '--cacert', authority.cert, '--cert', foreign.cert, '--key', foreign.key];

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { fix, type MoveOptions } from '../../src/index.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { byDefault, describeOn } from '../helpers/servers/engines.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { until, untilShown } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
 import { withPause } from './account.shared.ts';
 import { startClients } from './clients.ts';
@@ -97,10 +97,7 @@ describeOn(['redis-8.8'], (engine) => {
     const scene = await start('atomic');
     await scene.source.call('CONFIG', 'SET', 'rdb-key-save-delay', 1000);
     const running = runToEnd(scene.begin());
-    await until(
-      async () => /cmdstat_set:/.test(String(await scene.target.call('INFO', 'commandstats'))),
-      'the first keys',
-    );
+    await untilShown(() => scene.target.call('INFO', 'commandstats'), /cmdstat_set:/);
     await scene.target.call('CONFIG', 'SET', 'min-replicas-to-write', 2);
     const { code, text } = await running;
     expect(code, text).not.toBe(0);

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { defaultMoveOptions, delNode, type OperationOptions, reshard } from '../../src/index.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { byDefault, describeOn, isRedis6 } from '../helpers/servers/engines.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { until, untilGone } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
 import { runToEnd, Scene, succeed } from './scene.ts';
 
@@ -41,10 +41,7 @@ describeOn(byDefault('bundled', 'redis-server'), (engine) => {
     for (const { code, text } of refused)
       expect([code, text]).toEqual([5, expect.stringContaining('Wait until it ends')]);
     expect(await scene.lostKeys()).toEqual([]);
-    await until(
-      async () => !String(await scene.source.call('CLIENT', 'LIST')).includes('name=trib:'),
-      'the end of the claims',
-    );
+    await untilGone(() => scene.source.call('CLIENT', 'LIST'), 'name=trib:');
   });
 
   // The rest is trib's own logic.

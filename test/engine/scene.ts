@@ -316,11 +316,10 @@ export async function read(
   isAsking = false,
   hops = 4,
 ): Promise<Map<string, string>> {
-  const connection = await RawConnection.open(port);
+  using connection = await RawConnection.open(port);
   const all = await connection.pipeline(
     keys.flatMap((key) => [...(isAsking ? [['ASKING']] : []), ['GET', key]]),
   );
-  connection.close();
   const values = new Map<string, string>();
   const redirected = new Map<string, string[]>();
   for (const [index, key] of keys.entries()) {

@@ -9,7 +9,7 @@ import { deleteKeys } from '../../src/index.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import type { TestCluster } from '../../src/testing/index.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
-import { type RunOptions, signalled, trib, tribScript } from '../helpers/programs/run.ts';
+import { expectFailure, type RunOptions, signalled, trib, tribScript } from '../helpers/programs/run.ts';
 import { byDefault, describeOn } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
 import { clusterOn } from '../sync/scene.ts';
@@ -167,10 +167,11 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     await set(['a', 'b']);
     expect(await run('delete-keys --yes')).toMatchObject({ code: 2 });
     expect(await trib(['delete-keys', seed, '--match', '', '--yes'])).toMatchObject({ code: 2 });
-    expect(await run(`delete-keys --match * --exclude a ${seed} --yes`)).toMatchObject({
-      code: 2,
-      stderr: expect.stringContaining('repeat --match or --exclude'),
-    });
+    expectFailure(
+      await run(`delete-keys --match * --exclude a ${seed} --yes`),
+      2,
+      'repeat --match or --exclude',
+    );
     expect(await run('delete-keys --match * --exclude [a* --yes')).toMatchObject({ code: 2 });
     const asked = await run('delete-keys --match a', { input: 'no\n', env: { REDISCLI_CLUSTER_YES: '1' } });
     expect(asked.stdout).toMatch(/^Delete all keys that match a \(1 key, \d+ \w+\), such as:\n {4}- a\n/);
@@ -203,10 +204,7 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     await set(['key:0']);
     const file = join(dir, 'plan.json');
     await trib(['delete-keys', seed, '--match', 'key:*', '--dry-run', '--plan', file]);
-    expect(await trib(['apply', file, `redis://${seed}/2`, '--yes'])).toMatchObject({
-      code: 2,
-      stderr: expect.stringContaining('every database'),
-    });
+    expectFailure(await trib(['apply', file, `redis://${seed}/2`, '--yes']), 2, 'every database');
     await set(numbered('key:', 13));
     expect(await trib(['apply', file, '--yes'])).toMatchObject({ code: 5 });
     expect(await size()).toBe(13);
@@ -269,10 +267,7 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     const savedAs = (name: string) => ['--dry-run', '--plan', join(dir, 'trib', name)];
     await trib(['config', 'set', seed, 'hz', '20', ...savedAs('1.json')]);
     await trib(['delete-keys', seed, '--match', 'a', ...savedAs('2.json')]);
-    expect(await run('resume --yes', { env })).toMatchObject({
-      code: 2,
-      stderr: expect.stringContaining('keys that match a'),
-    });
+    expectFailure(await run('resume --yes', { env }), 2, 'keys that match a');
     expect(await size()).toBe(1);
   });
 });

@@ -17,12 +17,11 @@ export async function callEach(
   for (const { port, slots } of cluster.masters) {
     const own = slotted.filter(({ slot }) => slots.some(({ first, last }) => first <= slot && slot <= last));
     if (own.length === 0) continue;
-    const connection = await RawConnection.open(port);
+    using connection = await RawConnection.open(port);
     const [, ...got] = await connection.pipeline([
       ['SELECT', database],
       ...own.map(({ key }) => commandFor(key)),
     ]);
-    connection.close();
     for (const [at, { index }] of own.entries()) replies[index] = got[at] ?? null;
   }
   const error = replies.find((reply) => reply instanceof Error);

@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import { messageOf } from '../../src/core/errors.ts';
 import { type Random, seededRandom } from '../../src/core/random.ts';
+import { moveRange } from '../helpers/programs/reshards.ts';
 import { type Ran, run, tribScript } from '../helpers/programs/run.ts';
 import { Authority } from '../helpers/servers/certificates.ts';
 import { titleOf } from '../tiers/servers.ts';
@@ -117,15 +118,7 @@ class Life {
       (slot) => !ranges.some(([first = 0, last = first]) => slot >= first && slot <= last),
     );
     const start = this.#random.below(foreign.length - 20);
-    const args = [
-      'reshard',
-      this.#entry,
-      '--range',
-      foreign.slice(start, start + 20).join(),
-      '--to',
-      target.id,
-      '--yes',
-    ];
+    const args = [...moveRange(this.#entry, foreign.slice(start, start + 20).join(), target.id), '--yes'];
     const crash = { CRASH_FROM: firstTransfer, CRASH_AFTER: String(1 + this.#random.below(8)) };
     const ran = await this.#start(['--import', crashHook], args, crash);
     if (ran.code !== null) throw failureOf(args, ran, 'before it was killed');

@@ -1,21 +1,17 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { join } from 'node:path';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { systemClock } from '../../src/core/clock.ts';
 import { freePorts, isPortFree, portsFrom } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
 import { isRunning, prepareNodeProcess, stopProcesses, waitUntilReady } from '../../src/local/process.ts';
 import { startNodes } from '../../src/local/start.ts';
 import { defaultDir, ensureDir, readState, writeState } from '../../src/local/state.ts';
-import { tempDir } from '../helpers/data/temp-dirs.ts';
+import { useTempDir } from '../helpers/data/temp-dirs.ts';
 import { freePort, until } from '../helpers/servers/servers.ts';
 import { startNodeProcess } from '../helpers/servers/start-process.ts';
 
-let dir: string;
-beforeEach(() => {
-  dir = tempDir();
-});
+const dir = useTempDir();
 
 function listenOn(port: number): Promise<() => Promise<void>> {
   return new Promise((resolve, reject) => {
@@ -52,7 +48,7 @@ describe('processes', () => {
   const sleeper = [process.execPath, '-e', 'process.on("SIGTERM", () => {}); setInterval(() => {}, 1000)'];
 
   it('are identified by pid and start time, and killed if they ignore SIGTERM', async () => {
-    const node = startNodeProcess(sleeper, dir);
+    const node = startNodeProcess(sleeper, dir());
     expect(isRunning(node)).toBe(true);
     expect(isRunning({ pid: node.pid, startId: 'another' })).toBe(false);
     await stopProcesses([node], systemClock, 50);
@@ -60,30 +56,30 @@ describe('processes', () => {
   });
 
   it('are not stopped if the pid belongs to another process', async () => {
-    const node = startNodeProcess(sleeper, dir);
+    const node = startNodeProcess(sleeper, dir());
     await stopProcesses([{ pid: node.pid, startId: 'another' }], systemClock, 0);
     expect(isRunning(node)).toBe(true);
     await stopProcesses([node], systemClock, 0);
   });
 
   it('run the node only after the caller has saved them', async () => {
-    const node = prepareNodeProcess([process.execPath, '-e', 'fs.writeFileSync("ran", "")'], dir);
+    const node = prepareNodeProcess([process.execPath, '-e', 'fs.writeFileSync("ran", "")'], dir());
     expect(isRunning(node)).toBe(true);
     await stopProcesses([node], systemClock);
-    expect(readdirSync(dir)).toEqual(['node.log']);
-    const allowed = prepareNodeProcess([process.execPath, '-e', 'fs.writeFileSync("ran", "")'], dir);
+    expect(readdirSync(dir())).toEqual(['node.log']);
+    const allowed = prepareNodeProcess([process.execPath, '-e', 'fs.writeFileSync("ran", "")'], dir());
     allowed.run();
     await until(() => allowed.ended() !== undefined, 'the node to end');
-    expect(readdirSync(dir)).toContain('ran');
+    expect(readdirSync(dir())).toContain('ran');
   });
 
   it('that end at their start are reported with their last log lines', async () => {
     const node = startNodeProcess(
       [process.execPath, '-e', 'console.log("no luck today"); process.exit(3)'],
-      dir,
+      dir(),
     );
     const port = await freePort();
-    await expect(waitUntilReady(node, port, dir, systemClock)).rejects.toThrow(
+    await expect(waitUntilReady(node, port, dir(), systemClock)).rejects.toThrow(
       `The node on port ${port} ended at its start (exit 3): no luck today`,
     );
   });
@@ -92,17 +88,17 @@ describe('processes', () => {
 describe('the folder of a node', () => {
   it('is never an existing one, which stays unchanged', async () => {
     const port = await freePort();
-    mkdirSync(join(dir, String(port)));
+    mkdirSync(dir(String(port)));
     const request = {
       engine: 'bundled',
       count: 1,
       firstPort: port,
-      dir,
+      dir: dir(),
       nodeTimeoutMs: 5000,
       directives: [],
     } as const;
     await expect(startNodes(request, systemClock, systemRandom)).rejects.toThrow('already exists');
-    expect(readdirSync(dir)).toEqual([String(port)]);
+    expect(readdirSync(dir())).toEqual([String(port)]);
   });
 });
 
@@ -116,10 +112,10 @@ describe('the state of a local cluster', () => {
   } as const;
 
   it('is read as it was written, and undefined without a file', () => {
-    expect(readState(dir)).toBeUndefined();
-    writeState(dir, state);
-    expect(readState(dir)).toEqual(state);
-    expect(readdirSync(dir)).toEqual(['cluster.json']);
+    expect(readState(dir())).toBeUndefined();
+    writeState(dir(), state);
+    expect(readState(dir())).toEqual(state);
+    expect(readdirSync(dir())).toEqual(['cluster.json']);
   });
 
   it.each([
@@ -128,13 +124,13 @@ describe('the state of a local cluster', () => {
     '{"version":1,"engine":"bundled","ownsDir":true,"nodes":[{"pid":1,"startId":"","port":1,"dir":"1"}]}',
     '{"version":1,"engine":"bundled","ownsDir":true,"nodes":[{"pid":5,"startId":"","port":1,"dir":"../x"}]}',
   ])('is rejected if damaged: %s', (text) => {
-    writeFileSync(join(dir, 'cluster.json'), text);
-    expect(() => readState(dir)).toThrow('was not written by trib up');
+    writeFileSync(dir('cluster.json'), text);
+    expect(() => readState(dir())).toThrow('was not written by trib up');
   });
 
   it('has a default folder per user', () => {
     expect(defaultDir()).toMatch(/trib-/);
-    const made = join(dir, 'a', 'b');
+    const made = dir('a', 'b');
     expect(ensureDir(made)).toBe(true);
     expect(ensureDir(made)).toBe(false);
     expect(existsSync(made)).toBe(true);

@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { trib } from '../helpers/programs/run.ts';
 import { startCluster } from '../helpers/servers/clusters.ts';
 import { needs } from '../helpers/servers/engines.ts';
-import { startStandalone } from '../helpers/servers/standalone.ts';
+import { startUndelayed } from '../helpers/servers/standalone.ts';
 import { compileModule } from './compile.ts';
 
 const engine = 'redis-8.8';
@@ -29,14 +29,7 @@ async function start(masters: number, spares = 0, replicas = 0) {
 
 async function startSource(line: string) {
   const [name = '', ...args] = line.split(' ');
-  const source = await startStandalone(engine, [
-    '--repl-diskless-sync-delay',
-    '0',
-    '--loadmodule',
-    compileModule(name),
-    ...args,
-  ]);
-  onTestFinished(() => source.stop());
+  const source = await startUndelayed(engine, '--loadmodule', compileModule(name), ...args);
   return { client: source.client, from: `127.0.0.1:${source.port}` };
 }
 

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectFailure, expectOutput, trib } from '../helpers/programs/run.ts';
 import { needs } from '../helpers/servers/engines.ts';
 import type { Client } from '../sync/client.ts';
 import { fromServer } from '../sync/scene.ts';
@@ -95,10 +95,7 @@ describe('time series', needs('redis-8.8'), () => {
     const env = { NODE_OPTIONS: `--import=${crashAfter}`, CRASH_FROM: 'local source', CRASH_AFTER: '1' };
     expect(await run(await move('--engine=migrate'), env)).toMatchObject({ code: null });
     await add(scene.from, scene.to);
-    expect(await run(['fix', seed])).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining('trib resume'),
-    });
+    expectOutput(await run(['fix', seed]), 0, 'trib resume');
     expect((await scene.verify()).differences).toContainEqual({ name: raw, kind: 'rules' });
     expect(await run(['resume', seed])).toMatchObject({ code: 0 });
     await expectToCompactAlike();
@@ -117,8 +114,7 @@ describe('time series', needs('redis-8.8'), () => {
     await scene.to.call('TS.CREATE', '{t}day');
     await scene.to.call('TS.CREATERULE', raw, '{t}day', 'AGGREGATION', 'sum', 50);
     const refused = await run(await move('--engine=migrate'));
-    expect(refused.code).toBe(5);
-    expect(refused.stderr).toContain('TS.CREATERULE "{t}raw" "{t}day" AGGREGATION SUM 50');
+    expectFailure(refused, 5, 'TS.CREATERULE "{t}raw" "{t}day" AGGREGATION SUM 50');
     expect(await run(await move('--engine=migrate', '--allow-data-loss'))).toMatchObject({ code: 0 });
     expect(String(await scene.to.call('TS.INFO', raw))).toContain('{t}day,50,SUM');
   });

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { trib } from '../helpers/programs/run.ts';
+import { expectFailure, trib } from '../helpers/programs/run.ts';
 import { needs } from '../helpers/servers/engines.ts';
 import { fromServer } from '../sync/scene.ts';
 import { compileModule } from './compile.ts';
@@ -24,7 +24,6 @@ it('says that values whose DUMP depends on the server were not compared', needs(
   await scene.from.call('SAVE');
   const [, dir] = (await scene.from.call('CONFIG', 'GET', 'dir')) as Buffer[];
   const restored = await trib(['restore', join(String(dir), 'dump.rdb'), scene.words[0] ?? '', '--yes']);
-  expect(restored.code).toBe(5);
-  expect(restored.stderr).toContain('2 key(s) exist in the cluster and were not compared');
+  expectFailure(restored, 5, '2 key(s) exist in the cluster and were not compared');
   expect(restored.stderr).not.toContain('another value');
 });

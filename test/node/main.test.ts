@@ -6,7 +6,7 @@ import { TextSocket } from '../helpers/clients/text-socket.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { listen } from '../helpers/fakes/listen.ts';
 import { type NodeProcess, nodeReady, runNode } from '../helpers/servers/node-process.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { until, untilShown } from '../helpers/servers/servers.ts';
 
 describe('bin/trib-node.js', () => {
   let dir: string;
@@ -101,10 +101,7 @@ describe('bin/trib-node.js', () => {
     const socket = join(dir, 'd');
     const node = run([path, '--hz', '30', '-'], `unixsocket ${socket}\ntimeout 2\nhz 25\n`);
     await until(() => existsSync(join(dir, 'node.log')), 'the log');
-    await until(
-      () => readFileSync(join(dir, 'node.log'), 'utf8').includes(`connections at ${socket}`),
-      'the node',
-    );
+    await untilShown(() => readFileSync(join(dir, 'node.log'), 'utf8'), `connections at ${socket}`);
     const client = await TextSocket.open(socket);
     await client.expect('CONFIG GET timeout\r\n', '*2\r\n$7\r\ntimeout\r\n$1\r\n2\r\n');
     await client.expect('CONFIG GET hz\r\n', '*2\r\n$2\r\nhz\r\n$2\r\n30\r\n');

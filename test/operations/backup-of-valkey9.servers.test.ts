@@ -5,7 +5,7 @@ import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { ownerPorts } from '../helpers/data/dataset.ts';
 import { readData } from '../helpers/data/readable-data.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { cleanly, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, startCluster, textsOf } from '../helpers/servers/clusters.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -44,8 +44,7 @@ describeOn(['valkey-9'], (engine) => {
     await source.text('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', slot, slot, 'NODE', live.ids.get(to) ?? '');
     const state = async (): Promise<string> => target.text('CLUSTER', 'GETSLOTMIGRATIONS');
     await until(async () => /failover/.test(await state()), 'the target to have all keys');
-    const saved = await trib(['backup', live.addresses[0] ?? '', join(dir, 'b'), '--json']);
-    expect([saved.code, saved.stderr]).toEqual([0, '']);
+    const saved = await cleanly(trib(['backup', live.addresses[0] ?? '', join(dir, 'b'), '--json']));
     expect(await state()).toMatch(/failover/);
     const keys = JSON.parse(saved.stdout).backup.files.map((file: { keys: number }) => file.keys);
     expect(keys.sort()).toEqual([0, 0, 52]);
@@ -53,8 +52,7 @@ describeOn(['valkey-9'], (engine) => {
     await source.text('CLUSTER', 'CANCELSLOTMIGRATIONS');
     await until(async () => !/failover/.test(await state()), 'the migration to end');
     await textsOf(live, 'FLUSHALL');
-    const restored = await trib(['restore', join(dir, 'b'), live.addresses[0] ?? '', '--yes']);
-    expect([restored.code, restored.stderr]).toEqual([0, '']);
+    await cleanly(trib(['restore', join(dir, 'b'), live.addresses[0] ?? '', '--yes']));
     expect([await readData(live.ports), await readData(live.ports, 2)]).toEqual(expected);
     source.close();
     target.close();

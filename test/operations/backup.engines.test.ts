@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { RdbScanner } from '../../src/protocol/rdb/scanner.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { expectFailure, signalled, trib } from '../helpers/programs/run.ts';
+import { cleanly, expectFailure, signalled, trib } from '../helpers/programs/run.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -26,8 +26,7 @@ describeOnRedis7('trib backup', (redis7) => {
 
   it('saves every key from replicas and writes a correct manifest', async () => {
     const target = join(dir, 'new', 'backup');
-    const saved = await trib(['backup', first, target]);
-    expect([saved.code, saved.stderr]).toEqual([0, '']);
+    const saved = await cleanly(trib(['backup', first, target]));
     const names = readdirSync(target).sort();
     expect(names.filter((name) => !name.endsWith('.rdb'))).toEqual(['backup.json', 'nodes.json']);
     const manifest = JSON.parse(readFileSync(join(target, 'backup.json'), 'utf8'));
@@ -123,8 +122,7 @@ describeOnRedis7('trib backup', (redis7) => {
       const refused = await trib(['backup', first, join(dir, 'open')]);
       expectFailure(refused, 5, 'cannot be saved completely');
       expect(readdirSync(dir)).toEqual([]);
-      const partial = await trib(['backup', first, join(dir, 'open'), '--partial']);
-      expect([partial.code, partial.stderr]).toEqual([0, '']);
+      await cleanly(trib(['backup', first, join(dir, 'open'), '--partial']));
       const nodes = JSON.parse(readFileSync(join(dir, 'open', 'nodes.json'), 'utf8'));
       expect(nodes[0].migrating).toEqual({ 0: live.idOf(1) });
     } finally {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { expectDone, trib } from '../helpers/programs/run.ts';
+import { expectDone, expectFailure, trib } from '../helpers/programs/run.ts';
 import { watchUntil } from '../helpers/programs/watch-lines.ts';
 import { type LiveCluster, slotCountsOf, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOn, runsSlowTests } from '../helpers/servers/engines.ts';
@@ -94,8 +94,7 @@ describeOn(['bundled', 'valkey-8', 'valkey-9'], (engine) => {
       const setting = ['config', 'set', 'cluster-slot-stats-enabled', 'no'];
       expect((await trib(['call', first, ...setting])).code).toBe(0);
       const refused = await trib(['rebalance', first, '--by', 'cpu']);
-      expect(refused.code).toBe(1);
-      expect(refused.stderr).toMatch(/^127\.0\.0\.1:\d+ does not count the load of its slots\.$/m);
+      expectFailure(refused, 1, /^127\.0\.0\.1:\d+ does not count the load of its slots\.$/m);
       expect(refused.stderr).toMatch(/trib config set \S+ cluster-slot-stats-enabled yes/);
     });
   });
@@ -105,8 +104,7 @@ describeOn(['redis-server', 'redis-8'], (engine) => {
   it('lists the servers that can balance by load', async () => {
     await using live = await startCluster(3, { engine });
     const refused = await trib(['slots', live.addresses[0] ?? '', '--heat']);
-    expect(refused.code).toBe(1);
-    expect(refused.stderr).toContain('cannot report the load of its slots (CLUSTER SLOT-STATS).');
+    expectFailure(refused, 1, 'cannot report the load of its slots (CLUSTER SLOT-STATS).');
     expect(refused.stderr).toContain('Valkey 8.0 or Redis 8.2');
   });
 });

@@ -8,7 +8,7 @@ import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { expectNoErrors, expectNothingLost } from '../helpers/data/intact.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { cleanly, trib } from '../helpers/programs/run.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
 simulated();
@@ -39,8 +39,7 @@ describe.each([
     expectDone([...words, '--engine', engine], slotsOfLast);
 
   async function expectDone(words: readonly string[], slotsOfLast: number): Promise<void> {
-    const { code, stderr } = await trib([...words, '--yes']);
-    expect([code, stderr]).toEqual([0, '']);
+    await cleanly(trib([...words, '--yes']));
     expect(countSlots(cluster.nodes[3]?.slots ?? [])).toBe(slotsOfLast);
     const moves = cluster.events
       .slice(eventsBefore)

@@ -4,7 +4,7 @@ import { withContext } from '../../src/engine/with-context.ts';
 import { checkTopology } from '../../src/operations/check/run.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { eventsOf } from '../helpers/programs/events-of.ts';
-import { expectDone, expectFailure, redisCli, trib } from '../helpers/programs/run.ts';
+import { expectDone, expectFailure, expectOutput, redisCli, trib } from '../helpers/programs/run.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -96,10 +96,7 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
     ]);
     expect(echoed.stdout).toContain(': -x0-x');
     const failed = await trib(['call', seed, 'nonsense']);
-    expect([failed.code, failed.stdout]).toEqual([
-      1,
-      expect.stringContaining("ERR unknown command 'nonsense'"),
-    ]);
+    expectOutput(failed, 1, "ERR unknown command 'nonsense'");
   });
 
   it('check reports problems and exits 1', async () => {
@@ -139,8 +136,7 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
     await live.call(2, 'CONFIG', 'SET', 'masterauth', 'a secret');
     await live.call(2, 'CONFIG', 'SET', 'requirepass', 'a secret');
     const checked = await trib(['check', seed, '-a', 'a secret']);
-    expect(checked.code).toBe(0);
-    expect(checked.stdout).toContain('[WARNING] Setting maxmemory is not the same everywhere: 0 on ');
+    expectOutput(checked, 0, '[WARNING] Setting maxmemory is not the same everywhere: 0 on ');
     expect(checked.stdout).toMatch(/\[WARNING\] Setting requirepass of .* is not that of /);
     const data = await trib(['check', seed, '-a', 'a secret', '--json']);
     expect(checked.stdout + data.stdout).not.toContain('a secret');
@@ -172,8 +168,9 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
   it('check reports an unreachable node', async () => {
     await live.kill(5);
     const found = await trib(['check', seed]);
-    expect(found.code).toBe(1);
-    expect(found.stdout).toContain(
+    expectOutput(
+      found,
+      1,
       `[ERR] Node ${live.addresses[5]} is unreachable: Cannot connect to ${live.addresses[5]}: connection refused.`,
     );
   });

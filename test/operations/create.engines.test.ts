@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { cleanly, expectDone, expectFailure, redisCli, trib } from '../helpers/programs/run.ts';
+import { cleanly, expectDone, expectFailure, expectOutput, redisCli, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, slotsOf, startAlone, textAt } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
@@ -124,10 +124,7 @@ describeOnRedis7('trib create', (redis7) => {
       expect(said).toContain('To continue once the cause is removed:\n  trib resume 127.0.0.1:7001 --yes');
       const first = cluster.addresses[0] ?? '';
       const forgotten = await trib(['resume', first, '--forget']);
-      expect([forgotten.code, forgotten.stdout]).toEqual([
-        0,
-        expect.stringContaining('Deleted plans: create.'),
-      ]);
+      expectOutput(forgotten, 0, 'Deleted plans: create.');
       const done = await trib(['resume', first, '--yes']);
       expectFailure(done, 2, 'There is nothing to resume.');
     });

@@ -1,10 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { create } from '../../src/operations/create/run.ts';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
-import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
-import { tempDir } from '../helpers/data/temp-dirs.ts';
+import { loadNewDataset } from '../helpers/data/dataset.ts';
+import { useTempDir } from '../helpers/data/temp-dirs.ts';
 import { expectDone, trib } from '../helpers/programs/run.ts';
 import { type Servers, startServers } from '../helpers/servers/servers.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
@@ -28,27 +27,24 @@ async function masterPorts(seedAddress: string): Promise<number[]> {
 }
 
 describe('bundled nodes', () => {
-  let dir: string;
+  const dir = useTempDir();
   let source: Servers;
   let target: Servers;
   beforeAll(async () => {
     [source, target] = await Promise.all([bundledCluster(6, 1), bundledCluster(4, 0)]);
-    await loadDataset(source.nodes[0]?.port ?? 0, makeDataset(keyCount, seed, Date.now()));
+    await loadNewDataset(source.nodes[0]?.port ?? 0, keyCount, seed);
   });
   afterAll(async () => {
     await Promise.all([source?.stop(), target?.stop()]);
   });
-  beforeEach(() => {
-    dir = tempDir();
-  });
 
   it('restore a backup from replicas into a cluster with other shards', async () => {
     const [from = '', to = ''] = [source.addresses[0], target.addresses[0]];
-    await expectDone('backup', from, join(dir, 'b'));
-    const { files } = JSON.parse(readFileSync(join(dir, 'b', 'backup.json'), 'utf8'));
+    await expectDone('backup', from, dir('b'));
+    const { files } = JSON.parse(readFileSync(dir('b', 'backup.json'), 'utf8'));
     expect(files).toHaveLength(3);
     for (const { master, savedFrom } of files) expect(savedFrom.id).not.toBe(master.id);
-    const restored = await trib(['restore', join(dir, 'b'), to, '--yes', '--json']);
+    const restored = await trib(['restore', dir('b'), to, '--yes', '--json']);
     expect(JSON.parse(restored.stdout)).toMatchObject({ ok: true, keys: { written: keyCount, already: 0 } });
     expect(
       compareCopies(await copiesOn(await masterPorts(from)), await copiesOn(await masterPorts(to))),

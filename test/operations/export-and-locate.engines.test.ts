@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { exportLayout, type KeyLocation, locate } from '../../src/index.ts';
 import { startCluster, type TestCluster, type TestNode } from '../../src/testing/index.ts';
+import { moveRange } from '../helpers/programs/reshards.ts';
 import { expectDone, trib } from '../helpers/programs/run.ts';
 import { allEngines, describeOn, on } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -51,16 +52,7 @@ describeOn(allEngines, (engine) => {
   });
 
   it('moves exactly the slots of --range, and nothing the second time', async () => {
-    const words = [
-      'reshard',
-      first.address,
-      '--range',
-      '5300-5470,3300,16000',
-      '--to',
-      last.address,
-      '-y',
-      '--json',
-    ];
+    const words = [...moveRange(first.address, '5300-5470,3300,16000', last.address), '-y', '--json'];
     expect(JSON.parse((await trib(words)).stdout)).toMatchObject({ ok: true, slots: 172 });
     expect(await last.call('CLUSTER', 'NODES')).toMatch(/myself.* connected 3300 5300-5470 10923-16383\n/);
     expect(JSON.parse((await trib(words)).stdout)).toMatchObject({ ok: true, slots: 0 });

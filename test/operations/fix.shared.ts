@@ -12,9 +12,8 @@ export async function on(
   index: number,
   ...commands: (string | number)[][]
 ): Promise<string[]> {
-  const connection = await RawConnection.open(cluster.ports[index] ?? 0);
+  using connection = await RawConnection.open(cluster.ports[index] ?? 0);
   const replies = await connection.pipeline(commands);
-  connection.close();
   return replies.map(String);
 }
 

@@ -11,6 +11,7 @@ import { eventsOf } from '../helpers/programs/events-of.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 import { oneMaster } from '../helpers/servers/one-master.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
+import { stopEach } from '../helpers/servers/use-started.ts';
 
 describeOn(['valkey-9'], (engine) => {
   let target: Awaited<ReturnType<typeof oneMaster>>;
@@ -19,10 +20,7 @@ describeOn(['valkey-9'], (engine) => {
     target = await oneMaster(engine, { directives: [['cluster-databases', '4']] });
     source = await startStandalone(engine);
   });
-  afterAll(async () => {
-    await source?.stop();
-    await target?.stop();
-  });
+  afterAll(() => stopEach(source, target));
   beforeEach(async () => {
     await source.client.text('FLUSHALL');
     await target.client.text('FLUSHALL');

@@ -6,10 +6,11 @@ import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
 import { ownerPorts } from '../helpers/data/dataset.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
-import { cleanly, expectDone, trib } from '../helpers/programs/run.ts';
+import { cleanly, expectDone, expectFailure, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
+import { stopEach } from '../helpers/servers/use-started.ts';
 import { simulated } from '../sim/world/vitest.ts';
 import { driftMs, first, from, keyCount, keysThere, live, load, source, useSetUp } from './import.shared.ts';
 
@@ -38,8 +39,7 @@ describeOnRedis7('trib import', (redis7) => {
     using owner = await RawConnection.open((await ownerPorts(live.ports[0] ?? 0))[keySlot('all:7')] ?? 0);
     await owner.text('SET', 'all:7', 'precious');
     const refused = await trib(['import', first, ...from, ...more, '--yes']);
-    expect(refused.code).toBe(5);
-    expect(refused.stderr).toContain('*** 1 key(s) exist in the cluster with another value');
+    expectFailure(refused, 5, '*** 1 key(s) exist in the cluster with another value');
     expect(refused.stderr).toContain('    - all:7\n');
     expect(await owner.text('GET', 'all:7')).toBe('precious');
     expect(await source.client.text('EXISTS', 'all:7')).toBe('1');
@@ -116,10 +116,7 @@ describeOnRedis7('trib import with passwords', (redis7) => {
     await source.client.text('ACL', 'SETUSER', 'mover', 'on', `>${sourcePassword}`, '~*', '+@all');
     await source.client.text('CONFIG', 'SET', 'requirepass', sourcePassword);
   });
-  afterAll(async () => {
-    await source?.stop();
-    await live?.stop();
-  });
+  afterAll(() => stopEach(source, live));
   afterEach(() => source.client.text('FLUSHALL'));
 
   it.each<[string, string[], Record<string, string>, string]>([

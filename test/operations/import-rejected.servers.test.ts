@@ -1,9 +1,9 @@
 /** Imports that meet a value which the cluster rejects, or a source that denies what the deletion of a key needs. */
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import { objectOfPayload, payloadOf, type RawObject } from '../../src/protocol/rdb/raw-object.ts';
 import { needs, on } from '../helpers/servers/engines.ts';
-import { startStandalone } from '../helpers/servers/standalone.ts';
+import { startForTest } from '../helpers/servers/standalone.ts';
 import { importFrom, startMaster } from './import-rejected.shared.ts';
 
 for (const [title, copy, replace] of [
@@ -16,8 +16,7 @@ for (const [title, copy, replace] of [
     needs('redis-server', 'redis-8.8'),
     async () => {
       const cluster = await startMaster(on('redis-8.8'));
-      const source = await startStandalone('redis-server');
-      onTestFinished(() => source.stop());
+      const source = await startForTest('redis-server');
       for (const id of ['1-1', '1-2', '1-3']) await source.client.text('XADD', 'bad', id, 'f', 'v');
       // Redis 7.0 accepts a stream whose stored length is wrong; Redis 8.8 does not.
       const { type, body } = objectOfPayload(

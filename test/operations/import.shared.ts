@@ -5,6 +5,7 @@ import { copiesOn } from '../helpers/data/copies.ts';
 import { countKeys, type LiveCluster, startCluster, textsOf } from '../helpers/servers/clusters.ts';
 import type { Redis7 } from '../helpers/servers/engines.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
+import { stopEach } from '../helpers/servers/use-started.ts';
 
 const seed = 20_251_124;
 export const keyCount = 140;
@@ -29,10 +30,7 @@ export function useSetUp(redis7: Redis7): void {
     source = await startStandalone(redis7.engine);
     from = ['--from', `127.0.0.1:${source.port}`];
   });
-  afterAll(async () => {
-    await source?.stop();
-    await live?.stop();
-  });
+  afterAll(() => stopEach(source, live));
   beforeEach(async () => {
     await source.client.text('FLUSHALL');
     await onMasters('FLUSHALL');

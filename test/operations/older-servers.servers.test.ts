@@ -6,6 +6,7 @@ import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 import { oneMaster } from '../helpers/servers/one-master.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
+import { stopEach } from '../helpers/servers/use-started.ts';
 
 const newerCommands = ['UNLINK', 'MEMORY', 'ACL', 'HELLO', 'XADD'];
 
@@ -17,10 +18,7 @@ describeOn(['redis-6'], (engine) => {
     const renames = newerCommands.flatMap((name) => ['--rename-command', name, '']);
     source = await startStandalone(engine, renames);
   });
-  afterAll(async () => {
-    await source?.stop();
-    await target?.stop();
-  });
+  afterAll(() => stopEach(source, target));
   beforeEach(async () => {
     await source.client.text('FLUSHALL');
     await target.client.text('FLUSHALL');

@@ -5,7 +5,7 @@ import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { startCluster } from '../helpers/servers/clusters.ts';
 import { allEngines, describeOn } from '../helpers/servers/engines.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { untilShown } from '../helpers/servers/servers.ts';
 
 /** What the server says about a write; SETRANGE of nothing leaves no key. */
 async function refusalOf(connection: RawConnection): Promise<string> {
@@ -46,10 +46,7 @@ describeOn(allEngines, (engine) => {
     const [, dir] = (await third.call('CONFIG', 'GET', 'dir')) as [Buffer, Buffer];
     await rm(dir, { recursive: true });
     await third.call('BGSAVE').catch(() => {});
-    await until(
-      async () => (await third.text('INFO', 'persistence')).includes('rdb_last_bgsave_status:err'),
-      'the save to fail',
-    );
+    await untilShown(() => third.text('INFO', 'persistence'), 'rdb_last_bgsave_status:err');
     await expectRefusal('MISCONF');
   });
 });

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { moveCount } from '../helpers/programs/reshards.ts';
 import { cleanly, trib } from '../helpers/programs/run.ts';
 import { slotsOf } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
@@ -12,17 +13,7 @@ describeOnRedis7('trib reshard', (redis7) => {
 
   it('moves slots with their keys and prints the lines of redis-cli', async () => {
     const moved = await cleanly(
-      trib([
-        'reshard',
-        first,
-        '--from',
-        live.idOf(0),
-        '--to',
-        live.idOf(3).slice(0, 12),
-        '--slots',
-        '3',
-        '--yes',
-      ]),
+      trib([...moveCount(first, live.idOf(0), live.idOf(3).slice(0, 12), 3), '--yes']),
     );
     const lines = live.normalise(moved.stdout).split('\n');
     // Empty slots come first; each line appears when its slot has moved.

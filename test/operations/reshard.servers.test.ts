@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import {
   cleanly,
   expectDone,
+  expectFailure,
   type Ran,
   redisCli,
   signalled,
@@ -90,10 +91,7 @@ describeSimulated('an interrupted reshard', (redis7) => {
     expect(elsewhere.code).toBe(0);
     const now = await countsOf();
     const stale = await trib(['apply', file, '--yes']);
-    expect([stale.code, stale.stderr]).toEqual([
-      5,
-      expect.stringContaining('The plan no longer fits the cluster'),
-    ]);
+    expectFailure(stale, 5, 'The plan no longer fits the cluster');
     expect(await countsOf()).toEqual(now);
   });
 

@@ -9,7 +9,7 @@ import { trib } from '../helpers/programs/run.ts';
 import { startProgram } from '../helpers/programs/running-program.ts';
 import { needs, on, programOf } from '../helpers/servers/engines.ts';
 import { freePort, until } from '../helpers/servers/servers.ts';
-import { startStandalone } from '../helpers/servers/standalone.ts';
+import { startForTest } from '../helpers/servers/standalone.ts';
 import { newFolder, refusalOf, useSetUp } from './restore-sources.shared.ts';
 
 useSetUp();
@@ -17,8 +17,7 @@ useSetUp();
 /** A real file without a checksum, behind a header with an unknown opcode. */
 async function newerFileWith(key: string): Promise<string> {
   const dir = newFolder();
-  const server = await startStandalone('redis-8.8', ['--dir', dir, '--rdbchecksum', 'no']);
-  onTestFinished(() => server.stop());
+  const server = await startForTest('redis-8.8', '--dir', dir, '--rdbchecksum', 'no');
   await server.client.text('HSET', key, 'a', '1');
   await server.client.text('SAVE');
   const file = join(dir, 'dump.rdb');

@@ -20,7 +20,7 @@ import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { withChecksum } from '../helpers/data/rdb-file.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
-import { eventsOf } from '../helpers/programs/events-of.ts';
+import { eventsOf, expectRejection } from '../helpers/programs/events-of.ts';
 import { trib } from '../helpers/programs/run.ts';
 
 let cluster: TestCluster;
@@ -343,12 +343,11 @@ it('A value that the cluster rejects is named in each run, and all others are re
   const setWithMemberTwice = `\x02${word('bad')}\x02${word('m')}${word('m')}`;
   write('dump.rdb', setWithMemberTwice, ...many, string('a', 'last'));
   for (const _ of ['first', 'again']) {
-    await expect(restored()).rejects.toMatchObject({
-      code: 'failed',
-      message: expect.stringMatching(
-        /1 key\(s\) have a value that the cluster rejects.*\n +- bad: ERR Bad data/,
-      ),
-    });
+    await expectRejection(
+      restored(),
+      'failed',
+      /1 key\(s\) have a value that the cluster rejects.*\n +- bad: ERR Bad data/,
+    );
     const sizes = await Promise.all(cluster.masters.map((master) => master.call('DBSIZE')));
     expect(Number(sizes[0]) + Number(sizes[1])).toBe(5001);
   }

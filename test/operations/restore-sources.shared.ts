@@ -2,14 +2,14 @@
 
 import { cpSync, mkdtempSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect } from 'vitest';
 import type { TribError } from '../../src/core/errors.ts';
 import { restore } from '../../src/operations/restore/run.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 import type { TestEngine } from '../helpers/servers/engines.ts';
-import { until } from '../helpers/servers/servers.ts';
-import { startStandalone } from '../helpers/servers/standalone.ts';
+import { until, untilGone } from '../helpers/servers/servers.ts';
+import { startForTest } from '../helpers/servers/standalone.ts';
 
 let cluster: TestCluster;
 let work: string;
@@ -35,22 +35,11 @@ export async function refusalOf(dir: string): Promise<TribError> {
 /** Data folders of a server: after a rewrite, and after a SAVE and further writes. */
 export async function dataFoldersOf(engine: TestEngine): Promise<{ rewritten: string; data: string }> {
   const [data, rewritten] = [newFolder(), newFolder()];
-  const server = await startStandalone(engine, [
-    '--dir',
-    data,
-    '--appendonly',
-    'yes',
-    '--appendfsync',
-    'always',
-  ]);
-  onTestFinished(() => server.stop());
+  const server = await startForTest(engine, '--dir', data, '--appendonly', 'yes', '--appendfsync', 'always');
   await server.client.text('SET', 'a', 'old');
   await server.client.text('BGREWRITEAOF');
   await until(async () => (await server.info('aof_rewrite_in_progress')) === '0', 'the rewrite');
-  await until(
-    () => !readdirSync(data, { recursive: true }).join().includes('.aof.1.'),
-    'the removal of old parts',
-  );
+  await untilGone(() => readdirSync(data, { recursive: true }), '.aof.1.');
   cpSync(data, rewritten, { recursive: true });
   await server.client.text('SAVE');
   await server.client.text('SET', 'a', '1');

@@ -9,6 +9,7 @@ import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { countKeys, type LiveCluster, startCluster, textsOf } from '../helpers/servers/clusters.ts';
 import type { Redis7 } from '../helpers/servers/engines.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
+import { stopEach } from '../helpers/servers/use-started.ts';
 
 const seed = 20_251_123;
 const keyCount = 160;
@@ -45,10 +46,7 @@ export function useSetUp(redis7: Redis7): void {
     expected = await copiesOn([source.port]);
     await saveTo(source, join(dump, 'dump.rdb'));
   });
-  afterAll(async () => {
-    await source?.stop();
-    await live?.stop();
-  });
+  afterAll(() => stopEach(source, live));
   beforeEach(() => {
     dir = mkdtempSync(join(work, 'case-'));
   });

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parseTopologyFile } from '../../src/operations/topology/file.ts';
+import { expectRejection } from '../helpers/programs/events-of.ts';
 
 const parse = (text: string) => parseTopologyFile(text, 'cluster.yaml');
 
@@ -195,9 +196,6 @@ nodes:
     ],
     ['more masters than nodes', 'nodes: [a:1, b:1]\nmasters: 3\n', 'line 2: 3 masters requested, but only 2'],
   ])('report %s with its line', async (_, text, message) => {
-    await expect(parse(text)).rejects.toMatchObject({
-      code: 'usage',
-      message: expect.stringContaining(message),
-    });
+    await expectRejection(parse(text), 'usage', message);
   });
 });

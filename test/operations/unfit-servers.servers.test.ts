@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { trib } from '../helpers/programs/run.ts';
+import { expectFailure, trib } from '../helpers/programs/run.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 import { startServers, until } from '../helpers/servers/servers.ts';
 import { textAt } from './unfit-servers.shared.ts';
@@ -9,10 +9,7 @@ describeOn(['valkey-8', 'valkey-9'], (engine) => {
     await using servers = await startServers(['redis-8', 'redis-8', 'redis-8', engine]);
     const [a = '', b = '', c = '', valkey = ''] = servers.addresses;
     const mixed = await trib(['create', a, b, valkey, '--yes']);
-    expect([mixed.code, mixed.stderr]).toEqual([
-      5,
-      expect.stringMatching(/Redis 8\.0 and Valkey \d\.1 cannot be in one cluster/),
-    ]);
+    expectFailure(mixed, 5, /Redis 8\.0 and Valkey \d\.1 cannot be in one cluster/);
     for (const address of servers.addresses)
       expect(await textAt(address, 'CLUSTER', 'INFO')).toContain('cluster_known_nodes:1\r');
 

@@ -11,7 +11,7 @@ import {
 } from '../../src/testing/index.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { eventsOf } from '../helpers/programs/events-of.ts';
-import { expectDone, trib } from '../helpers/programs/run.ts';
+import { expectDone, expectOutput, trib } from '../helpers/programs/run.ts';
 import { byDefault, describeOn, on } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -153,10 +153,7 @@ describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
       '--takeover',
       '--allow-data-loss',
     ]);
-    expect([allowed.code, allowed.stdout]).toEqual([
-      0,
-      expect.stringContaining(`discards 30 keys that ${master.address} has`),
-    ]);
+    expectOutput(allowed, 0, `discards 30 keys that ${master.address} has`);
   });
 
   if (engine === 'bundled')

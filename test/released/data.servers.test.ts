@@ -1,7 +1,7 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { trib } from '../helpers/programs/run.ts';
+import { expectFailure, trib } from '../helpers/programs/run.ts';
 import { startAlone, textAt } from '../helpers/servers/clusters.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
 import {
@@ -76,10 +76,7 @@ describe('files from commit bbbe43d', () => {
     const state = ['--state-dir', copyOf('bbbe43d/sync-state'), '--allow-data-loss'];
     const sync = ['sync', target, '--from', source, '--once', '--yes', ...state];
     // The state has no fingerprints, and the target has restarted. The hint is that for a known sync.
-    expect(await trib(sync)).toMatchObject({
-      code: 5,
-      stderr: expect.stringMatching(/delete 1 key:\n +- gone\n.*do not sync again/),
-    });
+    expectFailure(await trib(sync), 5, /delete 1 key:\n +- gone\n.*do not sync again/);
     await expectDone([...sync, '--replace-target']);
     await expectDone(['verify', target, '--from', join(released, 'bbbe43d/backup')]);
   });

@@ -9,7 +9,7 @@ import { sendPing } from '../helpers/fakes/bus-packets.ts';
 import { linesAt } from '../helpers/faults/plans-under-failover.ts';
 import { type LiveCluster, startAlone, startCluster } from '../helpers/servers/clusters.ts';
 import { needs } from '../helpers/servers/engines.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { until, untilShown } from '../helpers/servers/servers.ts';
 
 /**
  * Redis 7.0 sets a bit for slots that their owner did not claim in its last packet. Other tools leave such bits
@@ -44,10 +44,7 @@ describe('Late packets of the source', needs('redis-server'), () => {
     }
     for (const port of cluster.ports) {
       using connection = await RawConnection.open(port);
-      await until(
-        async () => (await connection.text('CLUSTER', 'INFO')).includes('cluster_state:ok'),
-        'cluster_state:ok',
-      );
+      await untilShown(() => connection.text('CLUSTER', 'INFO'), 'cluster_state:ok');
     }
     await untilAgreed(cluster);
     return cluster;

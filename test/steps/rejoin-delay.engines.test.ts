@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { cleanly, trib } from '../helpers/programs/run.ts';
 import { startCluster } from '../helpers/servers/clusters.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -12,8 +12,7 @@ describeOn(['bundled', 'redis-server', 'valkey-9'], (engine) => {
     await using live = await startCluster(3, { spares: 1, engine, nodeTimeoutMs: 5000 });
     using connection = await RawConnection.open(live.ports[3] ?? 0);
     const [old = '', seed = '', , newcomer = ''] = live.addresses;
-    const { code, stderr } = await trib(['replace-node', seed, old, newcomer, '--yes']);
-    expect([code, stderr]).toEqual([0, '']);
+    await cleanly(trib(['replace-node', seed, old, newcomer, '--yes']));
     await connection.text('CLUSTER', 'DELSLOTS', 0);
     expect(await connection.text('CLUSTER', 'INFO')).toContain('cluster_state:fail');
     await connection.text('CLUSTER', 'ADDSLOTS', 0);

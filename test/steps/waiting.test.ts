@@ -7,6 +7,7 @@ import { waitAgreement } from '../../src/steps/waits/wait-agreement.ts';
 import { waitServing } from '../../src/steps/waits/wait-serving.ts';
 import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
+import { expectRejection } from '../helpers/programs/events-of.ts';
 
 const id = 'a'.repeat(40);
 
@@ -39,10 +40,7 @@ describe('Waiting for nodes', () => {
   it('ends with a reason on timeout', async () => {
     const { ref, context } = await nodeThat(() => 'cluster_state:fail\r\n');
     const waiting = waitServing({ kind: 'wait-serving', nodes: [ref] }, { ...context, joinTimeoutMs: 50 });
-    await expect(waiting).rejects.toMatchObject({
-      code: 'timeout',
-      message: expect.stringContaining('refuses clients'),
-    });
+    await expectRejection(waiting, 'timeout', 'refuses clients');
   });
 
   it('ends when the operator interrupts', async () => {

@@ -1,6 +1,6 @@
 /** An import deletes the keys on its source. A sync from there must not repeat that in the cluster. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { trib } from '../helpers/programs/run.ts';
+import { expectFailure, trib } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
 import { countKeys, type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -35,8 +35,7 @@ it('an earlier sync is not continued after an import', async () => {
 it('an import is refused while a sync runs', async () => {
   const sync = startTrib(words('sync'));
   await until(async () => (await countKeys(live)) === 3, 'the first copy');
-  const { code, stderr } = await trib(words('import'));
-  expect([code, stderr]).toEqual([5, expect.stringContaining('Stop the sync, or add --copy.')]);
+  expectFailure(await trib(words('import')), 5, 'Stop the sync, or add --copy.');
   expect(await countKeys(live)).toBe(3);
   sync.signal('SIGKILL');
 });

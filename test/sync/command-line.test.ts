@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { startServer } from '../../src/testing/index.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectFailure, trib } from '../helpers/programs/run.ts';
 import { clusterOn, Scene } from './scene.ts';
 
 it('cuts over from a source with its own password and TLS, and prints a command that releases it', async () => {
@@ -18,10 +18,7 @@ it('cuts over from a source with its own password and TLS, and prints a command 
     'target-secret',
   ];
   const words = ['sync', ...ends, '--cutover', '--yes', '--state-dir', scene.dir];
-  expect(await trib(words)).toMatchObject({
-    code: 4,
-    stderr: expect.stringContaining('TRIB_FROM_AUTH or --from-pass'),
-  });
+  expectFailure(await trib(words), 4, 'TRIB_FROM_AUTH or --from-pass');
 
   const untrusted = await trib(['verify', ...scene.words, '--from-tls', '--pass', 'target-secret']);
   expect(untrusted.stderr).toContain('Give the certificate of the authority with --from-cacert.');

@@ -1,7 +1,7 @@
 /** What the searches of `sync` share: drawing, and faults that end with a healthy cluster. */
 import type { Random } from '../../src/core/random.ts';
 import type { TestCluster, TestNode } from '../../src/testing/index.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { until, untilIs } from '../helpers/servers/servers.ts';
 import { loopback, type Quality } from '../sim/world/network.ts';
 import { infoOf } from './scene.ts';
 
@@ -46,10 +46,7 @@ export async function crash(cluster: TestCluster, master: TestNode): Promise<voi
   await master.kill();
   await untilHealthy(cluster);
   await master.restart();
-  await until(
-    async () => (await infoOf(master, 'role').catch(() => '')) === 'slave',
-    'the old master to follow',
-  );
+  await untilIs(() => infoOf(master, 'role').catch(() => ''), 'slave');
 }
 
 export function otherMaster({ masters }: TestCluster, master: TestNode, random: Random): TestNode {

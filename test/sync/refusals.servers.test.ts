@@ -6,7 +6,7 @@ import { systemClock } from '../../src/core/clock.ts';
 import { addNode } from '../../src/operations/add-node/run.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { inTier, runsSlowTests, titleOf } from '../helpers/servers/engines.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { untilIs, untilShown } from '../helpers/servers/servers.ts';
 import {
   clusterOn,
   type Engines,
@@ -105,10 +105,7 @@ for (const engine of inTier(['bundled', 'valkey-9'])) {
           '',
         ]);
         await replica.kill();
-        await until(
-          async () => /port=0,state=online/.test(await infoOf(master, 'slave0')),
-          'the link to the master',
-        );
+        await untilShown(() => infoOf(master, 'slave0'), /port=0,state=online/);
         await scene.from.call('SET', 'key:1', 'second');
         expect(await scene.differences()).toEqual([]);
         expect(await scene.from.call('WAIT', 1, 1100)).toBe(0);
@@ -130,10 +127,7 @@ for (const engine of inTier(['bundled', 'valkey-9'])) {
           systemClock,
         );
         const backup = readSnapshot(client, { clock: systemClock, silenceMs: 60_000 });
-        await until(
-          async () => (await scene.source.info('rdb_bgsave_in_progress')) === '1',
-          'the first snapshot',
-        );
+        await untilIs(() => scene.source.info('rdb_bgsave_in_progress'), '1');
         await scene.from.call('SET', 'key:1', 'second');
         await Promise.all([scene.sync(), backup.then(({ close }) => close())]);
         expect(await scene.differences()).toEqual([]);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { releaseSource } from '../../src/operations/sync/run.ts';
 import type { TestNode } from '../../src/testing/index.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { until, untilIs } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
 import { type Engines, fromCluster, fromServer } from './scene.ts';
 
@@ -151,10 +151,7 @@ describe('a cutover', () => {
     const restart = async (): Promise<void> => {
       await master.call('SAVE');
       await master.restart();
-      await until(
-        async () => (await scene.from.send('a', [['DEL', 'a']])) === 0,
-        'the source to take writes',
-      );
+      await untilIs(() => scene.from.send('a', [['DEL', 'a']]), 0);
     };
     const forced = { replaceTarget: true, allowDataLoss: true };
     await scene.fill(4);

@@ -3,7 +3,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import type { TestNode } from '../../src/testing/index.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectFailure, trib } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -34,10 +34,7 @@ it('obeys --rate and trib pace, and continues after kill -9 and Ctrl-C', async (
   const again = startTrib(words);
   await until(() => again.hasEnded || again.stdout.includes('Following'), 'the second run');
   again.signal('SIGINT');
-  expect(await again.ended).toMatchObject({
-    code: 130,
-    stderr: expect.stringContaining('run the same command again'),
-  });
+  expectFailure(await again.ended, 130, 'run the same command again');
   expect(again.stdout).toContain('Keys: 5 sent, 3000 on the source, 3000 found');
   expect((await trib([...words, '--cutover'])).stdout).toContain(
     '[OK] The cutover is complete: 0 keys copied',

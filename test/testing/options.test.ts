@@ -2,6 +2,7 @@ import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { startCluster, startSentinel, startServer } from '../../src/testing/index.ts';
 import { clusterTest } from '../../src/testing/vitest.ts';
+import { expectRejection } from '../helpers/programs/events-of.ts';
 import { access, movesAndFailsOver, password } from './options.shared.ts';
 
 describe('wrong options', () => {
@@ -16,10 +17,7 @@ describe('wrong options', () => {
     [{ tls: 'yes' }, 'tls must be true or false.'],
     [{ password: 'a', config: { requirepass: 'b' } }, 'Give only one of them.'],
   ])('%j', async (options, message) => {
-    await expect(startCluster(options)).rejects.toMatchObject({
-      code: 'usage',
-      message: expect.stringContaining(message),
-    });
+    await expectRejection(startCluster(options), 'usage', message);
   });
 
   it('of other functions', async () => {

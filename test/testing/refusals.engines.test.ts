@@ -1,10 +1,10 @@
 /** `refuse` and `failNext` in transactions and scripts, and beside servers that are really in that state. */
 import { rmSync } from 'node:fs';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { type Refusal, type ServerOptions, startServer } from '../../src/testing/index.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
-import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
+import { type Standalone, startForTest } from '../helpers/servers/standalone.ts';
 import { connect, script } from './refusals.shared.ts';
 
 const causes: Record<Refusal, (server: Standalone) => Promise<unknown>> = {
@@ -62,8 +62,7 @@ describeOnRedis7('refuse', ({ engine }) => {
   // A bundled node answers nothing during DEBUG RELOAD.
   const states = Object.keys(causes).filter((state) => engine !== 'bundled' || state !== 'loading');
   it.each(states as Refusal[])('answers as a server in the state "%s"', async (state) => {
-    const real = await startStandalone(engine);
-    onTestFinished(real.stop);
+    const real = await startForTest(engine);
     await using server = await startServer(options);
     const replies = await transcript(server, () => server.refuse(state));
     expect(replies).toEqual(await transcript(real, () => causes[state](real)));

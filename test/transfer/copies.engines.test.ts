@@ -5,7 +5,7 @@ import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../src/plan/plan.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { RawConnection, type RawReply } from '../helpers/clients/raw-connection.ts';
-import { eventsOf } from '../helpers/programs/events-of.ts';
+import { eventsOf, expectRejection } from '../helpers/programs/events-of.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -106,10 +106,7 @@ describeOnRedis7('Keys on both ends of a move', (redis7) => {
     ]);
     await copyToTarget(['string', 'ttl', 'set']);
     await source.call(...change);
-    await expect(move(0, 1)).rejects.toMatchObject({
-      code: 'unsafe',
-      message: expect.stringContaining(`- ${String(change[1])} (slot 0)`),
-    });
+    await expectRejection(move(0, 1), 'unsafe', `- ${String(change[1])} (slot 0)`);
     // The others are equal and moved.
     expect(await source.text('DBSIZE')).toBe('1');
     expect(await source.text('EXISTS', String(change[1]))).toBe('1');

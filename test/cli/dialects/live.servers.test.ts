@@ -3,11 +3,12 @@ import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterCommands, weightOption } from '../../../src/cli/dialects/redis-cli-table.ts';
-import { type Ran, type RunOptions, redisCli, trib } from '../../helpers/programs/run.ts';
+import { expectOutput, type Ran, type RunOptions, redisCli, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startAlone, textAt } from '../../helpers/servers/clusters.ts';
 import { needs } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
+import { stopEach } from '../../helpers/servers/use-started.ts';
 
 const sourcePassword = 'hunter2-is-secret';
 /** Slot 0. */
@@ -76,10 +77,7 @@ describe('commands of redis-cli --cluster', needs('redis-server'), () => {
     await source.client.text('AUTH', sourcePassword);
     await source.client.text('ACL', 'SETUSER', 'bob', 'on', `>${sourcePassword}`, '~*', '+@all');
   });
-  afterAll(async () => {
-    await bench?.live.stop();
-    await source?.stop();
-  });
+  afterAll(() => stopEach(bench?.live, source));
 
   const cluster = (command: string, ...words: readonly string[]): Promise<string> =>
     bench.succeed(['--cluster', command, ...words]);
@@ -89,8 +87,7 @@ describe('commands of redis-cli --cluster', needs('redis-server'), () => {
     const declined = await bench.run(['--cluster', 'create', ...nodes, '--cluster-replicas', '1'], {
       input: 'no\n',
     });
-    expect(declined.code).toBe(1);
-    expect(declined.stdout).toContain("Can I set the above configuration? (type 'yes' to accept): ");
+    expectOutput(declined, 1, "Can I set the above configuration? (type 'yes' to accept): ");
     const made = await cluster('create', '--cluster-replicas', '1', '--cluster-yes', ...nodes);
     expect(made).toContain('[OK] All 16384 slots covered.');
     await bench.serving();
@@ -198,8 +195,7 @@ describe('commands of redis-cli --cluster', needs('redis-server'), () => {
     const slot = /connected (\d+)/.exec(own ?? '')?.[1] ?? '';
     await bench.on(0, 'CLUSTER', 'SETSLOT', slot, 'MIGRATING', bench.id(1));
     const open = await bench.run(['--cluster', 'check', bench.address(0)]);
-    expect(open.code).toBe(1);
-    expect(open.stdout).toContain(`[WARNING] The following slots are open: ${slot}.\n`);
+    expectOutput(open, 1, `[WARNING] The following slots are open: ${slot}.\n`);
     await cluster('fix', bench.address(0), '--cluster-search-multiple-owners', '--cluster-timeout', '5000');
     await cluster('check', bench.address(0));
   });
@@ -282,10 +278,7 @@ describe('command lines of redis-trib.rb', needs('redis-server'), () => {
     bench = new Bench(await startAlone(5, { engine: 'redis-server', nodeTimeoutMs: 1000 }));
     source = await startStandalone('redis-server');
   });
-  afterAll(async () => {
-    await bench?.live.stop();
-    await source?.stop();
-  });
+  afterAll(() => stopEach(bench?.live, source));
 
   it('create --replicas', async () => {
     const nodes = [0, 1, 2].map((index) => bench.address(index));

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { quoted, shellLine } from '../../../src/core/shell-words.ts';
 import { commands } from '../../../src/operations/index.ts';
+import { moveRange } from '../../helpers/programs/reshards.ts';
 import { type Ran, redisCli, run, signalled, trib, tribScript } from '../../helpers/programs/run.ts';
 import { Authority } from '../../helpers/servers/certificates.ts';
 import { needs } from '../../helpers/servers/engines.ts';
@@ -145,19 +146,7 @@ describe('a profile of a cluster with mutual TLS and an ACL user', needs('redis-
     expect(JSON.parse(readFileSync(plan, 'utf8')).profile).toBe('prod');
     await ok('apply', plan, '--yes');
     await cli(0, [], Array.from({ length: 600 }, (_, index) => `set key${index} v\n`).join(''));
-    const move = [
-      'reshard',
-      '@prod',
-      '--range',
-      '2-2500',
-      '--to',
-      at(1),
-      '--yes',
-      '--rate',
-      '50',
-      '--pipeline',
-      '5',
-    ];
+    const move = [...moveRange('@prod', '2-2500', at(1)), '--yes', '--rate', '50', '--pipeline', '5'];
     const { stderr } = await signalled(move, 'SIGINT', (stdout) => /Moving slot \d+ from 127/.test(stdout));
     expect(stderr).toContain('To continue:\n  trib resume @prod --yes\n');
     await ok('resume', '--yes');
@@ -165,19 +154,7 @@ describe('a profile of a cluster with mutual TLS and an ACL user', needs('redis-
 
   it('gets a new password when the old one expires during a move', async () => {
     const renewed = 'secret-of-today';
-    const move = trib([
-      'reshard',
-      '@prod',
-      '--range',
-      '0',
-      '--to',
-      at(2),
-      '--yes',
-      '--rate',
-      '100',
-      '--pipeline',
-      '5',
-    ]);
+    const move = trib([...moveRange('@prod', '0', at(2)), '--yes', '--rate', '100', '--pipeline', '5']);
     const arrived = async () => Number((await cli(2, ['cluster', 'countkeysinslot', '0'])).stdout);
     await until(async () => (await arrived()) > 0, 'the first keys');
     const old = passwords.prod;

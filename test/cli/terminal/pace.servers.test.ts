@@ -1,26 +1,23 @@
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { RunningJob } from '../../../src/context/jobs/messages.ts';
 import { isRunning } from '../../../src/local/process.ts';
 import { countOpenSlots, fillSlots } from '../../helpers/data/filled-slots.ts';
-import { trib } from '../../helpers/programs/run.ts';
+import { expectFailure, trib } from '../../helpers/programs/run.ts';
 import { startTrib } from '../../helpers/programs/running-program.ts';
 import { openTerminal, type Terminal } from '../../helpers/programs/terminal.ts';
-import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../../helpers/servers/clusters.ts';
+import { countKeys, slotCountsOf, startCluster } from '../../helpers/servers/clusters.ts';
 import { needs } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
+import { useStarted } from '../../helpers/servers/use-started.ts';
 
 const slots = 200;
 const keysEach = 20;
 
 describe('a reshard on a terminal', needs('redis-server'), () => {
-  let live: LiveCluster;
   let terminal: Terminal;
-  beforeAll(async () => {
-    live = await startCluster(3, { engine: 'redis-server' });
-  });
-  afterAll(() => live?.stop());
+  const live = useStarted(() => startCluster(3, { engine: 'redis-server' }));
   beforeEach(async () => {
-    await fillSlots(live, slots, keysEach);
+    await fillSlots(live(), slots, keysEach);
     // Share the state between terminals.
     const { XDG_STATE_HOME = '' } = process.env;
     terminal = await openTerminal({ columns: 100, env: { XDG_STATE_HOME } });
@@ -28,22 +25,22 @@ describe('a reshard on a terminal', needs('redis-server'), () => {
   afterEach(async () => {
     await terminal?.close();
     // Move the slots back.
-    const moved = (await slotCountsOf(live))[1] ?? 0;
-    const back = ['--from', live.idOf(1), '--to', live.idOf(0), '--slots', String(moved - 5462)];
-    if (moved > 5462) await trib(['reshard', live.seed, ...back, '--yes']);
+    const moved = (await slotCountsOf(live()))[1] ?? 0;
+    const back = ['--from', live().idOf(1), '--to', live().idOf(0), '--slots', String(moved - 5462)];
+    if (moved > 5462) await trib(['reshard', live().seed, ...back, '--yes']);
   });
 
   /** Lifts the limit that the plan has kept. */
   const resume = async (): Promise<void> => {
-    const resuming = startTrib(['resume', live.seed, '--yes']);
+    const resuming = startTrib(['resume', live().seed, '--yes']);
     await until(async () => resuming.hasEnded || (await job()) !== undefined, 'the move to continue');
-    await trib(['pace', live.seed, '--rate', '0']);
+    await trib(['pace', live().seed, '--rate', '0']);
     expect(await resuming.ended).toMatchObject({ code: 0, stderr: '' });
   };
   const job = async (): Promise<RunningJob | undefined> =>
-    JSON.parse((await trib(['pace', live.seed, '--json'])).stdout).jobs[0];
+    JSON.parse((await trib(['pace', live().seed, '--json'])).stdout).jobs[0];
   const words = (rate: number): string[] => [
-    ...['reshard', live.seed, '--from', live.idOf(0), '--to', live.idOf(1), '--slots', String(slots)],
+    ...['reshard', live().seed, '--from', live().idOf(0), '--to', live().idOf(1), '--slots', String(slots)],
     ...['--engine', 'migrate', '--yes', '--rate', String(rate)],
   ];
   const untilMoving = async (): Promise<RunningJob> => {
@@ -58,10 +55,10 @@ describe('a reshard on a terminal', needs('redis-server'), () => {
   it('finishes the slots in progress when the terminal is closed', async () => {
     await terminal.start(`trib ${words(500).join(' ')}`);
     const job = await untilMoving();
-    expect(await countOpenSlots(live)).toBeGreaterThan(0);
+    expect(await countOpenSlots(live())).toBeGreaterThan(0);
     await terminal.close();
     await until(() => !isRunning({ ...job, startId: '' }), 'the end of trib');
-    expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);
+    expect([await countOpenSlots(live()), await countKeys(live())]).toEqual([0, slots * keysEach]);
     await resume();
   });
 
@@ -80,9 +77,9 @@ describe('a reshard on a terminal', needs('redis-server'), () => {
       maxLoadPercent: 15,
     });
     await terminal.press('C-c');
-    expect(await terminal.ended()).toContain(`trib resume ${live.seed} --yes`);
+    expect(await terminal.ended()).toContain(`trib resume ${live().seed} --yes`);
     expect(terminal.exitCode()).toBe(130);
-    expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);
+    expect([await countOpenSlots(live()), await countKeys(live())]).toEqual([0, slots * keysEach]);
   });
 
   it('a second Ctrl-C exits at once and prints the command to continue; resume finishes the move', async () => {
@@ -91,12 +88,8 @@ describe('a reshard on a terminal', needs('redis-server'), () => {
     program.signal('SIGINT');
     await until(() => program.stderr.includes('Ctrl-C again'), 'the first answer');
     program.signal('SIGINT');
-    const { code, stderr } = await program.ended;
-    expect([code, stderr]).toEqual([
-      130,
-      expect.stringContaining(`To continue:\n  trib resume ${live.seed} --yes`),
-    ]);
+    expectFailure(await program.ended, 130, `To continue:\n  trib resume ${live().seed} --yes`);
     await resume();
-    expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);
+    expect([await countOpenSlots(live()), await countKeys(live())]).toEqual([0, slots * keysEach]);
   });
 });

@@ -4,20 +4,14 @@ import type { TribEvent } from '../../../src/context/events.ts';
 import type { Pace } from '../../../src/context/throttle/pace.ts';
 import { defaultMoveOptions, reshard } from '../../../src/index.ts';
 import type { Credentials } from '../../../src/protocol/text/addresses.ts';
-import { RawConnection } from '../../helpers/clients/raw-connection.ts';
-import { slotTags } from '../../helpers/data/slot-tags.ts';
+import { fillSlots } from '../../helpers/data/filled-slots.ts';
 import type { LiveCluster } from '../../helpers/servers/clusters.ts';
 
 export const slots = 20;
 export const keysOfSlot = 5;
 
 /** Keys in the first slots of the first master. */
-export async function fill({ ports }: LiveCluster): Promise<void> {
-  using connection = await RawConnection.open(ports[0] ?? 0);
-  const tags = slotTags();
-  for (let slot = 0; slot < slots; slot++)
-    for (let key = 0; key < keysOfSlot; key++) await connection.text('SET', `{${tags[slot]}}${key}`, 'value');
-}
+export const fill = (live: LiveCluster): Promise<void> => fillSlots(live, slots, keysOfSlot);
 
 interface Run {
   readonly events: TribEvent[];

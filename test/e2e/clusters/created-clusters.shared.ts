@@ -11,9 +11,8 @@ const keys = [0, 5461, 10_923].map((slot) => `{${tags[slot]}}`);
 export async function writes({ ports }: LiveCluster): Promise<string[]> {
   return Promise.all(
     keys.map(async (key, index) => {
-      const connection = await RawConnection.open(ports[index] ?? 0);
+      using connection = await RawConnection.open(ports[index] ?? 0);
       const [reply] = await connection.pipeline([['SET', key, 'value']]);
-      connection.close();
       return String(reply);
     }),
   );

@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
 import { ownerPorts } from '../../helpers/data/dataset.ts';
-import { expectDone, trib } from '../../helpers/programs/run.ts';
+import { expectDone, expectFailure, trib } from '../../helpers/programs/run.ts';
 import { textAt } from '../../helpers/servers/clusters.ts';
 import { needs } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -69,8 +69,7 @@ describe('trib up --keep', () => {
     const server = createServer((socket) => socket.destroy()).listen(first.port, '127.0.0.1');
     try {
       const refused = await trib(['up', '--dir', dir, '--detach']);
-      expect(refused.code).toBe(1);
-      expect(refused.stderr).toContain(`The node on port ${first.port} ended at its start`);
+      expectFailure(refused, 1, `The node on port ${first.port} ended at its start`);
     } finally {
       await new Promise((resolve) => server.close(resolve));
     }

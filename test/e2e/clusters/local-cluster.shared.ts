@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { expect } from 'vitest';
 import { startIdOf } from '../../../src/core/platform.ts';
 import { readState } from '../../../src/local/state.ts';
-import { signalled, trib } from '../../helpers/programs/run.ts';
+import { cleanly, signalled, trib } from '../../helpers/programs/run.ts';
 import { textAt } from '../../helpers/servers/clusters.ts';
 import { dir, parent } from '../../operations/up/folder.shared.ts';
 
@@ -13,9 +13,7 @@ export interface UpData {
 }
 
 export async function upDetached(...args: string[]): Promise<UpData> {
-  const ran = await trib(['up', '--port', '0', '--dir', dir, '--detach', '--json', ...args]);
-  expect(ran.stderr).toBe('');
-  expect(ran.code).toBe(0);
+  const ran = await cleanly(trib(['up', '--port', '0', '--dir', dir, '--detach', '--json', ...args]));
   return JSON.parse(ran.stdout) as UpData;
 }
 

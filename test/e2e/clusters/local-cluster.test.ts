@@ -2,9 +2,9 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { trib } from '../../helpers/programs/run.ts';
+import { expectFailure, expectOutput, trib } from '../../helpers/programs/run.ts';
 import { startTrib } from '../../helpers/programs/running-program.ts';
-import { freePort, until } from '../../helpers/servers/servers.ts';
+import { freePort, until, untilShown } from '../../helpers/servers/servers.ts';
 import { dir, parent, useSetUp } from '../../operations/up/folder.shared.ts';
 import { expectServing, interrupt, isGone, type UpData, upDetached } from './local-cluster.shared.ts';
 
@@ -17,12 +17,10 @@ describe('trib up --detach', () => {
     for (const { port } of processes) await expectServing(port);
 
     const status = await trib(['status', '--dir', dir]);
-    expect(status.stdout).toContain('[OK] All 6 nodes are running');
-    expect(status.code).toBe(0);
+    expectOutput(status, 0, '[OK] All 6 nodes are running');
 
     const again = await trib(['up', '--dir', dir, '--detach']);
-    expect(again.stderr).toContain('A cluster is already running from');
-    expect(again.code).toBe(1);
+    expectFailure(again, 1, 'A cluster is already running from');
 
     const down = await trib(['down', '--dir', dir]);
     expect(down.stdout).toContain('Stopped 6 nodes; the cluster in');
@@ -37,10 +35,7 @@ describe('trib up --detach', () => {
     process.kill(first.pid, 'SIGKILL');
     await until(() => isGone(first.pid), 'the end of the node');
     const status = await trib(['status', '--dir', dir]);
-    expect(status.stdout).toContain(
-      `[ERR] The node on port ${first.port} (process ${first.pid}) is not running.`,
-    );
-    expect(status.code).toBe(1);
+    expectOutput(status, 1, `[ERR] The node on port ${first.port} (process ${first.pid}) is not running.`);
     const down = await trib(['down', '--dir', dir]);
     expect(down.stdout).toContain('Stopped 2 nodes (1 of 3 had already exited)');
     expect(readdirSync(parent)).toEqual([]);
@@ -63,10 +58,7 @@ describe('trib up in the foreground', () => {
     const [first] = processes;
     if (first === undefined) throw new Error('no processes');
     process.kill(first.pid, 'SIGKILL');
-    await until(
-      () => up.stderr.includes(`The node on port ${first.port} has exited (SIGKILL).`),
-      'word of the end',
-    );
+    await untilShown(() => up.stderr, `The node on port ${first.port} has exited (SIGKILL).`);
     up.signal('SIGINT');
     expect((await up.ended).code).toBe(130);
     expect(processes.every(({ pid }) => isGone(pid))).toBe(true);
@@ -82,8 +74,7 @@ describe('Invalid input', () => {
     const server = createServer().listen(port + 1, '127.0.0.1');
     onTestFinished(() => void server.close());
     const ran = await trib(['up', '--port', String(port), '--dir', dir, '--detach']);
-    expect(ran.stderr).toContain(`The port ${port + 1} on 127.0.0.1 is taken`);
-    expect(ran.code).toBe(1);
+    expectFailure(ran, 1, `The port ${port + 1} on 127.0.0.1 is taken`);
     expect(readdirSync(parent)).toEqual([]);
   });
 
@@ -106,8 +97,7 @@ describe('Invalid input', () => {
   it('down and status report that there is no cluster', async () => {
     for (const command of ['down', 'status']) {
       const ran = await trib([command, '--dir', dir]);
-      expect(ran.stderr).toContain(`No cluster was started from ${dir}`);
-      expect(ran.code).toBe(1);
+      expectFailure(ran, 1, `No cluster was started from ${dir}`);
     }
   });
 });

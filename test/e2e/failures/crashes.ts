@@ -13,6 +13,7 @@ import {
   ownerPorts,
 } from '../../helpers/data/dataset.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
+import { moveRange } from '../../helpers/programs/reshards.ts';
 import { type Ran, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, type LiveClusterOptions, startCluster } from '../../helpers/servers/clusters.ts';
 import type { Scenario } from '../../sim/world/seeds.ts';
@@ -61,20 +62,7 @@ export async function crashMove(line: string, recovery: Recovery, trial: Trial):
   // The cost of a drain grows with its slots.
   if (line.startsWith('drain'))
     for (const [index, range] of ['300-2880', '2881-5460'].entries())
-      equal(
-        (
-          await trib([
-            'reshard',
-            `127.0.0.1:${port}`,
-            '--range',
-            range,
-            '--to',
-            live.idOf(index + 1),
-            '--yes',
-          ])
-        ).code,
-        0,
-      );
+      equal((await trib([...moveRange(`127.0.0.1:${port}`, range, live.idOf(index + 1)), '--yes'])).code, 0);
   const layout = await ownerPorts(port);
   const traffic = startTraffic(
     port,

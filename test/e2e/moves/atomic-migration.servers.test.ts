@@ -9,7 +9,7 @@ import { loadAllTypesIntoCluster } from '../../helpers/data/all-types.ts';
 import { compareCopies, copiesOn } from '../../helpers/data/copies.ts';
 import { expectNoErrors, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
-import { cleanly, expectDone, signalled, trib } from '../../helpers/programs/run.ts';
+import { cleanly, expectDone, expectFailure, signalled, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster, textAt } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -154,8 +154,7 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
     const [source, target] = [await ownerOf(6000), await ownerOf(16_383)];
     await hold(source.port, true);
     const ended = await signalled(reshard(source.id, target.id, 100), 'SIGINT', isHeld);
-    expect(ended.code).toBe(130);
-    expect(ended.stderr).toContain('Cancelling the slot migrations.');
+    expectFailure(ended, 130, 'Cancelling the slot migrations.');
     expect(ended.stdout).not.toContain('"type":"slot-moved"');
     expect(ended.stdout).toMatch(/"type":"interrupted","left":\[\{"kind":"move-slots"/);
     expect(await textAt(source.port, 'CLUSTER', 'GETSLOTMIGRATIONS')).not.toContain('waiting-to-pause');
@@ -169,9 +168,8 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
   it('Slots continue to move after kill -9 of trib, and trib resume waits for them', async () => {
     const [source, target] = [await ownerOf(6500), await ownerOf(16_383)];
     const migrations = async (): Promise<number> => {
-      const connection = await RawConnection.open(source.port);
+      using connection = await RawConnection.open(source.port);
       const list = (await connection.call('CLUSTER', 'GETSLOTMIGRATIONS')) as unknown[];
-      connection.close();
       return list.length;
     };
     const before = await migrations();

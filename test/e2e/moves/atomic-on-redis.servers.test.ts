@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { startCluster, type TestCluster, type TestNode } from '../../../src/testing/index.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
-import { signalled, trib } from '../../helpers/programs/run.ts';
+import { expectOutput, signalled, trib } from '../../helpers/programs/run.ts';
 import { describeOn, on } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
@@ -72,10 +72,7 @@ describeOn(['redis-8.8'], (engine) => {
       await a.call('DEBUG', 'ASM-TRIM-METHOD', 'active', 0);
       return true;
     });
-    expect(back).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining(`Waiting until ${a.address} has deleted`),
-    });
+    expectOutput(back, 0, `Waiting until ${a.address} has deleted`);
     expect(await everywhere('DBSIZE')).toEqual([keyCount, 0, keyCount]);
   });
 

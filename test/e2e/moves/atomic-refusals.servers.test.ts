@@ -7,7 +7,7 @@ import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
 import { parseNodes } from '../../../src/protocol/text/nodes.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
-import { cleanly, type Ran, trib } from '../../helpers/programs/run.ts';
+import { cleanly, expectFailure, type Ran, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -59,8 +59,7 @@ describeOn(['valkey-9'], (engine) => {
   it('A migration without primaryauth falls back to MIGRATE', async () => {
     const before = await slotsOfTarget();
     const refused = await reshard(10, 'atomic');
-    expect(refused.code).toBe(4);
-    expect(refused.stderr).toContain('NOAUTH Authentication required');
+    expectFailure(refused, 4, 'NOAUTH Authentication required');
     expect(refused.stderr).toContain('primaryauth');
     expect(await slotsOfTarget()).toBe(before);
     const moved = await cleanly(reshard(10, 'auto'));
@@ -86,8 +85,7 @@ describeOn(['valkey-9'], (engine) => {
     await target.text('CONFIG', 'SET', 'maxmemory', used + 100_000);
     expect((await reshard(200, 'auto')).code).toBe(5);
     const refused = await reshard(200, 'auto', ['--allow-eviction']);
-    expect(refused.code).toBe(1);
-    expect(refused.stderr).toContain('Ran out of memory (OOM) during slot import');
+    expectFailure(refused, 1, 'Ran out of memory (OOM) during slot import');
     expect(refused.stderr).toContain(`Increase maxmemory of ${live.addresses[1]}`);
     expect(refused.stdout).not.toContain('MIGRATE');
     expect(await slotsOfTarget()).toBe(before);

@@ -1,6 +1,6 @@
 /** What the tests of clients-on-bundled.servers.test.ts and clients.servers.test.ts share. */
 import { afterAll, beforeAll, expect } from 'vitest';
-import { trib } from '../../helpers/programs/run.ts';
+import { cleanly, trib } from '../../helpers/programs/run.ts';
 import { type Servers, startServers, until } from '../../helpers/servers/servers.ts';
 
 // The clients as shown in their documentation, without special settings.
@@ -31,9 +31,7 @@ export async function throughReshard(client: StringClient, name: string): Promis
     [first, second],
     [second, first],
   ] as const) {
-    const moved = await trib(['reshard', seed, '--from', source, '--to', target, '--slots', '1500', '--yes']);
-    expect(moved.stderr).toBe('');
-    expect(moved.code).toBe(0);
+    await cleanly(trib(['reshard', seed, '--from', source, '--to', target, '--slots', '1500', '--yes']));
   }
   moving = false;
   await working;
@@ -45,9 +43,7 @@ export function useSetUp(): void {
     servers = await startServers(['bundled', 'bundled', 'bundled']);
     seed = servers.addresses[0] ?? '';
     port = servers.nodes[0]?.port ?? 0;
-    const created = await trib(['create', ...servers.addresses, '--yes']);
-    expect(created.stderr).toBe('');
-    expect(created.code).toBe(0);
+    await cleanly(trib(['create', ...servers.addresses, '--yes']));
   });
   afterAll(() => servers?.stop());
 }

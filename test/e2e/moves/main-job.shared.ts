@@ -3,17 +3,11 @@ import { expect } from 'vitest';
 import { parseNodes } from '../../../src/protocol/text/nodes.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { startTraffic } from '../../helpers/clients/traffic.ts';
-import {
-  type DatasetKey,
-  inspectDataset,
-  loadDataset,
-  makeDataset,
-  ownerPorts,
-} from '../../helpers/data/dataset.ts';
-import { redisCli, trib } from '../../helpers/programs/run.ts';
+import { type DatasetKey, inspectDataset, loadNewDataset, ownerPorts } from '../../helpers/data/dataset.ts';
+import { cleanly, expectOutput, redisCli, trib } from '../../helpers/programs/run.ts';
 import { textAt } from '../../helpers/servers/clusters.ts';
 import type { TestEngine } from '../../helpers/servers/engines.ts';
-import { type Servers, startServers, until } from '../../helpers/servers/servers.ts';
+import { type Servers, startServers, until, untilShown } from '../../helpers/servers/servers.ts';
 
 // Creates, checks and reshards a cluster under traffic, on each mixture of servers. `npm run test:long -- keys` takes
 // 100,000 keys.
@@ -42,21 +36,16 @@ async function mastersOf(port: number): Promise<Master[]> {
 async function expectChecksPass(address: string, job: Job): Promise<void> {
   const ours = await trib(['check', address]);
   expect(ours.stdout).toContain('[OK] All nodes agree about slots configuration.');
-  expect(ours.stdout).toContain('[OK] All 16384 slots covered.');
-  expect(ours.code).toBe(0);
+  expectOutput(ours, 0, '[OK] All 16384 slots covered.');
   if (job.withRedisCli !== true) return;
   const theirs = await redisCli(['--cluster', 'check', address]);
-  expect(theirs.stdout).toContain('[OK] All 16384 slots covered.');
-  expect(theirs.code).toBe(0);
+  expectOutput(theirs, 0, '[OK] All 16384 slots covered.');
 }
 
 /** A new master refuses clients for a while. */
 async function untilServing(all: Servers): Promise<void> {
   for (const { port } of all.nodes)
-    await until(
-      async () => (await textAt(port, 'CLUSTER', 'INFO')).includes('cluster_state:ok'),
-      `cluster_state:ok on ${port}`,
-    );
+    await untilShown(() => textAt(port, 'CLUSTER', 'INFO'), 'cluster_state:ok');
 }
 
 /** Expects each replica to have its master's offset and every key with the same value and expiry. */
@@ -114,14 +103,11 @@ export async function mainJob(engines: readonly TestEngine[], job: Job = {}): Pr
   const [first = ''] = addresses;
   const firstPort = nodes[0]?.port ?? 0;
 
-  const created = await trib(['create', ...addresses, '--replicas', '1', '--yes']);
-  expect(created.stderr).toBe('');
-  expect(created.code).toBe(0);
+  await cleanly(trib(['create', ...addresses, '--replicas', '1', '--yes']));
   await expectChecksPass(first, job);
   await untilServing(servers);
 
-  const dataset = makeDataset(keyCount, seed, Date.now());
-  await loadDataset(firstPort, dataset);
+  const dataset = await loadNewDataset(firstPort, keyCount, seed);
   const traffic = startTraffic(firstPort);
   await until(() => traffic.writes > 500, 'traffic');
 
@@ -131,19 +117,9 @@ export async function mainJob(engines: readonly TestEngine[], job: Job = {}): Pr
   for (const [source, target] of job.moveBack === true
     ? [[a, b] as const, [b, a] as const]
     : [[a, b] as const]) {
-    const moved = await trib([
-      'reshard',
-      first,
-      '--from',
-      source.id,
-      '--to',
-      target.id,
-      '--slots',
-      '1000',
-      '--yes',
-    ]);
-    expect(moved.stderr).toBe('');
-    expect(moved.code).toBe(0);
+    await cleanly(
+      trib(['reshard', first, '--from', source.id, '--to', target.id, '--slots', '1000', '--yes']),
+    );
   }
   const found = await traffic.stop();
   expect(found).toMatchObject({ wrongReads: 0, lostWrites: 0, errors: [] });

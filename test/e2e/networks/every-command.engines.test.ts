@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import manifest from '../../../oclif.manifest.json' with { type: 'json' };
 import { wait } from '../../../src/index.ts';
 import { succeed } from '../../engine/scene.ts';
-import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
+import { loadNewDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost } from '../../helpers/data/intact.ts';
 import { Network } from '../../helpers/faults/network.ts';
 import { trib } from '../../helpers/programs/run.ts';
@@ -105,8 +105,7 @@ describeOn(allEngines, (engine) => {
       const network = new Network();
       for (const stop of [source.stop, stranger.stop, live.stop, () => network.close()]) onTestFinished(stop);
       const [home = 0, strangerPort = 0] = [live.ports[0], stranger.ports[0]];
-      const dataset = makeDataset(600, 20_261_226, Date.now());
-      await loadDataset(home, dataset);
+      const dataset = await loadNewDataset(home, 600, 20_261_226);
       await stranger.call(0, 'SET', 'its-own', 'value');
       await succeed(wait({ seeds: at(home), for: ['replicas'], timeoutMs: 60_000 }));
 

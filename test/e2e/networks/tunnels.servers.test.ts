@@ -3,10 +3,10 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
+import { loadNewDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost } from '../../helpers/data/intact.ts';
 import { Network } from '../../helpers/faults/network.ts';
-import { cleanly, expectFailure, signalled, trib } from '../../helpers/programs/run.ts';
+import { cleanly, expectFailure, expectOutput, signalled, trib } from '../../helpers/programs/run.ts';
 import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../../helpers/servers/clusters.ts';
 import { byDefault, describeOn, type Redis7 } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -154,8 +154,7 @@ describeOn(redis7ByDefault('redis-server'), (engine) => {
   useSetUp(engine);
 
   it('A plan that was begun behind forwarded ports is resumed behind others', async () => {
-    const dataset = makeDataset(2000, 38, Date.now());
-    await loadDataset(live.ports[0] ?? 0, dataset);
+    const dataset = await loadNewDataset(live.ports[0] ?? 0, 2000, 38);
     const move = ['--from', live.idOf(1), '--to', live.idOf(0), '--slots', '2000', '--rate', '300', '--yes'];
     const moved = async (): Promise<boolean> => (await slotCountsOf(live))[0] !== 5461;
     expect((await signalled(['reshard', await forwarded(), ...move], 'SIGKILL', moved)).code).toBeNull();
@@ -244,10 +243,7 @@ describeOn(redis7ByDefault('redis-server'), (engine) => {
       const [master, unrelated] = [await server('a', 1), await server('b', 0)];
       await replicaOf(master, '--replica-announce-port', String(unrelated.port));
       const ran = await trib(sync(at(master.port), '--cutover'));
-      expect([ran.code, ran.stdout]).toEqual([
-        0,
-        expect.stringContaining(`Another server answers at ${at(unrelated.port)}`),
-      ]);
+      expectOutput(ran, 0, `Another server answers at ${at(unrelated.port)}`);
       expect(await unrelated.client.text('SET', 'mine', 'v')).toBe('OK');
     });
   });

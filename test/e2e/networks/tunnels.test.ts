@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { startSentinel } from '../../../src/testing/index.ts';
-import { trib } from '../../helpers/programs/run.ts';
+import { expectFailure, trib } from '../../helpers/programs/run.ts';
 import { startCluster } from '../../helpers/servers/clusters.ts';
 import { startStandalone } from '../../helpers/servers/standalone.ts';
 import { simulated } from '../../sim/world/vitest.ts';
@@ -25,8 +25,7 @@ it('Lists with a Sentinel are refused if the other server is not of its group', 
       ['call', `${node},${sentinel}`, 'PING'],
       ['verify', node, '--from', `${sentinel},${at(unrelated.port)}`],
     ]) {
-      const { code, stderr } = await trib(words);
-      expect([code, stderr]).toEqual([2, expect.stringContaining('do not belong together')]);
+      expectFailure(await trib(words), 2, 'do not belong together');
     }
     expect(
       (await trib(['verify', node, '--from', `${sentinel},${other.replace('127.0.0.1', 'localhost')}`])).code,

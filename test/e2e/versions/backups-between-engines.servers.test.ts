@@ -10,6 +10,7 @@ import { loadAllTypesIntoCluster } from '../../helpers/data/all-types.ts';
 import { ownerPorts } from '../../helpers/data/dataset.ts';
 import { type ReadableKey, readData } from '../../helpers/data/readable-data.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
+import { expectRejection } from '../../helpers/programs/events-of.ts';
 import { type LiveCluster, startCluster, textsOf } from '../../helpers/servers/clusters.ts';
 import {
   isRedis6,
@@ -148,10 +149,9 @@ describe('Backups between servers', needs(...engines), () => {
       if (!made.includes(engine)) continue;
       await textsOf(live, 'FLUSHALL');
       const port = (await ownerPorts(live.ports[0] ?? 0))[keySlot('special')] ?? 0;
-      const connection = await RawConnection.open(port);
+      using connection = await RawConnection.open(port);
       await connection.text('SELECT', database);
       for (const command of commands) await connection.text(...command);
-      connection.close();
       await save(engine, name);
       scene.special.set(name, await readData(live.ports, database));
     }
@@ -212,20 +212,14 @@ describe('Backups between servers', needs(...engines), () => {
         expect(await readData(ports, database)).toEqual(sceneOf(from).special.get(name));
         return;
       }
-      await expect(bring(from, name, to)).rejects.toMatchObject({
-        code: 'unsafe',
-        message: expect.stringMatching(new RegExp(`${reason}[^:]*:\\n    - special$`)),
-      });
+      await expectRejection(bring(from, name, to), 'unsafe', new RegExp(`${reason}[^:]*:\\n    - special$`));
       expect(await textsOf(sceneOf(to).live, 'DBSIZE')).toEqual(['0']);
     },
   );
 
   if (engines.includes('redis-6') && engines.includes('redis-server'))
     it('Functions are refused by Redis 6.0 unless they are skipped', async () => {
-      await expect(bring('redis-server', 'all types', 'redis-6')).rejects.toMatchObject({
-        code: 'unsafe',
-        message: expect.stringContaining('does not support'),
-      });
+      await expectRejection(bring('redis-server', 'all types', 'redis-6'), 'unsafe', 'does not support');
       expect(await textsOf(sceneOf('redis-6').live, 'DBSIZE')).toEqual(['0']);
     });
 });

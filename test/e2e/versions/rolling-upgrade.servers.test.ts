@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { startTraffic } from '../../helpers/clients/traffic.ts';
-import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
+import { loadNewDataset } from '../../helpers/data/dataset.ts';
 import { expectNoErrors, expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { startCluster } from '../../helpers/servers/clusters.ts';
@@ -70,8 +70,7 @@ for (const [from, ...steps] of ways) {
           });
           running.push(old);
           const port = old.nodes[0]?.port ?? 0;
-          const dataset = makeDataset(keyCount, seed, Date.now());
-          await loadDataset(port, dataset);
+          const dataset = await loadNewDataset(port, keyCount, seed);
           const traffic = startTraffic(port, 3);
           await until(() => traffic.writes > 200, 'traffic');
           let member = old.addresses[0] ?? '';

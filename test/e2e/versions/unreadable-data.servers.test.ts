@@ -1,6 +1,7 @@
 /** The preflight refuses to give a node data that it cannot read, whichever command and engine would do it. */
 import { expect, it, onTestFinished } from 'vitest';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { moveCount } from '../../helpers/programs/reshards.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { needs, type TestEngine, titleOf } from '../../helpers/servers/engines.ts';
 import { startServers } from '../../helpers/servers/servers.ts';
@@ -113,19 +114,7 @@ it('Keys move atomically to a newer Redis', needs('redis-8.6', 'redis-8.8'), asy
   await create();
   await trib(['call', source, 'XADD', 'c', '1-1', 'f', 'v']);
   expect(
-    await trib([
-      'reshard',
-      source,
-      '--from',
-      source,
-      '--to',
-      target,
-      '--slots',
-      '3000',
-      '--engine',
-      'atomic',
-      '--yes',
-    ]),
+    await trib([...moveCount(source, source, target, 3000), '--engine', 'atomic', '--yes']),
   ).toMatchObject({ code: 0 });
   expect(await first.text('XLEN', 'c')).toBe('1');
 });

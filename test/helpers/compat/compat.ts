@@ -194,3 +194,8 @@ export class RawReplies extends TextReader {
     return replies;
   }
 }
+
+/** Puts commands between MULTI and EXEC. */
+export function transaction(...commands: string[]): string[] {
+  return ['MULTI', ...commands, 'EXEC'];
+}

@@ -67,9 +67,8 @@ async function askOwners(
 
 /** Returns the port of the master of each slot, from the point of view of the node on `seedPort`. */
 export async function ownerPorts(seedPort: number): Promise<number[]> {
-  const connection = await RawConnection.open(seedPort);
+  using connection = await RawConnection.open(seedPort);
   const nodes = parseNodes(await connection.text('CLUSTER', 'NODES'));
-  connection.close();
   const owners: number[] = new Array(SLOT_COUNT).fill(0);
   for (const node of nodes) for (const { first, last } of node.slots) owners.fill(node.port, first, last + 1);
   return owners;
@@ -89,6 +88,13 @@ export async function loadDataset(seedPort: number, keys: readonly DatasetKey[])
     ...expirySet.filter((reply) => reply !== 1),
   ].at(0);
   if (refused !== undefined) throw new Error(`a key could not be loaded: ${String(refused)}`);
+}
+
+/** Makes a dataset, writes it to a cluster, and returns it. */
+export async function loadNewDataset(seedPort: number, count: number, seed: number): Promise<DatasetKey[]> {
+  const keys = makeDataset(count, seed, Date.now());
+  await loadDataset(seedPort, keys);
+  return keys;
 }
 
 /** Returns when each key expires, or -1. Servers before 7.0 only support the remaining time. */

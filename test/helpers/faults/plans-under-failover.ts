@@ -10,7 +10,7 @@ import type { Step } from '../../../src/plan/plan.ts';
 import { type NodeLine, parseNodes } from '../../../src/protocol/text/nodes.ts';
 import { lostOf, startWriters } from '../clients/confirmed-writes.ts';
 import { RawConnection } from '../clients/raw-connection.ts';
-import { inspectDataset, loadDataset, makeDataset } from '../data/dataset.ts';
+import { inspectDataset, loadNewDataset } from '../data/dataset.ts';
 import { slotTags } from '../data/slot-tags.ts';
 import { type LiveCluster, startCluster } from '../servers/clusters.ts';
 import type { TestEngine } from '../servers/engines.ts';
@@ -43,8 +43,7 @@ export async function startScene(engine: TestEngine, spares = 0): Promise<Scene>
   });
   const ports = live.ports.slice(0, members);
   const [port = 0] = ports;
-  const dataset = makeDataset(keyCount, 20_261_218, Date.now());
-  await loadDataset(port, dataset);
+  const dataset = await loadNewDataset(port, keyCount, 20_261_218);
   const masters = (await linesAt(port))
     .filter(({ slots }) => slots.length > 0)
     .sort((one, other) => (one.slots[0]?.first ?? 0) - (other.slots[0]?.first ?? 0));

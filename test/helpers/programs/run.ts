@@ -42,11 +42,19 @@ export async function cleanly(running: Promise<Ran>): Promise<Ran> {
   return ran;
 }
 
+/** Matches a text that contains `part`. */
+function containing(part: string | RegExp): unknown {
+  return typeof part === 'string' ? expect.stringContaining(part) : expect.stringMatching(part);
+}
+
 /** Expects that a program has exited with `code`, and that its standard error contains `reason`. */
-export function expectFailure(ran: Ran, code: number, reason: string | RegExp): void {
-  const matching =
-    typeof reason === 'string' ? expect.stringContaining(reason) : expect.stringMatching(reason);
-  expect([ran.code, ran.stderr]).toEqual([code, matching]);
+export function expectFailure(ran: Omit<Ran, 'stdout'>, code: number, reason: string | RegExp): void {
+  expect([ran.code, ran.stderr]).toEqual([code, containing(reason)]);
+}
+
+/** Expects that a program has exited with `code`, and that its standard output contains `text`. */
+export function expectOutput(ran: Omit<Ran, 'stderr'>, code: number, text: string | RegExp): void {
+  expect([ran.code, ran.stdout]).toEqual([code, containing(text)]);
 }
 
 /** Runs `trib ...args` and sends it a signal as soon as `when` returns true for its output. */

@@ -2,7 +2,7 @@
 
 import { RawConnection } from '../clients/raw-connection.ts';
 import type { TestEngine } from './engines.ts';
-import { type Servers, type ServersOptions, startServers, until } from './servers.ts';
+import { type Servers, type ServersOptions, startServers, untilShown } from './servers.ts';
 
 /** `client` is connected to the master. */
 export async function oneMaster(
@@ -13,10 +13,7 @@ export async function oneMaster(
   const client = await RawConnection.open(servers.nodes[0]?.port ?? 0);
   // Redis 6.0 has no ADDSLOTSRANGE.
   await client.text('CLUSTER', 'ADDSLOTS', ...Array.from({ length: 16_384 }, (_, slot) => slot));
-  await until(
-    async () => (await client.text('CLUSTER', 'INFO')).includes('cluster_state:ok'),
-    'the master to serve',
-  );
+  await untilShown(() => client.text('CLUSTER', 'INFO'), 'cluster_state:ok');
   return {
     ...servers,
     client,

@@ -140,3 +140,19 @@ export async function until(
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
 }
+
+/** Waits until what `read` returns contains `part`. */
+export function untilShown(read: () => unknown, part: string | RegExp): Promise<void> {
+  const isIn = (text: string): boolean => (typeof part === 'string' ? text.includes(part) : part.test(text));
+  return until(async () => isIn(String(await read())), `${part} from ${read}`);
+}
+
+/** Waits until `read` returns `value`. */
+export function untilIs<T>(read: () => Promise<T>, value: T): Promise<void> {
+  return until(async () => (await read()) === value, `${value} from ${read}`);
+}
+
+/** Waits until what `read` returns no longer contains `part`. */
+export function untilGone(read: () => unknown, part: string): Promise<void> {
+  return until(async () => !String(await read()).includes(part), `the end of ${part} from ${read}`);
+}

@@ -1,6 +1,6 @@
 /** Commands and options that Redis and Valkey added after 7.0, compared with the servers that have them. */
 import { expect, it } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../helpers/compat/compat.ts';
+import { type Command, itAnswersAlike, transaction, usePair } from '../../helpers/compat/compat.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 
 const FAR = '99999999999999';
@@ -330,9 +330,7 @@ const scripts: Record<string, readonly Command[]> = {
     'WAITAOF 0 0 x',
     'WAITAOF 0 0 -1',
     'WAITAOF 0 1 10',
-    'MULTI',
-    'WAITAOF 0 1 0',
-    'EXEC',
+    ...transaction('WAITAOF 0 1 0'),
   ],
 };
 
@@ -368,15 +366,9 @@ describeOn(['valkey-9'], (server) => {
       'SET a 1',
       'READWRITE',
       'GET a',
-      'MULTI',
-      'GET a',
-      'EXEC',
+      ...transaction('GET a'),
       'REPLICAOF NO ONE',
-      'MULTI',
-      'SET a 1',
-      'REPLICAOF 127.0.0.1 1',
-      'SET a 2',
-      'EXEC',
+      ...transaction('SET a 1', 'REPLICAOF 127.0.0.1 1', 'SET a 2'),
       'WAITAOF 0 0 0',
       'REPLICAOF NO ONE',
       'GET a',

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { wordsOf } from '../../helpers/clients/words.ts';
-import { type Command, type Pair, RawReplies, startPair } from '../../helpers/compat/compat.ts';
+import { type Command, type Pair, RawReplies, startPair, transaction } from '../../helpers/compat/compat.ts';
 import { WriteStream } from '../../helpers/fakes/write-stream.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -361,21 +361,10 @@ const scripts: Record<string, { before?: readonly Command[]; sent: readonly Comm
   },
   transactions: {
     sent: [
-      'MULTI',
-      'SET a 1',
-      'GET a',
-      'INCR a',
-      'EXEC',
-      'MULTI',
-      'SET a 1',
-      'EXEC',
-      'MULTI',
-      'GET a',
-      'EXEC',
-      'MULTI',
-      'SET a 5 EX 10',
-      'GETDEL a',
-      'EXEC',
+      ...transaction('SET a 1', 'GET a', 'INCR a'),
+      ...transaction('SET a 1'),
+      ...transaction('GET a'),
+      ...transaction('SET a 5 EX 10', 'GETDEL a'),
       'SELECT 1',
       'MULTI',
       'SET a 1',

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { differenceIn } from '../../helpers/compat/differences.ts';
 import {
   startDataTrial,
@@ -7,20 +7,17 @@ import {
   type Trial,
 } from '../../helpers/compat/trials.ts';
 import { describeOn, needs } from '../../helpers/servers/engines.ts';
+import { useStarted } from '../../helpers/servers/use-started.ts';
 
 /** `npm run test:long -- commands` runs any number of rounds. */
 const rounds = 16;
 
 function giveTheSame(start: () => Promise<Trial>): void {
-  let trial: Trial;
-  beforeAll(async () => {
-    trial = await start();
-  });
-  afterAll(() => trial?.stop());
+  const trial = useStarted(() => start());
 
   it('give the same replies and data', async () => {
     for (let round = 1; round <= rounds; round++) {
-      const difference = await differenceIn(trial, await trial.begin(round));
+      const difference = await differenceIn(trial(), await trial().begin(round));
       expect(difference?.text, `round ${round}`).toBeUndefined();
     }
   });

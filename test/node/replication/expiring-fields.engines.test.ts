@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../src/core/random.ts';
 import { readData } from '../../helpers/data/readable-data.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
-import { until } from '../../helpers/servers/servers.ts';
+import { until, untilGone } from '../../helpers/servers/servers.ts';
 import { startForTest } from '../../helpers/servers/standalone.ts';
 import { simulated } from '../../sim/world/vitest.ts';
 
@@ -54,10 +54,7 @@ describeOn(['bundled', 'redis-8', 'valkey-9'], (engine) => {
     for (let batch = 0; batch < 400; batch++)
       await master.client.pipeline(Array.from({ length: 10 }, () => anyWrite(random, engine !== 'redis-8')));
     await master.client.text('DEBUG', 'SET-ACTIVE-EXPIRE', 1);
-    await until(
-      async () => !(await master.info('db0')).includes('keys_with_volatile_items'),
-      'all to expire',
-    );
+    await untilGone(() => master.info('db0'), 'keys_with_volatile_items');
     await master.client.text('SET', 'last', 'x');
     await until(async () => (await replica.client.text('GET', 'last')) === 'x', 'the last write');
     expect(Number(await master.info('expired_fields'))).toBeGreaterThan(0);

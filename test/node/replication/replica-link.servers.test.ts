@@ -6,7 +6,7 @@ import { RdbWriter } from '../../../src/protocol/rdb/writer.ts';
 import { request } from '../../../src/protocol/resp/encode.ts';
 import { Subscriber } from '../../helpers/clients/subscriber.ts';
 import { listen } from '../../helpers/fakes/listen.ts';
-import { until } from '../../helpers/servers/servers.ts';
+import { until, untilShown } from '../../helpers/servers/servers.ts';
 import { type Standalone, startForTest } from '../../helpers/servers/standalone.ts';
 
 const ID = 'ab'.repeat(20);
@@ -98,10 +98,7 @@ describe('a replica', () => {
     await replica.client.text('SELECT', 3);
     expect(await replica.client.text('GET', 'a')).toBe('1');
     expect(await replica.info('master_replid')).toBe(ID);
-    await until(
-      () => master.text.includes(request(['REPLCONF', 'ACK', String(100 + write.length)])),
-      'the ACK',
-    );
+    await untilShown(() => master.text, request(['REPLCONF', 'ACK', String(100 + write.length)]));
   });
 
   it('applies no writes during CLIENT PAUSE, and invalidates tracked keys after a full sync', async () => {

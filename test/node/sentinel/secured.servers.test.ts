@@ -4,7 +4,7 @@ import { systemRandom } from '../../../src/core/random.ts';
 import { Authority } from '../../helpers/servers/certificates.ts';
 import { needs, type TestEngine } from '../../helpers/servers/engines.ts';
 import { startSentinel, type TestSentinel } from '../../helpers/servers/sentinels.ts';
-import { until } from '../../helpers/servers/servers.ts';
+import { until, untilShown } from '../../helpers/servers/servers.ts';
 import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const user = ['sentinel', 'on', '>secret', 'allchannels', '+@all'];
@@ -64,14 +64,8 @@ describe('Sentinels and servers with TLS, users and passwords', needs('redis-ser
 
   it('reach each other, and fail over', async () => {
     for (const { client } of sentinels) {
-      await until(
-        async () => /^OK 3 usable/.test(String(await client.call('SENTINEL', 'CKQUORUM', 'mymaster'))),
-        'three Sentinels',
-      );
-      await until(async () => {
-        const replicas = await client.call('SENTINEL', 'REPLICAS', 'mymaster');
-        return /master-link-status,ok/.test(String(replicas));
-      }, 'the replica');
+      await untilShown(() => client.call('SENTINEL', 'CKQUORUM', 'mymaster'), /^OK 3 usable/);
+      await untilShown(() => client.call('SENTINEL', 'REPLICAS', 'mymaster'), /master-link-status,ok/);
     }
     const [first] = sentinels;
     const before = await first?.instance('MASTER', 'mymaster');

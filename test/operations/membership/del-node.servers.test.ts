@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { startTraffic } from '../../helpers/clients/traffic.ts';
-import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
+import { loadNewDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { cleanly, expectDone, trib } from '../../helpers/programs/run.ts';
 import { startCluster, textsOf } from '../../helpers/servers/clusters.ts';
@@ -20,8 +20,7 @@ describeOnRedis7(
         replicas: 1,
         directives: [['cluster-migration-barrier', '100']],
       });
-      const dataset = makeDataset(5000, 20_261_120, Date.now());
-      await loadDataset(live.ports[1] ?? 0, dataset);
+      const dataset = await loadNewDataset(live.ports[1] ?? 0, 5000, 20_261_120);
       const traffic = startTraffic(live.ports[1] ?? 0, 4, 50);
       await until(() => traffic.writes > 100, 'traffic');
       const before = await live.topology();
@@ -54,8 +53,7 @@ describeOn(allEngines, (engine) => {
   it('trib del-node drains and removes a master', async () => {
     await using live = await startCluster(4, { engine });
     const [, seed = ''] = live.addresses;
-    const dataset = makeDataset(500, 20_261_121, Date.now());
-    await loadDataset(live.ports[1] ?? 0, dataset);
+    const dataset = await loadNewDataset(live.ports[1] ?? 0, 500, 20_261_121);
     // Beside a tracking client, Redis deletes the keys of an atomic migration one by one after it has ended.
     const tracking = await RawConnection.open(live.ports[0] ?? 0);
     await tracking.call('CLIENT', 'TRACKING', 'ON');

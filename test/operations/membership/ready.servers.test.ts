@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
-import { expectDone, trib } from '../../helpers/programs/run.ts';
+import { expectDone, expectFailure, trib } from '../../helpers/programs/run.ts';
 import { startProgram } from '../../helpers/programs/running-program.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7, describeSimulated, isInTier, needs } from '../../helpers/servers/engines.ts';
@@ -124,10 +124,7 @@ describeSimulated('trib wait', (redis7) => {
 
   it('waits for nodes that have not started, but not after lasting errors', async () => {
     const absent = await trib(['wait', '127.0.0.1:1', '--timeout', '300']);
-    expect([absent.code, absent.stderr]).toEqual([
-      6,
-      expect.stringContaining('ok: Cannot connect to 127.0.0.1:1'),
-    ]);
+    expectFailure(absent, 6, 'ok: Cannot connect to 127.0.0.1:1');
     const wrong = await trib(['wait', '127.0.0.1:1', '--for', 'peace']);
     expect([wrong.code, wrong.stderr]).toEqual([2, expect.stringContaining('ok, converged, replicas')]);
     expect((await trib(['wait'])).code).toBe(2);

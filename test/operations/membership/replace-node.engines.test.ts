@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import { startTraffic } from '../../helpers/clients/traffic.ts';
-import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
+import { loadNewDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
+import { moveCount } from '../../helpers/programs/reshards.ts';
 import { cleanly, expectDone, expectFailure, trib } from '../../helpers/programs/run.ts';
 import { startCluster } from '../../helpers/servers/clusters.ts';
 import { countCopies } from '../../helpers/servers/copies.ts';
@@ -17,8 +18,7 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
   it('replaces a master under traffic without losing a write, and its replica follows the new one', async () => {
     await using live = await startCluster(6, { ...redis7, spares: 2, replicas: 1, ...stayPut });
     const seed = live.addresses[1] ?? '';
-    const dataset = makeDataset(3000, 20_261_123, Date.now());
-    await loadDataset(live.ports[1] ?? 0, dataset);
+    const dataset = await loadNewDataset(live.ports[1] ?? 0, 3000, 20_261_123);
     const [follower] = replicasOf(await live.topology(1), live.idOf(0));
     const traffic = startTraffic(live.ports[1] ?? 0, 4, 50);
     await until(() => traffic.writes > 100, 'traffic');
@@ -85,17 +85,7 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
     it('drain fills up the masters with the fewest slots, and the drained node stays a master', async () => {
       await using live = await startCluster(8, { ...redis7, replicas: 1, ...stayPut });
       const [seed = ''] = live.addresses;
-      await expectDone(
-        'reshard',
-        seed,
-        '--from',
-        live.idOf(0),
-        '--to',
-        live.idOf(1),
-        '--slots',
-        '1000',
-        '-y',
-      );
+      await expectDone(...moveCount(seed, live.idOf(0), live.idOf(1), 1000), '-y');
       const copies = await countCopies(live);
       const drained = await cleanly(trib(['drain', seed, live.idOf(3)], { input: 'yes\n' }));
       await copies.expect(1, drained.stdout);
@@ -136,8 +126,7 @@ describeOn(allEngines, (engine) => {
   it('trib replace-node replaces a master under traffic without losing a write', async () => {
     await using live = await startCluster(3, { spares: 1, engine });
     const [, seed = '', , spare = ''] = live.addresses;
-    const dataset = makeDataset(500, 20_261_124, Date.now());
-    await loadDataset(live.ports[1] ?? 0, dataset);
+    const dataset = await loadNewDataset(live.ports[1] ?? 0, 500, 20_261_124);
     const traffic = startTraffic(live.ports[1] ?? 0, 4, 50);
     await until(() => traffic.writes > 100, 'traffic');
     await expectDone('replace-node', seed, live.idOf(0), spare, '--yes');

@@ -9,7 +9,7 @@ import {
   startCluster,
 } from '../../helpers/servers/clusters.ts';
 import { describeOn, describeSimulated } from '../../helpers/servers/engines.ts';
-import { until } from '../../helpers/servers/servers.ts';
+import { until, untilShown } from '../../helpers/servers/servers.ts';
 import { expectRefusal, expectUnchanged, replicaCounts, succeed, topologyFile } from './run-twice.shared.ts';
 
 let live: LiveCluster;
@@ -61,10 +61,7 @@ describeSimulated('at a later start', (redis7) => {
     await live.kill(0);
     await succeed(`wait ${at(1)}`);
     await live.nodes[0]?.restart({ data: false, nodesConf: false });
-    await until(
-      async () => (await live.linesOf(1)).some((line) => line.includes('noaddr')),
-      'the loss of the address',
-    );
+    await untilShown(() => live.linesOf(1), 'noaddr');
     const advice = await expectRefusal(createLine(), 5, `exists, but without ${at(0)}`);
     expect(await live.linesOf(0)).toHaveLength(1);
     const byId = await expectRefusal(`del-node ${at(1)} ${named(0)} --if-exists`, 5, 'may be a member');

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { trib } from '../../helpers/programs/run.ts';
+import { expectFailure, trib } from '../../helpers/programs/run.ts';
 import { dir, useSetUp } from '../up/folder.shared.ts';
 
 useSetUp();
@@ -12,8 +12,7 @@ describe('trib up --sentinel', () => {
       [['--sentinels', '3'], '--sentinels needs --sentinel.'],
     ] as const;
     for (const [words, message] of refusals) {
-      const { code, stderr } = await trib(['up', '--dir', dir, ...words]);
-      expect([code, stderr]).toEqual([2, expect.stringContaining(message)]);
+      expectFailure(await trib(['up', '--dir', dir, ...words]), 2, message);
     }
     expect(existsSync(dir)).toBe(false);
   });

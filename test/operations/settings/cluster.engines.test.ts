@@ -6,7 +6,7 @@ import { startCluster, type TestCluster, type TestNode } from '../../../src/test
 import { describeOn, isRedis6, on, serversAnd } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
-import { ended, loginWith, onAll, savePlan, valuesOf } from './settings.shared.ts';
+import { ended, expectEnd, loginWith, onAll, savePlan, valuesOf } from './settings.shared.ts';
 
 describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
   simulated();
@@ -162,12 +162,9 @@ describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
   it('locks out neither itself nor replicas', async () => {
     await setUser(nodes, 'ops on >sesame ~* +@all');
     await setUser([first], 'ops -acl +acl|list +acl|cat');
-    expect(await sync(loginWith('sesame', 'ops'))).toMatchObject({
-      code: 5,
-      text: expect.stringContaining('own user'),
-    });
+    expectEnd(await sync(loginWith('sesame', 'ops')), 5, 'own user');
     await setUser([first], 'default -psync');
-    expect(await sync()).toMatchObject({ code: 5, text: expect.stringContaining('no longer replicate') });
+    expectEnd(await sync(), 5, 'no longer replicate');
     await setUser([first], 'default +@all');
     await onAll(nodes, 'ACL', 'DELUSER', 'ops');
   });
@@ -222,14 +219,8 @@ describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
   it('leaves the login of a replication user alone, and does not prune it', async () => {
     await setUser(nodes, 'repl on >sesame +psync +replconf +ping');
     expect((await set('masteruser', 'repl')).code).toBe(0);
-    expect(await set('requirepass', 'other')).toMatchObject({
-      code: 5,
-      text: expect.stringContaining('no masterauth'),
-    });
-    expect(await set('masterauth', 'sesame')).toMatchObject({
-      code: 0,
-      text: expect.stringContaining('can stop replication'),
-    });
+    expectEnd(await set('requirepass', 'other'), 5, 'no masterauth');
+    expectEnd(await set('masterauth', 'sesame'), 0, 'can stop replication');
     expect((await set('masterauth', 'typo')).all).toContain('add the password to the user repl');
     await first.call('ACL', 'DELUSER', 'repl');
     expect((await sync({ prune: true })).code).toBe(5);
@@ -242,10 +233,7 @@ describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
   it('does not open the cluster from a node that has lost its password', async () => {
     await setUser(nodes, 'default >other');
     await setUser([first], 'default nopass');
-    expect(await sync(loginWith('other'))).toMatchObject({
-      code: 5,
-      text: expect.stringContaining('Anyone could'),
-    });
+    expectEnd(await sync(loginWith('other')), 5, 'Anyone could');
     expect((await set('requirepass', '', loginWith('other'))).code).toBe(0);
     expect((await sync()).code).toBe(0);
   });

@@ -1,7 +1,7 @@
 /** The arguments and the output of `trib config` and `trib acl`. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startCluster, type TestCluster, type TestNode } from '../../../src/testing/index.ts';
-import { trib } from '../../helpers/programs/run.ts';
+import { expectOutput, trib } from '../../helpers/programs/run.ts';
 import { simulated } from '../../sim/world/vitest.ts';
 import { valuesOf } from './settings.shared.ts';
 
@@ -56,9 +56,6 @@ it('compares secrets without showing them, and gets advice from check that works
 
 it('does not take a node that is down for equal', async () => {
   await last.kill();
-  expect(await run('acl diff SEED')).toMatchObject({
-    code: 1,
-    stdout: expect.stringContaining('are unknown'),
-  });
+  expectOutput(await run('acl diff SEED'), 1, 'are unknown');
   expect((await run('config set SEED hz 20 --yes')).code).toBe(5);
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from 'ioredis';
 import { expect, it } from 'vitest';
-import { expectDone, trib } from '../../helpers/programs/run.ts';
+import { expectDone, expectFailure, trib } from '../../helpers/programs/run.ts';
 import { needs } from '../../helpers/servers/engines.ts';
 import { MixedCluster } from '../../helpers/servers/mixed-cluster.ts';
 import { onAll, valuesOf } from './settings.shared.ts';
@@ -42,10 +42,7 @@ for (const [from, to] of [
       await app.get('b');
 
       const refused = await trib(['replace-node', at(old, 1), at(old, 1), at(fresh, 1), '--yes']);
-      expect([refused.code, refused.stderr]).toEqual([
-        5,
-        expect.stringMatching(/logged in as app.*--copy-setup/s),
-      ]);
+      expectFailure(refused, 5, /logged in as app.*--copy-setup/s);
       expect(refused.stdout).toContain('appendonly no instead of yes');
       await fresh.member(0).text(...'ACL SETUSER app on >outdated ~* +@all'.split(' '));
       const outdated = await trib(['replace-node', at(old, 1), at(old, 0), at(fresh, 0), '--yes']);

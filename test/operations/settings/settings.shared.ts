@@ -1,6 +1,7 @@
 /** What the tests of `trib config` and `trib acl` share. */
+import { expect } from 'vitest';
 import type { TribEvent } from '../../../src/index.ts';
-import { runToEnd } from '../../engine/scene.ts';
+import { type Ran, runToEnd } from '../../engine/scene.ts';
 
 interface Server {
   call(...words: string[]): Promise<unknown>;
@@ -19,6 +20,10 @@ export async function valuesOf(nodes: readonly Server[], name: string): Promise<
 export async function ended(events: AsyncIterable<TribEvent>, late?: () => unknown) {
   const ran = await runToEnd(events, ({ type }) => type === 'plan-saved' && late?.());
   return { ...ran, all: `${JSON.stringify(ran.events)} ${ran.text}` };
+}
+
+export function expectEnd(ran: Ran, code: number, text: string): void {
+  expect(ran).toMatchObject({ code, text: expect.stringContaining(text) });
 }
 
 export const savePlan = async (): Promise<string> => 'nowhere';

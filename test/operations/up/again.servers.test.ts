@@ -3,7 +3,7 @@ import { delimiter, dirname, relative } from 'node:path';
 import { expect, it } from 'vitest';
 import { systemClock } from '../../../src/core/clock.ts';
 import { killProcesses } from '../../../src/local/process.ts';
-import { inspectDataset, loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
+import { inspectDataset, loadNewDataset } from '../../helpers/data/dataset.ts';
 import { signalled, trib } from '../../helpers/programs/run.ts';
 import { textAt } from '../../helpers/servers/clusters.ts';
 import { describeOn, needs, programOf } from '../../helpers/servers/engines.ts';
@@ -18,8 +18,7 @@ describeOn(['bundled', 'valkey-9'], (server) => {
 
   it('restarts killed masters without --keep, and loses no key', async () => {
     await succeed(...upWords('--engine', engine));
-    const keys = makeDataset(200, 31, Date.now());
-    await loadDataset(portOf(0), keys);
+    const keys = await loadNewDataset(portOf(0), 200, 31);
     await succeed('wait', `127.0.0.1:${portOf(0)}`, '--for', 'replicas');
     await killProcesses(nodes().slice(0, 2), systemClock);
     expect(await succeed('up', '--dir', dir)).toContain('Restarting 2 of the 6 nodes');

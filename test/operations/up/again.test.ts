@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { isRunning } from '../../../src/local/process.ts';
-import { trib } from '../../helpers/programs/run.ts';
+import { expectFailure, trib } from '../../helpers/programs/run.ts';
 import { nodes, succeed, upWords } from './again.shared.ts';
 import { dir, useSetUp } from './folder.shared.ts';
 
@@ -13,10 +13,7 @@ it('simultaneous runs start one cluster, and remove it', async () => {
   const [one, other] = await Promise.all([succeed(...words), succeed(...words)]);
   expect(other).toBe(one);
   const started = nodes();
-  expect(await trib(upWords('--if-not-exists', '--replicas', '1'))).toMatchObject({
-    code: 2,
-    stderr: expect.stringContaining('--replicas differs'),
-  });
+  expectFailure(await trib(upWords('--if-not-exists', '--replicas', '1')), 2, '--replicas differs');
   await Promise.all([1, 2].map(() => succeed('down', '--dir', dir, '--if-exists')));
   expect([existsSync(dir), started.map(isRunning)]).toEqual([false, [false, false, false]]);
 });

@@ -1,9 +1,10 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { watchUntil } from '../../helpers/programs/watch-lines.ts';
-import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { startCluster } from '../../helpers/servers/clusters.ts';
 import { until } from '../../helpers/servers/servers.ts';
+import { useStarted } from '../../helpers/servers/use-started.ts';
 import { simulated } from '../../sim/world/vitest.ts';
 
 simulated();
@@ -11,16 +12,12 @@ simulated();
 const password = 'open-sesame';
 
 describe('trib watch without a terminal', () => {
-  let live: LiveCluster;
-  beforeAll(async () => {
-    live = await startCluster(6, { replicas: 1, engine: 'bundled', password });
-  });
-  afterAll(() => live?.stop());
+  const live = useStarted(() => startCluster(6, { replicas: 1, engine: 'bundled', password }));
   const env = { REDISCLI_AUTH: password };
 
   it('prints the view once', async () => {
     for (const words of [[], ['--once']]) {
-      const { code, stdout, stderr } = await trib(['watch', live.seed, ...words], { env });
+      const { code, stdout, stderr } = await trib(['watch', live().seed, ...words], { env });
       expect([code, stderr]).toEqual([0, '']);
       expect(stdout).toMatch(/^ok {2}6 nodes {2}3 masters {2}0 keys/);
       expect(stdout.match(/ {2}(?:master|replica) .* ok$/gm)).toHaveLength(6);
@@ -30,7 +27,7 @@ describe('trib watch without a terminal', () => {
 
   it('--json prints one line for each interval, with the documented fields', async () => {
     const { code, lines } = await watchUntil(
-      [live.seed, '--json', '--interval', '0.5'],
+      [live().seed, '--json', '--interval', '0.5'],
       ({ length }) => length === 3,
       { env },
     );
@@ -66,25 +63,25 @@ describe('trib watch without a terminal', () => {
   });
 
   it('exits with the same codes as other commands', async () => {
-    expect((await trib(['watch', live.seed])).code).toBe(4);
+    expect((await trib(['watch', live().seed])).code).toBe(4);
     expect((await trib(['watch'])).code).toBe(2);
-    expect((await trib(['watch', live.seed, '--interval', '0'])).code).toBe(2);
+    expect((await trib(['watch', live().seed, '--interval', '0'])).code).toBe(2);
   });
 
   it('--events prints failovers', async () => {
-    expect((await trib(['wait', live.seed, '--for', 'ok,converged,replicas'], { env })).code).toBe(0);
+    expect((await trib(['wait', live().seed, '--for', 'ok,converged,replicas'], { env })).code).toBe(0);
     const watching = watchUntil(
-      [live.seed, '--events'],
+      [live().seed, '--events'],
       (lines) => lines.some((line) => line.includes('promoted')),
       { env },
     );
-    await untilWatched(live.ports[0] ?? 0);
-    await live.kill(0);
+    await untilWatched(live().ports[0] ?? 0);
+    await live().kill(0);
     const events = (await watching).lines.map((line) => JSON.parse(line));
-    expect(events[0]).toMatchObject({ v: 1, type: 'silent', nodes: [live.idOf(0)] });
+    expect(events[0]).toMatchObject({ v: 1, type: 'silent', nodes: [live().idOf(0)] });
     const promoted = events.find(({ type }) => type === 'promoted');
-    expect(promoted.nodes[1]).toBe(live.idOf(0));
-    expect(promoted.message).toMatch(new RegExp(`^\\S+ took over from ${live.seed}\\.$`));
+    expect(promoted.nodes[1]).toBe(live().idOf(0));
+    expect(promoted.message).toMatch(new RegExp(`^\\S+ took over from ${live().seed}\\.$`));
   });
 });
 

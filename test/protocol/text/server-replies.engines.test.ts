@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { parseInfo } from '../../../src/protocol/text/info.ts';
 import { hasTrait } from '../../../src/protocol/text/releases.ts';
 import * as replies from '../../../src/protocol/text/server-replies.ts';
@@ -8,6 +8,7 @@ import { describeOn, serversAnd, titleOf } from '../../helpers/servers/engines.t
 import { MixedCluster } from '../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { startStandalone } from '../../helpers/servers/standalone.ts';
+import { useStarted } from '../../helpers/servers/use-started.ts';
 
 const unknownId = '0'.repeat(40);
 
@@ -23,20 +24,16 @@ async function errorOf(
 // Provoke each error on the real servers.
 describeOn(['bundled', ...serversAnd('redis-6', 'redis-8', 'valkey-8')], (engine) => {
   describe('in a cluster', () => {
-    let cluster: MixedCluster;
-    beforeAll(async () => {
-      cluster = await MixedCluster.start([engine, engine]);
-    });
-    afterAll(() => cluster?.stop());
+    const cluster = useStarted(() => MixedCluster.start([engine, engine]));
 
     it('recognises errors of CLUSTER', async () => {
-      const [master, replica] = [cluster.member(0), cluster.member(1)];
+      const [master, replica] = [cluster().member(0), cluster().member(1)];
       await master.text('CLUSTER', 'ADDSLOTS', ...Array.from({ length: 16_384 }, (_, slot) => slot));
       await master.text('CLUSTER', 'SET-CONFIG-EPOCH', 1);
       expect(replies.hasEpoch(await errorOf(master, 'CLUSTER', 'SET-CONFIG-EPOCH', 2))).toBe(true);
       await until(async () => (await master.info('cluster_state')) === 'ok', 'the master to serve');
       await master.meet(replica);
-      await cluster.untilJoined();
+      await cluster().untilJoined();
       await master.text('SET', 'key', 'value');
       const slot = await master.text('CLUSTER', 'KEYSLOT', 'key');
       const setOwner = ['CLUSTER', 'SETSLOT', slot, 'NODE', await replica.id()];

@@ -1,6 +1,6 @@
 /** Users, messages and blocked clients, compared with newer servers. */
 import { expect, it } from 'vitest';
-import { itAnswersAlike, RawReplies, usePair } from '../../../helpers/compat/compat.ts';
+import { itAnswersAlike, RawReplies, transaction, usePair } from '../../../helpers/compat/compat.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 
@@ -38,11 +38,7 @@ describeOn(['redis-8', 'valkey-8'], (server) => {
       ['EVAL', "return redis.pcall('SET', 'k', '1')", 0],
       ['EVAL', "return redis.pcall('GET', 'a')", 0],
       ['EVAL', "return redis.pcall('PUBLISH', 'x', 'a')", 0],
-      'MULTI',
-      'GET k',
-      'ACL SETUSER u -get',
-      'GET k',
-      'EXEC',
+      ...transaction('GET k', 'ACL SETUSER u -get', 'GET k'),
       'AUTH default x',
       'ACL DELUSER u',
     ],
@@ -62,11 +58,7 @@ describeOn(['redis-8', 'valkey-8'], (server) => {
     await pair().reset(3);
     await pair().same(
       'SUBSCRIBE c',
-      'MULTI',
-      'PING a',
-      'PUBLISH c 1',
-      'PING b',
-      'EXEC',
+      ...transaction('PING a', 'PUBLISH c 1', 'PING b'),
       'PING',
       ['EVAL', "redis.call('PUBLISH', 'c', '2') return 'done'", 0],
       'PING',

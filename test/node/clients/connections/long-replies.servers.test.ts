@@ -8,7 +8,7 @@ import { RawConnection } from '../../../helpers/clients/raw-connection.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 import { nodeReady, runNode } from '../../../helpers/servers/node-process.ts';
 import { freePort } from '../../../helpers/servers/servers.ts';
-import { startStandalone } from '../../../helpers/servers/standalone.ts';
+import { startForTest } from '../../../helpers/servers/standalone.ts';
 
 const MAXMEMORY_MB = 32;
 const BATCH = 1000;
@@ -92,8 +92,7 @@ function replyTo(port: number, pipeline: string): Promise<{ length: number; dige
 
 describe('long replies with a heap of twice maxmemory', needs('redis-server'), () => {
   it.each(Object.entries(cases))('%s', { timeout: 120_000 }, async (_, { fill, ordered, unordered = [] }) => {
-    const redis = await startStandalone('redis-server');
-    onTestFinished(() => redis.stop());
+    const redis = await startForTest('redis-server');
     const port = await freePort();
     const argv = ['--port', String(port), '--bind', '127.0.0.1', '--save', ''];
     const heap = `--max-old-space-size=${2 * MAXMEMORY_MB}`;

@@ -5,7 +5,7 @@ import { Subscriber } from '../../../helpers/clients/subscriber.ts';
 import { wordsOf } from '../../../helpers/clients/words.ts';
 import { type Command, usePair } from '../../../helpers/compat/compat.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
-import { until } from '../../../helpers/servers/servers.ts';
+import { until, untilIs } from '../../../helpers/servers/servers.ts';
 import type { Standalone } from '../../../helpers/servers/standalone.ts';
 
 const LAST = 'that is all';
@@ -109,10 +109,7 @@ describe('messages to subscribers', needs('redis-server'), () => {
       client.pause();
       const text = 'x'.repeat(100_000);
       // The sockets buffer some of the output.
-      await until(
-        async () => (await server.client.call('PUBLISH', 'a', text)) === 0,
-        'the client to be disconnected',
-      );
+      await untilIs(() => server.client.call('PUBLISH', 'a', text), 0);
     }
   });
 });

@@ -5,16 +5,11 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { Subscriber } from '../../../helpers/clients/subscriber.ts';
 import { needs, pairsWithBundled } from '../../../helpers/servers/engines.ts';
-import { startStandalone } from '../../../helpers/servers/standalone.ts';
+import { startStandalone, startUndelayed } from '../../../helpers/servers/standalone.ts';
 
 describe('Pub/Sub and replication', needs('redis-server'), () => {
   it.each(pairsWithBundled)('from %s to %s', async (masterEngine, replicaEngine) => {
-    await using master = await startStandalone(masterEngine, [
-      '--appendonly',
-      'yes',
-      '--repl-diskless-sync-delay',
-      '0',
-    ]);
+    const master = await startUndelayed(masterEngine, '--appendonly', 'yes');
     await using replica = await startStandalone(replicaEngine, ['--replicaof', `127.0.0.1 ${master.port}`]);
     await replica.untilInfo('master_link_status', 'up');
     using subscriber = await Subscriber.open(replica.port);

@@ -10,7 +10,7 @@ import { type RunningNode, startNode } from '../../../../src/node/node.ts';
 import { RawConnection, type RawTls } from '../../../helpers/clients/raw-connection.ts';
 import { Authority } from '../../../helpers/servers/certificates.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
-import { freePort, until } from '../../../helpers/servers/servers.ts';
+import { freePort, until, untilShown } from '../../../helpers/servers/servers.ts';
 import { startStandalone } from '../../../helpers/servers/standalone.ts';
 
 const REFUSED = 'Unable to update TLS configuration. Check server logs.';
@@ -306,16 +306,10 @@ describe('TLS for clients', () => {
       log: (line) => lines.push(line),
     });
     using client = await RawConnection.open(replica.port);
-    await until(
-      () => lines.some((line) => /Error condition on socket for SYNC: .*certificate/.test(line)),
-      'the untrusted certificate to be rejected',
-    );
+    await untilShown(() => lines.join('\n'), /Error condition on socket for SYNC: .*certificate/);
     await client.text('CONFIG', 'SET', 'tls-ca-cert-file', authority.cert);
     await plain.text('SET', 'replicated', 'over TLS');
-    await until(
-      async () => (await client.text('INFO', 'replication')).includes('master_link_status:up'),
-      'the link',
-    );
+    await untilShown(() => client.text('INFO', 'replication'), 'master_link_status:up');
     await until(async () => String(await client.call('GET', 'replicated')) === 'over TLS', 'the data');
     // The master rejects the replica's certificate, and reports it after the handshake.
     const own = stranger.selfSigned('own');

@@ -4,7 +4,7 @@ import { Subscriber } from '../../../helpers/clients/subscriber.ts';
 import { wordsOf } from '../../../helpers/clients/words.ts';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
-import { until } from '../../../helpers/servers/servers.ts';
+import { untilGone } from '../../../helpers/servers/servers.ts';
 import type { Standalone } from '../../../helpers/servers/standalone.ts';
 
 /** Commands of the tracking client or of another client. */
@@ -286,10 +286,7 @@ describeOn(['redis-server', 'valkey-8'], (server) => {
         await reader.take('_\r\n', `CLIENT TRACKING ON REDIRECT ${id}`, 'GET a');
         const received = [await list()];
         gone.close();
-        await until(
-          async () => !(await server.client.text('CLIENT', 'LIST')).includes(`id=${id} `),
-          'the client to disconnect',
-        );
+        await untilGone(() => server.client.text('CLIENT', 'LIST'), `id=${id} `);
         await server.client.call('SET', 'a', '1');
         received.push(await reader.take('mark\r\n', 'CLIENT TRACKINGINFO', 'ECHO mark'), await list());
         return received.map((text) => String(text).replaceAll(`:${id}\r\n`, ':id\r\n'));

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../src/core/ports.ts';
 import { systemRandom } from '../../../../src/core/random.ts';
-import { redisCli } from '../../../helpers/programs/run.ts';
+import { expectOutput, redisCli } from '../../../helpers/programs/run.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 import { MixedCluster, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
@@ -27,8 +27,7 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
     }, 'distinct epochs');
     const check = await redisCli(['--cluster', 'check', `127.0.0.1:${ours.port}`]);
     expect(check.stdout).toContain('[OK] All nodes agree about slots configuration.');
-    expect(check.stdout).toContain('[OK] All 16384 slots covered.');
-    expect(check.code).toBe(0);
+    expectOutput(check, 0, '[OK] All 16384 slots covered.');
   });
 
   it('moves slots to and from redis-server', async () => {

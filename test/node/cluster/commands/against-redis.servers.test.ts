@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { RawReplies } from '../../../helpers/compat/compat.ts';
+import { RawReplies, transaction } from '../../../helpers/compat/compat.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
 import { type ClusterEngine, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
@@ -366,9 +366,7 @@ describeOn(['redis-server', 'redis-8', 'valkey-9'], (server) => {
       'MGET b a',
       'GET a',
       'DBSIZE',
-      'MULTI',
-      'GET b',
-      'EXEC',
+      ...transaction('GET b'),
       'MULTI',
       'EXEC',
     ];

@@ -1,6 +1,6 @@
 /** Commands and replies of the cluster in Redis 8 and Valkey 9, compared with one node of each. */
 import { describe } from 'vitest';
-import { itAnswersAlike, serveAllSlots, usePair } from '../../../helpers/compat/compat.ts';
+import { itAnswersAlike, serveAllSlots, transaction, usePair } from '../../../helpers/compat/compat.ts';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
 
@@ -49,10 +49,7 @@ describeOn(['valkey-9'], (server) => {
         'SELECT 0',
         'GET k',
         'CONFIG GET cluster-databases',
-        'MULTI',
-        'SELECT 1',
-        'SET k 5',
-        'EXEC',
+        ...transaction('SELECT 1', 'SET k 5'),
         'FLUSHALL',
         'DBSIZE',
       ],

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { RawConnection, type RawReply } from '../../../helpers/clients/raw-connection.ts';
 import { usePair } from '../../../helpers/compat/compat.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
-import { until } from '../../../helpers/servers/servers.ts';
+import { until, untilShown } from '../../../helpers/servers/servers.ts';
 
 const directives = ['--cluster-enabled', 'yes', '--cluster-slot-stats-enabled', 'yes'];
 
@@ -76,10 +76,7 @@ describeOn(['valkey-9'], (server) => {
     it('contains a blocked request once it is served', async () => {
       await compare(async (client, other) => {
         const popped = other.call('BLPOP', 'list', 0);
-        await until(
-          async () => (await client.text('INFO', 'clients')).includes('blocked_clients:1'),
-          'BLPOP',
-        );
+        await untilShown(() => client.text('INFO', 'clients'), 'blocked_clients:1');
         expect(await loadsOf(client)).toEqual({});
         await client.call('LPUSH', 'list', 'a');
         await popped;

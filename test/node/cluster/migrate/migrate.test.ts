@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { RawConnection, type RawReply } from '../../../helpers/clients/raw-connection.ts';
 import { listen } from '../../../helpers/fakes/listen.ts';
-import { until } from '../../../helpers/servers/servers.ts';
+import { until, untilShown } from '../../../helpers/servers/servers.ts';
 import { type Standalone, startForTest } from '../../../helpers/servers/standalone.ts';
 import { messageOf } from './migrate.shared.ts';
 
@@ -68,10 +68,7 @@ describe('MIGRATE of a bundled node', () => {
         .then((replies) => order.push(`exec ${replies[3]}`)),
     ];
     expect(await other.text('SET', 'b', '3')).toBe('OK');
-    await until(
-      async () => (await other.text('INFO', 'clients')).includes('blocked_clients:4\r\n'),
-      'the others',
-    );
+    await untilShown(() => other.text('INFO', 'clients'), 'blocked_clients:4\r\n');
     expect(await other.call('GET', 'n')).toBeNull();
     expect(order).toEqual([]);
     target.say('+OK\r\n+OK\r\n');

@@ -1,7 +1,7 @@
 /** Compares clients blocked on keys with redis-server: their replies, and the writes that a replica receives. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Command, RawReplies } from '../../../helpers/compat/compat.ts';
+import { type Command, RawReplies, transaction } from '../../../helpers/compat/compat.ts';
 import { WriteStream } from '../../../helpers/fakes/write-stream.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 import { until } from '../../../helpers/servers/servers.ts';
@@ -112,11 +112,7 @@ const plays: Record<string, Play> = {
     const first = await scene.say('writer', 'MULTI', 'RPUSH k 1', 'DEL k', 'EXEC');
     const second = await scene.say(
       'writer',
-      'MULTI',
-      'RPUSH k 1',
-      'DEL k',
-      'SET k x',
-      'EXEC',
+      ...transaction('RPUSH k 1', 'DEL k', 'SET k x'),
       'DEL k',
       'ZADD k 1 z',
     );
@@ -316,11 +312,7 @@ const plays: Record<string, Play> = {
     await scene.waits('a', 'BLPOP k 0');
     const written = await scene.say(
       'writer',
-      'MULTI',
-      'RPUSH k 1',
-      'PEXPIRE k 10',
-      'DEBUG SLEEP 0.03',
-      'EXEC',
+      ...transaction('RPUSH k 1', 'PEXPIRE k 10', 'DEBUG SLEEP 0.03'),
       'EXISTS k',
     );
     return [

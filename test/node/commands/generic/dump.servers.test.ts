@@ -2,7 +2,7 @@
 
 import { describe, it } from 'vitest';
 import { seededRandom } from '../../../../src/core/random.ts';
-import { type Command, usePair } from '../../../helpers/compat/compat.ts';
+import { type Command, transaction, usePair } from '../../../helpers/compat/compat.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 import { dumps } from '../../../protocol/rdb/recorded.ts';
 
@@ -90,9 +90,7 @@ const scripts: Record<string, readonly Command[]> = {
   'inside a transaction, with WATCH': [
     'WATCH a',
     ['RESTORE', 'a', 0, HELLO],
-    'MULTI',
-    'GET a',
-    'EXEC',
+    ...transaction('GET a'),
     'MULTI',
     ['RESTORE', 'b', 0, HELLO],
     'DUMP b',
@@ -124,9 +122,7 @@ const scripts: Record<string, readonly Command[]> = {
     'WAIT x 10',
     'WAIT 1 x',
     'WAIT 1 -1',
-    'MULTI',
-    'WAIT 1 0',
-    'EXEC',
+    ...transaction('WAIT 1 0'),
     'REPLCONF',
     'REPLCONF listening-port 7000',
     'REPLCONF listening-port x',

@@ -1,7 +1,7 @@
 /** Compares the hash commands byte by byte with redis-server. */
 
 import { describe } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { type Command, itAnswersAlike, transaction, usePair } from '../../../helpers/compat/compat.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 const LONG = 'x'.repeat(65);
@@ -227,10 +227,7 @@ const scripts: Record<string, readonly Command[]> = {
     'SET g x GET',
     'SET g x',
     'GETDEL g',
-    'MULTI',
-    'HSET m a 1',
-    'HGET m a',
-    'EXEC',
+    ...transaction('HSET m a 1', 'HGET m a'),
   ],
 };
 

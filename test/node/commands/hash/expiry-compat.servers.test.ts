@@ -1,6 +1,6 @@
 /** Compares the commands for hash fields with a time to live byte by byte with Redis 8 and Valkey 9. */
 import { expect, it } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { type Command, itAnswersAlike, transaction, usePair } from '../../../helpers/compat/compat.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
 import type { Standalone } from '../../../helpers/servers/standalone.ts';
 
@@ -167,14 +167,8 @@ const both: Record<string, readonly Command[]> = {
     'HSET h a 1 b 2',
     'WATCH h',
     'HEXPIRE h 1000 FIELDS 1 a',
-    'MULTI',
-    'HTTL h FIELDS 1 a',
-    'EXEC',
-    'MULTI',
-    'HEXPIRE h 0 FIELDS 1 a',
-    'HGETDEL h FIELDS 1 b',
-    'EXISTS h',
-    'EXEC',
+    ...transaction('HTTL h FIELDS 1 a'),
+    ...transaction('HEXPIRE h 0 FIELDS 1 a', 'HGETDEL h FIELDS 1 b', 'EXISTS h'),
   ],
   'wrong arguments': [
     'HSET h a 1 b 2',

@@ -1,5 +1,5 @@
 import { describe } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { type Command, itAnswersAlike, transaction, usePair } from '../../../helpers/compat/compat.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 const MAX = '18446744073709551615';
@@ -337,9 +337,7 @@ const scripts: Record<string, readonly Command[]> = {
     'XREAD NOACK STREAMS s 0',
     'SET str 1',
     'XREAD STREAMS str 0',
-    'MULTI',
-    'XREAD BLOCK 0 STREAMS s $',
-    'EXEC',
+    ...transaction('XREAD BLOCK 0 STREAMS s $'),
     ['EVAL', "return redis.pcall('XREAD', 'BLOCK', 0, 'STREAMS', KEYS[1], '$')", 1, 's'],
     ['EVAL', "return redis.pcall('xread', 'STREAMS', KEYS[1], '0')", 1, 's'],
   ],

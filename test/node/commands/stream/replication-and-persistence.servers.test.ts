@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/core/random.ts';
 import { type Command, usePair } from '../../../helpers/compat/compat.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
-import { until } from '../../../helpers/servers/servers.ts';
+import { untilIs } from '../../../helpers/servers/servers.ts';
 import { replicate } from '../../../helpers/servers/standalone.ts';
 import { commandsOf, seed, start, told, write } from './replication-and-persistence.shared.ts';
 
@@ -22,10 +22,7 @@ describe.each([
     await replicate(replica, master);
     expect(await write(master, commandsOf(random, 1500, 601))).toBeGreaterThan(700);
     await master.client.text('SET', 'mark', 'end');
-    await until(
-      async () => String(await replica.client.call('GET', 'mark')) === 'end',
-      'the end on the replica',
-    );
+    await untilIs(async () => String(await replica.client.call('GET', 'mark')), 'end');
     const unsent = ['seen-time', 'entries-read', 'lag'];
     expect(await told(replica, unsent)).toEqual(await told(master, unsent));
     expect(await replica.client.text('DEBUG', 'DIGEST')).toBe(await master.client.text('DEBUG', 'DIGEST'));

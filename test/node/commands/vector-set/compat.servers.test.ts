@@ -1,5 +1,5 @@
 /** Vector sets compared with Redis 8, which has them since 8.0. */
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { type Command, itAnswersAlike, transaction, usePair } from '../../../helpers/compat/compat.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
 
 const attribute = JSON.stringify({
@@ -212,11 +212,7 @@ const scripts: Record<string, readonly Command[]> = {
     'VSIM k VALUES 2 1 0 FILTER',
     'VSIM k VALUES 2 1 0 FOO',
     'VSIM k VALUES 2 1 0 FOO BAR',
-    'MULTI',
-    'VSIM k ELE a',
-    'VADD k VALUES 2 9 1 d CAS',
-    'VCARD',
-    'EXEC',
+    ...transaction('VSIM k ELE a', 'VADD k VALUES 2 9 1 d CAS', 'VCARD'),
     ['EVAL', "return redis.call('VSIM', 'k', 'ELE', 'b', 'WITHSCORES')", 0],
   ],
   filters: [...filled, ...filters.map((filter): Command => ['VSIM', 'k', 'ELE', 'a', 'FILTER', filter])],

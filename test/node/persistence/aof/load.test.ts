@@ -1,10 +1,9 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { startNode } from '../../../../src/node/node.ts';
 import { request } from '../../../../src/protocol/resp/encode.ts';
 import { RawConnection } from '../../../helpers/clients/raw-connection.ts';
-import { tempDir } from '../../../helpers/data/temp-dirs.ts';
+import { useTempDir } from '../../../helpers/data/temp-dirs.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 import { rewriteAof, type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 import { refusedStart } from '../load.shared.ts';
@@ -15,24 +14,20 @@ const aof = (...lines: string[]): string => lines.map((line) => request(line.spl
 const INCR = 'appendonly.aof.1.incr.aof';
 
 describe('loading an append only file', () => {
-  let dir = '';
-  const file = (name: string): string => join(dir, 'appendonlydir', name);
-
-  beforeEach(() => {
-    dir = tempDir();
-  });
+  const dir = useTempDir();
+  const file = (name: string): string => dir('appendonlydir', name);
 
   /** Creates files, and a manifest from lines like "name sequence type". */
   function given(manifest: readonly string[], files: Readonly<Record<string, string>>): void {
-    mkdirSync(join(dir, 'appendonlydir'), { recursive: true });
+    mkdirSync(dir('appendonlydir'), { recursive: true });
     const lines = manifest.map((line) => line.replace(/^(\S+) (\S+) (\S+)$/, 'file $1 seq $2 type $3\n'));
     writeFileSync(file('appendonly.aof.manifest'), lines.join(''), 'latin1');
     for (const [name, text] of Object.entries(files)) writeFileSync(file(name), text, 'latin1');
   }
 
-  const failingStart = (...directives: string[]) => refusedStart(dir, '--appendonly', 'yes', ...directives);
+  const failingStart = (...directives: string[]) => refusedStart(dir(), '--appendonly', 'yes', ...directives);
   const start = (...directives: string[]): Promise<Standalone> =>
-    startStandalone('bundled', ['--dir', dir, '--appendonly', 'yes', ...directives]);
+    startStandalone('bundled', ['--dir', dir(), '--appendonly', 'yes', ...directives]);
 
   it('reads the base and the increments in order, and appends to the last', async () => {
     given([`appendonly.aof.3.base.aof 3 b`, 'old 1 h', 'one 4 i', 'two 7 i'], {
@@ -63,7 +58,7 @@ describe('loading an append only file', () => {
   });
 
   it('ignores an RDB file', async () => {
-    const before = await startStandalone('bundled', ['--dir', dir]);
+    const before = await startStandalone('bundled', ['--dir', dir()]);
     await before.client.text('SET', 'of-the-rdb', '1');
     await before.client.text('SAVE');
     await before.stop();
@@ -184,16 +179,16 @@ describe('loading an append only file', () => {
   });
 
   it('upgrades the single file of an older Redis, even after an interruption', async () => {
-    writeFileSync(join(dir, 'appendonly.aof'), whole);
+    writeFileSync(dir('appendonly.aof'), whole);
     const first = await start();
     expect(first.log.join('\n')).toContain(
       'Successfully migrated an old-style AOF file (appendonly.aof) into the AOF directory (appendonlydir).',
     );
     expect(await first.client.text('GET', 'b')).toBe('two words');
     await first.stop();
-    expect(existsSync(join(dir, 'appendonly.aof'))).toBe(false);
-    rmSync(join(dir, 'appendonlydir'), { recursive: true });
-    writeFileSync(join(dir, 'appendonly.aof'), tail);
+    expect(existsSync(dir('appendonly.aof'))).toBe(false);
+    rmSync(dir('appendonlydir'), { recursive: true });
+    writeFileSync(dir('appendonly.aof'), tail);
     given(['appendonly.aof 1 b'], {});
     const second = await start();
     expect(await second.client.text('GET', 'c')).toBe('3');
@@ -205,12 +200,12 @@ describe('loading an append only file', () => {
   });
 
   it('ignores the single file of an older Redis if there are newer files', async () => {
-    writeFileSync(join(dir, 'appendonly.aof'), tail);
+    writeFileSync(dir('appendonly.aof'), tail);
     given([`${INCR} 1 i`], { [INCR]: whole });
     const node = await start();
     expect(await node.client.text('DBSIZE')).toBe('2');
     await node.stop();
-    expect(readFileSync(join(dir, 'appendonly.aof'), 'latin1')).toBe(tail);
+    expect(readFileSync(dir('appendonly.aof'), 'latin1')).toBe(tail);
   });
 
   it('supports appendfilename and appenddirname with spaces', async () => {
@@ -218,7 +213,7 @@ describe('loading an append only file', () => {
     const first = await start(...names);
     await first.client.text('SET', 'a', '1');
     await first.stop();
-    expect(readFileSync(join(dir, 'the folder', 'my aof.manifest'), 'latin1')).toBe(
+    expect(readFileSync(dir('the folder', 'my aof.manifest'), 'latin1')).toBe(
       'file "my aof.1.base.rdb" seq 1 type b\nfile "my aof.1.incr.aof" seq 1 type i\n',
     );
     const second = await start(...names);
@@ -231,7 +226,7 @@ describe('loading an append only file', () => {
     let early: { ping: string; loading: string } | undefined;
     const node = await startNode({
       anyPort: true,
-      argv: ['--dir', dir, '--bind', '127.0.0.1', '--appendonly', 'yes', '--key-load-delay', '2000'],
+      argv: ['--dir', dir(), '--bind', '127.0.0.1', '--appendonly', 'yes', '--key-load-delay', '2000'],
       onListening: (listening) => {
         void (async () => {
           using client = await RawConnection.open(listening.port);
@@ -256,7 +251,7 @@ describe('loading an append only file', () => {
     const log: string[] = [];
     const node = await startNode({
       anyPort: true,
-      argv: ['--dir', dir, '--bind', '127.0.0.1', '--appendonly', 'yes', '--busy-reply-threshold', '5'],
+      argv: ['--dir', dir(), '--bind', '127.0.0.1', '--appendonly', 'yes', '--busy-reply-threshold', '5'],
       log: (line) => log.push(line),
       onListening: ({ port }) => {
         void (async () => {

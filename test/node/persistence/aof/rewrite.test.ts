@@ -1,9 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { RewriteLimit } from '../../../../src/node/persistence/aof/rewrite-limit.ts';
 import { request } from '../../../../src/protocol/resp/encode.ts';
-import { tempDir } from '../../../helpers/data/temp-dirs.ts';
+import { useTempDir } from '../../../helpers/data/temp-dirs.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
@@ -11,13 +10,13 @@ import { type Standalone, startStandalone } from '../../../helpers/servers/stand
 const SLOW = '10000000';
 
 describe('an AOF rewrite', () => {
-  let dir = '';
+  const dir = useTempDir();
   let node: Standalone;
-  const file = (name: string): string => join(dir, 'appendonlydir', name);
-  const names = (): string[] => readdirSync(join(dir, 'appendonlydir')).sort();
+  const file = (name: string): string => dir('appendonlydir', name);
+  const names = (): string[] => readdirSync(dir('appendonlydir')).sort();
   const manifest = (): string => readFileSync(file('appendonly.aof.manifest'), 'latin1');
   const start = async (...directives: string[]): Promise<Standalone> => {
-    node = await startStandalone('bundled', ['--dir', dir, ...directives]);
+    node = await startStandalone('bundled', ['--dir', dir(), ...directives]);
     return node;
   };
   const again = async (): Promise<Standalone> => {
@@ -39,9 +38,6 @@ describe('an AOF rewrite', () => {
     process.kill(Number(pid), 'SIGKILL');
   };
 
-  beforeEach(() => {
-    dir = tempDir();
-  });
   afterEach(() => node.stop());
 
   it('saves the data set of its start, and later writes to the increment', async () => {
@@ -80,7 +76,7 @@ describe('an AOF rewrite', () => {
       expect(await node.info('aof_rewrites_consecutive_failures')).toBe(String(failure));
     }
     expect(manifest().match(/type i/g)).toHaveLength(3);
-    expect(readdirSync(dir)).toEqual(['appendonlydir']);
+    expect(readdirSync(dir())).toEqual(['appendonlydir']);
     await again();
     expect(await text('GET', 'a')).toBe('3');
     await text('BGREWRITEAOF');
@@ -137,7 +133,7 @@ describe('an AOF rewrite', () => {
     await set('appendonly', 'yes');
     await set('appendonly', 'no');
     expect(node.log.join('\n')).toContain('Killing running AOF rewrite child: ');
-    await until(() => readdirSync(dir).length === 1 && names().length === 0, 'the folder to be empty');
+    await until(() => readdirSync(dir()).length === 1 && names().length === 0, 'the folder to be empty');
     expect(await node.info('aof_rewrite_in_progress')).toBe('0');
     await set('rdb-key-save-delay', '0');
     await set('appendonly', 'yes');

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { DebuggingClient } from '../../../helpers/clients/debugging.ts';
 import { RawConnection } from '../../../helpers/clients/raw-connection.ts';
-import { until } from '../../../helpers/servers/servers.ts';
+import { until, untilShown } from '../../../helpers/servers/servers.ts';
 import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
 const WRITES = `redis.call('set', KEYS[1], 'new')
@@ -88,10 +88,7 @@ describe('a debugging session', () => {
     await client.say('s');
     await client.say('s');
     // The other client's request has arrived and waits.
-    await until(
-      async () => (await client.say('r', 'info', 'clients')).includes('blocked_clients:2'),
-      'the other client to wait',
-    );
+    await untilShown(() => client.say('r', 'info', 'clients'), 'blocked_clients:2');
     expect(await client.say('c')).toContain('+<endsession>\r\n$-1\r\n');
     expect((await replies).map(String)).toEqual(['new', 'OK', 'PONG']);
     expect(await other.text('LLEN', 'list')).toBe('3');

@@ -1,5 +1,5 @@
 import { describe } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { type Command, itAnswersAlike, transaction, usePair } from '../../../helpers/compat/compat.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
@@ -32,9 +32,7 @@ const scripts: Record<string, readonly Command[]> = {
     'SWAPDB 0',
     'WATCH a',
     'SWAPDB 0 1',
-    'MULTI',
-    'PING',
-    'EXEC',
+    ...transaction('PING'),
     'SELECT 0',
     'DBSIZE',
   ],

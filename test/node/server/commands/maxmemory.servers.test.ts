@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { type Command, itAnswersAlike, transaction, usePair } from '../../../helpers/compat/compat.ts';
 import { WriteStream } from '../../../helpers/fakes/write-stream.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 import { until } from '../../../helpers/servers/servers.ts';
@@ -79,11 +79,7 @@ describe('maxmemory', needs('redis-server'), () => {
       'RESET',
     ),
     'EXEC refuses a queued transaction if one of its commands needs memory': [
-      'MULTI',
-      'CONFIG SET maxmemory 1',
-      'SET a 1',
-      'GET a',
-      'EXEC',
+      ...transaction('CONFIG SET maxmemory 1', 'SET a 1', 'GET a'),
       'GET a',
       'CONFIG SET maxmemory 0',
     ],
@@ -141,9 +137,7 @@ describe('maxmemory', needs('redis-server'), () => {
       'CONFIG SET maxmemory-policy allkeys-lfu',
       'CONFIG SET maxmemory 1',
       'CONFIG SET maxmemory 0',
-      'MULTI',
-      'PING',
-      'EXEC',
+      ...transaction('PING'),
       'CONFIG SET maxmemory-policy noeviction',
     ],
   });

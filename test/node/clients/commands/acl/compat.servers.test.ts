@@ -1,6 +1,6 @@
 import { describe, it } from 'vitest';
 import { type Random, seededRandom } from '../../../../../src/core/random.ts';
-import { type Command, itAnswersAlike, usePair } from '../../../../helpers/compat/compat.ts';
+import { type Command, itAnswersAlike, transaction, usePair } from '../../../../helpers/compat/compat.ts';
 import { needs } from '../../../../helpers/servers/engines.ts';
 
 const hash = 'a'.repeat(64);
@@ -251,13 +251,8 @@ describe('ACL compared with redis-server', needs('redis-server'), () => {
     ),
     'permissions while queueing a transaction': asAnn(
       '+@all -incr ~a',
-      'MULTI',
-      'SET a 1',
-      'INCR a',
-      'EXEC',
-      'MULTI',
-      'SET b 1',
-      'EXEC',
+      ...transaction('SET a 1', 'INCR a'),
+      ...transaction('SET b 1'),
       'GET a',
     ),
     'permissions that change before EXEC': asAnn(
@@ -273,9 +268,7 @@ describe('ACL compared with redis-server', needs('redis-server'), () => {
     ),
     'permission for EXEC itself': asAnn(
       '+@all ~*',
-      'MULTI',
-      'ACL SETUSER ann -exec',
-      'EXEC',
+      ...transaction('ACL SETUSER ann -exec'),
       'MULTI',
       'SET a 1',
       'DISCARD',

@@ -1,5 +1,5 @@
 import { describe } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../../helpers/compat/compat.ts';
+import { type Command, itAnswersAlike, transaction, usePair } from '../../../../helpers/compat/compat.ts';
 import { needs } from '../../../../helpers/servers/engines.ts';
 
 /** Scripts without out-of-band messages: each command has exactly one reply. */
@@ -85,10 +85,7 @@ const scripts: Record<string, readonly Command[]> = {
     'EXEC',
   ],
   'PUBLISH in transactions and scripts': [
-    'MULTI',
-    'PUBLISH a 1',
-    'SPUBLISH a 1',
-    'EXEC',
+    ...transaction('PUBLISH a 1', 'SPUBLISH a 1'),
     ['EVAL', "return {redis.call('publish', 'a', 'b'), redis.call('spublish', 'a', 'b')}", 0],
     ['EVAL', "return redis.pcall('subscribe', 'a')", 0],
     ['EVAL_RO', "return redis.pcall('publish', 'a', 'b')", 0],
