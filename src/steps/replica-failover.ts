@@ -30,7 +30,9 @@ export async function replicaFailover(
     await Promise.all(nodes.map(hold));
     return 'done';
   }
-  const isSynchronised = await Promise.all(nodes.map((node) => untilSynchronised(node, context)));
+  // A master sends one snapshot at a time, so the progress of any node counts for all.
+  const copies = { advances: 0 };
+  const isSynchronised = await Promise.all(nodes.map((node) => untilSynchronised(node, copies, context)));
   const late = nodes.filter((_, index) => !isSynchronised[index]);
   // The executor restores the setting of the others.
   const names = (await lackingData(late, context)).map(nameOfRef);
@@ -82,13 +84,20 @@ const followsWithinMs = 5000;
  * Waits until the node is synchronized or a master. Warns, and returns false, after a join timeout without progress.
  * Throws only Interrupted.
  */
-async function untilSynchronised(node: NodeRef, context: StepContext): Promise<boolean> {
+async function untilSynchronised(
+  node: NodeRef,
+  copies: { advances: number },
+  context: StepContext,
+): Promise<boolean> {
   const most = { master_sync_read_bytes: 0, loading_loaded_bytes: 0 };
+  let seen = 0;
   try {
     const giveUp = (reason: string) => new TribError('timeout', `${reason}.`);
     await waitFor(context, giveUp, async ({ elapsedMs, renew }) => {
       const reason = await whyUnsynchronised(node, elapsedMs, context);
-      if (reason !== undefined && (await hasAdvanced(node, most, context))) renew();
+      if (reason !== undefined && (await hasAdvanced(node, most, context))) copies.advances++;
+      if (copies.advances > seen) renew();
+      seen = copies.advances;
       return reason;
     });
     return true;

@@ -129,10 +129,17 @@ describe('With a simulated cluster', () => {
 
   it('A copy may outlast the join timeout as long as it advances', async () => {
     const { taker, giver, ofGiver } = await prepare('bundled', { version: 'redis-7.0' });
-    for (const node of [giver, ofGiver]) {
-      await node.call('CONFIG', 'SET', 'key-load-delay', 200_000);
-      await node.call('CONFIG', 'SET', 'loading-process-events-interval-bytes', 1024);
-    }
+    await giver.call(
+      'CONFIG',
+      'SET',
+      'key-load-delay',
+      200_000,
+      'loading-process-events-interval-bytes',
+      1024,
+    );
+    // The other one has to wait for its turn.
+    await ofGiver.call('CONFIG', 'SET', 'masterauth', 'wrong');
+    setTimeout(() => void ofGiver.call('CONFIG', 'SET', 'masterauth', ''), 18_000);
     const move = ['reshard', taker.address, '--range', '0', '--to', taker.id, '--join-timeout', '15s'];
     const { code, stdout } = await trib([...move, '--yes', '--json']);
     expect([code, JSON.parse(stdout).tookMs > 20_000]).toEqual([0, true]);
