@@ -74,14 +74,16 @@ export function hasFarFewerKeys(node: ClusterNode, other: ClusterNode): boolean 
   return keysOf(node) < keysOf(other) / 2;
 }
 
-/** Sorts copies of the same slots, the best first. */
+/** Sorts copies of the same slots, the best first. Of equal ones, those that may be elected come first. */
 export function rankCopies(copies: readonly ClusterNode[]): ClusterNode[] {
   return copies.toSorted((a, b) => {
     const ahead = Number(hasAllWritesOf(b, a)) - Number(hasAllWritesOf(a, b));
     if (ahead !== 0) return ahead;
     if (hasFarFewerKeys(a, b) || hasFarFewerKeys(b, a)) return keysOf(b) - keysOf(a);
     // What a node loaded from its disk may be of any age.
-    return (lagBehind(a, b) ?? Number(hasSynced(b)) - Number(hasSynced(a))) || keysOf(b) - keysOf(a);
+    const behind = lagBehind(a, b) ?? Number(hasSynced(b)) - Number(hasSynced(a));
+    const barred = Number(a.flags.includes('nofailover')) - Number(b.flags.includes('nofailover'));
+    return behind || keysOf(b) - keysOf(a) || barred;
   });
 }
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { totalKeys } from '../../src/cluster/copies.ts';
+import { rankCopies, totalKeys } from '../../src/cluster/copies.ts';
+import type { ClusterNode } from '../../src/cluster/topology.ts';
 import { threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
 it('counts the keys of a shard once while its old master has not noticed the failover', () => {
@@ -12,4 +13,9 @@ it('counts the keys of a shard once while its old master has not noticed the fai
     viewOf(4, later, { keyCount: 11, replication: { id: 'new', former: { id: 'old', offset: 0 } } }),
   ];
   expect(totalKeys(topologyOf(views))).toBe(16);
+});
+
+it('Of equal copies, one that may be elected ranks first', () => {
+  const [barred, free] = topologyOf([viewOf(1, threeAndThree)]).nodes.slice(3) as [ClusterNode, ClusterNode];
+  expect(rankCopies([{ ...barred, flags: ['slave', 'nofailover'] }, free])[0]).toBe(free);
 });
