@@ -27,9 +27,8 @@ import { nodesInPlan } from '../../plan/assess.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { parsePlan } from '../../plan/plan-file.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { sameAddress } from '../../protocol/text/addresses.ts';
+import { chosenDatabase, sameAddress } from '../../protocol/text/addresses.ts';
 import { askSecret } from '../config/ask-secret.ts';
-import { refuseOtherDatabase } from '../delete-keys/other-database.ts';
 import { endingEarlierSyncs } from '../import/earlier-syncs.ts';
 import { restartMeansOf } from '../restart/exec.ts';
 import { parseTopologyFile } from '../topology/file.ts';
@@ -99,6 +98,22 @@ export class Apply extends TribCommand {
 /** True for JSON with a "format" field, even if truncated. Topology files contain "nodes". */
 function isPlan(text: string): boolean {
   return /^\s*\{/.test(text) && (/"format"\s*:/.test(text) || !/\bnodes\b/.test(text));
+}
+
+/** A URL among `words` seems to narrow a saved deletion, as it would for `trib delete-keys`. Throws a TribError ("usage"). */
+export function refuseOtherDatabase({ steps }: Plan, words: readonly string[]): void {
+  for (const { filter } of stepsOf(steps, 'delete-keys')) {
+    const named = chosenDatabase(words, undefined);
+    if (named === undefined || named === filter.database) continue;
+    const planned = filter.database === undefined ? 'every database' : `database ${filter.database}`;
+    throw new TribError(
+      'usage',
+      `The plan deletes keys in ${planned}, but the URL names database ${named}.`,
+      {
+        hint: 'To delete only there, run trib delete-keys again.',
+      },
+    );
+  }
 }
 
 /** The cluster and the source of a plan: its own profiles, unless the command line names another for the cluster. */

@@ -2,13 +2,13 @@
 
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
+import { valuedConnectionFlags } from '../../cli/connection.ts';
 import { milliseconds } from '../../cli/flags.ts';
 import { redact } from '../../cli/report-error.ts';
 import { takeCluster } from '../../cli/seeds.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import { wrongWords } from '../../cli/words.ts';
 import { call } from './run.ts';
-import { splitCall } from './split-call.ts';
 
 /** Flags that belong to trib even after the address. */
 const ownFlags = new Set([
@@ -23,6 +23,9 @@ const ownFlags = new Set([
   '--sentinels',
   '--help',
 ]);
+
+/** Flags of trib that take a value. */
+const withValue = new Set([...valuedConnectionFlags, '--timeout', '--master']);
 
 /** After the command, these are its arguments, which is rarely meant. */
 const misplacedFlags = ['--quiet', '-q', '--pass', '--pass-command'];
@@ -60,7 +63,7 @@ export class Call extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { own, words } = splitCall(this.argv, ownFlags);
+    const { own, words } = splitCall(this.argv);
     const { flags } = await this.read(Call, own);
     const { cluster, rest: command } = await takeCluster(words, 1);
     if (command.length === 0) throw wrongWords('Missing COMMAND.', Call.usage);
@@ -82,6 +85,37 @@ export class Call extends TribCommand {
     const request = { command, only, master: flags.master, timeoutMs: flags.timeout } as const;
     await this.operate(session, { output: { isAllResult: true } }, call, request);
   }
+}
+
+/** The command's arguments may look like flags and may repeat. `own` is for the flag parser; `words` has the address too. */
+function splitCall(argv: readonly string[]): { own: string[]; words: string[] } {
+  const own: string[] = [];
+  const words: string[] = [];
+  for (let at = 0; at < argv.length; at++) {
+    const word = argv[at] as string;
+    if (word === '--') {
+      words.push(...argv.slice(at + 1));
+      break;
+    }
+    if (ownFlags.has(word)) own.push(word);
+    else if (!word.startsWith('-') || hasCommand(words)) words.push(word);
+    else {
+      own.push(word);
+      const value = argv[at + 1];
+      if (withValue.has(word) && value !== undefined) {
+        own.push(value);
+        at++;
+      }
+    }
+  }
+  return { own, words };
+}
+
+/** True if a command follows the address, which may be two words, host and port. */
+function hasCommand([address = '', next, ...rest]: readonly string[]): boolean {
+  if (next === undefined) return false;
+  const isPort = /^\d+$/.test(next) && !address.includes(':') && !/^\d+$/.test(address);
+  return !isPort || rest.length > 0;
 }
 
 /** A password flag after the command belongs to the command, but is probably misplaced. */

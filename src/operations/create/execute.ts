@@ -17,7 +17,7 @@ import { nodesInPlan } from '../../plan/assess.ts';
 import type { CreatePlan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { askReplicaQuota } from '../../survey/replica-quota.ts';
+import { askReplicaQuota } from '../../survey/ask-settings.ts';
 
 /** Reply timeout of an announced address. */
 const announcedTimeoutMs = 2000;

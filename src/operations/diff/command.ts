@@ -4,8 +4,8 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { refuseOtherCluster } from '../../cli/profiles/own-cluster.ts';
 import { clusterOfFile, takeProfile } from '../../cli/seeds.ts';
 import { TribError } from '../../core/errors.ts';
+import { layoutIn } from '../topology/file.ts';
 import { diffOutput } from '../topology/lines.ts';
-import { layoutIn } from '../topology/read-file.ts';
 import { diff } from '../topology/run.ts';
 
 export class Diff extends TribCommand {

@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
 import { BareCommand } from '../../cli/base-command.ts';
-import { outputFlags } from '../../cli/output-flags.ts';
+import { outputFlags } from '../../cli/flags.ts';
 import { TribError } from '../../core/errors.ts';
 import { down } from '../../local/down.ts';
 import { defaultDir } from '../../local/state.ts';

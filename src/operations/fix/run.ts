@@ -4,17 +4,22 @@
  * are being moved.
  */
 
+import { ifFailed } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { isPropagating } from '../../cluster/disagreement.ts';
 import type { Finding } from '../../cluster/finding.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
 import type { Judge } from '../../cluster/judge.ts';
 import { isUp } from '../../cluster/node-state.ts';
+import { refusals } from '../../cluster/readiness.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
+import { writeRefusalsOf, writeSettings } from '../../cluster/refused-writes.ts';
 import { describeRemedies, describeRemedy, type Remedy, seedsOf } from '../../cluster/remedy.ts';
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';
-import { nameOfNode, type Topology } from '../../cluster/topology.ts';
-import type { Context } from '../../context/context.ts';
+import { type ClusterNode, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
+import { type Context, joinLimits, stillWaiting } from '../../context/context.ts';
 import { type Finished, note, type TribEvent, warning } from '../../context/events.ts';
 import {
   type ExternalMigrations,
@@ -23,22 +28,23 @@ import {
 } from '../../context/jobs/moves-by-others.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
+import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
+import { poll } from '../../core/poll.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { outageWaitMs } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions, type MoveOptions, type Plan, type Step } from '../../plan/plan.ts';
 import { slotsOfPlan, withoutSlots } from '../../plan/slots-of-plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { survey } from '../../survey/survey.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
 import { type FixRequest, planFix } from './plan.ts';
 import { recoverySteps } from './plan-recovery.ts';
 import { refuseEscalation } from './plan-scope.ts';
-import { refusalNotes } from './refused-writes.ts';
 import { askUnreadable } from './unreadable.ts';
-import { untilRecovered } from './until-recovered.ts';
 
 export interface FixOptions extends SeededOptions {
   /** Gather misplaced keys of all slots. */
@@ -238,6 +244,30 @@ function isRecovering(topology: Topology): boolean {
   );
 }
 
+/** Waits for new masters and links, so that the next round sees only lasting problems. Throws a TribError ("timeout"). */
+async function untilRecovered(resurvey: () => Promise<Topology>, context: Context): Promise<void> {
+  const reason = await poll(async () => whyNotYet(await resurvey()), {
+    ...joinLimits(context),
+    until: (why) => why === undefined,
+    onWait: (why) => stillWaiting(context, why as string),
+  });
+  if (reason === undefined || context.signal.aborted) return;
+  throw new TribError('timeout', `The cluster has not recovered: ${reason}.`, {
+    hint: `To see why, use ${advice`trib check`}.`,
+  });
+}
+
+function whyNotYet(topology: Topology): string | undefined {
+  const nodes = topology.nodes.filter(isUp);
+  const { outages, ghosts, reconnect } = planRecovery(topology);
+  // The next round repairs these; until then nodes may refuse clients.
+  if (outages.length + ghosts.length > 0 || reconnect !== undefined) return undefined;
+  if (nodes.some(({ importing }) => importing.length > 0)) return undefined;
+  if (isPropagating(topology)) return 'the nodes disagree about the owners of slots';
+  if (slotsInDoubt(topology).size > 0) return undefined;
+  return refusals(nodes.flatMap(({ view }) => view ?? []))[0];
+}
+
 /** Names the shards that the repair gives up, in this round or a later one. */
 function lossNotes(topology: Topology): TribEvent[] {
   return planRecovery(topology).outages.flatMap(({ decision, slots }): TribEvent[] => {
@@ -288,4 +318,20 @@ function strayNote(slots: readonly number[]): TribEvent {
 function leftNote(slots: SlotSet): TribEvent {
   const message = `Slots ${formatRanges(slots.ranges(), ',')} were not repaired, to avoid overwriting keys. Delete the wrong copies, or run ${advice`trib fix --replace`} to keep the values of the node that serves the slot.`;
   return warning(message);
+}
+
+/** Warns of masters that refuse writes. A repair of slots does not change that, and must not look as if all were well. */
+async function refusalNotes(pool: ClientPool, topology: Topology): Promise<TribEvent[]> {
+  const seeds = seedsOf(topology);
+  const ask = async (master: ClusterNode): Promise<TribEvent[]> => {
+    const client = pool.at(master);
+    const [info, settings] = await Promise.all([client.info(), askSettings(client, writeSettings)]);
+    return writeRefusalsOf(info, settings ?? new Map(), master.address, seeds).map(({ reason }) =>
+      warning(`${nameOfNode(master)} refuses writes: ${reason}. See ${advice`trib check ${seeds}`}`),
+    );
+  };
+  const notes = slotHolders(topology)
+    .filter(isUp)
+    .map((master) => ask(master).catch(ifFailed([])));
+  return (await Promise.all(notes)).flat();
 }

@@ -5,14 +5,20 @@ import { string } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
 import { BareCommand } from '../../cli/base-command.ts';
 import { connectionFlags } from '../../cli/connection.ts';
+import { outputFlags } from '../../cli/flags.ts';
 import { homeFolder } from '../../cli/home-folders.ts';
-import { outputFlags } from '../../cli/output-flags.ts';
 import { changeProfiles, noSuchProfile, profileFile, readProfiles } from '../../cli/profiles/file.ts';
 import { faultOf, type Profile, whyNameIsWrong, withHome } from '../../cli/profiles/parse.ts';
-import { proxyOf } from '../../cli/proxy-flags.ts';
 import { findProfile } from '../../cli/seeds.ts';
 import { type Session, writeJson } from '../../cli/session.ts';
-import { kindOfSetting, type Settings, settingNames, settingsIn, settingWords } from '../../cli/settings.ts';
+import {
+  kindOfSetting,
+  proxyOf,
+  type Settings,
+  settingNames,
+  settingsIn,
+  settingWords,
+} from '../../cli/settings.ts';
 import { tlsOf } from '../../cli/tls-flags.ts';
 import { marked, writeWarning } from '../../cli/views/marks.ts';
 import { tableLines } from '../../cli/views/table.ts';

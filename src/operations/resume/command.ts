@@ -28,8 +28,7 @@ import { TribError } from '../../core/errors.ts';
 import { describeStep, type Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { applyPlan, clustersOfPlan } from '../apply/command.ts';
-import { refuseOtherDatabase } from '../delete-keys/other-database.ts';
+import { applyPlan, clustersOfPlan, refuseOtherDatabase } from '../apply/command.ts';
 import {
   besideTheirClusters,
   type Candidate,

@@ -5,7 +5,7 @@ import { string } from '@oclif/core/flags';
 import { withAccess } from '../../cli/advised-access.ts';
 import { BareCommand } from '../../cli/base-command.ts';
 import { passwordFlags } from '../../cli/connection.ts';
-import { outputFlags } from '../../cli/output-flags.ts';
+import { outputFlags } from '../../cli/flags.ts';
 import { settingsOfLocal } from '../../cli/profiles/local.ts';
 import { writeJson } from '../../cli/session.ts';
 import { exitCodes } from '../../core/errors.ts';

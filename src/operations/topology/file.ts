@@ -1,4 +1,7 @@
-/** Parses topology files (docs/topology-file.md) from YAML to a layout. Errors name the line. */
+/** Reads topology files (docs/topology-file.md) from YAML to a layout. Errors name the line. */
+
+import { existsSync } from 'node:fs';
+import { isStandardInput, nameOfFile, readNamedFile } from '../../cli/named-file.ts';
 import { type Fields, readYaml, type YamlFile } from '../../cli/yaml-file.ts';
 import { countMasters, isAt, type Layout, type LayoutNode } from '../../cluster/layout.ts';
 import { TribError } from '../../core/errors.ts';
@@ -6,6 +9,18 @@ import { type Address, formatAddress, parseAddress } from '../../protocol/text/a
 
 /** For a longer text of another kind, the parser can take a minute to find out what is wrong. */
 const quicklyParsedLength = 32 * 1024;
+
+/** True if the argument is a topology file instead of addresses. No address ends in .yaml or .yml. */
+export function isTopologyFile(words: readonly string[]): boolean {
+  const [word, ...others] = words;
+  if (word === undefined || others.length > 0) return false;
+  return isStandardInput(word) || /\.ya?ml$/i.test(word) || (!/:\d+$|^\d+$/.test(word) && existsSync(word));
+}
+
+/** Throws a TribError ("usage"). */
+export async function layoutIn(file: string): Promise<Layout> {
+  return parseTopologyFile(await readNamedFile(file), nameOfFile(file));
+}
 
 /** `file` is the name in errors. Throws a TribError ("usage"). */
 export async function parseTopologyFile(text: string, name: string): Promise<Layout> {

@@ -5,13 +5,22 @@ import { basename, resolve } from 'node:path';
 import { boolean, integer, string } from '@oclif/core/flags';
 import { BareCommand } from '../../cli/base-command.ts';
 import { passwordFlags } from '../../cli/connection.ts';
-import { milliseconds } from '../../cli/flags.ts';
-import { outputFlags } from '../../cli/output-flags.ts';
+import { type FlagsOf, inGroup, milliseconds, outputFlags } from '../../cli/flags.ts';
 import { TribError } from '../../core/errors.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
+import type { TlsChoice } from '../../local/tls.ts';
 import { startAndShow } from './foreground.ts';
 import type { UpRequest } from './run.ts';
-import { nodeTlsFlags, tlsOfNodes } from './tls-flags.ts';
+
+/** They configure the nodes as well as the connections to them. */
+const nodeTlsFlags = inGroup('TLS', {
+  tls: boolean({
+    summary: 'Accept only TLS; without the files below, trib generates a CA and a certificate.',
+  }),
+  cert: string({ summary: 'Certificate for all nodes, valid for servers and clients.', helpValue: 'FILE' }),
+  key: string({ summary: 'Private key of the certificate.', helpValue: 'FILE' }),
+  cacert: string({ summary: 'CA certificate that signed it.', helpValue: 'FILE' }),
+});
 
 export class Up extends BareCommand {
   static override group = { name: 'local', position: 1 } as const;
@@ -135,4 +144,21 @@ function isExecutable(path: string): boolean {
     return statSync(path).isFile();
   });
   return isFile === true;
+}
+
+/** Throws a TribError ("usage") for conflicting flags. */
+function tlsOfNodes({ tls, cacert, cert, key }: FlagsOf<typeof nodeTlsFlags>): TlsChoice | undefined {
+  const given = Object.entries({ cacert, cert, key }).find(([, file]) => file !== undefined);
+  if (!tls && given !== undefined) {
+    throw new TribError('usage', `--${given[0]} needs --tls.`);
+  }
+  if (!tls) return undefined;
+  if (given === undefined) return 'made';
+  if (cacert === undefined || cert === undefined || key === undefined) {
+    throw new TribError(
+      'usage',
+      '--cert, --key and --cacert must be used together; without them, trib generates certificates.',
+    );
+  }
+  return { cacert: resolve(cacert), cert: resolve(cert), key: resolve(key) };
 }

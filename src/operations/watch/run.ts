@@ -25,9 +25,8 @@ import { confirmedFindings } from '../check/confirm.ts';
 import { checkedParts } from '../check/run.ts';
 import { HotSlotReader } from './sampling/ask-hot-slots.ts';
 import { askOpenSlots, MigrationReader, refresh } from './sampling/ask-moves.ts';
-import { answerMs } from './sampling/ask-node.ts';
 import { GroupWatcher } from './sampling/group-watcher.ts';
-import { Pulses } from './sampling/pulses.ts';
+import { answerMs, Pulses } from './sampling/pulses.ts';
 import type { OpenSlotKeys } from './sampling/sample.ts';
 import { nextState, type WatchState } from './sampling/state.ts';
 

@@ -13,9 +13,8 @@ import { findGroupProblems, mayPass } from '../../../sentinel/health.ts';
 import { surveyGroup } from '../../../survey/sentinels.ts';
 import { withWriteStates } from '../../../survey/write-states.ts';
 import { checkGroup } from '../../check/group.ts';
-import { answerMs } from './ask-node.ts';
 import { topologyOfGroup } from './group-topology.ts';
-import { Pulses } from './pulses.ts';
+import { answerMs, Pulses } from './pulses.ts';
 import { nextState, type WatchState } from './state.ts';
 
 const surveyEveryMs = { atRest: 5000, changing: 1000 } as const;

@@ -1,13 +1,31 @@
 /** Queries the nodes of a watch in each round, and keeps their last replies. A slow node does not delay a round. */
+
+import type { Command } from '../../../client/command.ts';
+import type { Peer } from '../../../client/peer.ts';
 import type { ClientPool } from '../../../client/pool.ts';
 import { within } from '../../../core/clock.ts';
-import { type Asked, askNode } from './ask-node.ts';
+import { messageOf } from '../../../core/errors.ts';
+import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../../../protocol/text/info.ts';
+import { hasTrait } from '../../../protocol/text/releases.ts';
+import { versionFrom } from '../../../protocol/text/server-replies.ts';
+import { replicationIn } from '../../../survey/ask-node.ts';
 import { type DataSize, isPulse, type NoPulse, type Pulse, type Sample } from './sample.ts';
 
 /** Longest wait for replies in one round. */
 const longestRoundMs = 400;
 const sizeEveryMs = 4000;
 const changingForMs = 15_000;
+
+const pulseSections = ['stats', 'replication'];
+const sizeSections = ['keyspace', 'memory'];
+
+/** Reply timeout of a node. */
+export const answerMs = 2000;
+
+/** `view`: from the last survey. */
+interface Asked extends Peer {
+  readonly view: Parameters<typeof versionFrom>[0] | undefined;
+}
 
 export class Pulses {
   readonly #pool: ClientPool;
@@ -66,11 +84,50 @@ export class Pulses {
   }
 
   async #ask(id: string, node: Asked, withSize: boolean): Promise<void> {
-    const { pulse, size } = await askNode(this.#pool, node, withSize);
+    const answer = await askInfo(this.#pool, node, withSize).catch(messageOf);
+    const atMs = this.#pool.clock.monotonicMs();
+    const pulse = typeof answer === 'string' ? { atMs, reason: answer } : pulseOf(answer, atMs);
     const before = this.#pulses.get(id);
     const isSame = isPulse(before) ? isPulse(pulse) && pulse.role === before.role : !isPulse(pulse);
-    if (before !== undefined && !isSame) this.#changedMs = pulse.atMs;
+    if (before !== undefined && !isSame) this.#changedMs = atMs;
     this.#pulses.set(id, pulse);
-    if (size !== undefined) this.#sizes.set(id, size);
+    if (withSize && typeof answer !== 'string') this.#sizes.set(id, sizeOf(answer));
   }
+}
+
+/** Requests only the necessary sections, which takes a server about half the time of a full INFO. */
+async function askInfo(pool: ClientPool, node: Asked, withSize: boolean): Promise<InfoFields> {
+  const sections = withSize ? [...pulseSections, ...sizeSections] : pulseSections;
+  const questions: readonly Command[] =
+    node.view !== undefined && hasTrait(versionFrom(node.view), 'info-sections')
+      ? [['INFO', ...sections]]
+      : sections.map((section) => ['INFO', section]);
+  const texts = await pool.at(node).callAllOrFail(questions, { timeoutMs: answerMs });
+  return parseInfo(texts.join('\n'));
+}
+
+function pulseOf(info: InfoFields, atMs: number): Pulse {
+  const { source, syncing, offset } = replicationIn(info);
+  const isMaster = info.get('role') === 'master';
+  const whileUnlinked = syncing ? 'syncing' : 'down';
+  const link = info.get('master_link_status') === 'up' ? 'up' : whileUnlinked;
+  return {
+    atMs,
+    role: isMaster ? 'master' : 'replica',
+    master: source,
+    link: isMaster ? undefined : link,
+    offset,
+    commands: infoNumber(info, 'total_commands_processed'),
+    opsPerSecond: infoNumber(info, 'instantaneous_ops_per_sec'),
+    // A server keeps the connection of a MIGRATE for 10 s.
+    migrates: (infoNumber(info, 'migrate_cached_sockets') ?? 0) > 0,
+  };
+}
+
+function sizeOf(info: InfoFields): DataSize {
+  return {
+    keys: infoKeyCount(info),
+    memoryBytes: infoNumber(info, 'used_memory'),
+    maxMemoryBytes: infoNumber(info, 'maxmemory'),
+  };
 }
