@@ -33,7 +33,6 @@ export interface StartedNode extends NodeProcess {
 
 export const LOG_FILE = 'node.log';
 
-/** Credentials and TLS settings of a connection. */
 export interface NodeAccess {
   readonly credentials?: Credentials | undefined;
   /** Undefined: connect without TLS. */
@@ -173,7 +172,6 @@ async function stateOf(
   return info.get('loading') === '1' ? 'loads' : 'serves';
 }
 
-/** Returns the last three lines of a node's log as one line. */
 function lastLogLines(dir: string): string {
   const log = unlessSystemError(() => readFileSync(join(dir, LOG_FILE), 'utf8'));
   if (log === undefined) return 'it has no log';

@@ -46,7 +46,6 @@ interface ConfigFile {
   readonly isSentinel: boolean;
 }
 
-/** A running process with its port and folder. */
 export type RunningNode = LocalNode & StartedNode;
 
 type PreparedNode = LocalNode & WaitingNode;

@@ -9,8 +9,8 @@ import { visibleLibrariesOf } from '../../survey/libraries.ts';
 import type { Newcomer } from './plan.ts';
 
 /** Throws a TribError if the node does not answer or is not a cluster node. */
-export async function surveyNewcomer(pool: ClientPool, { host, port }: Address): Promise<Newcomer> {
-  return newcomerOf(pool, await findNodeAt(pool, { host, port }));
+export async function surveyNewcomer(pool: ClientPool, address: Address): Promise<Newcomer> {
+  return newcomerOf(pool, await findNodeAt(pool, address));
 }
 
 /** Completes the view of a node that is not in the cluster yet. Throws a TribError. */

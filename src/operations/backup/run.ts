@@ -13,7 +13,7 @@ import { findProblems } from '../../cluster/health.ts';
 import { describeRemedies } from '../../cluster/remedy.ts';
 import { nameOfNode, slotHolders, slotOwners, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { type Finished, type TribEvent, warning } from '../../context/events.ts';
+import { type Finished, finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
 import { allOrStop } from '../../core/all-ended.ts';
@@ -70,13 +70,10 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
     if (reasons.length > 0 && options.partial !== true) throw notWhole(reasons);
     const covered = SlotSet.fromRanges(shards.flatMap(({ master }) => master.slots));
     const finished = (outcome: Finished['outcome'], files: readonly BackupFile[]): Finished => ({
-      type: 'finished',
-      operation: 'backup',
+      ...finishedWithoutMoves('backup', outcome === 'done', context.elapsedMs()),
       outcome,
-      ok: outcome === 'done',
       slots: covered.size,
       keys: files.reduce((sum, { keys }) => sum + keys, 0),
-      tookMs: Math.round(context.elapsedMs()),
     });
     const folder = await BackupFolder.prepare(options.dir, clock);
     const stop = new AbortController();

@@ -29,7 +29,6 @@ export function bashCompletion(commands: readonly CommandWords[]): string {
   ].join('\n');
 }
 
-/** Cases that complete the value of a flag. */
 function valueCases({ name, flags }: CommandWords): string[] {
   return flags.flatMap((flag) => {
     if (flag.takes === 'nothing') return [];

@@ -23,23 +23,14 @@ import {
 import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import {
-  type MoveOptions,
-  type MoveSlots,
-  type PlainPlan,
-  plainPlan,
-  refTo,
-  type Step,
-} from '../../plan/plan.ts';
+import { type MoveSlots, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { Room } from '../../plan/room.ts';
 import { type Replicate, replicateStep } from '../../plan/steps/replicate.ts';
-import { movesOff } from '../drain/plan.ts';
+import { type DrainRequest, movesOff } from '../drain/plan.ts';
 
-export interface DelNodeRequest {
-  readonly nodeId: string;
+export interface DelNodeRequest extends DrainRequest {
   /** Move its slots to the other masters first. */
   readonly drain: boolean;
-  readonly options: MoveOptions;
 }
 
 /** Throws a TribError ("unsafe") if slots or keys would be lost with the node. */
@@ -53,11 +44,7 @@ export function planDelNode(
   refuseLoss(topology, leaving, drain);
   const staying = othersThatAnswer(topology, leaving);
   const moves = drain ? movesOff(topology, leaving, room) : [];
-  const rehoming = rehomingSteps(
-    topology,
-    leaving,
-    moves.map(({ target }) => target.id),
-  );
+  const rehoming = rehomingSteps(topology, leaving, moves);
   // A replica that cannot be kept from following the last slot then has its final master at once.
   const isLast = ({ target }: MoveSlots): boolean => target.id === rehoming[0]?.master.id;
   const steps: Step[] = [
@@ -109,7 +96,7 @@ export function othersThatAnswer(topology: Topology, leaving: ClusterNode): Clus
  * Gives each replica of the node another master. The leaving master is excluded: without its replicas it would be the
  * first choice.
  */
-function rehomingSteps(topology: Topology, leaving: ClusterNode, takerIds: readonly string[]): Replicate[] {
+function rehomingSteps(topology: Topology, leaving: ClusterNode, moves: readonly MoveSlots[]): Replicate[] {
   const promised = new Map<string, number>();
   return replicasOf(topology, leaving.id)
     .filter(({ view }) => view !== undefined)
@@ -125,7 +112,7 @@ function rehomingSteps(topology: Topology, leaving: ClusterNode, takerIds: reado
       return {
         ...replicateStep(replica, master),
         // Unless it is pinned, a replica follows its master's last slot to the new owner.
-        ...(takerIds.length === 0 ? {} : { passingMasterIds: [...takerIds] }),
+        ...(moves.length === 0 ? {} : { passingMasterIds: moves.map(({ target }) => target.id) }),
       };
     });
 }

@@ -13,8 +13,9 @@ import { type ClusterNode, inOrder, nameOfNode, type Topology } from '../../clus
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
-import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
+import { type PlainPlan, plainPlan } from '../../plan/plan.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
+import { failoverStep } from './plan.ts';
 
 /** `awayFrom`: a host, or the availability-zone of some nodes. */
 export type PlacementRequest = { readonly awayFrom: string } | { readonly spread: true };
@@ -52,9 +53,6 @@ export function planAwayFrom(topology: Topology, place: string, there: readonly 
 /** One failover at a time: a master votes only once in each epoch. */
 function planOf(topology: Topology, promotions: readonly Promotion[]): PlainPlan {
   const wait = agreementOf(topology, { roles: true });
-  const steps = promotions.flatMap(({ master, replica }): Step[] => [
-    { kind: 'failover', replica: refTo(replica), master: refTo(master), way: 'manual' },
-    wait,
-  ]);
+  const steps = promotions.flatMap(({ master, replica }) => [failoverStep(replica, master, 'manual'), wait]);
   return plainPlan('failover', topology.seed, steps);
 }

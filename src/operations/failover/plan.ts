@@ -46,11 +46,12 @@ export function planFailover(topology: Topology, { replicaId, way }: FailoverReq
     throw new TribError('unsafe', `${nameOfNode(master)} has no slots, so its replica cannot be promoted.`);
   }
   if (way === 'manual') refuseWithoutMaster(topology, replica, master);
-  const steps: Step[] = [
-    { kind: 'failover', replica: refTo(replica), master: refTo(master), way },
-    ...waitingSteps(topology, replica, master),
-  ];
+  const steps = [failoverStep(replica, master, way), ...waitingSteps(topology, replica, master)];
   return plainPlan('failover', topology.seed, steps);
+}
+
+export function failoverStep(replica: ClusterNode, master: ClusterNode, way: FailoverWay): Step {
+  return { kind: 'failover', replica: refTo(replica), master: refTo(master), way };
 }
 
 /** Nodes that are cut off, or disagree for another reason, would never agree. A node ignores claims to slots that it imports. */

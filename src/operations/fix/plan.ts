@@ -22,10 +22,7 @@ import { judge, Picture, type Verdict } from './plan-slot.ts';
 export interface FixRequest {
   /** Gather misplaced keys of slots that are otherwise in order, too. */
   readonly searchOwners: boolean;
-  /**
-   * Replace masters that do not answer by their replicas, or assign their slots to other masters; the latter loses
-   * the keys.
-   */
+  /** Promote the replicas of unreachable masters, and give up shards of which no copy is left, with their keys. */
   readonly withUnreachable: boolean;
   /** Return half-moved slots to their owners instead of finishing their moves. */
   readonly rollBack?: boolean;

@@ -46,13 +46,9 @@ import { recoverySteps } from './plan-recovery.ts';
 import { refuseEscalation } from './plan-scope.ts';
 import { askUnreadable } from './unreadable.ts';
 
-export interface FixOptions extends SeededOptions {
-  /** Gather misplaced keys of all slots. */
-  readonly searchOwners?: boolean;
-  /** Promote the replicas of unreachable masters, and give up shards of which no copy is left. */
-  readonly withUnreachable?: boolean;
-  /** Return half-moved slots to their owners instead of finishing their moves. */
-  readonly rollBack?: boolean;
+export interface FixOptions
+  extends SeededOptions,
+    Partial<Pick<FixRequest, 'searchOwners' | 'withUnreachable' | 'rollBack'>> {
   /** Also repair slots that trib, another tool or the servers are moving. */
   readonly includeMoving?: boolean;
   /** `replace`: if two nodes have different values for a key, keep the value of the node that serves its slot. */

@@ -62,7 +62,8 @@ export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, vo
       await refuseReplica(sources, source);
       if (fromDb === undefined) {
         const lacking = await databasesLackedBy(topology, context.pool, found);
-        for (const entry of found) (lacking.has(entry.database) ? others : databases).push(entry);
+        databases.push(...found.filter(({ database }) => !lacking.has(database)));
+        others.push(...found.filter(({ database }) => lacking.has(database)));
       } else databases.push(...found.filter(({ database }) => database === fromDb));
       const empty = emptyDatabase(fromDb, found, 'the source');
       if (fromDb !== undefined && empty !== undefined) {
@@ -70,11 +71,7 @@ export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, vo
           throw noSuchDatabase(formatAddress(source.address), fromDb);
         yield warning(empty);
       }
-      await refuseNewerSource(
-        sources.at(source),
-        databases,
-        slotHolders(topology).map((node) => context.pool.at(node)),
-      );
+      if (databases.length > 0) await refuseNewerSource(sources.at(source), topology, context.pool);
     } finally {
       sources.close();
     }
@@ -113,12 +110,8 @@ async function databasesLackedBy(
   return new Set(lacking.flat());
 }
 
-async function refuseNewerSource(
-  source: NodeClient,
-  databases: readonly DatabaseKeys[],
-  masters: readonly NodeClient[],
-): Promise<void> {
-  if (databases.length === 0) return;
+async function refuseNewerSource(source: NodeClient, topology: Topology, pool: ClientPool): Promise<void> {
+  const masters = slotHolders(topology).map((node) => pool.at(node));
   const reads = await Promise.all(masters.map((master) => readsFormatOf(source, master)));
   const older = masters[reads.indexOf(false)];
   if (older !== undefined) throw await newerSource(source, older);

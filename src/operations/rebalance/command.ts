@@ -2,7 +2,7 @@
 
 import { boolean, option, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { decimalNumber, type FlagsOf, seconds } from '../../cli/flags.ts';
+import { decimalNumber, seconds } from '../../cli/flags.ts';
 import { moveOptionsOf, movePlanFlags } from '../../cli/move-flags.ts';
 import { clusterOf } from '../../cli/seeds.ts';
 import { nodesMatching } from '../../cluster/find-node.ts';
@@ -10,12 +10,9 @@ import { mastersOf, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { balanceUnits, isLoadUnit } from '../../plan/plan.ts';
 import { output } from './lines.ts';
-import type { RebalanceRequest } from './plan.ts';
 import { rebalance } from './run.ts';
 
 const loadThresholdPercent = 10;
-
-type Flags = FlagsOf<typeof Rebalance.flags>;
 
 export class Rebalance extends TribCommand {
   static override group = { name: 'slots', position: 2 } as const;
@@ -83,11 +80,13 @@ export class Rebalance extends TribCommand {
     const question = session.canAsk ? 'Do you want to proceed with the proposed rebalance plan?' : undefined;
     await this.operate(session, { output, flags, question }, rebalance, {
       measureMs,
-      request: (topology) =>
-        requestOf(
-          flags,
-          session.dialect === undefined ? weights : [...weights, ...skipped(topology, weights)],
-        ),
+      request: (topology) => ({
+        by: flags.by,
+        weights: weightsIn(session.dialect ? [...weights, ...skipped(topology, weights)] : weights),
+        thresholdPercent: flags.threshold,
+        useEmptyMasters: flags['use-empty-masters'],
+        options: moveOptionsOf(flags),
+      }),
     });
   }
 }
@@ -104,20 +103,14 @@ function isWeight(word: string): boolean {
   return /^[^=/]+=[^=]*$/.test(word);
 }
 
-function requestOf(flags: Flags, words: readonly string[]): RebalanceRequest {
+function weightsIn(words: readonly string[]): Map<string, number> {
   const weights = new Map<string, number>();
   for (const word of words) {
     const [name, weight] = weightOf(word);
     if (weights.has(name)) throw new TribError('usage', `The node of "${word}" has more than one weight.`);
     weights.set(name, weight);
   }
-  return {
-    by: flags.by,
-    weights,
-    thresholdPercent: flags.threshold,
-    useEmptyMasters: flags['use-empty-masters'],
-    options: moveOptionsOf(flags),
-  };
+  return weights;
 }
 
 /** "id=1.5". Throws a TribError ("usage"). */

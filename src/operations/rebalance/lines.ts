@@ -82,7 +82,6 @@ function headLine({ source, target, slots }: MoveSlots): string {
   return `Moving ${countSlots(slots)} slots from ${formatAddress(source.address)} to ${formatAddress(target.address)}`;
 }
 
-/** A pair of masters and the number of slots moved between them. */
 interface Pair {
   readonly move: MoveSlots;
   moved: number;

@@ -16,12 +16,10 @@ import {
   PLAN_VERSION,
   type RebalancePlan,
   refTo,
-  type Step,
 } from '../../plan/plan.ts';
 import { type Room, weightedByLimits } from '../../plan/room.ts';
-import { moveStep } from '../../plan/steps/move-slots.ts';
-import { agreementOf } from '../../plan/steps/waits.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
+import { stepsToMove } from '../reshard/plan.ts';
 
 export interface RebalanceRequest {
   readonly by: BalanceUnit;
@@ -53,8 +51,6 @@ export function planRebalance(
     weighted.map(({ node }) => node),
     'rebalancing',
   );
-  const steps: Step[] = transfers.map(moveStep);
-  if (steps.length > 0) steps.push(agreementOf(topology, { roles: false }));
   return {
     version: PLAN_VERSION,
     operation: 'rebalance',
@@ -63,11 +59,10 @@ export function planRebalance(
     thresholdPercent: request.thresholdPercent,
     shares: shares.map(({ node, ...share }) => ({ node: refTo(node), ...share })),
     options: request.options,
-    steps,
+    steps: stepsToMove(topology, transfers),
   };
 }
 
-/** Masters that take part, with their weights. */
 function participants(topology: Topology, request: RebalanceRequest): Weighted[] {
   for (const [id, weight] of request.weights) {
     if (nodeById(topology, id)?.role !== 'master')

@@ -1,19 +1,16 @@
 /** Plans how given slots move to one master, from whichever masters own them. Pure. */
+
 import { inOrder, slotOwners, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseTransfers } from '../../plan/obstacles.ts';
-import type { MoveOptions, ReshardPlan } from '../../plan/plan.ts';
-import { moveStep } from '../../plan/steps/move-slots.ts';
-import { agreementOf } from '../../plan/steps/waits.ts';
+import type { ReshardPlan } from '../../plan/plan.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatRange, isSlot, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { masterWith, reshardPlan } from './plan.ts';
+import { masterWith, type ReshardRequest, reshardPlan } from './plan.ts';
 
-export interface RangeRequest {
+export interface RangeRequest extends Pick<ReshardRequest, 'targetId' | 'options'> {
   /** They may overlap, and include slots that the target owns already. */
   readonly ranges: readonly SlotRange[];
-  readonly targetId: string;
-  readonly options: MoveOptions;
 }
 
 /** Parses "100-200,5000". Throws a TribError ("usage"). */
@@ -44,7 +41,5 @@ export function planRange(topology: Topology, { ranges, targetId, options }: Ran
     .map((source) => ({ source, target, slots: moving.filter((slot) => owners[slot] === source) }))
     .filter(({ slots }) => slots.length > 0);
   refuseTransfers(topology, transfers, [target], 'resharding');
-  const wait = agreementOf(topology, { roles: false });
-  const steps = transfers.length === 0 ? [] : [...transfers.map(moveStep), wait];
-  return reshardPlan(topology, { slots: moving.length, options }, steps);
+  return reshardPlan(topology, { slots: moving.length, options }, transfers);
 }

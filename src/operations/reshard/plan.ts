@@ -31,9 +31,8 @@ export function planReshard(topology: Topology, request: ReshardRequest): Reshar
   }
   const moves = sources.map((source) => ({ source, target }));
   refuseMoves(topology, moves, 'resharding');
-  const shares = divideAmong(sources, target, request.slots);
-  const steps: Step[] = shares.filter(({ slots }) => slots.length > 0).map(moveStep);
-  if (steps.length === 0) {
+  const transfers = divideAmong(sources, target, request.slots).filter(({ slots }) => slots.length > 0);
+  if (transfers.length === 0) {
     throw new TribError(
       'usage',
       `${request.slots} slots are too few for ${sources.length} sources: each would give less than one slot.`,
@@ -42,16 +41,21 @@ export function planReshard(topology: Topology, request: ReshardRequest): Reshar
       },
     );
   }
-  steps.push(agreementOf(topology, { roles: false }));
-  return reshardPlan(topology, request, steps);
+  return reshardPlan(topology, request, transfers);
 }
 
 export function reshardPlan(
-  { seed }: Topology,
+  topology: Topology,
   { slots, options }: Pick<ReshardRequest, 'slots' | 'options'>,
-  steps: readonly Step[],
+  transfers: readonly Transfer[],
 ): ReshardPlan {
-  return { version: PLAN_VERSION, operation: 'reshard', seed, slots, options, steps };
+  const steps = stepsToMove(topology, transfers);
+  return { version: PLAN_VERSION, operation: 'reshard', seed: topology.seed, slots, options, steps };
+}
+
+/** The moves, and a wait until all nodes know their result. */
+export function stepsToMove(topology: Topology, transfers: readonly Transfer[]): Step[] {
+  return transfers.length === 0 ? [] : [...transfers.map(moveStep), agreementOf(topology, { roles: false })];
 }
 
 function endsOf(

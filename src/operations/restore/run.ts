@@ -12,14 +12,13 @@ import type { Selection } from '../../core/selection.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
-import type { FoundFile } from '../../plan/steps/restore-files.ts';
 import type { CompactionRule } from '../../protocol/modules/compaction.ts';
 import { isSeries, rulesInValue } from '../../protocol/modules/time-series.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import { Choice } from '../../transfer/backup/choice.ts';
 import { askLeftOut } from '../../transfer/backup/left-out.ts';
-import { type Listing, listFiles } from '../../transfer/backup/list-files.ts';
-import { validateFiles } from '../../transfer/backup/validate-files.ts';
+import { listFiles } from '../../transfer/backup/list-files.ts';
+import { type Validating, validateFiles } from '../../transfer/backup/validate-files.ts';
 import { clockWarnings } from '../../transfer/clock-warnings.ts';
 import { Holdable } from '../../transfer/readable/holdable.ts';
 import { clocksOf } from '../../transfer/server-clock.ts';
@@ -66,7 +65,7 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
         rules.push(...choice.scope.rulesFromSource(rulesInValue(key.db, key.key, key.object) ?? []));
       return chosen && holdable?.check(chosen);
     };
-    const files = await validate(listing, partial, check, context);
+    const files = await validateFiles(listing, { partial, check, ...reportsTo(context) });
     choice.refuseEmpty();
     holdable?.refuse();
     if (options.functions !== false) holdable?.checkFunctions(files.flatMap(({ functions }) => functions));
@@ -85,16 +84,9 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
   });
 }
 
-function validate(
-  listing: Listing,
-  partial: boolean,
-  check: (key: RdbKey, file: string) => Promise<void> | undefined,
-  { clock, emit }: Context,
-): Promise<FoundFile[]> {
+function reportsTo({ clock, emit }: Context): Pick<Validating, 'warn' | 'onBytes' | 'onFile'> {
   let reportedMs = 0;
-  return validateFiles(listing, {
-    partial,
-    check,
+  return {
     warn: (message) => emit(warning(message)),
     onBytes: (file, bytes) => {
       const nowMs = clock.monotonicMs();
@@ -106,5 +98,5 @@ function validate(
       const counts = { keys, otherKeys, functions: functions.length, ...(strayKeys > 0 && { strayKeys }) };
       emit({ type: 'file-verified', file, bytes, sha256, ...counts });
     },
-  });
+  };
 }

@@ -5,6 +5,7 @@ import { cpuText, trafficText } from '../../cli/views/load-text.ts';
 import { mapCells, mapRows, mastersInMap } from '../../cli/views/slot-map.ts';
 import { nameOfNode, slotOwners } from '../../cluster/topology.ts';
 import { sumOf } from '../../core/collections.ts';
+import type { LoadUnit } from '../../plan/plan.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { SlotLoad } from '../../survey/slot-load.ts';
@@ -14,10 +15,7 @@ const levels = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 const idle = '·';
 const maxNamed = 10;
 
-interface Load {
-  readonly cpu: number;
-  readonly network: number;
-}
+type Load = Record<LoadUnit, number>;
 
 export function heatLines({ topology, load }: SlotHeat, paint: Paint): string[] {
   const slotsInCell = SLOT_COUNT / mapCells;

@@ -26,11 +26,9 @@ export interface Released {
   readonly names: readonly string[];
 }
 
-interface Found {
+interface Found extends Omit<Released, 'nodes'> {
   readonly pool: ClientPool;
   readonly nodes: readonly Peer[];
-  readonly names: readonly string[];
-  readonly failures: readonly string[];
 }
 
 /** Throws a TribError if no node answers. */

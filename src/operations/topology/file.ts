@@ -55,8 +55,8 @@ function parseLayout(file: YamlFile): Layout {
   refuseDuplicates(file, nodes);
   refuseStrangeMasters(file, nodes);
   const layout: Layout = {
-    masters: wholeNumberIn(file, top, 'masters', 1),
-    replicas: wholeNumberIn(file, top, 'replicas', 0),
+    masters: numberIn(file, top, 'masters', 'whole number', 1),
+    replicas: numberIn(file, top, 'replicas', 'whole number'),
     nodes: nodes.map(({ at: _, replicaOfAt: __, ...node }) => node),
   };
   const countAt = top.values.get('masters')?.at ?? top.values.get('replicas')?.at ?? list.at;
@@ -86,7 +86,7 @@ function nodeAt(file: YamlFile, item: unknown, listAt: number): Listed {
   const master = fields.values.get('replica-of');
   const replicaOf = master === undefined ? undefined : addressAt(file, file.scalar(master), master.at);
   const role = roleIn(file, fields);
-  const weight = weightIn(file, fields);
+  const weight = numberIn(file, fields, 'weight', 'number');
   if (replicaOf !== undefined && role === 'master') {
     throw file.wrong(master?.at ?? fields.at, `${formatAddress(address)} cannot be both master and replica`);
   }
@@ -114,23 +114,14 @@ function roleIn(file: YamlFile, fields: Fields): 'master' | 'replica' | undefine
   throw file.wrong(field.at, `"role" must be master or replica, not "${word}"`);
 }
 
-function weightIn(file: YamlFile, fields: Fields): number | undefined {
-  const field = fields.values.get('weight');
-  if (field === undefined) return undefined;
-  const value = file.number(field);
-  if (typeof value === 'number' && Number.isFinite(value) && value >= 0) return value;
-  throw file.wrong(field.at, `"weight" must be a number, 0 or more, not ${JSON.stringify(value)}`);
-}
+const numberKinds = { number: Number.isFinite, 'whole number': Number.isSafeInteger };
 
-function wholeNumberIn(file: YamlFile, fields: Fields, name: string, least: number): number | undefined {
+function numberIn(file: YamlFile, fields: Fields, name: string, kind: keyof typeof numberKinds, least = 0) {
   const field = fields.values.get(name);
   if (field === undefined) return undefined;
   const value = file.number(field);
-  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= least) return value;
-  throw file.wrong(
-    field.at,
-    `"${name}" must be a whole number, ${least} or more, not ${JSON.stringify(value)}`,
-  );
+  if (typeof value === 'number' && numberKinds[kind](value) && value >= least) return value;
+  throw file.wrong(field.at, `"${name}" must be a ${kind}, ${least} or more, not ${JSON.stringify(value)}`);
 }
 
 function addressAt(file: YamlFile, value: unknown, at: number): Address {

@@ -28,6 +28,10 @@ export interface Found {
 export interface Roster {
   readonly laidOut: LaidOut;
   readonly nodeOf: (node: LayoutNode) => ClusterNode | undefined;
+  /** Like `nodeOf`, but undefined for a node outside the cluster. */
+  readonly memberOf: Roster['nodeOf'];
+  /** IDs of the masters of the layout. */
+  readonly masterIds: ReadonlySet<string>;
   /** Nodes of the cluster that the layout does not list. */
   readonly extras: readonly ClusterNode[];
   /** Replicas to promote in place of their masters. */
@@ -40,27 +44,30 @@ export interface Roster {
 
 /** Throws a TribError ("usage") if the numbers of the layout cannot be met. `prune`: extra nodes lose their slots. */
 export function rosterOf(layout: Layout, found: Found, prune: boolean): Roster {
+  const { cluster } = found;
   const nodes = new Map(layout.nodes.map((node) => [node, clusterNodeOf(node, found)]));
   const nodeOf = (node: LayoutNode): ClusterNode | undefined => nodes.get(node);
-  const laidOut = layOut(layout, (node) => presentOf(node, layout, found, nodeOf));
+  const memberOf = (node: LayoutNode) => cluster && nodeById(cluster, nodeOf(node)?.id ?? '');
+  const laidOut = layOut(layout, (node) => {
+    const member = memberOf(node);
+    return member && presentOf(member, layout, nodeOf);
+  });
   const listed = new Set([...nodes.values()].map((node) => node?.id));
-  const extras = (found.cluster === undefined ? [] : inOrder(found.cluster)).filter(
-    ({ id }) => !listed.has(id),
-  );
+  const extras = cluster === undefined ? [] : inOrder(cluster).filter(({ id }) => !listed.has(id));
   const masters = laidOut.masters.flatMap((node) => {
     const own = nodeOf(node);
     return own === undefined ? [] : [{ node: own, weight: node.weight }];
   });
-  const wanted = new Set(masters.map(({ node }) => node.id));
+  const masterIds = new Set(masters.map(({ node }) => node.id));
   const failovers: { replica: ClusterNode; master: ClusterNode }[] = [];
   const released: ClusterNode[] = [];
   const holders = masters.map(({ node, weight }): Weighted => {
     if (node.role === 'master') return { node, weight };
-    const master = found.cluster === undefined ? undefined : nodeById(found.cluster, node.masterId ?? '');
+    const master = cluster && nodeById(cluster, node.masterId ?? '');
     const isFree =
       master?.role === 'master' &&
       master.slotCount > 0 &&
-      !wanted.has(master.id) &&
+      !masterIds.has(master.id) &&
       !failovers.some((other) => other.master.id === master.id);
     if (!isFree) {
       released.push(node);
@@ -73,14 +80,8 @@ export function rosterOf(layout: Layout, found: Found, prune: boolean): Roster {
       weight,
     };
   });
-  return {
-    laidOut,
-    nodeOf,
-    extras,
-    failovers,
-    released,
-    holders: [...holders, ...drained(laidOut, nodeOf, prune ? extras : [], failovers)],
-  };
+  holders.push(...drained(laidOut, nodeOf, prune ? extras : [], failovers));
+  return { laidOut, nodeOf, memberOf, masterIds, extras, failovers, released, holders };
 }
 
 /** Masters with slots that become replicas or leave, without a failover that takes the slots. */
@@ -103,14 +104,7 @@ function clusterNodeOf(node: LayoutNode, { cluster, newcomers, ids }: Found): Cl
   return known ?? newcomers.find((newcomer) => newcomer.node.id === id)?.node;
 }
 
-function presentOf(
-  node: LayoutNode,
-  layout: Layout,
-  { cluster }: Found,
-  nodeOf: Roster['nodeOf'],
-): Present | undefined {
-  const own = nodeOf(node);
-  if (own === undefined || cluster === undefined || nodeById(cluster, own.id) === undefined) return undefined;
+function presentOf(own: ClusterNode, layout: Layout, nodeOf: Roster['nodeOf']): Present {
   return {
     role: own.role,
     hasSlots: own.slotCount > 0,

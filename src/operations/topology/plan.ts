@@ -29,6 +29,7 @@ import { type Replicate, replicateStep } from '../../plan/steps/replicate.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { functionSteps, refuseNewcomer } from '../add-node/plan.ts';
 import { leavingSteps, refuseLoss } from '../del-node/plan.ts';
+import { failoverStep } from '../failover/plan.ts';
 import { refuseUselessWeights } from '../rebalance/plan.ts';
 import { layoutThresholdPercent } from './plan-differences.ts';
 import { type Found, type Roster, rosterOf, wantedMasterOf } from './plan-roster.ts';
@@ -59,12 +60,11 @@ export function planApplyLayout(found: FoundCluster, request: ApplyLayoutRequest
   const { transfers } = balance(roster.holders, layoutThresholdPercent, undefined);
   const holders = roster.holders.flatMap(({ node }) => nodeById(cluster, node.id) ?? []);
   refuseTransfers(cluster, transfers, holders, 'applying a topology file');
-  const all = [
-    ...cluster.nodes.filter(({ view, id }) => view !== undefined && !leaving.some((node) => node.id === id)),
-    ...joining.map(({ node }) => node),
-  ].map(refTo);
+  const staying = answeringNodes(cluster).filter(({ id }) => !leaving.some((node) => node.id === id));
+  const newcomers = joining.map(({ node }) => node);
+  const all = [...staying, ...newcomers].map(refTo);
   const waitForAll: Step = { kind: 'wait-agreement', nodes: all, roles: true };
-  const following = replicaSteps(request.layout, roster, cluster, transfers);
+  const following = replicaSteps(request.layout, roster, transfers);
   const placed = new Set([...leaving, ...following.map(({ node }) => node)].map(({ id }) => id));
   const demoted = following.filter(
     ({ node }) =>
@@ -73,16 +73,10 @@ export function planApplyLayout(found: FoundCluster, request: ApplyLayoutRequest
   );
   const losesMaster = ({ masterId }: ClusterNode): boolean =>
     demoted.some(({ node }) => node.id === masterId);
-  const newcomers = joining.map(({ node }) => node);
   const leave = (nodes: readonly ClusterNode[]): Step[] => leavingTogether(cluster, nodes, newcomers);
   const work: Step[][] = [
     joinSteps(found, roster, all),
-    roster.failovers.map(({ replica, master }) => ({
-      kind: 'failover',
-      replica: refTo(replica),
-      master: refTo(master),
-      way: 'manual',
-    })),
+    roster.failovers.map(({ replica, master }) => failoverStep(replica, master, 'manual')),
     [
       ...servingSteps(found, roster, transfers),
       ...stayingSteps(roster, false),
@@ -115,13 +109,12 @@ function refuseUnreachableNodes({ nodes }: Layout, roster: Roster): void {
 function joinSteps(found: FoundCluster, roster: Roster, all: readonly NodeRef[]): Step[] {
   const { cluster, newcomers } = found;
   const members = answeringNodes(cluster);
-  const masters = new Set(roster.laidOut.masters.map((node) => roster.nodeOf(node)?.id));
   const joining = newcomers.filter(({ node }) => nodeById(cluster, node.id) === undefined);
   if (joining.length === 0 && roster.released.length === 0) return [];
   return [
     // A replica gets functions from its master.
     ...joining
-      .filter(({ node }) => masters.has(node.id))
+      .filter(({ node }) => roster.masterIds.has(node.id))
       .flatMap((newcomer) => functionSteps({ ...cluster, nodes: inOrder(cluster) }, newcomer)),
     ...roster.released.map((node): Step => {
       const others = members.filter(({ id }) => id !== node.id).map(refTo);
@@ -147,21 +140,15 @@ function servingSteps(found: FoundCluster, roster: Roster, transfers: readonly T
  * Disables replica migration on masters that give up their last slot but stay masters: otherwise each would become a
  * replica of the master that receives it.
  */
-function stayingSteps({ holders, laidOut, nodeOf }: Roster, allow: boolean): Step[] {
-  const masters = new Set(laidOut.masters.map((node) => nodeOf(node)?.id));
+function stayingSteps({ holders, masterIds }: Roster, allow: boolean): Step[] {
   return holders
-    .filter(({ node, weight }) => weight === 0 && node.slotCount > 0 && masters.has(node.id))
+    .filter(({ node, weight }) => weight === 0 && node.slotCount > 0 && masterIds.has(node.id))
     .filter(({ node }) => node.view?.settings?.get('cluster-allow-replica-migration') === 'yes')
     .map(({ node }) => ({ kind: 'replica-migration', node: refTo(node), allow }));
 }
 
 /** For each replica whose master has to change, or may change during the plan. */
-function replicaSteps(
-  layout: Layout,
-  roster: Roster,
-  cluster: Topology,
-  transfers: readonly Transfer[],
-): Replicate[] {
+function replicaSteps(layout: Layout, roster: Roster, transfers: readonly Transfer[]): Replicate[] {
   const drained = new Set(roster.holders.filter(({ weight }) => weight === 0).map(({ node }) => node.id));
   const takers = transfers.filter(({ source }) => drained.has(source.id)).map(({ target }) => target.id);
   return layout.nodes.flatMap((node): Replicate[] => {
@@ -170,7 +157,7 @@ function replicaSteps(
     if (own === undefined || master === undefined) return [];
     const follows = masterAfterFailovers(own, roster);
     const wanders = drained.has(own.id) || (own.masterId !== undefined && drained.has(own.masterId));
-    if (nodeById(cluster, own.id) !== undefined && follows === master.id && !wanders) return [];
+    if (roster.memberOf(node) !== undefined && follows === master.id && !wanders) return [];
     const passing = new Set([...(follows === undefined ? [] : [follows]), ...(wanders ? takers : [])]);
     return [
       {
@@ -200,9 +187,6 @@ function leavingTogether(
 
 /** The address of a layout node that is in the cluster. */
 function seedOf({ nodes }: Layout, roster: Roster, cluster: Topology): Topology['seed'] {
-  const seed = nodes.find((node) => {
-    const own = roster.nodeOf(node);
-    return own?.view !== undefined && nodeById(cluster, own.id) !== undefined;
-  });
+  const seed = nodes.find((node) => roster.memberOf(node)?.view !== undefined);
   return seed === undefined || isAt(seed, cluster.seed) ? cluster.seed : seed.address;
 }

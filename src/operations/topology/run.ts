@@ -8,7 +8,7 @@ import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
+import { waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 import type { Comparison } from '../../plan/reports.ts';
@@ -16,7 +16,7 @@ import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { runCreatePlan } from '../create/execute.ts';
 import { createIfMissing } from '../create/if-missing.ts';
 import { type Cast, type CreateRequest, planCreateAs, requestOf, weightedCast } from '../create/plan.ts';
-import { mayPromote } from '../create/run.ts';
+import { type CreateOptions, mayPromote } from '../create/run.ts';
 import { planApplyLayout } from './plan.ts';
 import { compareLayout } from './plan-differences.ts';
 import { type Found, type Roster, rosterOf } from './plan-roster.ts';
@@ -26,15 +26,7 @@ export interface LayoutOptions extends OperationOptions {
   readonly layout: Layout;
 }
 
-export interface CreateFromOptions extends LayoutOptions, WaitForNodesOptions {
-  /** Succeed if the nodes form a cluster already, and finish one that is half made. */
-  readonly ifNotExists?: boolean | undefined;
-  readonly waitServing?: boolean;
-  /** Have masters serve clients when this ends. */
-  readonly serveAtOnce?: boolean;
-  /** Allow one or two masters. */
-  readonly allowFewMasters?: boolean;
-}
+export interface CreateFromOptions extends LayoutOptions, Omit<CreateOptions, 'nodes' | 'replicas'> {}
 
 export interface ApplyLayoutOptions extends Omit<CreateFromOptions, 'ifNotExists'> {
   /** Remove nodes that the layout does not list; otherwise they are only reported. */

@@ -3,8 +3,9 @@
  * save who is the master, so a restarted server keeps its role.
  */
 
+import type { ClientPool } from '../../client/pool.ts';
 import type { TribEvent } from '../../context/events.ts';
-import { openPool } from '../../context/open-pool.ts';
+import { withPool } from '../../context/open-pool.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
@@ -24,7 +25,8 @@ export const MASTER_NAME = 'mymaster';
 /** Distance between the usual ports of Redis and its Sentinels, 6379 and 26379. */
 export const SENTINEL_PORT_OFFSET = 20_000;
 
-const readyTimeoutMs = 60_000;
+/** When a start is complete. The time is long enough for an election and for loading large data sets. */
+export const readiness = { for: ['ok', 'converged', 'replicas'], timeoutMs: 60_000 } as const;
 
 export interface GroupRequest extends Omit<StartRequest, 'count' | 'file'> {
   readonly replicas: number;
@@ -38,7 +40,7 @@ export async function startGroup(
   random: Random,
   onStart: (nodes: readonly RunningNode[]) => void,
 ): Promise<RunningNode[]> {
-  const { firstPort, replicas, sentinels } = request;
+  const { firstPort, replicas, sentinels, credentials, tls } = request;
   const nodes: RunningNode[] = [];
   const start = async (
     count: number,
@@ -60,30 +62,25 @@ export async function startGroup(
     (port) => `${serverFile(request, port)}replicaof 127.0.0.1 ${masterPort}\n`,
   );
   // A Sentinel asks the master for its replicas at its start, and then only every ten seconds.
-  await untilConnected(nodes.slice(1), request, clock);
+  await withPool({ credentials, tls: tls?.settings, clock }, (pool) => untilConnected(pool, nodes.slice(1)));
   const textOfSentinel = (port: number): string => sentinelFile(request, port, masterPort);
   await start(sentinels, firstPort + SENTINEL_PORT_OFFSET, textOfSentinel, true);
   return nodes;
 }
 
-async function untilConnected(
-  replicas: readonly RunningNode[],
-  { credentials, tls }: GroupRequest,
-  clock: Clock,
-): Promise<void> {
-  const pool = openPool({ credentials, tls: tls?.settings, clock });
+async function untilConnected(pool: ClientPool, replicas: readonly RunningNode[]): Promise<void> {
   const findUnlinked = async (): Promise<number | undefined> => {
-    for (const { port } of replicas)
-      if ((await askLocalServer(pool, { host: '127.0.0.1', port })).linkUp !== true) return port;
+    for (const node of replicas)
+      if ((await askLocalServer(pool, addressOf(node))).linkUp !== true) return node.port;
     return undefined;
   };
   await poll(findUnlinked, {
-    clock,
-    timeoutMs: readyTimeoutMs,
+    clock: pool.clock,
+    timeoutMs: readiness.timeoutMs,
     pauseMs: 10,
     until: (port) => port === undefined,
     giveUp: (port) => new TribError('timeout', `The replica on port ${port} did not connect to its master.`),
-  }).finally(() => pool.close());
+  });
 }
 
 /** Yields events until all nodes know each other and all replicas are in sync, then those of a check. */
@@ -92,9 +89,8 @@ export async function* untilGroupReady(
   options: OperationOptions,
 ): AsyncGenerator<TribEvent, void> {
   const seeds = sentinelsIn(nodes).map(addressOf);
-  const conditions = ['ok', 'converged', 'replicas'] as const;
   // Ctrl-C takes effect when the start is complete.
-  const waiting = wait({ ...options, signal: undefined, seeds, for: conditions, timeoutMs: readyTimeoutMs });
+  const waiting = wait({ ...options, signal: undefined, seeds, ...readiness });
   for await (const event of waiting) if (event.type !== 'finished') yield event;
   for await (const event of check({ ...options, seeds })) {
     if (event.type === 'group-checked') yield event;

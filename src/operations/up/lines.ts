@@ -86,7 +86,6 @@ export function downText(dir: string, down: Down | undefined): string {
   return `Stopped ${counted(stopped, 'node')}${before}; ${left}\n`;
 }
 
-/** The table of nodes with the process IDs. */
 function withPids({ head, rows }: Table, { nodes }: LocalCluster): string[] {
   const pidOf = (row: readonly string[]): string => pidAt(row[head.indexOf('address')] ?? '', nodes);
   return tableLines({ head: [...head, 'pid'], rows: rows.map((row) => [...row, pidOf(row)]) });

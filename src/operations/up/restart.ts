@@ -27,7 +27,7 @@ import { askLocalServer } from '../../survey/sentinels.ts';
 import { checkedParts, checkTopology } from '../check/run.ts';
 import { create } from '../create/run.ts';
 import { singleAttempt, untilReady } from '../wait/run.ts';
-import { untilGroupReady } from './group.ts';
+import { readiness, untilGroupReady } from './group.ts';
 import { replaceEndedMasters } from './successors.ts';
 
 /** What `trib up` is told also about a cluster that exists. */
@@ -45,11 +45,7 @@ export interface ClusterRequest {
   readonly tls: TlsChoice | undefined;
 }
 
-/** Directives that make a node persist its data. */
 export const persistenceDirectives: Directives = [['appendonly', 'yes']];
-
-/** Long enough for an election and for loading large data sets. */
-const readyTimeoutMs = 60_000;
 
 /** The cluster of the folder, if `trib up` goes on with it. Without --keep, it has ended with its last node. */
 export function clusterToContinue({
@@ -160,12 +156,7 @@ export function untilServing(
   // Ctrl-C takes effect when the start is complete.
   const waiting = { ...options, signal: undefined, client: singleAttempt(options.client) };
   return withContext(waiting, async function* (context) {
-    const topology = await untilReady(context, {
-      seeds,
-      for: ['ok', 'converged', 'replicas'],
-      timeoutMs: readyTimeoutMs,
-      survey: checkedParts,
-    });
+    const topology = await untilReady(context, { seeds, ...readiness, survey: checkedParts });
     if (topology !== undefined) yield* checkTopology(context, topology, { seeds });
   });
 }

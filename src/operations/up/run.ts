@@ -10,11 +10,10 @@ import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { systemRandom } from '../../core/random.ts';
 import { removeCluster } from '../../local/down.ts';
-import type { Engine } from '../../local/engine.ts';
 import { formedCluster } from '../../local/formed.ts';
 import { passwordNote } from '../../local/password.ts';
 import { isRunning } from '../../local/process.ts';
-import { type RunningNode, startNodes, type Up } from '../../local/start.ts';
+import { type RunningNode, type StartRequest, startNodes, type Up } from '../../local/start.ts';
 import {
   addressOf,
   ensureDir,
@@ -34,14 +33,10 @@ import {
   untilServing,
 } from './restart.ts';
 
-export interface UpRequest extends ClusterRequest {
+export interface UpRequest extends ClusterRequest, Pick<StartRequest, 'engine' | 'program' | 'firstPort'> {
   readonly masters: number;
   /** Number of Sentinels that watch one master and its replicas. Undefined: start a cluster. */
   readonly sentinels?: number | undefined;
-  readonly firstPort: number;
-  readonly engine: Engine;
-  /** The server's name on the PATH, or its path. Default: redis-server. */
-  readonly program?: string | undefined;
   /** This run has created the folder. */
   readonly ownsDir: boolean;
   /** Persist the data with append only files, and keep it when the cluster is stopped. */

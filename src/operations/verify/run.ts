@@ -12,7 +12,7 @@ import { defaultMoveOptions } from '../../plan/plan.ts';
 import { librariesIn } from '../../plan/steps/restore-files.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { askIndexGaps, askModuleHost } from '../../survey/search-indexes.ts';
-import { type Ends, withEnds } from '../../sync/ends.ts';
+import { type Ends, type SourceAddress, withEnds } from '../../sync/ends.ts';
 import { compareLibraries, type LibraryDifference, librariesOn, merged } from '../../sync/functions.ts';
 import { Choice } from '../../transfer/backup/choice.ts';
 import { askLeftOut } from '../../transfer/backup/left-out.ts';
@@ -28,11 +28,9 @@ import { compareLive } from './compare-live.ts';
 import { Findings } from './findings.ts';
 import { Reading } from './reading.ts';
 
-export interface VerifyOptions extends SeededOptions, Selection {
+export interface VerifyOptions extends SeededOptions, Selection, Pick<SourceAddress, 'fromMaster'> {
   /** Nodes of a cluster, a server or Sentinels; or the folder of a backup. */
   readonly source: readonly Address[] | { readonly dir: string };
-  /** Name of the master, if the Sentinels watch several. */
-  readonly fromMaster?: string | undefined;
   /** Accept a backup that lacks slots, or was made while slots moved. */
   readonly partial?: boolean;
   /** Compare function libraries; default true. */

@@ -90,8 +90,7 @@ const passing: ReadonlySet<FindingKind> = new Set([
 
 class Watcher {
   readonly #pool: ClientPool;
-  readonly #seeds: readonly Address[];
-  readonly #checksFirst: boolean;
+  readonly #options: WatchOptions;
   readonly #pulses: Pulses;
   readonly #migrations: MigrationReader;
   readonly #hotSlots: HotSlotReader;
@@ -106,11 +105,10 @@ class Watcher {
   #surveyedMs = 0;
   #movesMs = Number.NEGATIVE_INFINITY;
 
-  constructor(pool: ClientPool, { seeds, checksFirst = false }: WatchOptions) {
-    this.#checksFirst = checksFirst;
+  constructor(pool: ClientPool, options: WatchOptions) {
     this.#pool = pool;
+    this.#options = options;
     this.#pulses = new Pulses(pool);
-    this.#seeds = seeds;
     this.#migrations = new MigrationReader(pool);
     this.#hotSlots = new HotSlotReader(pool);
   }
@@ -118,7 +116,7 @@ class Watcher {
   async survey(): Promise<void> {
     this.#surveyedMs = this.#pool.clock.monotonicMs();
     const isFirst = this.#topology === undefined;
-    const isCheck = isFirst && this.#checksFirst;
+    const isCheck = isFirst && this.#options.checksFirst === true;
     const topology = await survey(this.#pool, this.#knownSeeds(), {
       ...checkedParts,
       migrations: isCheck,
@@ -138,7 +136,7 @@ class Watcher {
 
   async #check(topology: Topology): Promise<Finding[]> {
     const context = { pool: this.#pool, clock: this.#pool.clock };
-    const findings = await confirmedFindings(context, topology, this.#seeds);
+    const findings = await confirmedFindings(context, topology, this.#options.seeds);
     const moving = SlotSet.fromRanges((await movingSlots(context, topology)).flatMap(({ slots }) => slots));
     const open = openSlotsIn(topology).flatMap(({ slots }) => slots);
     this.#idleSlots = new SlotSet(open.filter((slot) => !moving.has(slot)));
@@ -187,7 +185,7 @@ class Watcher {
     const known = new Set(answering.map(({ address }) => formatAddress(address)));
     return [
       ...answering.map(({ address }) => address),
-      ...this.#seeds.filter((seed) => !known.has(formatAddress(seed))),
+      ...this.#options.seeds.filter((seed) => !known.has(formatAddress(seed))),
     ];
   }
 

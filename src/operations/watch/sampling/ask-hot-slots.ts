@@ -65,8 +65,7 @@ export class HotSlotReader {
 
   /** Load since the last reading; empty if the master does not answer or has no counters. */
   async #read(node: ClusterNode, ranges: ClusterNode['slots']): Promise<HotSlot[]> {
-    const { view } = node;
-    if (view === undefined) return [];
+    if (node.view === undefined) return [];
     const counters = await readCounters(this.#pool.at(node), ranges).catch(ifFailed(undefined));
     if (counters === undefined || 'why' in counters) return [];
     const atMs = this.#pool.clock.monotonicMs();

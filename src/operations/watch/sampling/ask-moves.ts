@@ -11,6 +11,7 @@ import {
   type Topology,
   viewsOf,
 } from '../../../cluster/topology.ts';
+import { getOrAdd } from '../../../core/collections.ts';
 import { versionFrom } from '../../../protocol/text/server-replies.ts';
 import { fetchNodes } from '../../../survey/cluster-nodes.ts';
 import { askMigrations, keysInMigration } from '../../../survey/migrations.ts';
@@ -36,13 +37,10 @@ export async function refresh(
 /** Open slots as reported by both ends, with the keys left on the source; omitted if the source does not answer. */
 export async function askOpenSlots(pool: ClientPool, topology: Topology): Promise<OpenSlotKeys[]> {
   const bySource = new Map<string, Map<number, string>>();
-  const add = (sourceId: string, slot: number, targetId: string): void => {
-    const open = bySource.get(sourceId) ?? new Map<number, string>();
-    bySource.set(sourceId, open.set(slot, targetId));
-  };
+  const openOn = (sourceId: string) => getOrAdd(bySource, sourceId, () => new Map());
   for (const node of mastersOf(topology)) {
-    for (const { slot, nodeId } of node.importing) add(nodeId, slot, node.id);
-    for (const { slot, nodeId } of node.migrating) add(node.id, slot, nodeId);
+    for (const { slot, nodeId } of node.importing) openOn(nodeId).set(slot, node.id);
+    for (const { slot, nodeId } of node.migrating) openOn(node.id).set(slot, nodeId);
   }
   const found = await Promise.all(
     [...bySource].map(async ([sourceId, open]) => {

@@ -3,12 +3,12 @@
  */
 
 import { nameOfId, nodeById, type Topology } from '../../../cluster/topology.ts';
-import type { RunningJob } from '../../../context/jobs/messages.ts';
 import { counted } from '../../../core/counted.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
-import { type Group, nameOf } from '../../../sentinel/group.ts';
+import { nameOf } from '../../../sentinel/group.ts';
 import type { EndedMove, MoveState } from './moves.ts';
 import type { NodeState } from './node-states.ts';
+import type { Sample } from './sample.ts';
 
 type ChangeKind =
   | 'promoted'
@@ -34,15 +34,9 @@ export interface LoggedEvent {
 }
 
 /** The part of a state in which changes are found. */
-export interface Observed {
-  readonly unixMs: number;
-  readonly topology: Topology;
-  /** Present for a group of Sentinels. */
-  readonly group?: Group | undefined;
+export interface Observed extends Pick<Sample, 'unixMs' | 'topology' | 'group' | 'jobs'> {
   /** Each master before its replicas, in a stable order. */
   readonly nodes: readonly NodeState[];
-  /** trib processes that change the cluster, oldest first. */
-  readonly jobs: readonly RunningJob[];
   readonly moves: readonly MoveState[];
 }
 

@@ -38,7 +38,6 @@ export interface MoveState extends Ends {
   readonly phase: string | undefined;
 }
 
-/** A finished move. */
 export interface EndedMove extends Ends {
   readonly slotsMoved: number;
 }

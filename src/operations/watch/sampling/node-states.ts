@@ -1,16 +1,9 @@
 /** Converts the replies of nodes to table rows: operations per second, replication lag, and a stable order. Pure. */
 import type { ClusterNode, Topology } from '../../../cluster/topology.ts';
 import { SLOT_COUNT } from '../../../protocol/slots/key-slot.ts';
-import type { Address } from '../../../protocol/text/addresses.ts';
 import { type DataSize, isPulse, type Pulse, type ReplicaLink, type Sample } from './sample.ts';
 
-export interface NodeState {
-  readonly id: string;
-  readonly address: Address;
-  readonly role: 'master' | 'replica';
-  /** For a replica. */
-  readonly masterId: string | undefined;
-  readonly slotCount: number;
+export interface NodeState extends Pick<ClusterNode, 'id' | 'address' | 'role' | 'masterId' | 'slotCount'> {
   /** Undefined without slots. */
   readonly firstSlot: number | undefined;
   readonly size: DataSize | undefined;

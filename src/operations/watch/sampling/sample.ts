@@ -74,7 +74,7 @@ export interface Sample {
   readonly openSlots: readonly OpenSlotKeys[];
   /** Open slots that a check has just found not to be moving. */
   readonly idleSlots?: SlotSet | undefined;
-  /** trib processes that change the cluster. */
+  /** trib processes that change the cluster, oldest first. */
   readonly jobs: readonly RunningJob[];
   /** Atomic slot migrations. */
   readonly migrations: readonly MeasuredMigration[];

@@ -3,13 +3,11 @@ import { isOfTemporarySetting } from '../../../cluster/drift.ts';
 import { changesBetween, type LoggedEvent, type Observed } from './changes.ts';
 import { type MoveLog, type MoveState, nextMoves } from './moves.ts';
 import { nodeStates } from './node-states.ts';
-import type { HotSlot, Sample } from './sample.ts';
+import type { Sample } from './sample.ts';
 
-export interface WatchState extends Observed {
-  readonly findings: Sample['findings'];
+export interface WatchState extends Observed, Pick<Sample, 'findings' | 'hotSlots'> {
   /** Oldest first. */
   readonly events: readonly LoggedEvent[];
-  readonly hotSlots: readonly HotSlot[] | undefined;
   /** Facts about moves that the next state needs. */
   readonly moveLog: MoveLog;
 }
