@@ -100,7 +100,7 @@ function isPlan(text: string): boolean {
   return /^\s*\{/.test(text) && (/"format"\s*:/.test(text) || !/\bnodes\b/.test(text));
 }
 
-/** A URL among `words` seems to narrow a saved deletion, as it would for `trib delete-keys`. Throws a TribError ("usage"). */
+/** Throws a TribError ("usage") if a URL among `words` seems to narrow a saved deletion, as it would for `trib delete-keys`. */
 export function refuseOtherDatabase({ steps }: Plan, words: readonly string[]): void {
   for (const { filter } of stepsOf(steps, 'delete-keys')) {
     const named = chosenDatabase(words, undefined);

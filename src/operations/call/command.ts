@@ -87,7 +87,7 @@ export class Call extends TribCommand {
   }
 }
 
-/** The command's arguments may look like flags and may repeat. `own` is for the flag parser; `words` has the address too. */
+/** Separates trib's `own` flags from the address and the command, whose arguments may look like flags and may repeat. */
 function splitCall(argv: readonly string[]): { own: string[]; words: string[] } {
   const own: string[] = [];
   const words: string[] = [];

@@ -87,11 +87,8 @@ function nameLine(key: ListedKey): string {
 }
 
 async function progressLine(session: Session) {
-  const view = new (await import('../../cli/views/terminal/terminal-view.ts')).TerminalView(
-    session,
-    {},
-    false,
-  );
+  const { TerminalView } = await import('../../cli/views/terminal/terminal-view.ts');
+  const view = new TerminalView(session, {}, false);
   return {
     show: (event: TribEvent) =>
       (event.type === 'progress' || event.type === 'giving-way') && view.show(event),

@@ -33,15 +33,8 @@ export async function surveyLayout(context: Context, { nodes }: Layout): Promise
   const groups = connectedGroups(views, knows);
   const serving = groups.filter((group) => group.some(hasSlots));
   refuseSeveral(serving);
-  const members = serving[0] ?? [];
-  const cluster =
-    members.length === 0
-      ? undefined
-      : await surveySettled(
-          context,
-          members.map(({ address }) => address),
-          { parts: { settings: true } },
-        );
+  const seeds = serving[0]?.map(({ address }) => address);
+  const cluster = seeds && (await surveySettled(context, seeds, { parts: { settings: true } }));
   const newcomers = await Promise.all(
     views
       .filter(({ id }) => cluster?.nodes.some((node) => node.id === id) !== true)

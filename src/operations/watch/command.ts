@@ -69,11 +69,8 @@ async function* withAdvice(states: AsyncIterable<WatchState>, { sides }: Session
 async function writeOnce(states: AsyncIterable<WatchState>, session: Session): Promise<void> {
   for await (const state of states) {
     const frame = { width: session.width, height: Number.POSITIVE_INFINITY, scroll: 0, isLive: false };
-    session.write(
-      `${draw(state, frame, session.paint)
-        .lines.map((line) => line.trimEnd())
-        .join('\n')}\n`,
-    );
+    const { lines } = draw(state, frame, session.paint);
+    session.write(`${lines.map((line) => line.trimEnd()).join('\n')}\n`);
     return;
   }
 }
