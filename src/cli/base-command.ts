@@ -14,9 +14,8 @@ import {
 } from './connection.ts';
 import type { Dialect } from './dialects/dialect.ts';
 import { secretsOf } from './environment.ts';
-import type { FlagsOf } from './flags.ts';
+import { type FlagsOf, outputFlags } from './flags.ts';
 import type { HelpGroup } from './help.ts';
-import { outputFlags } from './output-flags.ts';
 import { failureOf, reportFailure } from './report-error.ts';
 import type { Setup } from './runner.ts';
 import { clusterOf, type NamedCluster, noCluster } from './seeds.ts';

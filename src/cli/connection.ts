@@ -7,11 +7,10 @@ import { TribError } from '../core/errors.ts';
 import { SOURCE_PASSWORD } from '../core/password-variables.ts';
 import { type Credentials, type Endpoint, formatAddress } from '../protocol/text/addresses.ts';
 import type { Side, Sides } from './advised-access.ts';
-import { passwordOf, sourcePasswordOf } from './environment.ts';
+import { passwordOf } from './environment.ts';
 import { type FlagsOf, inGroup, seconds } from './flags.ts';
-import { proxyOf } from './proxy-flags.ts';
 import type { NamedCluster } from './seeds.ts';
-import { type Settings, settingsIn } from './settings.ts';
+import { proxyOf, type Settings, settingsIn } from './settings.ts';
 import type { SourceFlags } from './source-flags.ts';
 import { tlsFlags, tlsOf } from './tls-flags.ts';
 
@@ -169,7 +168,7 @@ async function credentialsOf(
     const remember = (password: string): void => void givenPasswords.push(password);
     return [await credentialsByCommand(username, command, `--${prefix}pass-command`, remember), 'command'];
   }
-  const password = (prefix === '' ? passwordOf : sourcePasswordOf)(process.env);
+  const password = passwordOf(process.env, prefix !== '');
   if (password !== undefined) return [{ username, password }, 'environment'];
   // --from-user without a password is ignored.
   if (username === undefined || username === 'default' || (flags['from-user'] === username && prefix !== ''))

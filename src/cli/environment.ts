@@ -3,14 +3,9 @@ import { nodePasswordVariables, passwordVariables, SOURCE_PASSWORD } from '../co
 
 const approvals = ['VALKEYCLI_CLUSTER_YES', 'REDISCLI_CLUSTER_YES'] as const;
 
-/** The password for the nodes, if any. */
-export function passwordOf(env: NodeJS.ProcessEnv): string | undefined {
-  return nodePasswordVariables.map((name) => env[name]).find((value) => value !== undefined && value !== '');
-}
-
-/** The password for the source of an import, if any. */
-export function sourcePasswordOf(env: NodeJS.ProcessEnv): string | undefined {
-  return env[SOURCE_PASSWORD] || undefined;
+/** The password for the nodes, or for the source of an import, if any. */
+export function passwordOf(env: NodeJS.ProcessEnv, isOfSource: boolean): string | undefined {
+  return (isOfSource ? [SOURCE_PASSWORD] : nodePasswordVariables).map((name) => env[name]).find(Boolean);
 }
 
 /** Passwords to remove from messages. */

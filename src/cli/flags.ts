@@ -81,6 +81,14 @@ export function riskFlag(summary: string) {
   return boolean({ summary, helpGroup: 'SAFETY' });
 }
 
+/** The format of the output, for every command. */
+export const outputFlags = {
+  json: boolean({ summary: 'Print one JSON document.', helpGroup: 'GLOBAL', exclusive: ['events'] }),
+  events: boolean({ summary: 'Print each event as a line of JSON as it happens.', helpGroup: 'GLOBAL' }),
+  quiet: boolean({ char: 'q', summary: 'Print only warnings, errors and the result.', helpGroup: 'GLOBAL' }),
+  'no-color': boolean({ summary: 'Turn off colours, as NO_COLOR does.', helpGroup: 'GLOBAL' }),
+};
+
 /** For every command that changes a cluster. */
 export const changeFlags = {
   yes: boolean({ char: 'y', summary: 'Skip confirmation.' }),

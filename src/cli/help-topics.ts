@@ -1,9 +1,8 @@
 /** The topics of `trib help`, each with the flags that several commands share. */
 
 import { connectionFlags } from './connection.ts';
-import { dataLossFlags, guardFlags, planFlags, waitForNodesFlags } from './flags.ts';
+import { dataLossFlags, guardFlags, outputFlags, planFlags, waitForNodesFlags } from './flags.ts';
 import { moveFlags } from './move-flags.ts';
-import { outputFlags } from './output-flags.ts';
 import { sourceFlags, sourceTlsFlags } from './source-flags.ts';
 
 interface Flag {

@@ -2,15 +2,14 @@
  * Reads standard input line by line if it is not a terminal. All prompts share it, so one pipe can contain a password
  * and the answers after it. Nothing is read before the first prompt.
  */
+import { getOrAdd } from '../core/collections.ts';
+
 const linesByInput = new WeakMap<NodeJS.ReadableStream, AsyncGenerator<string, undefined>>();
 
 /** Returns undefined at the end of the input. */
 export async function nextInputLine(): Promise<string | undefined> {
   const { stdin } = process;
-  const lines = linesByInput.get(stdin) ?? linesOf(stdin);
-  linesByInput.set(stdin, lines);
-  const { value, done } = await lines.next();
-  return done === true ? undefined : value;
+  return (await getOrAdd(linesByInput, stdin, () => linesOf(stdin)).next()).value;
 }
 
 async function* linesOf(input: NodeJS.ReadableStream): AsyncGenerator<string, undefined> {

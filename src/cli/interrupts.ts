@@ -49,7 +49,6 @@ const whileServersMigrate: StopTexts = {
 interface InterruptsOptions {
   /** Those of the operation, if it has its own. */
   readonly texts: StopTexts | undefined;
-  /** Shows a message to the operator. */
   readonly show: (text: string) => void;
   /** Lines that show how to continue after an immediate exit; empty if nothing is left. */
   readonly howToContinue: () => readonly string[];
@@ -57,6 +56,7 @@ interface InterruptsOptions {
 
 export class Interrupts {
   readonly #controller = new AbortController();
+  readonly signal = this.#controller.signal;
   readonly #options: InterruptsOptions;
   #texts = whileKeysMove;
   /** True once the operation changes nodes or writes files. */
@@ -67,10 +67,6 @@ export class Interrupts {
 
   constructor(options: InterruptsOptions) {
     this.#options = options;
-  }
-
-  get signal(): AbortSignal {
-    return this.#controller.signal;
   }
 
   listen(): void {

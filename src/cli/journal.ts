@@ -77,12 +77,8 @@ export class Journal {
 
   /** Removes a plan that is done or replaced. In a read-only folder it stays, and the run still succeeds. */
   remove(file: string): void {
-    try {
-      this.forget(file);
-    } catch (error) {
-      // `trib resume` compares each plan with the cluster.
-      if (!(error instanceof TribError)) throw error;
-    }
+    // `trib resume` compares each plan with the cluster.
+    unlessSystemError(() => rmSync(file, { force: true }));
   }
 
   /** Removes a plan at the user's request. Throws a TribError ("failed"). */

@@ -4,18 +4,15 @@ import { TribError } from '../core/errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
 import { beginsAsPlan } from '../plan/plan-file.ts';
 
-const standardInput = '-';
-
 /** Enough for 1000 nodes with long names. The YAML parser needs hundreds of times as much memory. */
 const MAX_TOPOLOGY_KB = 512;
 /** Enough for several steps for each slot. */
 const MAX_PLAN_MB = 64;
 
 export function isStandardInput(file: string): boolean {
-  return file === standardInput;
+  return file === '-';
 }
 
-/** Name of the file in messages. */
 export function nameOfFile(file: string): string {
   return isStandardInput(file) ? 'standard input' : file;
 }

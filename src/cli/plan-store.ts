@@ -5,7 +5,7 @@ import { rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ifThrown } from '../client/command.ts';
 import { messageOf, TribError } from '../core/errors.ts';
-import { expectSystemError, ifSystemError } from '../core/expected-errors.ts';
+import { ifSystemError, unlessSystemError } from '../core/expected-errors.ts';
 import { startIdOf } from '../core/platform.ts';
 import type { Plan } from '../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
@@ -37,18 +37,15 @@ export async function writeWhole(file: string, text: string): Promise<void> {
   }
 }
 
-/** Removes partial files that killed processes left in a folder. Never throws. */
+/** Removes partial files that killed processes left in a folder. Those that cannot be removed are harmless. */
 export function removeParts(dir: string, concerns: (name: string) => boolean = () => true): void {
-  try {
+  unlessSystemError(() => {
     for (const name of readdirSync(dir)) {
       const pid = Number(/\.(\d+)\.part$/.exec(name)?.[1]);
       const isLeft = pid === process.pid || startIdOf(pid) === undefined;
       if (!Number.isNaN(pid) && concerns(name) && isLeft) rmSync(join(dir, name), { force: true });
     }
-  } catch (error) {
-    expectSystemError(error);
-    // Partial files that cannot be removed are harmless.
-  }
+  });
 }
 
 async function refuseOtherFile(file: string): Promise<void> {

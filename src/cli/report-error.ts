@@ -37,12 +37,7 @@ export function failureOf(error: unknown, secrets: readonly string[], sides?: Si
   };
   if (error instanceof TribError) {
     const { code, message, hint } = error;
-    return {
-      code,
-      message: clean(message),
-      hint: hint === undefined ? undefined : clean(hint),
-      fields: fieldsOfErrors.get(error),
-    };
+    return { code, message: clean(message), hint: hint && clean(hint), fields: fieldsOfErrors.get(error) };
   }
   // inquirer throws this after Ctrl-C in a prompt.
   if (error instanceof Error && error.name === 'ExitPromptError') {

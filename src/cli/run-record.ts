@@ -34,17 +34,13 @@ function howLines(aim: string, commands: readonly string[], session: Session): s
   return [`${aim}${needs}:`, `  ${commands.join(' && \\\n  ')}`];
 }
 
-/** The plan no longer fits the cluster, so it cannot be resumed. */
-function isOutdated(error: unknown): boolean {
-  return error instanceof Conflict || (error instanceof Error && isOutdated(error.cause));
+function isCausedBy(error: unknown, kinds: readonly (new (...args: never[]) => Error)[]): boolean {
+  if (!(error instanceof Error)) return false;
+  return kinds.some((kind) => error instanceof kind) || isCausedBy(error.cause, kinds);
 }
 
 /** A move that could still ask both masters has said which slots are open. */
-function namesOpenSlots(error: unknown): boolean {
-  if ([MoveStopped, KeysDiffer, KeysStay, AtomicMigrationFailed].some((kind) => error instanceof kind))
-    return true;
-  return error instanceof Error && namesOpenSlots(error.cause);
-}
+const namingOpenSlots = [MoveStopped, KeysDiffer, KeysStay, AtomicMigrationFailed];
 
 export class RunRecord {
   readonly #session: Session;
@@ -54,7 +50,6 @@ export class RunRecord {
   /** Slots that an earlier run of the plan moved. */
   #movedBefore = new SlotSet();
   readonly #finishedSteps = new Set<number>();
-  /** The file of the plan. */
   planFile: string | undefined;
   /** The cluster when the plan was made. */
   topology: Topology | undefined;
@@ -149,15 +144,16 @@ export class RunRecord {
     if (this.topology !== undefined && isBlank(this.topology)) return error;
     const { left } = this;
     if (left.length === 0 || (this.#texts?.repeat !== undefined && error.code === 'unsafe')) return error;
-    const isUnknown = this.#hasMoved && slotsLeft(left, this.#movedBefore) > 0 && !namesOpenSlots(error);
+    // The plan no longer fits the cluster, so it cannot be resumed.
+    const isOutdated = isCausedBy(error, [Conflict]);
+    const isMoving = this.#hasMoved && slotsLeft(left, this.#movedBefore) > 0;
+    const isUnknown = isMoving && !isOutdated && !isCausedBy(error, namingOpenSlots);
     const hint = [
       error.hint,
-      isUnknown && !isOutdated(error)
-        ? `Slots may still be open; see ${advice`trib check ${seedsOf(plan)}`}`
-        : undefined,
+      isUnknown ? `Slots may still be open; see ${advice`trib check ${seedsOf(plan)}`}` : undefined,
       ...this.#howToReplace(error, plan),
       this.whatIsLeft(left),
-      ...(isOutdated(error) ? [] : this.howToContinue(left, 'To continue once the cause is removed')),
+      ...(isOutdated ? [] : this.howToContinue(left, 'To continue once the cause is removed')),
     ];
     return new TribError(error.code, error.message, {
       hint: hint.filter((line) => line !== undefined).join('\n'),

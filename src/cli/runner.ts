@@ -90,13 +90,9 @@ export class Runner {
       },
       howToContinue: () => this.#record.howToContinue(this.#record.left),
     });
-    const asks = question !== undefined && !flags.yes && (output.alwaysAsks || !approvesAll(process.env));
-    const offers =
-      session.canAsk &&
-      session.dialect === undefined &&
-      !flags.yes &&
-      !flags['dry-run'] &&
-      !approvesAll(process.env);
+    const isApproved = flags.yes || approvesAll(process.env);
+    const asks = question !== undefined && !(output.alwaysAsks ? flags.yes : isApproved);
+    const offers = session.canAsk && session.dialect === undefined && !isApproved && !flags['dry-run'];
     const offer = (copies: readonly string[]) => this.#confirm(`Do you want to ${copies.join(', and ')}?`);
     this.options = {
       ...session.connection,
@@ -154,7 +150,6 @@ export class Runner {
 
   /** Adds what only the command line knows, and words some events as notes for people. */
   #toShow(event: TribEvent): TribEvent[] {
-    if (event.type === 'planned') this.#progress.begin(event.plan);
     if (event.type === 'planned') return [{ ...event, plan: this.#withProfiles(event.plan) }];
     if (event.type === 'interrupted') {
       this.#howToContinue = [this.#record.whatIsLeft(event.left), ...this.#record.howToContinue(event.left)];

@@ -14,6 +14,7 @@ import {
   takeEndpoint,
 } from '../protocol/text/addresses.ts';
 import type { Profile } from './profiles/parse.ts';
+import { unlessWrong } from './usage-error.ts';
 
 export interface NamedCluster {
   /** The first that answers is used. */
@@ -135,14 +136,6 @@ async function clusterOfEnvironment(): Promise<NamedCluster | undefined> {
 
 function isAmong(addresses: readonly Endpoint[], address: Endpoint): boolean {
   return addresses.some((one) => sameAddress(one, address));
-}
-
-function unlessWrong<Result>(parse: () => Result): Result | undefined {
-  try {
-    return parse();
-  } catch (error) {
-    return ifFailed(undefined)(error);
-  }
 }
 
 function noSeed(): TribError {

@@ -33,7 +33,7 @@ export interface Session extends Access {
   writeError(text: string): void;
 }
 
-const usualWidth = 80;
+export const usualWidth = 80;
 /** Output is never laid out for fewer columns. */
 const minWidth = 40;
 

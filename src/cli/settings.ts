@@ -1,6 +1,8 @@
 /** Defines the connection settings that flags and profiles share, by the names of the flags. They contain no password. */
-import { formatAddress } from '../protocol/text/addresses.ts';
-import { proxyOf } from './proxy-flags.ts';
+import type { SocksProxy } from '../client/proxy.ts';
+import { TribError } from '../core/errors.ts';
+import { formatAddress, parseEndpoint } from '../protocol/text/addresses.ts';
+import { unlessWrong } from './usage-error.ts';
 
 type Values = { seconds: number; text: string; path: string; switch: boolean };
 
@@ -46,4 +48,16 @@ export function settingWords(settings: Settings, of: 'cluster' | 'source' | 'red
     const flag = `${of === 'source' ? '--from-' : '--'}${name}`;
     return value === true ? [flag] : [flag, String(value)];
   });
+}
+
+/** Parses the setting `proxy`. Throws a TribError ("usage") that does not repeat the value, which may contain a password. */
+export function proxyOf(flag: string, text: string | undefined): SocksProxy | undefined {
+  if (text === undefined) return undefined;
+  const [, login, place] = /^socks5h?:\/\/([^:@]+:.*@)?([^@/]+:\d+)\/?$/i.exec(text.trim()) ?? [];
+  const endpoint = place && unlessWrong(() => parseEndpoint(`redis://${login ?? ''}${place}`));
+  if (endpoint) return { host: endpoint.host, port: endpoint.port, ...endpoint.credentials };
+  throw new TribError(
+    'usage',
+    `${flag} takes socks5://HOST:PORT, such as socks5://127.0.0.1:1080 for ssh -D 1080.`,
+  );
 }

@@ -35,25 +35,15 @@ export function paintFor(isTerminal: boolean, wanted: boolean, env: NodeJS.Proce
 }
 
 /** One character each, so that columns stay aligned. */
-export interface Signs {
-  readonly done: string;
-  readonly error: string;
-  readonly warning: string;
-  readonly note: string;
-  readonly stopped: string;
-  /** Marks a replica below its master. */
-  readonly branch: string;
-  readonly arrow: string;
-  readonly full: string;
-  readonly empty: string;
-}
+export type Signs = Readonly<typeof unicodeSigns>;
 
-const unicodeSigns: Signs = {
+const unicodeSigns = {
   done: '✔',
   error: '✘',
   warning: '!',
   note: '•',
   stopped: '■',
+  /** Marks a replica below its master. */
   branch: '└',
   arrow: '→',
   full: '█',

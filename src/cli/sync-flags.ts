@@ -9,15 +9,13 @@ import { sourceFlags, sourceTlsFlags } from './source-flags.ts';
 
 type SyncFlags = FlagsOf<typeof syncFlags> & DatabaseFlags;
 
-const helpGroup = 'SOURCE';
-
 export const syncFlags = {
   ...selectionFlags,
   'only-db0': boolean({ summary: 'Only the keys of database 0.' }),
   functions: boolean({ summary: 'Include function libraries.', default: true, allowNo: true }),
   'from-master': string({
     summary: 'Name of the master, if --from is a Sentinel that watches several.',
-    helpGroup,
+    helpGroup: 'SOURCE',
     helpValue: 'NAME',
   }),
   ...sourceFlags,

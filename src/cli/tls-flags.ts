@@ -6,25 +6,23 @@ import { boolean, string } from '@oclif/core/flags';
 import type { TlsSettings } from '../client/tls.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { ifSystemError } from '../core/expected-errors.ts';
+import { inGroup } from './flags.ts';
 import type { Settings } from './settings.ts';
 
 type TlsFlags = Pick<Settings, keyof typeof tlsFlags>;
 
-const helpGroup = 'TLS';
+export const tlsFlags = inGroup('TLS', {
+  tls: boolean({ summary: 'Connect with TLS, as a rediss:// address does.' }),
+  cacert: string({ summary: 'CA certificate to verify the nodes with.', helpValue: 'FILE' }),
+  cacertdir: string({ summary: 'Folder with CA certificates.', helpValue: 'DIR' }),
+  cert: string({ summary: 'Client certificate.', helpValue: 'FILE' }),
+  key: string({ summary: 'Private key of the client certificate.', helpValue: 'FILE' }),
+  sni: string({ summary: 'Server name to request (SNI).', helpValue: 'NAME' }),
+  insecure: boolean({ summary: 'Accept any certificate of the nodes.' }),
+  'tls-ciphers': string({ summary: 'Ciphers for TLS 1.2 and older.', helpValue: 'LIST' }),
+  'tls-ciphersuites': string({ summary: 'Cipher suites for TLS 1.3.', helpValue: 'LIST' }),
+});
 
-export const tlsFlags = {
-  tls: boolean({ summary: 'Connect with TLS, as a rediss:// address does.', helpGroup }),
-  cacert: string({ summary: 'CA certificate to verify the nodes with.', helpGroup, helpValue: 'FILE' }),
-  cacertdir: string({ summary: 'Folder with CA certificates.', helpGroup, helpValue: 'DIR' }),
-  cert: string({ summary: 'Client certificate.', helpGroup, helpValue: 'FILE' }),
-  key: string({ summary: 'Private key of the client certificate.', helpGroup, helpValue: 'FILE' }),
-  sni: string({ summary: 'Server name to request (SNI).', helpGroup, helpValue: 'NAME' }),
-  insecure: boolean({ summary: 'Accept any certificate of the nodes.', helpGroup }),
-  'tls-ciphers': string({ summary: 'Ciphers for TLS 1.2 and older.', helpGroup, helpValue: 'LIST' }),
-  'tls-ciphersuites': string({ summary: 'Cipher suites for TLS 1.3.', helpGroup, helpValue: 'LIST' }),
-};
-
-/** Flags that take a value. */
 const valued = ['cacert', 'cacertdir', 'cert', 'key', 'sni', 'tls-ciphers', 'tls-ciphersuites'] as const;
 
 /** A clause about flags that do not fit together, or undefined. */

@@ -19,6 +19,16 @@ export function asksForHelp(error: unknown, argv: readonly string[]): boolean {
   );
 }
 
+/** Undefined if the parser refuses its input. */
+export function unlessWrong<Result>(parse: () => Result): Result | undefined {
+  try {
+    return parse();
+  } catch (error) {
+    if (error instanceof TribError) return undefined;
+    throw error;
+  }
+}
+
 /** Returns other errors unchanged. */
 export function translateUsageError(error: unknown, commandId: string, command: Command.Class): unknown {
   const known = flagsOf(command);

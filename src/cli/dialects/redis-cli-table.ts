@@ -6,7 +6,6 @@
 
 /** An option of redis-cli and the flag of trib that replaces it. */
 export interface Option {
-  /** Takes a value. */
   readonly valued: boolean;
   /** Without dashes. Undefined: the option is accepted and ignored. */
   readonly flag: string | undefined;
@@ -146,29 +145,23 @@ export interface ClusterCommand {
   readonly words: string;
   /** Cluster manager options that affect the command. Others are ignored, as in redis-cli. */
   readonly options: readonly string[];
-  /** "asks": asks unless --cluster-yes is given. "never-asks": runs without asking. "reads": changes nothing. */
-  readonly consent: 'asks' | 'never-asks' | 'reads';
+  /** redis-cli changes the cluster without asking, even without --cluster-yes. */
+  readonly neverAsks?: true;
 }
 
 const any = Number.POSITIVE_INFINITY;
 const node = 'host:port';
 
 export const clusterCommands: Readonly<Record<string, ClusterCommand>> = {
-  create: {
-    least: 1,
-    most: any,
-    words: 'host1:port1 ... hostN:portN',
-    options: ['replicas', 'yes'],
-    consent: 'asks',
-  },
-  check: { least: 1, most: 2, words: node, options: ['search-multiple-owners'], consent: 'reads' },
-  info: { least: 1, most: 2, words: node, options: [], consent: 'reads' },
+  create: { least: 1, most: any, words: 'host1:port1 ... hostN:portN', options: ['replicas', 'yes'] },
+  check: { least: 1, most: 2, words: node, options: ['search-multiple-owners'] },
+  info: { least: 1, most: 2, words: node, options: [] },
   fix: {
     least: 1,
     most: 2,
     words: node,
     options: ['search-multiple-owners', 'fix-with-unreachable-masters', 'timeout', 'pipeline', 'replace'],
-    consent: 'never-asks',
+    neverAsks: true,
   },
   reshard: {
     least: 1,
@@ -178,7 +171,6 @@ export const clusterCommands: Readonly<Record<string, ClusterCommand>> = {
       ...['from', 'to', 'slots', 'yes', 'timeout', 'pipeline', 'replace'],
       'use-atomic-slot-migration',
     ],
-    consent: 'asks',
   },
   rebalance: {
     least: 1,
@@ -188,31 +180,30 @@ export const clusterCommands: Readonly<Record<string, ClusterCommand>> = {
       ...['weight', 'use-empty-masters', 'timeout', 'simulate', 'pipeline', 'threshold', 'replace'],
       'use-atomic-slot-migration',
     ],
-    consent: 'never-asks',
+    neverAsks: true,
   },
   'add-node': {
     least: 2,
     most: 2,
     words: 'new_host:new_port existing_host:existing_port',
     options: ['slave', 'master-id'],
-    consent: 'never-asks',
+    neverAsks: true,
   },
-  'del-node': { least: 2, most: 2, words: `${node} node_id`, options: [], consent: 'never-asks' },
+  'del-node': { least: 2, most: 2, words: `${node} node_id`, options: [], neverAsks: true },
   call: {
     least: 2,
     most: any,
     words: `${node} command arg arg .. arg`,
     options: ['only-masters', 'only-replicas'],
-    consent: 'reads',
   },
-  'set-timeout': { least: 2, most: 2, words: `${node} milliseconds`, options: [], consent: 'never-asks' },
+  'set-timeout': { least: 2, most: 2, words: `${node} milliseconds`, options: [], neverAsks: true },
   import: {
     least: 1,
     most: 1,
     words: node,
     options: ['from', 'from-user', 'from-pass', 'from-askpass', 'copy', 'replace', 'timeout', 'pipeline'],
-    consent: 'never-asks',
+    neverAsks: true,
   },
-  backup: { least: 2, most: 2, words: `${node} backup_directory`, options: [], consent: 'reads' },
-  help: { least: 0, most: any, words: '', options: [], consent: 'reads' },
+  backup: { least: 2, most: 2, words: `${node} backup_directory`, options: [] },
+  help: { least: 0, most: any, words: '', options: [] },
 };

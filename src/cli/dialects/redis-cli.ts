@@ -35,9 +35,10 @@ export function isRedisCli(words: readonly string[]): boolean {
     const word = words[at] as string;
     if (word === '--cluster') return true;
     if (!word.startsWith('-')) return false;
-    if (takesValue(word)) at++;
+    const option = optionOf(word);
+    if (addressOptions.includes(word) || option?.valued === true) at++;
     else if (word === weightOption) at += weightsBehind(words, at);
-    else if (!isToggle(word)) return false;
+    else if (word !== '-x' && option === undefined) return false;
   }
   return false;
 }
@@ -94,9 +95,8 @@ class Reader {
       judge: judgeBySlots,
       refusalFor: (message) => refusalOfRedisCli(name, args.words, message),
     };
-    return args.inputAt === undefined
-      ? { argv, dialect }
-      : { argv, dialect, inputAt: argv.length - args.words.length + args.inputAt };
+    if (args.inputAt === undefined) return { argv, dialect };
+    return { argv, dialect, inputAt: argv.length - args.words.length + args.inputAt };
   }
 
   #takeWord(word: string): void {
@@ -128,13 +128,8 @@ class Reader {
         hint: `${hint}\nFor trib's own flags, such as --drain, use the command without --cluster.`,
       });
     }
-    return new TribError(
-      'usage',
-      'Write all arguments of a --cluster command together, before its options.',
-      {
-        hint,
-      },
-    );
+    const message = 'Write all arguments of a --cluster command together, before its options.';
+    return new TribError('usage', message, { hint });
   }
 
   #takeCommand(): void {
@@ -196,8 +191,8 @@ class Reader {
     return { words, inputAt };
   }
 
-  #flagWords({ options, consent }: ClusterCommand): string[] {
-    const words = consent === 'never-asks' ? ['--yes'] : [];
+  #flagWords({ options, neverAsks }: ClusterCommand): string[] {
+    const words = neverAsks ? ['--yes'] : [];
     for (const [flag, value] of this.#flags) words.push(flagWord(flag, value));
     for (const [name, given] of this.#clusterFlags) {
       const { flag, max } = clusterOptions[name] ?? {};
@@ -252,14 +247,6 @@ function optionOf(word: string): Option | undefined {
   const name = clusterNameOf(word);
   if (name === undefined) return Object.hasOwn(commonOptions, word) ? commonOptions[word] : undefined;
   return Object.hasOwn(clusterOptions, name) ? clusterOptions[name] : undefined;
-}
-
-function takesValue(word: string): boolean {
-  return addressOptions.includes(word) || optionOf(word)?.valued === true;
-}
-
-function isToggle(word: string): boolean {
-  return word === '-x' || optionOf(word)?.valued === false;
 }
 
 /** Number of weights after the word at `at`. */

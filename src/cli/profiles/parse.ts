@@ -3,8 +3,7 @@ import { join, resolve } from 'node:path';
 import { parseDuration } from '../../core/duration.ts';
 import { type Endpoint, parseEndpoints } from '../../protocol/text/addresses.ts';
 import { homeFolder } from '../home-folders.ts';
-import { proxyOf } from '../proxy-flags.ts';
-import { kindOfSetting, type Settings, settingNames } from '../settings.ts';
+import { kindOfSetting, proxyOf, type Settings, settingNames } from '../settings.ts';
 import { whyTlsIsWrong } from '../tls-flags.ts';
 import type { Field, YamlFile, YamlFormat } from '../yaml-file.ts';
 

@@ -1,23 +1,21 @@
 /** Sums the progress of parts that run in parallel, such as files or nodes. */
 
-import type { TribEvent } from '../../context/events.ts';
 import { byteCount } from '../../core/byte-count.ts';
+import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import type { SyncProgress } from '../../plan/reports.ts';
-
-type Progress = Extract<TribEvent, { type: 'progress' }>;
+import type { EventOf } from './output.ts';
 
 export class ProgressText {
-  readonly #parts = new Map<string, Progress>();
+  readonly #parts = new Map<string, EventOf<'progress'>>();
 
-  saw(event: Progress): void {
+  saw(event: EventOf<'progress'>): void {
     this.#parts.set(event.of, event);
   }
 
   /** Finished share of all known parts; undefined while a total is unknown. */
   get share(): number | undefined {
-    const parts = [...this.#parts.values()];
-    const total = parts.reduce((sum, part) => sum + (part.total ?? Number.NaN), 0);
+    const total = sumOf(this.#parts.values(), (part) => part.total ?? Number.NaN);
     return total > 0 ? Math.min(1, this.done / total) : undefined;
   }
 
@@ -28,12 +26,12 @@ export class ProgressText {
   }
 
   get done(): number {
-    return [...this.#parts.values()].reduce((sum, { done }) => sum + done, 0);
+    return sumOf(this.#parts.values(), ({ done }) => done);
   }
 
   /** Bytes of client writes that slot migrations still have to send. */
   get remainingBytes(): number {
-    return [...this.#parts.values()].reduce((sum, { remainingBytes = 0 }) => sum + remainingBytes, 0);
+    return sumOf(this.#parts.values(), ({ remainingBytes = 0 }) => remainingBytes);
   }
 }
 

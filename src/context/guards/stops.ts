@@ -2,18 +2,19 @@
 
 import { GaveUp } from '../../client/command.ts';
 import type { Memory } from '../../cluster/memory.ts';
+import { namesOf } from '../../cluster/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import type { LiveReplica } from './replica-offsets.ts';
 import type { SpotCheck } from './spot-check.ts';
 
 export class ReplicasBehind extends GaveUp {
-  constructor(target: Address, replicas: readonly Address[], waitedMs: number) {
-    const names = replicas.map(formatAddress).join(', ');
+  constructor(target: Address, replicas: readonly LiveReplica[], waitedMs: number) {
     super(
       'timeout',
-      `No replica of ${formatAddress(target)} has caught up within ${Math.round(waitedMs / 100) / 10} s: ${names}.`,
+      `No replica of ${formatAddress(target)} has caught up within ${Math.round(waitedMs / 100) / 10} s: ${namesOf(replicas)}.`,
       {
         hint: 'Writes that no replica has are lost if their master fails. Continue when a replica is in sync, or add --ignore-lagging-replicas.',
       },

@@ -215,11 +215,7 @@ export class TargetGuard {
       behindSinceMs = isBehind ? (behindSinceMs ?? this.#nowMs) : undefined;
       const waitedMs = this.#nowMs - (behindSinceMs ?? this.#nowMs);
       if (waitedMs > replicaTimeoutMs || (signal.aborted && waitedMs > timeoutAfterInterruptMs))
-        this.#behind ??= new ReplicasBehind(
-          this.address,
-          this.#replicas.map(({ address }) => address),
-          waitedMs,
-        );
+        this.#behind ??= new ReplicasBehind(this.address, this.#replicas, waitedMs);
       if (this.#behind !== undefined) throw this.#behind;
       if (waitedMs > reportAfterMs && !isReported) {
         isReported = true;

@@ -87,12 +87,11 @@ export class Claim {
   }
 
   async #rivals(): Promise<Rival[]> {
-    const [jobs, named] = await Promise.all([
+    const [jobs, claims] = await Promise.all([
       otherSlotJobs(this.#context, this.#topology),
-      Promise.all(this.#connections.nodes.map((node) => this.#claimsOn(node))).then((claims) =>
-        claims.flat(),
-      ),
+      Promise.all(this.#connections.nodes.map((node) => this.#claimsOn(node))),
     ]);
+    const named = claims.flat();
     const own = slotsOfPlan(this.#plan);
     const conflicting = jobs.filter(({ job, slots }) =>
       // A repair leaves out the slots of running jobs, and may share their nodes.

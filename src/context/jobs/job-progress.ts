@@ -1,6 +1,5 @@
 /** Computes the progress of a running job from its events. */
 import type { Clock } from '../../core/clock.ts';
-import type { Plan } from '../../plan/plan.ts';
 import { countMovedSlots, slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -9,12 +8,12 @@ import { RateMeter } from './rate-meter.ts';
 
 export class JobProgress {
   readonly #rate: RateMeter;
-  /** Slots in the steps of the plan. */
-  #slots: readonly SlotRange[] = [];
-  #slotsDone = 0;
-  #slotsTotal = 0;
+  /** All slots that the job changes, including finished ones, which other nodes may not know yet. */
+  slotsOfPlan: readonly SlotRange[] = [];
+  /** True for atomic migration by the servers. */
+  isByServers = false;
+  readonly slots = { done: 0, total: 0 };
   #keysDone = 0;
-  #isByServers = false;
   /** Keys to move and the slots in which they were counted, by source and target. */
   readonly #counted = new Map<string, { readonly slots: number; readonly keys: number }>();
   /** Keys moved by atomic migration, by source and target. */
@@ -24,13 +23,12 @@ export class JobProgress {
     this.#rate = new RateMeter(clock);
   }
 
-  begin(plan: Plan): void {
-    this.#slots = slotsOfPlan(plan).ranges();
-    this.#slotsTotal = this.#slotsDone + countMovedSlots(plan);
-  }
-
   saw(event: TribEvent): void {
     switch (event.type) {
+      case 'planned':
+        this.slotsOfPlan = slotsOfPlan(event.plan).ranges();
+        this.slots.total = this.slots.done + countMovedSlots(event.plan);
+        break;
       case 'slots-counted': {
         const { source, target, emptySlots, fullSlots, keys } = event;
         const slots = emptySlots + fullSlots;
@@ -38,7 +36,7 @@ export class JobProgress {
         break;
       }
       case 'keys-moved':
-        this.#isByServers = false;
+        this.isByServers = false;
         this.#addKeys(event.keys);
         break;
       case 'keys-written':
@@ -46,24 +44,20 @@ export class JobProgress {
         this.#addKeys(event.keys);
         break;
       case 'slot-moved':
-        this.#slotsDone++;
+        this.slots.done++;
         break;
       case 'progress':
         if (event.state === undefined) break;
-        this.#isByServers = true;
+        this.isByServers = true;
         this.#addKeys(event.done - (this.#migrated.get(event.of) ?? 0));
         this.#migrated.set(event.of, event.done);
         break;
     }
   }
 
-  get slots(): { readonly done: number; readonly total: number } {
-    return { done: this.#slotsDone, total: this.#slotsTotal };
-  }
-
   get keys(): { readonly done: number; readonly total: number | null } {
     const counted = [...this.#counted.values()];
-    const isComplete = counted.reduce((sum, { slots }) => sum + slots, 0) >= this.#slotsTotal;
+    const isComplete = counted.reduce((sum, { slots }) => sum + slots, 0) >= this.slots.total;
     const total = counted.reduce((sum, { keys }) => sum + keys, 0);
     return { done: this.#keysDone, total: isComplete && counted.length > 0 ? total : null };
   }
@@ -76,16 +70,6 @@ export class JobProgress {
   get leftMs(): number | undefined {
     const [{ done, total }, rate] = [this.keys, this.keysPerSecond];
     return total === null || total <= done || rate === 0 ? undefined : (1000 * (total - done)) / rate;
-  }
-
-  /** All slots that the job changes, including finished ones, which other nodes may not know yet. */
-  get slotsOfPlan(): readonly SlotRange[] {
-    return this.#slots;
-  }
-
-  /** True for atomic migration by the servers. */
-  get isByServers(): boolean {
-    return this.#isByServers;
   }
 
   #addKeys(keys: number): void {

@@ -34,12 +34,8 @@ export class Job {
     this.#progress = new JobProgress(context.clock);
   }
 
-  /** Handles every event of the run. */
   saw(event: TribEvent): void {
-    if (event.type === 'planned') {
-      this.#plan = event.plan;
-      this.#progress.begin(event.plan);
-    }
+    if (event.type === 'planned') this.#plan = event.plan;
     this.#progress.saw(event);
   }
 

@@ -7,6 +7,7 @@ import { integer, tryParseJson } from '../../core/schema.ts';
 import { type PlanOperation, planOperations } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import type { PaceLimits } from '../throttle/pace.ts';
 
 /** Channel on which every running job listens. */
 export const jobsChannel = '__trib__:jobs';
@@ -17,13 +18,7 @@ export const answersPrefix = '__trib__:answers:';
 const MESSAGE_VERSION = 1;
 
 /** Changes to the pace of a job; missing fields stay unchanged. */
-export interface PaceChange {
-  readonly paused?: boolean;
-  /** null: no limit. */
-  readonly keysPerSecond?: number | null;
-  readonly maxPauseMs?: number;
-  readonly maxLoadPercent?: number;
-}
+export type PaceChange = Partial<PaceLimits>;
 
 export interface Question {
   readonly answerTo: string;

@@ -53,8 +53,6 @@ export async function nameJobsIn(error: unknown, context: JobContext, topology: 
   const errors = findProblems(topology).filter(({ severity }) => severity === 'error');
   const isOfMoves = errors.every(({ kind }) => kind === 'open-slots' || kind === 'disagreement');
   if (errors.length === 0 || !isOfMoves) return error;
-  return refuseBesideJobs(context, topology).then(
-    () => error,
-    (refusal: unknown) => refusal,
-  );
+  const jobs = await otherSlotJobs(context, topology);
+  return jobs.length > 0 ? jobsRunning(jobs, topology, context.clock.nowMs()) : error;
 }

@@ -28,15 +28,11 @@ export interface Usage {
   readonly ownMs: number;
 }
 
-/**
- * Between two replies to INFO commandstats. Refused commands count, since a redirected client waits too. `own`: further
- * commands that trib sends to this master, in lower case.
- */
-export function usageBetween(
-  before: InfoFields,
-  after: InfoFields,
-  own: { has(command: string): boolean },
-): Usage {
+/** Further commands that trib sends to this master, in lower case. */
+type OwnCommands = Pick<ReadonlySet<string>, 'has'>;
+
+/** Between two replies to INFO commandstats. Refused commands count, since a redirected client waits too. */
+export function usageBetween(before: InfoFields, after: InfoFields, own: OwnCommands): Usage {
   const [ours, others] = [countersOf(undefined), countersOf(undefined)];
   let slowMs = 0;
   for (const [command, { requests, executedMs }] of countersBetween(before, after)) {
@@ -63,11 +59,7 @@ const ofSeveralKeys = /^(?:mget|mset|eval|fcall)/;
 const ofScripts = /^(?:eval|fcall)/;
 
 /** Like `usageBetween`, with INFO errorstats too. One request is enough. */
-export function trafficBetween(
-  before: InfoFields,
-  after: InfoFields,
-  own: { has(command: string): boolean },
-): Traffic {
+export function trafficBetween(before: InfoFields, after: InfoFields, own: OwnCommands): Traffic {
   const sent = [...countersBetween(before, after)]
     .filter(([name, { requests }]) => requests > 0 && !notOfApplications.has(name) && !notOfKeys.has(name))
     .flatMap(([name]) => (own.has(name) ? [] : name));

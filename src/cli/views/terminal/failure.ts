@@ -2,10 +2,9 @@
 
 import type { ErrorCode } from '../../../core/errors.ts';
 import { plainMessage } from '../../advised-access.ts';
+import { usualWidth } from '../../session.ts';
 import { paintFor, signsFor } from '../../style.ts';
 import { paragraph } from './text.ts';
-
-const usualWidth = 80;
 
 export function failureLines(code: ErrorCode, message: string, hint = ''): string[] {
   const { env, argv, stderr } = process;

@@ -24,8 +24,9 @@ export function planLines(plan: Plan, preview: Preview, session: Session): strin
   const { table, warnings = [], notes = [] } = preview;
   const steps = preview.steps === undefined ? [] : plan.steps.filter(({ kind }) => !quietSteps.has(kind));
   const only = preview.steps === 'if-several' && steps.length === 1 ? steps[0] : undefined;
+  const bullet = { sign: session.paint('dim', session.signs.note), indent: 2 };
   const sections = [
-    only === undefined ? steps.flatMap((step) => stepLines(step, session)) : [],
+    only === undefined ? steps.flatMap((step) => paragraph(stepText(step), session, bullet)) : [],
     table === undefined ? [] : columns(table, session),
     warnings.flatMap((text) => notice('warning', text, session, 2)),
     notes.flatMap((text) => notice('note', text, session, 2)),
@@ -37,11 +38,6 @@ export function planLines(plan: Plan, preview: Preview, session: Session): strin
   ];
 }
 
-function stepLines(step: Step, session: Session): string[] {
-  return paragraph(stepText(step), session, { sign: session.paint('dim', session.signs.note), indent: 2 });
-}
-
-/** Short description of a step. */
 export function stepText(step: Step): string {
   switch (step.kind) {
     case 'move-slots':

@@ -30,7 +30,6 @@ export interface Problem {
   readonly remedies?: readonly string[];
 }
 
-/** Results of a check. */
 export interface Checked {
   readonly topology: Topology;
   readonly findings: readonly Finding[];
@@ -83,9 +82,8 @@ function isAt(node: ClusterNode | undefined, address: Address): boolean {
 
 function problemOf(group: readonly [Finding, ...Finding[]], topology: Topology): Problem {
   const [first] = group;
-  const severity = first.kind === 'not-in-cluster' ? 'error' : first.severity;
   return {
-    severity,
+    severity: first.kind === 'not-in-cluster' ? 'error' : first.severity,
     lines: group.map((finding) => headlineOf(finding, topology)),
     remedies: adviceOf(first),
   };

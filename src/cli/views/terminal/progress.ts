@@ -2,10 +2,12 @@
 
 import type { TribEvent } from '../../../context/events.ts';
 import { byteCount } from '../../../core/byte-count.ts';
+import { sumOf } from '../../../core/collections.ts';
 import type { SyncProgress } from '../../../plan/reports.ts';
 import { countMovedSlots } from '../../../plan/slots-of-plan.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
 import type { Session } from '../../session.ts';
+import type { EventOf } from '../output.ts';
 import { ProgressText, syncText } from '../progress-text.ts';
 import { duration } from './text.ts';
 
@@ -16,13 +18,6 @@ const windowMs = 10_000;
 /** Minimum window for an estimate of the time left. */
 const minWindowMs = 1000;
 
-type Paced = TribEvent & { type: 'paced' };
-
-interface Sample {
-  readonly atMs: number;
-  readonly share: number;
-}
-
 export class Progress {
   readonly #session: Session;
   readonly #nowMs: () => number;
@@ -32,8 +27,8 @@ export class Progress {
   /** Number of keys to move, by source and target. */
   readonly #keys = new Map<string, number>();
   readonly #parts = new ProgressText();
-  #samples: Sample[] = [];
-  #pace: Paced | undefined;
+  #samples: { readonly atMs: number; readonly share: number }[] = [];
+  #pace: EventOf<'paced'> | undefined;
   #givesWay = false;
   #sync: SyncProgress | undefined;
   /** Why a sync waits. Its next report would replace that line at once. */
@@ -101,7 +96,7 @@ export class Progress {
   }
 
   #moving(): string {
-    const keys = [...this.#keys.values()].reduce((sum, count) => sum + count, 0);
+    const keys = sumOf(this.#keys.values());
     // MIGRATE reports its keys one batch after the other, the servers report theirs as progress.
     const keysDone = Math.min(keys, this.#keysDone + this.#parts.done);
     // Keys take most of the time, so they measure the progress if there are any.
