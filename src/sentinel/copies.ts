@@ -39,10 +39,7 @@ export function describeLack(
     return `${namesOf(old)} has not been connected to ${master} since it started. Its promotion discards every write that is not in the file that it has loaded.`;
   if (contenders.length === 0) return undefined;
   const keys = Math.max(...contenders.map(keysOf));
-  const [other] = unlinkedWithKeys(
-    watched.replicas,
-    contenders.map(({ view }) => view?.replicationId),
-  );
+  const [other] = unlinkedWithKeys(watched.replicas, contenders);
   if (other !== undefined && isMuchMore(keysOf(other), keys))
     return `${names} has ${counted(keys, 'key')}. Its promotion discards the ${keysOf(other)} of ${nameOf(other)}, which has other data.`;
   if (contenders.some(({ view }) => view?.linkUp === true)) return undefined;
@@ -76,8 +73,8 @@ export interface Diverged {
 /** Those with the most keys first. */
 export function divergedReplicas({ master, replicas }: WatchedMaster): Diverged[] {
   if (master.view === undefined) return [];
-  const { keyCount, replicationId, former, uptimeSeconds = Number.POSITIVE_INFINITY } = master.view;
-  return unlinkedWithKeys(replicas, [replicationId]).flatMap((replica) => {
+  const { keyCount, former, uptimeSeconds = Number.POSITIVE_INFINITY } = master.view;
+  return unlinkedWithKeys(replicas, [master]).flatMap((replica) => {
     const isFormer = former !== undefined && former.replicationId === replica.view?.replicationId;
     const hasRestarted = uptimeSeconds <= (replica.view?.linkDownSeconds ?? 0) + 1;
     const hasMore = isMuchMore(keysOf(replica), keyCount);
@@ -98,8 +95,9 @@ export function endangeredReplicas(watched: WatchedMaster): Server[] {
   return [...divergedReplicas(watched).map(({ replica }) => replica), ...loaded];
 }
 
-/** Replicas that have lost their link and are in none of these histories, with the most keys first. */
-function unlinkedWithKeys(replicas: readonly Server[], histories: readonly (string | undefined)[]): Server[] {
+/** Replicas that have lost their link and are in no history of the `others`, with the most keys first. */
+function unlinkedWithKeys(replicas: readonly Server[], others: readonly Server[]): Server[] {
+  const histories = others.map(({ view }) => view?.replicationId);
   return replicas
     .filter(
       ({ view }) => view?.linkUp === false && view.keyCount > 0 && !histories.includes(view.replicationId),

@@ -51,11 +51,12 @@ export interface GroupFinding {
 export function found(
   kind: GroupFindingKind,
   severity: Severity,
-  { name }: WatchedMaster,
+  watched: WatchedMaster | undefined,
   message: string,
   nodes: readonly { readonly address: Address }[],
   cure?: string,
 ): GroupFinding {
-  const finding = { kind, severity, master: name, message, nodes: nodes.map(nameOf) };
+  const ofMaster = watched && { master: watched.name };
+  const finding = { kind, severity, ...ofMaster, message, nodes: nodes.map(nameOf) };
   return cure === undefined ? finding : { ...finding, cure };
 }

@@ -6,7 +6,7 @@
  */
 import { advice } from '../core/advice.ts';
 import { severities } from '../core/severity.ts';
-import type { GroupFinding, GroupFindingKind } from './finding.ts';
+import { found, type GroupFinding, type GroupFindingKind } from './finding.ts';
 import { type Group, nameOf } from './group.ts';
 import { findSentinelProblems } from './sentinels.ts';
 import { findServerProblems } from './servers.ts';
@@ -42,13 +42,7 @@ export function mayPass({ kind }: GroupFinding): boolean {
 function watchesNothing({ seed, masters }: Group): GroupFinding[] {
   if (masters.length > 0) return [];
   const name = nameOf({ address: seed });
-  return [
-    {
-      kind: 'no-master',
-      severity: 'error',
-      message: `Sentinel ${name} watches no master.`,
-      nodes: [name],
-      cure: `Name one: ${advice`trib call ${name} sentinel monitor mymaster HOST PORT 2`}.`,
-    },
-  ];
+  const cure = `Name one: ${advice`trib call ${name} sentinel monitor mymaster HOST PORT 2`}.`;
+  const message = `Sentinel ${name} watches no master.`;
+  return [found('no-master', 'error', undefined, message, [{ address: seed }], cure)];
 }

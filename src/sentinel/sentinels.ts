@@ -111,25 +111,23 @@ function sameIds({ sentinels }: Group): GroupFinding[] {
   const byId = groupBy(sentinels, ({ id }) => id);
   return [...byId]
     .filter(([id, its]) => id !== '' && its.length > 1)
-    .map(([, its]) => ({
-      kind: 'same-id',
-      severity: 'error',
-      message: `Sentinels ${namesOf(its)} have the same ID, so they ignore each other.`,
-      nodes: its.map(nameOf),
-      cure: 'Stop all but one, delete the line "sentinel myid" from their configuration files, and start them again.',
-    }));
+    .map(([, its]) => {
+      const message = `Sentinels ${namesOf(its)} have the same ID, so they ignore each other.`;
+      const cure =
+        'Stop all but one, delete the line "sentinel myid" from their configuration files, and start them again.';
+      return found('same-id', 'error', undefined, message, its, cure);
+    });
 }
 
 function inTilt({ sentinels }: Group): GroupFinding[] {
   return sentinels
     .filter(({ view }) => view?.tilt === true)
-    .map((sentinel) => ({
-      kind: 'tilt',
-      severity: 'warning',
-      message: `Sentinel ${nameOf(sentinel)} is in TILT mode: its clock jumped or it was blocked, so it takes no action.`,
-      nodes: [nameOf(sentinel)],
-      cure: 'It ends after 30 s without such a jump. If it returns, check the clock and the load of this host.',
-    }));
+    .map((sentinel) => {
+      const message = `Sentinel ${nameOf(sentinel)} is in TILT mode: its clock jumped or it was blocked, so it takes no action.`;
+      const cure =
+        'It ends after 30 s without such a jump. If it returns, check the clock and the load of this host.';
+      return found('tilt', 'warning', undefined, message, [sentinel], cure);
+    });
 }
 
 /** Sentinels that others list, but that do not answer or no longer watch the master. They still count as voters. */

@@ -1,6 +1,7 @@
 /** Queries settings of a server. The caller must not keep or show those that are secrets. */
 import { type Command, type Reply, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { type ReplicaQuota, replicaQuota } from '../cluster/refused-writes.ts';
 import { fieldsOf } from '../protocol/text/fields.ts';
 
 /** One command per setting: servers before 7.0 accept only one name at a time. */
@@ -31,4 +32,13 @@ const defaultNodeTimeoutMs = 15_000;
 export async function askNodeTimeoutMs(client: NodeClient): Promise<number> {
   const name = 'cluster-node-timeout';
   return Number((await askSettings(client, [name]))?.get(name) ?? defaultNodeTimeoutMs);
+}
+
+/** How many replicas a master requires for a write, and how many it has. Throws a TribError. */
+export async function askReplicaQuota(client: NodeClient): Promise<ReplicaQuota> {
+  const [info, settings] = await Promise.all([
+    client.info('replication'),
+    askSettings(client, ['min-replicas-to-write']),
+  ]);
+  return replicaQuota(info, settings);
 }

@@ -13,7 +13,6 @@ export async function fetchNodes(
   return parseNodes(String(await client.callOrFail(clusterNodes, options)));
 }
 
-/** The line of the queried node. */
 export function ownLineOf(lines: readonly NodeLine[]): NodeLine | undefined {
   return lines.find(({ flags }) => flags.includes('myself'));
 }

@@ -15,20 +15,17 @@ import { RdbScanner } from '../protocol/rdb/scanner.ts';
 import { keySlot, SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../protocol/text/info.ts';
-import { hasTrait } from '../protocol/text/releases.ts';
-import { versionFrom } from '../protocol/text/server-replies.ts';
 import { keysToTrim } from '../protocol/text/slot-migrations.ts';
 import { keyspaceCommand } from './databases.ts';
 
 /** A node that forks may be silent for long. */
 const silenceMs = 120_000;
 
-/** Number of hidden keys by slot. Takes a snapshot only if there are any. Throws a TribError. */
+/** Number of hidden keys by slot, on a server that hides them. Takes a snapshot only if there are any. Throws a TribError. */
 export async function countHiddenKeys(
   pool: ClientPool,
   node: ClusterNode,
 ): Promise<ReadonlyMap<number, number>> {
-  if (node.view === undefined || !hasTrait(versionFrom(node.view), 'hides-unowned-keys')) return new Map();
   const hidden = await askHiddenTotal(pool.at(node));
   if (hidden <= 0) return new Map();
   const visible = SlotSet.fromRanges(node.slots);

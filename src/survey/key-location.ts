@@ -123,11 +123,6 @@ async function readValue(client: NodeClient, key: Buffer, asking: boolean): Prom
     lengthCommand === undefined ? null : ask([lengthCommand, key]),
   ]);
   const [bytes = null, length = null] = sizes.map((size) => (typeof size === 'number' ? size : null));
-  return (
-    sizes.filter((size) => size instanceof ReplyError).find(({ message }) => isRedirection(message)) ?? {
-      type,
-      bytes,
-      length,
-    }
-  );
+  const errors = sizes.filter((size) => size instanceof ReplyError);
+  return errors.find(({ message }) => isRedirection(message)) ?? { type, bytes, length };
 }

@@ -49,13 +49,9 @@ export function presenceIn(
       isDenied ||= replies.slice(index * each, (index + 1) * each).some(isBarred);
     } else if (ttl !== -2)
       present.push({ ...seen, expiresMs: ttl < 0 ? Number.POSITIVE_INFINITY : sentMs + ttl });
-    else if (!expiresBy(seen, nowMs)) missing.push(seen);
+    else if (seen.expiresMs >= nowMs + expiryMarginMs) missing.push(seen);
   }
   return { present, missing, unknown, isDenied };
-}
-
-function expiresBy({ expiresMs }: SeenKey, nowMs: number): boolean {
-  return expiresMs < nowMs + expiryMarginMs;
 }
 
 export async function askPresence(

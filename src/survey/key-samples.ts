@@ -2,7 +2,7 @@
 import { type Command, type Reply, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { DatabaseKeys } from '../protocol/text/info.ts';
-import { keysIn, listKeys } from './slot-keys.ts';
+import { countKeysIn, keysIn, listKeys } from './slot-keys.ts';
 
 const commandsAtOnce = 1000;
 
@@ -21,10 +21,7 @@ export async function sampleSlots(
   maxKeys: number,
 ): Promise<KeySample> {
   const client = node.in(database);
-  const replies = await inParts(
-    client,
-    slots.map((slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]),
-  );
+  const replies = await inParts(client, slots.map(countKeysIn));
   const counts = replies.map((reply) => Number(reply) || 0);
   const count = counts.reduce((sum, keys) => sum + keys, 0);
   const share = Math.min(1, maxKeys / count);

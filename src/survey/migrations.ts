@@ -45,7 +45,6 @@ export async function readMigrations(
   );
 }
 
-/** Queries and reads the migrations of one node. */
 export async function askMigrations(
   client: NodeClient,
   version: ServerVersion | undefined,

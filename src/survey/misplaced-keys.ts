@@ -2,6 +2,7 @@
  * Looks for keys on masters that do not own their slots, where that is likely and cheap: a promoted replica does not know
  * which slots its master was importing. `askSlotFacts` does the complete search. Only reads.
  */
+import { ifThrown } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { migrationsIn } from '../cluster/migrations.ts';
 import { answeringMasters } from '../cluster/slot-facts.ts';
@@ -23,17 +24,12 @@ export async function askMisplacedSlots(pool: ClientPool, topology: Topology): P
     ({ view, slotCount }) =>
       (view?.keyCount ?? 0) > 0 && (slotCount === 0 || view?.replication.former !== undefined),
   );
-  try {
-    const searched = (await filterAsync(suspects, (node) => hasMoreThanItsSlots(pool, node))).slice(
-      0,
-      maxSearched,
-    );
-    return new SlotSet((await Promise.all(searched.map((node) => foreignSlots(pool, node)))).flat());
-  } catch (error) {
-    // A master has failed since it answered, or the user may not count keys.
-    if (error instanceof TribError) return new SlotSet();
-    throw error;
-  }
+  const search = async (): Promise<number[]> => {
+    const fuller = await filterAsync(suspects, (node) => hasMoreThanItsSlots(pool, node));
+    return (await Promise.all(fuller.slice(0, maxSearched).map((node) => foreignSlots(pool, node)))).flat();
+  };
+  // A master may have failed since it answered, or the user may not count keys.
+  return new SlotSet(await search().catch(ifThrown(TribError, [])));
 }
 
 /** Clients change the total while the slots are counted, so the smaller of two totals counts. */

@@ -3,7 +3,7 @@
  * PFCOUNT of a key that does not exist: a read, but one that a pause holds because it may be replicated. Only reads.
  * Source: Redis 7.0 server.c processCommand.
  */
-import { isTemporary, ReplyError } from '../client/command.ts';
+import { ifExpected, isTemporary, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { isUp } from '../cluster/node-state.ts';
@@ -51,16 +51,11 @@ export async function askPause(
     const isByClient = (info.get('paused_reason') ?? 'client_pause') === 'client_pause';
     return isByClient && leftMs > briefMs ? { leftMs } : undefined;
   }
-  try {
-    const isHeld =
-      (await holdsProbe(client, probeKeyIn(slots), clock)) ??
-      (infoNumber(info, 'blocked_clients') !== 0 && (await holdsClients(client)));
-    return isHeld ? {} : undefined;
-  } catch (error) {
-    // It has failed since it answered.
-    if (isTemporary(error)) return undefined;
-    throw error;
-  }
+  const isHeld = async (): Promise<boolean> =>
+    (await holdsProbe(client, probeKeyIn(slots), clock)) ??
+    (infoNumber(info, 'blocked_clients') !== 0 && (await holdsClients(client)));
+  // It may have failed since it answered.
+  return (await isHeld().catch(ifExpected(isTemporary, false))) ? {} : undefined;
 }
 
 /** The slots of the keys tried so far. A master with few slots needs thousands of tries. */

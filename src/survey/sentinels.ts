@@ -37,9 +37,7 @@ import { asAnnounced } from '../sentinel/switch.ts';
 import { type FoundServer, findServer, notTogether } from './addresses.ts';
 import { replicationIn } from './ask-node.ts';
 import { maskedSettingsOf, settingsQuestions } from './settings.ts';
-
-/** Reply timeout, so that a node that hangs does not delay the survey. */
-const surveyTimeoutMs = 5000;
+import { surveyTimeoutMs } from './survey.ts';
 
 const sentinelQuestions: readonly Command[] = [
   ['INFO', 'server'],
@@ -69,9 +67,7 @@ export async function surveyGroup(
   const sentinels = onceEach(found);
   const [first] = sentinels;
   if (first === undefined) throw noSeedAnswers(found);
-  for (;;) {
-    const next = unasked(sentinels);
-    if (next.length === 0) break;
+  for (let next = unasked(sentinels); next.length > 0; next = unasked(sentinels)) {
     const answers = await Promise.all(
       next.map(async (listed): Promise<SentinelNode> => {
         const answer = await askOrSilence(pool, listed.address, timeoutMs);
@@ -84,7 +80,7 @@ export async function surveyGroup(
     sentinels.push(...answers);
   }
   const servers = listedServers(masterViewsOf(sentinels)).map(async (address) => {
-    const check = (info: InfoFields) => refuseUnlisted(address, info, { sentinels, startMs }, pool.clock);
+    const check = (info: InfoFields) => refuseUnlisted(address, info, sentinels, startMs, pool.clock);
     const answer = await askView(pool.whoeverIsAt(address), timeoutMs, check).then(
       (view) => ({ view, silence: undefined }),
       unanswered,
@@ -103,9 +99,8 @@ export async function surveySentinel(pool: ClientPool, seeds: readonly Address[]
       failures.push(sentinel);
       continue;
     }
-    const listed = unasked([sentinel]).map(({ id, address }) => ({
-      ...{ id, address, view: undefined, silence: undefined },
-    }));
+    const notQueried = { view: undefined, silence: undefined };
+    const listed = unasked([sentinel]).map(({ id, address }) => ({ id, address, ...notQueried }));
     return groupOf(sentinel.address, [sentinel, ...listed], new Map());
   }
   throw noSeedAnswers(failures);
@@ -252,20 +247,16 @@ function listedServer(fields: InstanceFields): ListedServer {
   };
 }
 
-/** The lists of Sentinels, which are not older than the monotonic time `startMs`. */
-interface Listing {
-  readonly sentinels: readonly SentinelNode[];
-  readonly startMs: number;
-}
-
 /**
  * Throws an OtherServer unless the Sentinels know the server under this address. They learn of a restart only with
- * their next INFO, so a server that has started since then counts as the one that they mean.
+ * their next INFO, so a server that has started since then counts as the one that they mean. Their lists are not
+ * older than the monotonic time `startMs`.
  */
 function refuseUnlisted(
   address: Address,
   info: InfoFields,
-  { sentinels, startMs }: Listing,
+  sentinels: readonly SentinelNode[],
+  startMs: number,
   clock: Clock,
 ): void {
   const seen = lastSeen(sentinels, address);
@@ -285,7 +276,7 @@ export async function findListedServer(
 ): Promise<FoundServer> {
   const startMs = pool.clock.monotonicMs();
   const server = await findServer(pool, address, options);
-  refuseUnlisted(address, server.info, { sentinels, startMs }, pool.clock);
+  refuseUnlisted(address, server.info, sentinels, startMs, pool.clock);
   return server;
 }
 

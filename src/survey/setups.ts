@@ -1,8 +1,7 @@
 /** Queries all settings and ACL users of nodes. */
 
 import { createHash } from 'node:crypto';
-import type { Command, Reply } from '../client/command.ts';
-import { isBarred, ReplyError, refusal } from '../client/command.ts';
+import { type Command, isBarred, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import type { Setup, SetupPart } from '../cluster/setup.ts';
 import { type ClusterNode, nameOfNode } from '../cluster/topology.ts';

@@ -29,7 +29,7 @@ export async function countKeysBySlot(
 }
 
 /** Counts the keys of the selected database only. */
-function countKeysIn(slot: number): Command {
+export function countKeysIn(slot: number): Command {
   return ['CLUSTER', 'COUNTKEYSINSLOT', slot];
 }
 
@@ -38,7 +38,6 @@ export function listKeys(slot: number, most: number): Command {
   return ['CLUSTER', 'GETKEYSINSLOT', slot, most];
 }
 
-/** Extracts the keys from a reply. */
 export function keysIn(reply: Reply | undefined): Buffer[] {
   return Array.isArray(reply) ? reply.filter((key) => Buffer.isBuffer(key)) : [];
 }

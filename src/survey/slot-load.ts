@@ -10,12 +10,7 @@ import { TribError } from '../core/errors.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import { isUnknownCommand, versionFrom } from '../protocol/text/server-replies.ts';
-import {
-  parseSlotStats,
-  type SlotCounters,
-  type SlotStats,
-  settingForLoad,
-} from '../protocol/text/slot-stats.ts';
+import { parseSlotStats, type SlotCounters, settingForLoad } from '../protocol/text/slot-stats.ts';
 
 /** Slots per request: a server takes about 0.1 ms for 1000 slots, and serves clients between requests. */
 const slotsInRequest = 1024;
@@ -44,8 +39,7 @@ export async function readCounters(
     const question: Command = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', first, last];
     const reply = await client.callUnless(question, isUnknownCommand);
     if (reply instanceof ReplyError) return { why: 'unsupported' };
-    const stats: readonly SlotStats[] = parseSlotStats(reply);
-    for (const { slot, load, countsMemory } of stats) {
+    for (const { slot, load, countsMemory } of parseSlotStats(reply)) {
       if (Number.isNaN(needed === 'cpu' ? load.cpuUsec : load.networkBytes))
         return { why: 'disabled', countsMemory };
       counters.set(slot, load);

@@ -36,7 +36,7 @@ export function unlessSentinel(surveying: Promise<Topology>): Promise<Topology |
 }
 
 /** Reply timeout, so that a node that hangs does not delay the survey. */
-const surveyTimeoutMs = 5000;
+export const surveyTimeoutMs = 5000;
 
 /**
  * Surveys the cluster of the first seed that answers. Unreachable nodes are included with the reason. Throws a
@@ -79,12 +79,8 @@ export async function surveyNow(
   { pool }: { readonly pool: ClientPool },
 ): Promise<Topology> {
   const quickPool = pool.withoutRetries();
-  try {
-    const seeds = nodes.filter(hasAddress).map(({ address }) => address);
-    return await survey(quickPool, seeds);
-  } finally {
-    quickPool.close();
-  }
+  const seeds = nodes.filter(hasAddress).map(({ address }) => address);
+  return survey(quickPool, seeds).finally(() => quickPool.close());
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Queries whether the masters of a group of Sentinels accept writes, and their replicas apply them. Only reads. */
 
-import { ifFailed, isTemporary } from '../client/command.ts';
+import { ifExpected, ifFailed, isTemporary } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { growing, poll } from '../core/poll.ts';
 import type { Group, Server, WatchedMaster } from '../sentinel/group.ts';
@@ -15,23 +15,14 @@ export async function withWriteStates(pool: ClientPool, group: Group): Promise<G
   const ask = async (watched: WatchedMaster): Promise<WatchedMaster> => {
     const { master } = watched;
     if (master.view?.role !== 'master' || master.view.loading) return watched;
-    const client = pool.at(master);
-    try {
-      const info = await client.info();
-      const view = {
-        ...master.view,
-        info,
-        pause: await askPause(pool.at(master, 'pause'), info, pool.clock),
-      };
-      const replicas = await Promise.all(watched.replicas.map((one) => withStall(pool, one, master)));
-      return { ...watched, master: { ...master, view }, replicas };
-    } catch (error) {
-      // It has failed since it answered.
-      if (isTemporary(error)) return watched;
-      throw error;
-    }
+    const info = await pool.at(master).info();
+    const view = { ...master.view, info, pause: await askPause(pool.at(master, 'pause'), info, pool.clock) };
+    const replicas = await Promise.all(watched.replicas.map((one) => withStall(pool, one, master)));
+    return { ...watched, master: { ...master, view }, replicas };
   };
-  return { ...group, masters: await Promise.all(group.masters.map(ask)) };
+  // A master may have failed since it answered.
+  const masters = group.masters.map((watched) => ask(watched).catch(ifExpected(isTemporary, watched)));
+  return { ...group, masters: await Promise.all(masters) };
 }
 
 async function withStall(pool: ClientPool, replica: Server, master: Server): Promise<Server> {

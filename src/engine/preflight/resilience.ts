@@ -6,7 +6,7 @@ import type { Plan } from '../../plan/plan.ts';
 import { predictRoles, rolesOf } from '../../plan/predict-roles.ts';
 import { demotions, losingReplicas, weakenings } from '../../plan/resilience.ts';
 import { askMigration } from '../../steps/replica-migration.ts';
-import { askReplicaQuota } from '../../survey/replica-quota.ts';
+import { askReplicaQuota } from '../../survey/ask-settings.ts';
 import type { Outlook } from './facts.ts';
 import { type Rule, warning } from './rule.ts';
 
