@@ -14,6 +14,13 @@ export abstract class TestGroup implements AsyncDisposable {
   abstract readonly nodes: readonly TestNode[];
   /** @internal Connects the nodes that are in this process. */
   readonly network = new Network();
+  /** @internal */
+  readonly access: Access;
+
+  /** @internal */
+  constructor(access: Access) {
+    this.access = access;
+  }
 
   /** For clients. Undefined without a password. */
   get password(): string | undefined {
@@ -90,14 +97,11 @@ export abstract class TestGroup implements AsyncDisposable {
     }
   }
 
-  /** @internal */
-  abstract readonly access: Access;
-
   /** @internal For messages. */
   abstract readonly kind: string;
 
-  /** @internal Timeout of `ready`. */
-  abstract readonly readyTimeoutMs: number;
+  /** @internal Timeout of `ready`. In this process, a failover takes one to two seconds. */
+  readonly readyTimeoutMs: number = 15_000;
 
   /** @internal */
   abstract whyNotReady(): string | undefined;

@@ -1,5 +1,5 @@
 /** A node of a test cluster, in the test process or in a process of its own. */
-import { type Reply, ReplyError } from '../client/command.ts';
+import { type Command, type Reply, ReplyError } from '../client/command.ts';
 import { defaultClientOptions, NodeClient } from '../client/node-client.ts';
 import { systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
@@ -72,6 +72,8 @@ export abstract class TestNode {
   readonly access: Access;
   /** @internal */
   readonly credentials: Credentials | undefined;
+  /** @internal */
+  protected paused = false;
   readonly #client: NodeClient;
 
   /** @internal */
@@ -101,8 +103,11 @@ export abstract class TestNode {
     return this.access.clientTls;
   }
 
+  get isPaused(): boolean {
+    return this.paused;
+  }
+
   abstract get isRunning(): boolean;
-  abstract get isPaused(): boolean;
   abstract get role(): 'master' | 'replica';
   abstract get slots(): SlotRange[];
 
@@ -121,13 +126,8 @@ export abstract class TestNode {
   }
 
   /** @internal Sends commands in one write. Throws an Error for the first error reply. */
-  async send(
-    commands: readonly (readonly (string | number | Buffer)[])[],
-  ): Promise<Exclude<Reply, ReplyError>[]> {
-    const words = commands.map((command) =>
-      command.map((word) => (typeof word === 'number' ? String(word) : word)),
-    );
-    const [, ...replies] = await this.#client.pipeline([['CLIENT', 'SETNAME', ownClientName], ...words]);
+  async send(commands: readonly Command[]): Promise<Exclude<Reply, ReplyError>[]> {
+    const [, ...replies] = await this.#client.pipeline([['CLIENT', 'SETNAME', ownClientName], ...commands]);
     return replies.map((reply) => {
       if (reply instanceof ReplyError) throw new Error(reply.message);
       return reply;

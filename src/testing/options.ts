@@ -8,7 +8,10 @@ import { suggestionFor } from '../core/suggest.ts';
 import { allRows, sentinelRows } from '../node/command-list.ts';
 import { directiveTable } from '../node/config/directives.ts';
 import { otherDirectives } from '../node/config/load.ts';
-import { releaseNames } from '../node/config/releases.ts';
+import { type ReleaseName, releaseNames } from '../node/config/releases.ts';
+
+/** The releases of Redis and Valkey that a node in the test process can stand for. */
+export type ServerVersion = ReleaseName;
 
 /** Throws a TribError ("usage") for a wrong value. */
 type Check = (value: unknown, name: string) => void;

@@ -3,7 +3,6 @@
 import { type AccessOptions, secretsFor } from './access.ts';
 import type { TestCluster } from './cluster.ts';
 import { InProcessCluster } from './in-process/cluster.ts';
-import type { ServerVersion } from './in-process/version.ts';
 import {
   aBoolean,
   anyConfig,
@@ -12,6 +11,7 @@ import {
   aVersion,
   checkOptions,
   oneOf,
+  type ServerVersion,
   sharedChecks,
 } from './options.ts';
 import { ProcessCluster } from './processes/cluster.ts';

@@ -8,11 +8,10 @@ import { VirtualClock } from '../../core/virtual-clock.ts';
 import { formCluster, type Member } from '../../node/cluster/bus/form.ts';
 import { Access } from '../access.ts';
 import { type ClusterSettings, TestCluster } from '../cluster.ts';
-import { aDuration } from '../options.ts';
+import { aDuration, type ServerVersion } from '../options.ts';
 import { startAll, startOnFreePorts } from './free-ports.ts';
 import { settle } from './network.ts';
 import { InProcessNode } from './node.ts';
-import type { ServerVersion } from './version.ts';
 
 export interface InProcessOptions extends ClusterSettings {
   readonly clock: 'system' | 'manual';
@@ -31,9 +30,6 @@ const besideLeapMs = 2500;
 export class InProcessCluster extends TestCluster {
   readonly nodes: readonly InProcessNode[];
   readonly spares: readonly InProcessNode[];
-  /** A failover takes one to two seconds. */
-  readonly readyTimeoutMs = 15_000;
-  readonly access: Access;
   readonly #masters: number;
   readonly #clock: VirtualClock | undefined;
 
@@ -41,8 +37,7 @@ export class InProcessCluster extends TestCluster {
     { masters, spares, config, secrets, clock, version }: InProcessOptions,
     ports: readonly number[],
   ) {
-    super();
-    this.access = new Access(secrets);
+    super(new Access(secrets));
     this.#masters = masters;
     this.#clock = clock === 'manual' ? new VirtualClock(systemClock.nowMs()) : undefined;
     const common = { config, access: this.access, version, network: this.network };

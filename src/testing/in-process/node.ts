@@ -21,12 +21,11 @@ import {
   restartOptions,
   TestNode,
 } from '../node.ts';
-import { aDuration, checkFailure, oneOf } from '../options.ts';
+import { aDuration, checkFailure, oneOf, type ServerVersion } from '../options.ts';
 import { Connections } from './connections.ts';
 import { Interceptor } from './interceptor.ts';
 import type { Network } from './network.ts';
 import { PausableClock } from './pausable-clock.ts';
-import type { ServerVersion } from './version.ts';
 
 export interface InProcessNodeOptions {
   readonly port: number;
@@ -63,7 +62,6 @@ export class InProcessNode extends TestNode {
   /** Only written by SAVE and BGSAVE. */
   readonly #rdbFile: string;
   #running: RunningNode | undefined;
-  #isPaused = false;
   /** The data set at the time of the last `kill`. */
   #data: Buffer | undefined;
 
@@ -77,7 +75,7 @@ export class InProcessNode extends TestNode {
       this,
       network.ports,
       clock,
-      (peer) => this.#isPaused || (peer !== undefined && network.isCut(port, peer.port)),
+      (peer) => this.paused || (peer !== undefined && network.isCut(port, peer.port)),
     );
     this.#interceptor = new Interceptor(
       (command) => network.events.push({ node: this, type: 'command', ...command }),
@@ -88,10 +86,6 @@ export class InProcessNode extends TestNode {
 
   get isRunning(): boolean {
     return this.#running !== undefined;
-  }
-
-  get isPaused(): boolean {
-    return this.#isPaused;
   }
 
   get role(): 'master' | 'replica' {
@@ -148,7 +142,7 @@ export class InProcessNode extends TestNode {
   }
 
   pause(): void {
-    this.#isPaused = true;
+    this.paused = true;
     this.#clock.pause();
   }
 
@@ -281,7 +275,7 @@ export class InProcessNode extends TestNode {
   }
 
   #continue(): void {
-    this.#isPaused = false;
+    this.paused = false;
     this.#clock.resume();
   }
 }

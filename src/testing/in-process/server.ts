@@ -2,11 +2,10 @@
 
 import { Access, type AccessOptions, type Secrets, secretsFor } from '../access.ts';
 import type { TestEvent } from '../node.ts';
-import { aVersion, checkOptions, sharedChecks } from '../options.ts';
+import { aVersion, checkOptions, type ServerVersion, sharedChecks } from '../options.ts';
 import { startOnFreePorts } from './free-ports.ts';
 import { Network } from './network.ts';
 import { InProcessNode } from './node.ts';
-import type { ServerVersion } from './version.ts';
 
 export interface ServerOptions extends AccessOptions {
   /** Directives of redis.conf, such as `{ maxmemory: '100mb' }`. */

@@ -5,7 +5,6 @@ import { openPool } from '../../context/open-pool.ts';
 import { systemClock, type Timer } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { create } from '../../operations/create/run.ts';
-import type { Access } from '../access.ts';
 import { type ClusterSettings, TestCluster } from '../cluster.ts';
 import { needsTestProcess, ProcessNode } from './node.ts';
 import { Processes } from './processes.ts';
@@ -25,8 +24,7 @@ const persistence = { appendonly: 'yes', appendfsync: 'no' };
 export class ProcessCluster extends TestCluster {
   readonly nodes: readonly ProcessNode[];
   readonly spares: readonly ProcessNode[];
-  readonly readyTimeoutMs = 30_000;
-  readonly access: Access;
+  override readonly readyTimeoutMs = 30_000;
   readonly #processes: Processes;
   /** Connections for the reports of the nodes. */
   readonly #pool: ClientPool;
@@ -34,8 +32,7 @@ export class ProcessCluster extends TestCluster {
   #refreshing: Promise<void> | undefined;
 
   private constructor(processes: Processes, { spares }: ProcessOptions) {
-    super();
-    this.access = processes.access;
+    super(processes.access);
     this.#processes = processes;
     this.#pool = openPool(this.access.options, { connectTimeoutMs, retryTimeoutMs: 0 });
     const all = processes.started.map(({ port }) => new ProcessNode(port, processes, this.#pool));

@@ -11,6 +11,7 @@ import { failover } from '../../operations/failover/run.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
+import { ownLineOf } from '../../survey/cluster-nodes.ts';
 import { type ClusterReport, type RestartOptions, restartOptions, TestNode } from '../node.ts';
 import type { Processes } from './processes.ts';
 
@@ -28,7 +29,6 @@ export function needsTestProcess(what: string, instead: string): never {
 export class ProcessNode extends TestNode {
   readonly #processes: Processes;
   readonly #pool: ClientPool;
-  #isPaused = false;
   /** Its last answer. */
   #view: NodeView | undefined;
   #answers = false;
@@ -47,10 +47,6 @@ export class ProcessNode extends TestNode {
     return this.#process.ended() === undefined;
   }
 
-  get isPaused(): boolean {
-    return this.#isPaused;
-  }
-
   get role(): 'master' | 'replica' {
     return this.#own?.masterId === undefined ? 'master' : 'replica';
   }
@@ -60,7 +56,7 @@ export class ProcessNode extends TestNode {
   }
 
   get #own(): NodeLine | undefined {
-    return this.#view?.lines.find(({ flags }) => flags.includes('myself'));
+    return ownLineOf(this.#view?.lines ?? []);
   }
 
   /** @internal */
@@ -68,6 +64,7 @@ export class ProcessNode extends TestNode {
     const own = this.#own;
     if (this.#view === undefined || own === undefined) return undefined;
     const { lines, state, masterLinkUp, replication } = this.#view;
+    const failure = state === 'ok' ? undefined : 'reports cluster_state:fail';
     return {
       id: own.id,
       masterId: own.masterId,
@@ -75,11 +72,7 @@ export class ProcessNode extends TestNode {
       owners: lines
         .filter(({ slots }) => slots.length > 0)
         .map(({ id, ip, port }) => ({ id, address: `${ip}:${port}` })),
-      problem: this.#answers
-        ? state === 'ok'
-          ? undefined
-          : 'reports cluster_state:fail'
-        : 'does not answer',
+      problem: this.#answers ? failure : 'does not answer',
       linkUp: masterLinkUp === true && !replication.syncing,
       offset: replication.offset ?? 0,
     };
@@ -87,13 +80,9 @@ export class ProcessNode extends TestNode {
 
   /** @internal Asks the node for its report. Paused nodes keep their last one. */
   async refresh(): Promise<void> {
-    if (!this.isRunning || this.#isPaused) return;
+    if (!this.isRunning || this.paused) return;
     try {
-      this.#view = await findNodeAt(
-        this.#pool,
-        { host: this.host, port: this.port },
-        { timeoutMs: reportTimeoutMs },
-      );
+      this.#view = await findNodeAt(this.#pool, this, { timeoutMs: reportTimeoutMs });
       this.#answers = true;
     } catch {
       this.#answers = false;
@@ -101,7 +90,7 @@ export class ProcessNode extends TestNode {
   }
 
   async kill(): Promise<void> {
-    this.#isPaused = false;
+    this.paused = false;
     const node = this.#process;
     signalAll([node], 'SIGKILL');
     await poll(() => node.ended() !== undefined, { clock: systemClock, pauseMs: 5 });
@@ -124,12 +113,12 @@ export class ProcessNode extends TestNode {
   }
 
   pause(): void {
-    this.#isPaused = true;
+    this.paused = true;
     signalAll([this.#process], 'SIGSTOP');
   }
 
   resume(): void {
-    this.#isPaused = false;
+    this.paused = false;
     signalAll([this.#process], 'SIGCONT');
   }
 

@@ -50,10 +50,6 @@ export class SentinelGroup extends TestGroup {
   readonly sentinels: readonly TestNode[];
   /** @internal */
   readonly kind = 'group';
-  /** @internal */
-  readonly readyTimeoutMs = 15_000;
-  /** @internal */
-  readonly access: Access;
   readonly #servers: readonly WatchedServer[];
   readonly #sentinels: readonly SentinelNode[];
 
@@ -63,8 +59,7 @@ export class SentinelGroup extends TestGroup {
     { replicas, sentinels, config }: Required<Omit<SentinelOptions, keyof AccessOptions>>,
     secrets: Secrets,
   ) {
-    super();
-    this.access = new Access(secrets);
+    super(new Access(secrets));
     const common = { access: this.access, network: this.network };
     const [masterPort = 0, ...others] = ports;
     const master = new WatchedServer({ ...common, port: masterPort, config }, undefined);
