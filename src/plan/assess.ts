@@ -12,9 +12,10 @@ import { counted } from '../core/counted.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { whyNotMoved } from './obstacles.ts';
-import { type NodeRef, nameOfRef, type Plan, type PlanOperation, type Step } from './plan.ts';
+import type { Plan, PlanOperation, Step } from './plan.ts';
 import { withoutSlots } from './slots-of-plan.ts';
 import { kindOf } from './steps/kinds.ts';
+import { containsKeys, distinctNodes, type NodeRef, nameOfRef } from './steps/step-kind.ts';
 
 /**
  * Operations that may run although the cluster has problems, since they repair them. (replace-node: other nodes do
@@ -71,9 +72,7 @@ export function nodesInPlan({ steps }: Plan): NodeRef[] {
 }
 
 function needed(steps: readonly Step[], topology: Topology): NodeRef[] {
-  const byId = new Map<string, NodeRef>();
-  for (const step of steps) for (const node of kindOf(step).needs(step, topology)) byId.set(node.id, node);
-  return [...byId.values()];
+  return distinctNodes(steps.flatMap((step) => kindOf(step).needs(step, topology)));
 }
 
 /** Replicas that are to leave the cluster, but have become masters with slots. */
@@ -98,10 +97,7 @@ function strangers(plan: Plan, topology: Topology): string[] {
   const ids = new Set(needed(plan.steps, topology).map(({ id }) => id));
   return topology.nodes.flatMap((node) => {
     if (!ids.has(node.id)) return [`${nameOfNode(node)} has joined the nodes, but is not in the plan.`];
-    const keys = node.view?.keyCount ?? 0;
-    return keys > 0 && node.slotCount === 0 && node.role === 'master'
-      ? [`${nameOfNode(node)} contains ${counted(keys, 'key')} now.`]
-      : [];
+    return node.slotCount === 0 && node.role === 'master' ? containsKeys(node) : [];
   });
 }
 

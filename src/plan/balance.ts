@@ -7,7 +7,7 @@
  */
 import { openBetween } from '../cluster/open-slots.ts';
 import type { ClusterNode } from '../cluster/topology.ts';
-import { getOrAdd, minBy } from '../core/collections.ts';
+import { getOrAdd, minBy, sumOf } from '../core/collections.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { moveHotSlots } from './hot-slots.ts';
@@ -63,6 +63,7 @@ export function balance(
   // Without any load, only the number of slots can be balanced.
   const byLoad = loads !== undefined && Array.from(loads).some((load) => load > 0) ? loads : undefined;
   const holders = byLoad === undefined ? holdersBySlots(weighted) : holdersByLoad(weighted, byLoad);
+  assignRoles(holders);
   const drains = holders.some(({ weight, own }) => weight === 0 && own.size > 0);
   const isNeeded =
     loads !== undefined && byLoad === undefined
@@ -111,26 +112,21 @@ function holdersBySlots(weighted: readonly Weighted[]): Holder[] {
       over++;
     }
   }
-  assignRoles(holders);
   return holders;
 }
 
 function holdersByLoad(weighted: readonly Weighted[], loads: SlotLoads): Holder[] {
   const holders = weighted.map(({ node, weight }) => {
     const own = SlotSet.fromRanges(node.slots);
-    let load = 0;
-    for (const slot of own) load += loadOf(loads, slot);
-    return { node, weight, own, load };
+    return { node, weight, own, load: sumOf(own, (slot) => loadOf(loads, slot)) };
   });
   const all = holders.reduce((sum, { load }) => sum + load, 0);
   const total = weighted.reduce((sum, { weight }) => sum + weight, 0);
-  const complete = holders.map((holder): Holder => {
+  return holders.map((holder): Holder => {
     const expected = (all * holder.weight) / total;
     const due = holder.load - expected;
     return { ...holder, before: holder.load, expected, exact: expected, due, role: 'rests' };
   });
-  assignRoles(complete);
-  return complete;
 }
 
 function assignRoles(holders: readonly Holder[]): void {
@@ -286,10 +282,7 @@ function takers(holders: readonly Holder[]): Holder[] {
 /** The transfers so far, by pair of masters, in order of appearance. */
 class Transfers {
   readonly #loads: SlotLoads;
-  readonly #pairs = new Map<
-    string,
-    { readonly source: Holder; readonly target: Holder; readonly slots: number[] }
-  >();
+  readonly #pairs = new Map<string, Transfer & { readonly slots: number[] }>();
 
   constructor(loads: SlotLoads) {
     this.#loads = loads;
@@ -298,7 +291,7 @@ class Transfers {
   move(source: Holder, target: Holder, slots: readonly number[]): void {
     if (slots.length === 0) return;
     const key = `${source.node.id} ${target.node.id}`;
-    const pair = getOrAdd(this.#pairs, key, () => ({ source, target, slots: [] }));
+    const pair = getOrAdd(this.#pairs, key, () => ({ source: source.node, target: target.node, slots: [] }));
     for (const slot of slots) {
       source.own.delete(slot);
       target.own.add(slot);
@@ -312,10 +305,6 @@ class Transfers {
   }
 
   all(): Transfer[] {
-    return [...this.#pairs.values()].map(({ source, target, slots }) => ({
-      source: source.node,
-      target: target.node,
-      slots: slots.sort((a, b) => a - b),
-    }));
+    return [...this.#pairs.values()].map((pair) => ({ ...pair, slots: pair.slots.sort((a, b) => a - b) }));
   }
 }

@@ -17,12 +17,20 @@ import type { Plan } from './plan.ts';
 import { masterNow, ownsSlots, shardsIn } from './shards.ts';
 import { followStep, mastersIn, type Step } from './steps/kinds.ts';
 import type { Replicate } from './steps/replicate.ts';
-import type { NodeRef } from './steps/step-kind.ts';
+import { distinctNodes, type NodeRef } from './steps/step-kind.ts';
 
 /** A replica that replaced a master which the plan names. */
 export interface Succession {
   readonly former: NodeRef;
   readonly master: NodeRef;
+}
+
+/** A plan in the present cluster. */
+interface Situation {
+  readonly plan: Plan;
+  readonly topology: Topology;
+  /** The present master for one that the plan names. */
+  readonly now: (node: NodeRef) => NodeRef;
 }
 
 /** Updates a plan before it is executed or resumed. */
@@ -31,11 +39,12 @@ export function followFailovers(plan: Plan, topology: Topology): Plan {
   const now = mastersOfToday(plan, topology);
   // IDs of replicas that earlier steps promote, before later steps name them as masters.
   const promoted = new Set<string>();
+  const unlessPromoted = (node: NodeRef): NodeRef => (promoted.has(node.id) ? node : now(node));
   const steps = plan.steps.flatMap((step): readonly Step[] => {
-    if (isLostPromotion(step, plan, topology, now)) return [];
+    if (isLostPromotion(step, { plan, topology, now })) return [];
     const promotes = promotedBy(step);
     if (promotes !== undefined && nodeById(topology, promotes)?.role !== 'master') promoted.add(promotes);
-    const followed = follow(step, plan, topology, (node) => (promoted.has(node.id) ? node : now(node)));
+    const followed = follow(step, { plan, topology, now: unlessPromoted });
     return followed === undefined ? [] : [followed];
   });
   return { ...plan, steps };
@@ -43,14 +52,13 @@ export function followFailovers(plan: Plan, topology: Topology): Plan {
 
 /** Updates one step when those before it are done; undefined if nothing is left to do. */
 export function followInPlan(step: Step, plan: Plan, topology: Topology): Step | undefined {
-  return follow(step, plan, topology, mastersOfToday(plan, topology));
+  return follow(step, { plan, topology, now: mastersOfToday(plan, topology) });
 }
 
 /** Masters in the steps that have been replaced, with their successors. */
 export function successionsIn(steps: readonly Step[], plan: Plan, topology: Topology): Succession[] {
   const now = mastersOfToday(plan, topology);
-  const named = new Map(steps.flatMap(mastersIn).map((node) => [node.id, node]));
-  return [...named.values()]
+  return distinctNodes(steps.flatMap(mastersIn))
     .map((former) => ({ former, master: now(former) }))
     .filter(({ former, master }) => former.id !== master.id);
 }
@@ -94,22 +102,18 @@ export function awaitingElection(steps: readonly Step[], plan: Plan, topology: T
   );
 }
 
-function mastersOfToday(plan: Plan, topology: Topology): (node: NodeRef) => NodeRef {
+function mastersOfToday(plan: Plan, topology: Topology): Situation['now'] {
   const shards = shardsIn(plan);
   return (node) => masterNow(node, topology, shards);
 }
 
-function follow(
-  step: Step,
-  plan: Plan,
-  topology: Topology,
-  now: (node: NodeRef) => NodeRef,
-): Step | undefined {
-  const followed = followStep(step, now);
-  return followed?.kind === 'replicate' ? afterPromotion(followed, plan, topology, now) : followed;
+function follow(step: Step, situation: Situation): Step | undefined {
+  const followed = followStep(step, situation.now);
+  return followed?.kind === 'replicate' ? afterPromotion(followed, situation) : followed;
 }
 
-function promotedBy(step: Step): string | undefined {
+/** ID of the node that a step makes a master. */
+export function promotedBy(step: Step): string | undefined {
   if (step.kind === 'failover') return step.replica.id;
   return step.kind === 'take-over' ? step.node.id : undefined;
 }
@@ -118,13 +122,8 @@ function promotedBy(step: Step): string | undefined {
  * True if a topology file wants this replica as master, but the replica was promoted before, has failed since, and
  * another master replaced it.
  */
-function isLostPromotion(
-  step: Step,
-  { operation }: Plan,
-  topology: Topology,
-  now: (node: NodeRef) => NodeRef,
-): boolean {
-  if (step.kind !== 'failover' || operation !== 'topology') return false;
+function isLostPromotion(step: Step, { plan, topology, now }: Situation): boolean {
+  if (step.kind !== 'failover' || plan.operation !== 'topology') return false;
   const { replica } = step;
   return nodeById(topology, replica.id)?.view === undefined && now(replica).id !== replica.id;
 }
@@ -133,12 +132,8 @@ function isLostPromotion(
  * The step if the cluster failed over from the former master of the node. If the node itself was promoted, it becomes
  * a replica only after its slots have moved away; if they stay, it must remain the master of its shard.
  */
-function afterPromotion(
-  step: Replicate,
-  plan: Plan,
-  topology: Topology,
-  now: (node: NodeRef) => NodeRef,
-): Replicate | undefined {
+function afterPromotion(step: Replicate, situation: Situation): Replicate | undefined {
+  const { plan, now } = situation;
   const { node, formerMasterId } = step;
   const former = shardsIn(plan).find(({ master }) => master.id === formerMasterId)?.master;
   const successor = former === undefined ? undefined : now(former);
@@ -148,16 +143,11 @@ function afterPromotion(
     const passing = new Set([...(step.passingMasterIds ?? []), successor.id]);
     return { ...step, passingMasterIds: [...passing] };
   }
-  return losesAllSlots(node, plan, topology, now) ? { ...step, drainedBefore: true } : undefined;
+  return losesAllSlots(node, situation) ? { ...step, drainedBefore: true } : undefined;
 }
 
-function losesAllSlots(
-  { id }: NodeRef,
-  { steps }: Plan,
-  topology: Topology,
-  now: (node: NodeRef) => NodeRef,
-): boolean {
-  const given = steps.flatMap((step) => {
+function losesAllSlots({ id }: NodeRef, { plan, topology, now }: Situation): boolean {
+  const given = plan.steps.flatMap((step) => {
     if (step.kind === 'take-over' && now(step.master).id === id) return nodeById(topology, id)?.slots ?? [];
     return step.kind === 'move-slots' && now(step.source).id === id ? step.slots : [];
   });

@@ -11,8 +11,9 @@
 import { type ClusterNode, nameOfNode, nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
 import { groupBy, sumOf } from '../core/collections.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { promotedBy } from './follow-failovers.ts';
 import type { Plan } from './plan.ts';
-import { type Step, stepsOf } from './steps/kinds.ts';
+import { type Step, type StepOf, stepsOf } from './steps/kinds.ts';
 import { idsOf, type NodeRef, refTo } from './steps/step-kind.ts';
 
 /** Nodes that become replicas in another shard by this plan, whatever their present role. */
@@ -57,24 +58,13 @@ export function withHeldFollowers(plan: Plan, nodes: readonly NodeRef[]): Plan {
   const leaving = steps.findIndex(({ kind }, index) => kind === 'forget' && index > first && index < last);
   const middle = leaving < 0 ? last + 1 : leaving;
   const removed = new Set(stepsOf(steps.slice(middle, last + 1), 'forget').map(({ id }) => id));
-  return {
-    ...plan,
-    steps: [
-      ...steps.slice(0, first),
-      ...step(nodes, false),
-      ...steps.slice(first, middle),
-      ...step(
-        nodes.filter(({ id }) => removed.has(id)),
-        true,
-      ),
-      ...steps.slice(middle, last + 1),
-      ...step(
-        nodes.filter(({ id }) => !removed.has(id)),
-        true,
-      ),
-      ...steps.slice(last + 1),
-    ],
-  };
+  const leavers = nodes.filter(({ id }) => removed.has(id));
+  const stayers = nodes.filter(({ id }) => !removed.has(id));
+  const withBars = steps
+    .toSpliced(last + 1, 0, ...step(stayers, true))
+    .toSpliced(middle, 0, ...step(leavers, true))
+    .toSpliced(first, 0, ...step(nodes, false));
+  return { ...plan, steps: withBars };
 }
 
 /** A master that gives up all its slots and gets none, or one of its replicas. */
@@ -104,20 +94,13 @@ function emptiedMasters(steps: readonly Step[], topology: Topology): string[] {
   });
 }
 
-type Following = Extract<Step, { readonly kind: 'replicate' | 'take-over' }>;
-
-function isNewFollower(step: Step, steps: readonly Step[]): step is Following {
+function isNewFollower(step: Step, steps: readonly Step[]): step is StepOf<'replicate' | 'take-over'> {
   if (step.kind === 'take-over') return true;
   if (step.kind !== 'replicate' || step.formerMasterId === step.master.id) return false;
   // Replicas of a replaced master have the data of its successor.
-  return !steps.some(
-    (other) =>
-      (other.kind === 'take-over' &&
-        other.node.id === step.master.id &&
-        other.master.id === step.formerMasterId) ||
-      (other.kind === 'failover' &&
-        other.replica.id === step.master.id &&
-        other.master.id === step.formerMasterId),
+  const promotions = [...stepsOf(steps, 'take-over'), ...stepsOf(steps, 'failover')];
+  return !promotions.some(
+    (one) => promotedBy(one) === step.master.id && one.master.id === step.formerMasterId,
   );
 }
 

@@ -45,16 +45,7 @@ export function withPinnedMembers(plan: Plan, members: readonly EmptiedMember[])
   const [first, end] = [kinds.indexOf('move-slots'), kinds.lastIndexOf('move-slots') + 1];
   const around = (allow: boolean): Step[] =>
     members.map((member) => ({ kind: 'replica-migration', ...member, allow }));
-  return {
-    ...plan,
-    steps: [
-      ...steps.slice(0, first),
-      ...around(false),
-      ...steps.slice(first, end),
-      ...around(true),
-      ...steps.slice(end),
-    ],
-  };
+  return { ...plan, steps: steps.toSpliced(end, 0, ...around(true)).toSpliced(first, 0, ...around(false)) };
 }
 
 /**

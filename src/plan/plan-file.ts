@@ -1,8 +1,19 @@
 /** Writes plans as JSON, and reads them with every field checked. */
+import * as v from 'valibot';
 import { TribError } from '../core/errors.ts';
-import { parseFile } from '../core/schema.ts';
-import { PLAN_VERSION, type Plan } from './plan.ts';
-import { planSchema } from './plan-schema.ts';
+import { integer, parseFile } from '../core/schema.ts';
+import { type Entries, type Fields, fieldSchemas } from './field-schemas.ts';
+import {
+  balanceUnits,
+  bigKeysPolicies,
+  defaultMoveOptions,
+  engines,
+  type MoveOptions,
+  PLAN_VERSION,
+  type Plan,
+  planOperations,
+} from './plan.ts';
+import { type Step, stepKinds } from './steps/kinds.ts';
 
 const FORMAT = 'trib-plan';
 
@@ -24,4 +35,68 @@ function notAPlan(why: string): TribError {
   return new TribError('usage', `The file is not a trib plan: ${why}.`, {
     hint: 'To write a plan, use --plan FILE.',
   });
+}
+
+/** With defaults for the options that older versions did not write. Each kind describes its steps. */
+function planSchema(): v.GenericSchema<unknown, Plan> {
+  const fields = fieldSchemas();
+  const { address, node, nodes, flag, texts } = fields;
+  const amount = v.message(v.pipe(v.number(), v.finite(), v.minValue(0)), 'is not a number of at least 0');
+  const positive = integer(1);
+  const options = v.object({
+    timeoutMs: integer(),
+    pipeline: v.optional(positive, () => undefined),
+    replace: v.optional(flag, false),
+    maxPauseMs: v.optional(positive, defaultMoveOptions.maxPauseMs),
+    bigKeys: v.optional(v.picklist(bigKeysPolicies), defaultMoveOptions.bigKeys),
+    keysPerSecond: v.optional(positive, () => undefined),
+    engine: v.optional(v.picklist(engines), defaultMoveOptions.engine),
+    allowEviction: v.exactOptional(flag),
+    ignoreLaggingReplicas: v.exactOptional(flag),
+    replicaTimeoutMs: v.exactOptional(integer()),
+    maxLoadPercent: v.exactOptional(integer(1, 100)),
+  } satisfies Entries<MoveOptions>);
+  const common = {
+    version: v.literal(PLAN_VERSION),
+    seed: address,
+    listed: v.exactOptional(v.array(address)),
+    profile: v.exactOptional(v.string()),
+    sourceProfile: v.exactOptional(v.string()),
+    options,
+    steps: v.array(stepSchema(fields)),
+    shards: v.exactOptional(v.array(v.object({ master: node, replicas: nodes }))),
+    cacheIds: v.exactOptional(texts),
+  };
+  const others = planOperations.filter(
+    (name) => name !== 'create' && name !== 'reshard' && name !== 'rebalance' && name !== 'add-node',
+  );
+  return v.variant('operation', [
+    v.object({
+      ...common,
+      operation: v.literal('create'),
+      replicas: integer(),
+      antiAffinity: v.picklist(['perfect', 'replicas-together', 'replica-with-master']),
+    }),
+    v.object({ ...common, operation: v.literal('reshard'), slots: integer() }),
+    v.object({
+      ...common,
+      operation: v.literal('rebalance'),
+      by: v.picklist(balanceUnits),
+      thresholdPercent: amount,
+      shares: v.array(v.object({ node, weight: amount, before: amount, after: amount, isOff: flag })),
+    }),
+    v.object({ ...common, operation: v.literal('add-node'), masterChosen: flag }),
+    v.object({ ...common, operation: v.picklist(others) }),
+  ]);
+}
+
+function stepSchema(fields: Fields): v.GenericSchema<unknown, Step> {
+  const kinds = Object.entries(stepKinds).map(([kind, { schema }]) =>
+    v.object({ kind: v.literal(kind), ...schema(fields) }),
+  );
+  // The table pairs each kind with its fields; Object.entries loses that.
+  return v.variant('kind', kinds, ({ received }) => `is an unknown step (${received})`) as v.GenericSchema<
+    unknown,
+    Step
+  >;
 }

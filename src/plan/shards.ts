@@ -12,7 +12,7 @@ import {
 } from '../cluster/topology.ts';
 import type { Plan, Shard } from './plan.ts';
 import { mastersIn, stepsOf } from './steps/kinds.ts';
-import { idsOf, type NodeRef, refTo } from './steps/step-kind.ts';
+import { distinctNodes, idsOf, type NodeRef, refTo } from './steps/step-kind.ts';
 
 /** Adds the shards of all masters that the plan names, unless it has them already. */
 export function withShards(plan: Plan, topology: Topology): Plan {
@@ -34,12 +34,12 @@ export function withShards(plan: Plan, topology: Topology): Plan {
 /** The shards of a plan. Plans of older versions have none; for these only the masters in their moves are known. */
 export function shardsIn({ shards, steps }: Pick<Plan, 'shards' | 'steps'>): readonly Shard[] {
   if (shards !== undefined) return shards;
-  const masters = new Map(
-    stepsOf(steps, 'move-slots')
-      .flatMap(({ source, target }) => [source, target])
-      .map((master) => [master.id, master]),
-  );
-  return [...masters.values()].map((master) => ({ master, replicas: [] }));
+  const ends = stepsOf(steps, 'move-slots').flatMap(({ source, target }) => [source, target]);
+  return distinctNodes(ends).map((master) => ({ master, replicas: [] }));
+}
+
+export function nodesOfShard({ master, replicas }: Shard): NodeRef[] {
+  return [master, ...replicas];
 }
 
 /** True if the master belongs to a shard of the plan of which the node was no member. */
@@ -49,7 +49,7 @@ export function isOfOtherShard(
   plan: Pick<Plan, 'shards' | 'steps'>,
 ): boolean {
   return shardsIn(plan)
-    .map(({ master, replicas }) => idsOf([master, ...replicas]))
+    .map((shard) => idsOf(nodesOfShard(shard)))
     .some((ids) => ids.includes(masterId) && !ids.includes(node.id));
 }
 
@@ -66,12 +66,8 @@ export function masterNow(node: NodeRef, topology: Topology, shards: readonly Sh
   const found = nodeById(topology, node.id);
   // An unreachable master keeps its slots until a replica wins the election.
   if (found?.role === 'master' && (found.view !== undefined || ownsSlots(found, topology))) return node;
-  const isMember = (id: string): boolean =>
-    id === node.id ||
-    shards.some((shard) => {
-      const ids = [shard.master, ...shard.replicas].map((member) => member.id);
-      return ids.includes(node.id) && ids.includes(id);
-    });
+  const own = shards.map((shard) => idsOf(nodesOfShard(shard))).filter((ids) => ids.includes(node.id));
+  const isMember = (id: string): boolean => id === node.id || own.some((ids) => ids.includes(id));
   // A master without slots follows the master that took its last one: that is not a failover.
   const leadsAnother = (id: string): boolean =>
     !isMember(id) && shards.some(({ master }) => master.id === id);

@@ -5,7 +5,6 @@ import { rangesOf, type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts
 import type { Plan } from './plan.ts';
 import { stepsOf } from './steps/kinds.ts';
 
-/** Number of slots that the plan moves. */
 export function countMovedSlots({ steps }: Pick<Plan, 'steps'>): number {
   return stepsOf(steps, 'move-slots').reduce((sum, { slots }) => sum + countSlots(slots), 0);
 }

@@ -10,7 +10,7 @@ import type { Command } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
 import type { TribError } from '../core/errors.ts';
-import type { GatherKeys } from '../plan/plan.ts';
+import type { GatherKeys } from '../plan/steps/gather-keys.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';

@@ -1,7 +1,7 @@
 /** Gives a new node a unique config epoch, so that the claims of two masters never have the same rank. */
 import { ReplyError } from '../client/command.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
-import type { SetConfigEpoch } from '../plan/plan.ts';
+import type { SetConfigEpoch } from '../plan/steps/set-config-epoch.ts';
 import { hasEpoch } from '../protocol/text/server-replies.ts';
 
 export async function setConfigEpoch(step: SetConfigEpoch, context: StepContext): Promise<Outcome> {

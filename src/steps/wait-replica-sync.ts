@@ -7,7 +7,7 @@ import { lineIn, type NodeView } from '../cluster/topology.ts';
 import { type Outcome, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
-import type { WaitReplicaSync } from '../plan/steps/wait-replica-sync.ts';
+import type { WaitReplicaSync } from '../plan/steps/waits.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { presenceOf } from './temporary-settings.ts';

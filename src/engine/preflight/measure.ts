@@ -5,23 +5,23 @@ import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, slotOwners, type Topology } from '../../cluster/topology.ts';
 import type { Clock } from '../../core/clock.ts';
 import { groupBy } from '../../core/collections.ts';
-import type { RestoreFiles, Step } from '../../plan/plan.ts';
+import type { Step } from '../../plan/plan.ts';
 import { databasesOfStep, fromDbOfStep } from '../../plan/steps/import-keys.ts';
-import { selectionOfStep } from '../../plan/steps/restore-files.ts';
+import { type RestoreFiles, selectionOfStep } from '../../plan/steps/restore-files.ts';
 import { estimateKeyBytes } from '../../protocol/rdb/memory-size.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
+import { type InfoFields, infoDatabases, infoKeyCount, infoVolatileKeys } from '../../protocol/text/info.ts';
 import { maxPayloadBytes } from '../../protocol/text/request-limit.ts';
 import { crashesAtExpiry } from '../../protocol/text/server-bugs.ts';
+import { isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
 import { askSizes, type KeySample, sampleDatabase, sampleSlots } from '../../survey/key-samples.ts';
 import { readKeysOf } from '../../transfer/backup/validate.ts';
 import { swapDatabase } from '../../transfer/live/from-db.ts';
 import { Scope as KeyScope } from '../../transfer/live/scope.ts';
 import { earliestClock } from '../../transfer/server-clock.ts';
 import type { Connect, LargeKey, Load, Route, Server } from './facts.ts';
-import { tableBytesOfKey } from './key-overhead.ts';
 
 /** Number of keys whose size is queried for a whole plan; beyond it they are a sample. */
 const measuredKeys = { rough: 100, fair: 5000, full: 200_000 };
@@ -174,6 +174,14 @@ async function weigh(
     load.largeKeys.push(...(await largeAmong(client, keys, sizes, maxPayloadBytes(target.settings))));
   }
   return load;
+}
+
+/** Bytes in the tables of `target` that MEMORY USAGE leaves out, for an average key of `source`. Measured on the servers. */
+function tableBytesOfKey(source: InfoFields, target: InfoFields): number {
+  if (isBundledNode(target)) return 0;
+  const volatileShare = infoVolatileKeys(source) / Math.max(1, infoKeyCount(source));
+  // Redis 6 has a second copy of each name in its index of slots.
+  return (versionOf(target).major < 7 ? 48 : 16) + 32 * volatileShare;
 }
 
 async function largeAmong(

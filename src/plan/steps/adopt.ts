@@ -2,8 +2,8 @@
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import { nameOfNode } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { isBlank, type NodeRef, nameOfRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
-import { carriesNoKeys } from './traits.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
+import { carriesNoKeys, nodeIfBlank } from './traits.ts';
 
 export interface Adopt {
   readonly kind: 'adopt';
@@ -19,7 +19,7 @@ export const adoptKind: StepKind<Adopt> = {
   describe: ({ node, slots }) =>
     `make ${nameOfRef(node)} the master of slots ${formatRanges(slots, ',')}, with the keys that it has`,
   // The cluster may not list the node yet.
-  needs: ({ node }, topology) => (isBlank(topology) ? [node] : []),
+  needs: nodeIfBlank,
   whyNot({ node, slots }, topology) {
     const wanted = SlotSet.fromRanges(slots);
     return answeringMasters(topology)

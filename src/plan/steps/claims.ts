@@ -7,7 +7,7 @@ import { namesOf, nodeById, slotOwners } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { notMaster } from './open-slots.ts';
 import { idsOf, type NodeRef, nameOfRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
-import { carriesNoKeys, keepsKeysAndRoles } from './traits.ts';
+import { carriesNoKeys, settlesSlots } from './traits.ts';
 
 /** The node claims unassigned slots with an epoch that wins. */
 export interface TakeSlots {
@@ -67,11 +67,9 @@ export const dropClaimKind: StepKind<DropClaim> = {
   describe: ({ node, owner, slots }) =>
     `drop the claim of ${nameOfRef(node)} to slots ${formatRanges(slots, ',')}, which belong to ${nameOfRef(owner)}`,
   needs: ({ node, owner }) => [node, owner],
-  whyNot: () => [],
   rights: ({ node, owner }) => [...on([node, owner], 'cluster|setslot'), ...on([node], 'cluster|delslots')],
   changes: ({ node, owner }) => [node.id, owner.id],
-  isDone: slotsAreSettled,
-  ...keepsKeysAndRoles,
+  ...settlesSlots,
 };
 
 export const announceSlotsKind: StepKind<AnnounceSlots> = {
@@ -79,11 +77,9 @@ export const announceSlotsKind: StepKind<AnnounceSlots> = {
   describe: ({ owner, slots, nodes }) =>
     `notify ${nodes.map(nameOfRef).join(', ')} that slots ${formatRanges(slots, ',')} belong to ${nameOfRef(owner)}`,
   needs: ({ owner }) => [owner],
-  whyNot: () => [],
   rights: none,
   changes: ({ owner }) => [owner.id],
-  isDone: slotsAreSettled,
-  ...keepsKeysAndRoles,
+  ...settlesSlots,
 };
 
 function endsOf({ node, target }: TakeSlots): NodeRef[] {

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
+import { changesNoShard } from './traits.ts';
 
 export interface CopyFunctions {
   readonly kind: 'copy-functions';
@@ -16,9 +16,7 @@ export const copyFunctionsKind: StepKind<CopyFunctions> = {
     `copy functions, if any, from ${nameOfRef(source)} to ${nameOfRef(target)}`,
   needs: ({ source, target }) => [source, target],
   rights: none,
-  changes: none,
-  ...leavesNoTrace,
-  ...keepsKeysAndRoles,
+  ...changesNoShard,
   follow: (step, masterNow) => ({ ...step, source: masterNow(step.source) }),
 };
 
@@ -45,9 +43,7 @@ export const copyLibrariesKind: StepKind<CopyLibraries> = {
     `copy the functions of ${libraries.join(', ')} from ${formatAddress(source)} to ${nameOfRef(target)}`,
   needs: ({ target }) => [target],
   rights: ({ target }) => on([target], 'function|load'),
-  changes: none,
-  ...leavesNoTrace,
-  ...keepsKeysAndRoles,
+  ...changesNoShard,
   isAuxiliary: true,
   follow: (step, masterNow) => ({ ...step, target: masterNow(step.target) }),
 };

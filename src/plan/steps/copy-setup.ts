@@ -1,7 +1,7 @@
 /** Plans the step that gives a new node the users and settings of a member. It names them, and reads them when it runs. */
 import { listOf } from '../../core/counted.ts';
-import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
+import { type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
+import { changesNoShard } from './traits.ts';
 
 export interface CopySetup {
   readonly kind: 'copy-setup';
@@ -37,8 +37,6 @@ export const copySetupKind: StepKind<CopySetup> = {
       ...(users.length > 0 ? ['acl|setuser'] : []),
       ...(settings.length > 0 ? ['config|set'] : []),
     ),
-  changes: none,
-  ...leavesNoTrace,
-  ...keepsKeysAndRoles,
+  ...changesNoShard,
   isAuxiliary: true,
 };

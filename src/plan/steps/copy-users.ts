@@ -20,14 +20,16 @@ export interface CopyUsers {
   readonly targets: readonly UserChanges[];
 }
 
+const aclSave = ['ACL', 'SAVE'];
+const rewrite = ['CONFIG', 'REWRITE'];
+export const saveCommands = { aclfile: [aclSave], config: [rewrite], both: [aclSave, rewrite], none: [] };
+
 export function commandsFor({ add, replace, remove, save }: UserChanges): string[] {
   return [
     ...(add.length + replace.length + remove.length > 0 ? ['acl|setuser'] : []),
     // A rollback deletes the users that were added.
     ...(add.length + remove.length > 0 ? ['acl|deluser'] : []),
-    ...{ aclfile: ['acl|save'], config: ['config|rewrite'], both: ['acl|save', 'config|rewrite'], none: [] }[
-      save
-    ],
+    ...saveCommands[save].map((command) => command.join('|').toLowerCase()),
   ];
 }
 

@@ -6,7 +6,7 @@ import { counted } from '../../core/counted.ts';
 import { describeFilter, type KeyFilter } from '../../core/key-filter.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
-import { leavesNoTrace } from './traits.ts';
+import { changesOnlyKeys } from './traits.ts';
 
 export interface DeleteKeys {
   readonly kind: 'delete-keys';
@@ -55,9 +55,7 @@ export const deleteKeysKind: StepKind<DeleteKeys> = {
     on(slotHolders(topology), 'scan', 'unlink', ...(type ? ['type'] : []), ...(noTtl ? ['pttl'] : [])),
   routes: none,
   changes: none,
-  discards: none,
-  predict: none,
-  ...leavesNoTrace,
+  ...changesOnlyKeys,
   runs: 'alone',
   pacing: 'unlink',
 };

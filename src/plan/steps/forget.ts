@@ -1,9 +1,8 @@
 /** Plans the step that makes all other nodes forget one. */
 
 import * as v from 'valibot';
-import { nameOfNode, nodeById } from '../../cluster/topology.ts';
-import { counted } from '../../core/counted.ts';
-import { isBlank, type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { nodeById } from '../../cluster/topology.ts';
+import { containsKeys, isBlank, type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys } from './traits.ts';
 
 export interface Forget {
@@ -26,11 +25,7 @@ export const forgetKind: StepKind<Forget> = {
   needs: ({ nodes }, topology) => (isBlank(topology) ? nodes : []),
   whyNot: ({ id }, topology) => {
     const node = nodeById(topology, id);
-    if (node === undefined || node.role === 'replica') return [];
-    const keys = node.view?.keyCount ?? 0;
-    return node.slotCount === 0 && keys > 0
-      ? [`${nameOfNode(node)} contains ${counted(keys, 'key')} now.`]
-      : [];
+    return node?.slotCount === 0 && node.role === 'master' ? containsKeys(node) : [];
   },
   rights: ({ nodes }) => on(nodes, 'cluster|forget'),
   changes: ({ id }) => [id],

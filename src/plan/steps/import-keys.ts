@@ -5,7 +5,7 @@ import { slotHolders } from '../../cluster/topology.ts';
 import { counted } from '../../core/counted.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type NodeRef, none, type StepKind } from './step-kind.ts';
-import { leavesNoTrace } from './traits.ts';
+import { changesOnlyKeys } from './traits.ts';
 
 export interface ImportKeys {
   readonly kind: 'import-keys';
@@ -65,9 +65,7 @@ export const importKeysKind: StepKind<ImportKeys> = {
       target,
     })),
   changes: none,
-  discards: none,
-  predict: none,
-  ...leavesNoTrace,
+  ...changesOnlyKeys,
   runs: 'together',
   pacing: 'migrate',
 };

@@ -3,7 +3,7 @@
 import { isSettled } from '../../cluster/merge.ts';
 import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { counted } from '../../core/counted.ts';
-import { type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
+import { containsKeys, type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys } from './traits.ts';
 
 /** Connects the node with the members, which already know each other. */
@@ -26,10 +26,9 @@ export const joinKind: StepKind<Join> = {
     if (found === undefined || view === undefined) return [];
     const known = idsKnownTo(topology, members);
     if (known.has(node.id)) return [];
-    const keys = view.keyCount;
     if (view.lines.some((line) => line.id !== node.id && isSettled(line) && !known.has(line.id)))
       return [`${nameOfNode(found)} has joined another cluster since.`];
-    return keys > 0 ? [`${nameOfNode(found)} contains ${counted(keys, 'key')} now.`] : [];
+    return containsKeys(found);
   },
   rights: ({ node }) => on([node], 'cluster|meet'),
   changes: ({ node }) => [node.id],

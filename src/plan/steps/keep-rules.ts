@@ -7,7 +7,7 @@ import { counted } from '../../core/counted.ts';
 import type { CompactionRule } from '../../protocol/modules/compaction.ts';
 import type { Entries } from '../field-schemas.ts';
 import { type NodeRef, none, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
+import { changesNoShard } from './traits.ts';
 
 export interface KeepRules {
   readonly kind: 'keep-rules';
@@ -37,9 +37,7 @@ export const keepRulesKind: StepKind<KeepRules> = {
   needs: ({ masters }) => masters,
   // The preflight adds them for the routes that lose rules.
   rights: none,
-  changes: none,
-  ...leavesNoTrace,
-  ...keepsKeysAndRoles,
+  ...changesNoShard,
   runs: 'alone',
   follow: (step, masterNow) => ({ ...step, masters: step.masters.map(masterNow) }),
 };

@@ -32,10 +32,9 @@ import { sentinelFailoverKind } from './sentinel-failover.ts';
 import { setConfigKind } from './set-config.ts';
 import { setConfigEpochKind } from './set-config-epoch.ts';
 import { setNodeTimeoutKind } from './set-node-timeout.ts';
-import type { NodeRef, StepKind } from './step-kind.ts';
+import { distinctNodes, type NodeRef, type StepKind } from './step-kind.ts';
 import { syncKeysKind } from './sync-keys.ts';
-import { waitReplicaSyncKind } from './wait-replica-sync.ts';
-import { waitAgreementKind, waitServingKind } from './waits.ts';
+import { waitAgreementKind, waitReplicaSyncKind, waitServingKind } from './waits.ts';
 
 /** By the `kind` of their steps. */
 export const stepKinds = {
@@ -94,7 +93,6 @@ export type Step = {
 
 export type StepOf<Kind extends Step['kind']> = Extract<Step, { readonly kind: Kind }>;
 
-/** The definition of a step's kind. */
 export function kindOf<S extends Step>({ kind }: S): StepKind<S> {
   // The table pairs each kind with its definition; TypeScript cannot follow that through a union.
   return stepKinds[kind] as unknown as StepKind<S>;
@@ -104,7 +102,6 @@ export function stepsOf<Kind extends Step['kind']>(steps: readonly Step[], kind:
   return steps.filter((step): step is StepOf<Kind> => step.kind === kind);
 }
 
-/** Describes a step to an operator. */
 export function describeStep(step: Step): string {
   return kindOf(step).describe(step);
 }
@@ -128,7 +125,5 @@ export function mastersIn(step: Step): NodeRef[] {
 /** The servers that the steps use and the topology does not list, such as a node that is to join. */
 export function outsidersOf(steps: readonly Step[], topology: Topology): NodeRef[] {
   const all = steps.flatMap((step) => kindOf(step).outsiders?.(step) ?? []);
-  return [...new Map(all.map((node) => [node.id, node])).values()].filter(
-    ({ id }) => nodeById(topology, id) === undefined,
-  );
+  return distinctNodes(all).filter(({ id }) => nodeById(topology, id) === undefined);
 }

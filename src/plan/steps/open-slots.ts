@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { type ClusterNode, nameOfNode, nodeById } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { type NodeRef, nameOfRef, on, type StepKind, slotsAreSettled } from './step-kind.ts';
-import { keepsKeysAndRoles } from './traits.ts';
+import { keepsKeysAndRoles, settlesSlots } from './traits.ts';
 
 /** Sets slots to migrating on the source and importing on the target, replacing any earlier state. */
 export interface OpenSlots {
@@ -55,11 +55,9 @@ export const closeSlotsKind: StepKind<CloseSlots> = {
   describe: ({ node, state, slots }) =>
     `clear the ${state} state of slots ${formatRanges(slots, ',')} on ${nameOfRef(node)}`,
   needs: ({ node }) => [node],
-  whyNot: () => [],
   rights: ({ node }) => on([node], 'cluster|setslot'),
   changes: ({ node }) => [node.id],
-  isDone: slotsAreSettled,
-  ...keepsKeysAndRoles,
+  ...settlesSlots,
 };
 
 export const closeOnReplicaKind: StepKind<CloseOnReplica> = {
@@ -67,11 +65,9 @@ export const closeOnReplicaKind: StepKind<CloseOnReplica> = {
   describe: ({ replica, master, slots }) =>
     `close slots ${formatRanges(slots, ',')} on replica ${nameOfRef(replica)}, as on its master ${nameOfRef(master)}`,
   needs: ({ master }) => [master],
-  whyNot: () => [],
   rights: ({ master }) => on([master], 'cluster|setslot'),
   changes: ({ master }) => [master.id],
-  isDone: slotsAreSettled,
-  ...keepsKeysAndRoles,
+  ...settlesSlots,
 };
 
 /** A reason if the node has become a replica. Unreachable nodes are reported elsewhere. */

@@ -2,8 +2,8 @@
  * Plans the step that keeps nodes from being elected while they lack their master's data. It sets the directive
  * cluster-replica-no-failover.
  */
-import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
+import { type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
+import { changesNoShard } from './traits.ts';
 
 export interface ReplicaFailover {
   readonly kind: 'replica-failover';
@@ -23,7 +23,5 @@ export const replicaFailoverKind: StepKind<ReplicaFailover> = {
   // The rest of the plan can continue without a node that has left the cluster.
   needs: () => [],
   rights: ({ nodes }) => on(nodes, 'config|set'),
-  changes: none,
-  ...leavesNoTrace,
-  ...keepsKeysAndRoles,
+  ...changesNoShard,
 };

@@ -1,6 +1,6 @@
 /** Plans the step that resets a node which has left the cluster. */
-import { isBlank, type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
-import { carriesNoKeys, leavesNoTrace } from './traits.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys, leavesNoTrace, nodeIfBlank } from './traits.ts';
 
 export interface Reset {
   readonly kind: 'reset';
@@ -11,7 +11,7 @@ export const resetKind: StepKind<Reset> = {
   schema: ({ node }) => ({ node }),
   describe: ({ node }) => `make ${nameOfRef(node)} forget the cluster (CLUSTER RESET SOFT)`,
   // The cluster no longer lists the node, so a survey cannot show whether it answers.
-  needs: ({ node }, topology) => (isBlank(topology) ? [node] : []),
+  needs: nodeIfBlank,
   rights: ({ node }) => on([node], 'cluster|reset'),
   changes: ({ node }) => [node.id],
   discards: ({ node }) => [{ by: 'overwriting', id: node.id }],

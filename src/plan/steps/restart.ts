@@ -3,8 +3,8 @@
  * roles change while they run. How a node is restarted is never part of a plan.
  */
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/topology.ts';
-import { isBlank, type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles } from './traits.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys, keepsKeysAndRoles, nodeIfBlank } from './traits.ts';
 
 export interface Restart {
   readonly kind: 'restart';
@@ -29,11 +29,6 @@ export interface FailBack {
   readonly replicas: readonly NodeRef[];
 }
 
-/** A node that is restarting does not answer, so the steps wait for their node instead of requiring it. */
-function needs({ node }: Restart | FailBack, topology: Topology): NodeRef[] {
-  return isBlank(topology) ? [node] : [];
-}
-
 export const restartKind: StepKind<Restart> = {
   schema: ({ node, text, flag, count }) => ({
     node,
@@ -44,23 +39,23 @@ export const restartKind: StepKind<Restart> = {
   }),
   describe: ({ node, handsOver, downtime }) =>
     `restart ${nameOfRef(node)}${handsOver ? ' after a replica has taken over' : ''}${downtime ? ', with downtime' : ''}`,
-  needs,
+  // A node that is restarting does not answer, so both steps wait for their node instead of requiring it.
+  needs: nodeIfBlank,
   whyNot: () => [],
   // The step checks the failover itself, when it has chosen the replica.
   rights: none,
-  routes: none,
   changes: ({ node }) => [node.id],
   discards: none,
   predict: ({ node, runId }, roles) => roles.restart(node.id, runId),
   isDone: (step, { topology }) => restartedNode(step, topology) !== undefined,
+  ...carriesNoKeys,
   runs: 'alone',
-  pacing: 'none',
 };
 
 export const failBackKind: StepKind<FailBack> = {
   schema: ({ node, nodes, count }) => ({ node, slot: count, replicas: nodes }),
   describe: ({ node }) => `make ${nameOfRef(node)} a master again`,
-  needs,
+  needs: nodeIfBlank,
   whyNot: () => [],
   rights: ({ node, replicas }, topology) =>
     on(

@@ -14,7 +14,7 @@ import type { AuxData } from '../../protocol/modules/aux-data.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Entries, Fields } from '../field-schemas.ts';
 import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
+import { changesNoShard, changesOnlyKeys } from './traits.ts';
 
 /** A verified RDB file. */
 export interface VerifiedFile {
@@ -74,9 +74,7 @@ export const restoreFilesKind: StepKind<RestoreFiles> = {
   routes: (_, topology) =>
     slotHolders(topology).map((target) => ({ way: 'restore', source: undefined, target })),
   changes: none,
-  discards: none,
-  predict: none,
-  ...leavesNoTrace,
+  ...changesOnlyKeys,
   runs: 'together',
   pacing: 'restore',
 };
@@ -87,9 +85,7 @@ export const loadFunctionsKind: StepKind<LoadFunctions> = {
     `load the functions of ${libraries.join(', ')} into ${counted(masters.length, 'master')}`,
   needs: ({ masters }) => masters,
   rights: ({ masters }) => on(masters, 'function|load'),
-  changes: none,
-  ...leavesNoTrace,
-  ...keepsKeysAndRoles,
+  ...changesNoShard,
 };
 
 function filesSchema({ text, count, slots }: Fields): v.GenericSchema<unknown, VerifiedFile[]> {

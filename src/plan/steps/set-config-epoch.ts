@@ -1,6 +1,6 @@
 /** Plans the step that gives a new node a unique config epoch. */
-import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
+import { type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
+import { changesNoShard } from './traits.ts';
 
 export interface SetConfigEpoch {
   readonly kind: 'set-config-epoch';
@@ -13,7 +13,5 @@ export const setConfigEpochKind: StepKind<SetConfigEpoch> = {
   describe: ({ node, epoch }) => `set the config epoch of ${nameOfRef(node)} to ${epoch}`,
   needs: ({ node }) => [node],
   rights: ({ node }) => on([node], 'cluster|set-config-epoch'),
-  changes: none,
-  ...leavesNoTrace,
-  ...keepsKeysAndRoles,
+  ...changesNoShard,
 };

@@ -1,6 +1,6 @@
 /** Plans the step that sets the node timeout of one node. */
-import { isBlank, type NodeRef, nameOfRef, none, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
+import { type NodeRef, nameOfRef, none, type StepKind } from './step-kind.ts';
+import { changesNoShard, nodeIfBlank } from './traits.ts';
 
 export interface SetNodeTimeout {
   readonly kind: 'set-node-timeout';
@@ -12,10 +12,8 @@ export const setNodeTimeoutKind: StepKind<SetNodeTimeout> = {
   schema: ({ node, count }) => ({ node, timeoutMs: count }),
   describe: ({ node, timeoutMs }) => `set cluster-node-timeout of ${nameOfRef(node)} to ${timeoutMs}`,
   // An unreachable node does not prevent the change on the others; it is reported at the end.
-  needs: ({ node }, topology) => (isBlank(topology) ? [node] : []),
+  needs: nodeIfBlank,
   // A node that refuses is reported, and does not prevent the change on the others.
   rights: none,
-  changes: none,
-  ...leavesNoTrace,
-  ...keepsKeysAndRoles,
+  ...changesNoShard,
 };

@@ -3,7 +3,8 @@
  * it has stated each of them. Each kind has a file here, listed in kinds.ts, and one in src/steps, listed in
  * engine/executor.ts.
  */
-import type { ClusterNode, Topology } from '../../cluster/topology.ts';
+import { type ClusterNode, nameOfNode, type Topology } from '../../cluster/topology.ts';
+import { counted } from '../../core/counted.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { Entries, Fields } from '../field-schemas.ts';
@@ -143,12 +144,23 @@ export function slotsAreSettled(
   return [...SlotSet.fromRanges(slots)].every((slot) => !doubtful.has(slot));
 }
 
+/** For `whyNot`: a reason if a node that has to be empty is not. */
+export function containsKeys(node: ClusterNode): string[] {
+  const keys = node.view?.keyCount ?? 0;
+  return keys > 0 ? [`${nameOfNode(node)} contains ${counted(keys, 'key')} now.`] : [];
+}
+
 export function on(nodes: readonly Peer[], ...commands: string[]): Right[] {
   return nodes.map((node) => ({ node, commands }));
 }
 
 export function idsOf(nodes: readonly Peer[]): string[] {
   return nodes.map(({ id }) => id);
+}
+
+/** Each ID once: in the place of its first node, with the value of its last. */
+export function distinctNodes(nodes: readonly NodeRef[]): NodeRef[] {
+  return [...new Map(nodes.map((node) => [node.id, node])).values()];
 }
 
 /** True for a topology without nodes, which stands for a cluster where no step is done yet. */

@@ -12,7 +12,7 @@ import {
 } from '../../core/selection.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { idsOf, type NodeRef, none, type StepKind } from './step-kind.ts';
-import { leavesNoTrace } from './traits.ts';
+import { changesOnlyKeys } from './traits.ts';
 
 const syncEnds = ['stopped', 'caught-up', 'cutover'] as const;
 
@@ -86,9 +86,7 @@ export const syncKeysKind: StepKind<SyncKeys> = {
       })),
     ),
   changes: ({ masters }) => idsOf(masters),
-  discards: none,
-  predict: none,
-  ...leavesNoTrace,
+  ...changesOnlyKeys,
   runs: 'together',
   pacing: 'restore',
 };

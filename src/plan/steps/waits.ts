@@ -1,7 +1,7 @@
-/** Plans the steps that wait until the nodes agree and serve clients. */
+/** Plans the steps that wait until the nodes agree and serve clients, or a replica is synchronized. */
 import { answeringNodes, type Topology } from '../../cluster/topology.ts';
-import { type NodeRef, none, refTo, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
+import { type NodeRef, nameOfRef, none, refTo, type StepKind } from './step-kind.ts';
+import { changesNoShard } from './traits.ts';
 
 /** Waits until all nodes agree about the owner of every slot. */
 export interface WaitAgreement {
@@ -17,19 +17,19 @@ export interface WaitServing {
   readonly nodes: readonly NodeRef[];
 }
 
+export interface WaitReplicaSync {
+  readonly kind: 'wait-replica-sync';
+  readonly replica: NodeRef;
+  readonly master: NodeRef;
+}
+
 /** The step that waits for all nodes that answer. */
 export function agreementOf(topology: Topology, { roles }: Pick<WaitAgreement, 'roles'>): WaitAgreement {
   return { kind: 'wait-agreement', nodes: answeringNodes(topology).map(refTo), roles };
 }
 
 /** What the kinds that only wait have in common: they need no rights, and change nothing. */
-export const onlyWaits = {
-  rights: none,
-  changes: none,
-  ...leavesNoTrace,
-  ...keepsKeysAndRoles,
-  isAuxiliary: true,
-} as const;
+export const onlyWaits = { rights: none, ...changesNoShard, isAuxiliary: true } as const;
 
 export const waitAgreementKind: StepKind<WaitAgreement> = {
   schema: ({ nodes, flag }) => ({ nodes, roles: flag }),
@@ -45,4 +45,16 @@ export const waitServingKind: StepKind<WaitServing> = {
   describe: () => 'wait until every master serves clients and every replica is connected',
   needs: ({ nodes }) => nodes,
   ...onlyWaits,
+};
+
+export const waitReplicaSyncKind: StepKind<WaitReplicaSync> = {
+  schema: ({ node }) => ({ replica: node, master: node }),
+  describe: ({ replica, master }) =>
+    `wait until ${nameOfRef(replica)} has all data of its master ${nameOfRef(master)}`,
+  needs: ({ replica, master }) => [replica, master],
+  ...onlyWaits,
+  follow(step, masterNow) {
+    const master = masterNow(step.master);
+    return master.id === step.replica.id ? undefined : { ...step, master };
+  },
 };

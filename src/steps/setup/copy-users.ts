@@ -2,15 +2,11 @@
 import type { Command } from '../../client/command.ts';
 import { copiedRules, type Setup, userDifference } from '../../cluster/setup.ts';
 import type { Context } from '../../context/context.ts';
-import type { CopyUsers } from '../../plan/steps/copy-users.ts';
+import { type CopyUsers, saveCommands } from '../../plan/steps/copy-users.ts';
 import { type Rules, replacingRules } from '../../protocol/text/acl-rules.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { askSetup, partsForUsers } from '../../survey/setups.ts';
 import { type Change, changeAllOrNone, saveAll } from './all-or-none.ts';
-
-const aclSave = ['ACL', 'SAVE'];
-const rewrite = ['CONFIG', 'REWRITE'];
-const saveCommands = { aclfile: [aclSave], config: [rewrite], both: [aclSave, rewrite], none: [] };
 
 export async function copyUsers(step: CopyUsers, context: Context): Promise<'done'> {
   const source = await askSetup(context.pool, step.source, partsForUsers);
