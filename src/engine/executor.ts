@@ -50,18 +50,19 @@ import { type Pair, runConcurrently } from './side-by-side.ts';
 /** Limit for one step. */
 const maxFailovers = 5;
 
+type Running = StepContext & { readonly failovers: MasterTracker };
+
 /** When a step fails, waits for the concurrent ones, then throws a TribError. Restores temporary settings where that is safe. */
 export async function execute(plan: Plan, base: Omit<StepContext, 'failovers'>): Promise<void> {
   const pieces = inPieces(plan);
   const changed = new TemporarySettings();
-  const masters = new MasterTracker(plan, base);
-  const context = { ...base, failovers: masters };
+  const context = { ...base, failovers: new MasterTracker(plan, base) };
   try {
     for (let index = 0; index < pieces.length; ) {
       const group = groupAt(pieces, index);
       const steps = group.map(({ step }) => step);
       changed.begin(steps);
-      const leftOfGroup = await runGroup(group, plan.steps.length, masters, context);
+      const leftOfGroup = await runGroup(group, plan.steps.length, context);
       // The caller may abort in response to an event.
       await context.handled();
       index += group.length;
@@ -77,7 +78,7 @@ export async function execute(plan: Plan, base: Omit<StepContext, 'failovers'>):
     await changed.setBack(context);
     throw error;
   } finally {
-    masters.close();
+    context.failovers.close();
   }
 }
 
@@ -91,36 +92,26 @@ function groupAt(pieces: readonly Piece[], start: number): Piece[] {
 }
 
 /** Returns the steps that an interruption left to do. */
-async function runGroup(
-  group: readonly Piece[],
-  count: number,
-  masters: MasterTracker,
-  context: StepContext,
-): Promise<Step[]> {
+async function runGroup(group: readonly Piece[], count: number, context: Running): Promise<Step[]> {
   const steps = group.map(({ step }) => step);
   // Steps are announced in the order in which they start, whichever master answers first.
   let earlier: Promise<unknown> = Promise.resolve();
-  const announce = async (step: Step, work: (step: Step) => Promise<Outcome | Step>): Promise<Step[]> => {
+  const announce = async (step: Step, own: StepContext): Promise<Step[]> => {
     const piece = group[steps.indexOf(step)] as Piece;
-    const following = masters.follow(step, context);
+    const following = context.failovers.follow(step, context);
     earlier = Promise.allSettled([earlier, following]);
     await earlier;
     const current = await following;
     const shown = { index: piece.index, count, step: wholeOf(piece, current) };
     if (piece.begins) context.emit({ type: 'step-started', ...shown });
-    const outcome =
-      current === undefined ? 'already' : await throughFailovers(current, work, masters, context);
+    const outcome = current === undefined ? 'already' : await throughFailovers(current, own);
     if (typeof outcome !== 'string') return [outcome];
     if (piece.ends) context.emit({ type: 'step-finished', ...shown, outcome });
     return [];
   };
   const running = steps.every(isPaired)
-    ? runConcurrently(
-        steps,
-        (step, turn) => announce(step, (now) => runStep(now, { ...context, turn })),
-        context,
-      )
-    : steps.map((step) => announce(step, (now) => runStep(now, context)));
+    ? runConcurrently(steps, (step, turn) => announce(step, { ...context, turn }), context)
+    : steps.map((step) => announce(step, context));
   const left: Step[] = [];
   const failures: unknown[] = [];
   for (const result of await Promise.allSettled(running)) {
@@ -143,21 +134,16 @@ function wholeOf({ whole }: Piece, current: Step | undefined): Step {
 const runsOnce: readonly Step['kind'][] = ['restart', 'sentinel-failover', 'set-config', 'copy-users'];
 
 /** Repeats a step that failed because of a failover, with the promoted replica, or because a connection broke. */
-async function throughFailovers(
-  step: Step,
-  work: (step: Step) => Promise<Outcome | Step>,
-  masters: MasterTracker,
-  context: StepContext,
-): Promise<Outcome | Step> {
+async function throughFailovers(step: Step, context: StepContext): Promise<Outcome | Step> {
   // A move asks the tracker itself, since it keeps track of its slots across attempts.
-  if (step.kind === 'move-slots') return work(step);
+  if (step.kind === 'move-slots') return runStep(step, context);
   for (let current: Step = step, failovers = 0; ; failovers++) {
     try {
-      return await work(current);
+      return await runStep(current, context);
     } catch (error) {
       if (!(error instanceof TribError) || error instanceof KeysDiffer || failovers === maxFailovers)
         throw error;
-      const next: Step | undefined = await masters.followFailure(current, context);
+      const next: Step | undefined = await context.failovers.followFailure(current, context);
       if (next === undefined) return 'done';
       const mayRepeat = kindOf(step).pacing === 'none' && !runsOnce.includes(step.kind) && failovers === 0;
       if (next === current && !(mayRepeat && error instanceof ConnectionBroke)) throw error;

@@ -12,7 +12,7 @@ import { note, type TribEvent } from '../context/events.ts';
 import { poll } from '../core/poll.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
 import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../plan/plan.ts';
-import { shardsIn } from '../plan/shards.ts';
+import { nodesOfShard, shardsIn } from '../plan/shards.ts';
 import { mastersIn } from '../plan/steps/kinds.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
@@ -69,7 +69,7 @@ export class MasterTracker implements Failovers {
   watch(step: Step, shards: readonly Shard[], onReplaced: () => void): () => void {
     // Masters may have got replicas since the plan was made. Those that have left their shard in the plan stay out.
     const known = shardsIn(this.#plan);
-    const ids = new Set(known.flatMap(({ master, replicas }) => [master, ...replicas]).map(({ id }) => id));
+    const ids = new Set(known.flatMap(nodesOfShard).map(({ id }) => id));
     const added = shards
       .map(({ master, replicas }) => ({ master, replicas: replicas.filter(({ id }) => !ids.has(id)) }))
       .filter(({ replicas }) => replicas.length > 0);
@@ -95,10 +95,7 @@ export class MasterTracker implements Failovers {
 
   get #seeds(): NodeRef['address'][] {
     const { seed, shards = [] } = this.#plan;
-    return [
-      seed,
-      ...shards.flatMap(({ master, replicas }) => [master, ...replicas]).map(({ address }) => address),
-    ];
+    return [seed, ...shards.flatMap(nodesOfShard).map(({ address }) => address)];
   }
 
   async #allStand(step: Step): Promise<boolean> {
@@ -121,7 +118,7 @@ export class MasterTracker implements Failovers {
         !this.#reported.has(`${own.id} ${master.id}`)
       );
     };
-    const shards = shardsIn(this.#plan).map(({ master, replicas }) => [master, ...replicas]);
+    const shards = shardsIn(this.#plan).map(nodesOfShard);
     const answers = mastersIn(step).flatMap((master) =>
       shards
         .filter((members) => members.some(({ id }) => id === master.id))

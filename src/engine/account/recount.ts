@@ -7,6 +7,7 @@ import type { ClientPool } from '../../client/pool.ts';
 import { slotsInDoubt } from '../../cluster/slot-facts.ts';
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
 import { getOrAdd, sumOf } from '../../core/collections.ts';
+import type { Account } from '../../plan/reports.ts';
 import { masterNow, shardsIn } from '../../plan/shards.ts';
 import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -21,11 +22,7 @@ import type { Tally } from '../tally.ts';
 
 const replyTimeoutMs = 5000;
 
-export interface Counts {
-  readonly sent: number;
-  readonly found: number | null;
-  readonly leftOnSource: number | null;
-  readonly onSource?: number;
+export interface Counts extends Pick<Account, 'sent' | 'found' | 'leftOnSource' | 'onSource'> {
   /** How many keys the targets have fewer than were sent, summed by slot if slots moved. */
   readonly shortfall: number;
 }

@@ -4,7 +4,6 @@ import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { isAlone, isUp } from '../../cluster/node-state.ts';
-import type { Topology } from '../../cluster/topology.ts';
 import {
   type ClusterNode,
   lineIn,
@@ -12,12 +11,12 @@ import {
   nodeById,
   replicasOf,
   slotHolders,
+  type Topology,
   viewsOf,
 } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import type { Plan } from '../../plan/plan.ts';
+import { type NodeRef, type Plan, refTo } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
 import { parseClients } from '../../protocol/text/client-list.ts';
 import { canRewrite } from '../../protocol/text/server-bugs.ts';
 import { noFailover } from '../../steps/temporary-settings.ts';

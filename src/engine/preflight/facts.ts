@@ -136,10 +136,9 @@ export interface LargeKey {
 /** Something that the source has or may have, and the target cannot read. */
 export type Mismatch =
   /** "older snapshot": the master writes an older format for this replica, as long as its data allows that. */
-  | { readonly kind: 'format' | 'unknown format' | 'older snapshot' }
+  | { readonly kind: 'format' | 'unknown format' | 'unknown types' | 'older snapshot' }
   | { readonly kind: 'databases'; readonly databases: readonly number[] }
   | { readonly kind: 'modules'; readonly modules: readonly string[] }
-  | { readonly kind: 'unknown types' }
   | { readonly kind: 'untested types'; readonly types: readonly string[] }
   /** `type`: "hash" for one whose fields expire, otherwise a type of one of the modules. */
   | {

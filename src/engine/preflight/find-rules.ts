@@ -1,9 +1,8 @@
 /** Finds the compaction rules of the time series that a plan carries. Scans only sources that have the module. */
-import { isTemporary } from '../../client/command.ts';
+import { asFailure, isTemporary } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { getOrAdd } from '../../core/collections.ts';
-import { TribError } from '../../core/errors.ts';
 import { databasesOfStep, fromDbOfStep } from '../../plan/steps/import-keys.ts';
 import type { CompactionRule } from '../../protocol/modules/compaction.ts';
 import { moduleNamed, SERIES_TYPE } from '../../protocol/modules/known.ts';
@@ -67,11 +66,10 @@ async function scan(server: NodeClient, { info }: Server, imports: boolean): Pro
     }
     return { rules };
   } catch (error) {
-    if (!(error instanceof TribError)) throw error;
     // A cluster that is down refuses TS.INFO, but must be repairable.
     return {
       rules,
-      unread: { reason: error.message, losesRules: hasSeries && !isTemporary(error) },
+      unread: { reason: asFailure(error).message, losesRules: hasSeries && !isTemporary(error) },
     };
   }
 }

@@ -128,14 +128,14 @@ export class Inspector {
         own.map(({ target }) => [target.id, ...(target.settings ?? [])]),
       ]);
       const { dataBytes } = memoryOf(own[0]?.source?.info ?? new Map());
+      const scope = { topology, effort, steps: steps.size, connect, clock: this.#context.clock };
       let known = this.#measured.get(name);
       if (known === undefined || dataBytes > known.dataBytes * outdatedGrowth + outdatedBytes) {
-        const scope = { topology, effort, steps: steps.size, connect, clock: this.#context.clock };
         known = { dataBytes, loads: await measure(step, own, scope) };
         this.#measured.set(name, known);
       }
       const { loads } = known;
-      const mismatches = await Promise.all(own.map((route) => findMismatches(route, topology, connect)));
+      const mismatches = await Promise.all(own.map((route) => findMismatches(route, scope)));
       const compactions = await Promise.all(own.map((route) => this.#rules.find(route, topology, connect)));
       return own.map((route, index) => ({
         ...route,

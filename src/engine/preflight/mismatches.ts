@@ -40,21 +40,18 @@ import {
 } from '../../transfer/readable/format.ts';
 import { askReadsValue } from '../../transfer/readable/module-probe.ts';
 import { type Connect, isWritten, type Mismatch, type Route, type Server, type WithSource } from './facts.ts';
+import type { Scope } from './measure.ts';
 
 type Pair = WithSource<Route>;
 
 const scanCount = 1000;
 
 /** A restore and a sync convert values, and check key by key. Throws a TribError. */
-export async function findMismatches(
-  route: Route,
-  topology: Topology,
-  connect: Connect,
-): Promise<Mismatch[]> {
+export async function findMismatches(route: Route, scope: Scope): Promise<Mismatch[]> {
   const { source, target, step, way } = route;
   if (source === undefined || way === 'promote' || way === 'sync') return [];
   const pair = { ...route, source };
-  const ofFormat = await compareFormats(pair, connect);
+  const ofFormat = await compareFormats(pair, scope.connect);
   if (ofFormat.some(({ kind }) => kind === 'format')) return ofFormat;
   const used =
     step.kind === 'import-keys'
@@ -62,11 +59,11 @@ export async function findMismatches(
       : infoDatabases(source.info).map(({ database }) => database);
   const fromDb = step.kind === 'import-keys' ? fromDbOfStep(step) : undefined;
   const databases = await lackingDatabases(
-    connect(target),
+    scope.connect(target),
     used.filter((database) => database !== 0 && database !== fromDb),
   );
   if (databases.length > 0) return [{ kind: 'databases', databases }];
-  return [...ofFormat, ...(await compareTypes(pair, used, topology, connect))];
+  return [...ofFormat, ...(await compareTypes(pair, used, scope))];
 }
 
 async function compareFormats(pair: Pair, connect: Connect): Promise<Mismatch[]> {
@@ -84,12 +81,7 @@ async function compareFormats(pair: Pair, connect: Connect): Promise<Mismatch[]>
 }
 
 /** Scans the keys of the source, but only if the target lacks a type that they may have. */
-async function compareTypes(
-  pair: Pair,
-  databases: readonly number[],
-  topology: Topology,
-  connect: Connect,
-): Promise<Mismatch[]> {
+async function compareTypes(pair: Pair, databases: readonly number[], scope: Scope): Promise<Mismatch[]> {
   const { source, target } = pair;
   const [from, to] = [modulesOf(source), modulesOf(target)];
   const checksHashes = lacksFieldExpiry(source.info, target.info);
@@ -105,7 +97,7 @@ async function compareTypes(
       if (seen.has(type)) continue;
       seen.add(type);
       const expected = readsType(type, from, to);
-      const reads = expected || ((await probe(client, key, target, topology, connect)) ?? expected);
+      const reads = expected || ((await probe(client, key, target, scope)) ?? expected);
       if (reads === undefined) untested.push(type);
       if (reads !== false) continue;
       const modules = namesOfModules(doubtfulModules(possibleOwners(type, from), to));
@@ -115,9 +107,9 @@ async function compareTypes(
     const key = hashes[await findNewerKey(client, hashes)];
     return key && { kind: 'key', key, type: 'hash', modules: [] };
   };
-  const slots = slotsOf(pair, topology);
+  const slots = slotsOf(pair, scope.topology);
   for (const database of databases) {
-    const client = connect(source).in(database);
+    const client = scope.connect(source).in(database);
     for await (const keys of typedKeys(client, slots)) {
       if (keys === 'denied') return [{ kind: 'unknown types' }];
       const unreadable = await findUnreadable(client, keys);
@@ -136,7 +128,7 @@ function modulesOf({ info, loadedModules }: Server): Modules {
 }
 
 /** Asks the target whether it reads the value of this key. Undefined if that cannot be tested. */
-async function probe(source: NodeClient, key: Buffer, target: Server, topology: Topology, connect: Connect) {
+async function probe(source: NodeClient, key: Buffer, target: Server, { topology, connect }: Scope) {
   const slots = nodeById(topology, target.id)?.slots ?? [];
   // DUMP of a large key blocks its server, so it is sent only if the target can take the probe.
   if (slots.length === 0 || addedModules(modulesOf(target)).length === 0) return undefined;

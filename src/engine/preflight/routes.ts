@@ -1,13 +1,12 @@
 /** Lists the nodes to which the steps of a plan give keys, and where these come from. Pure. */
 import { type Topology, viewsOf } from '../../cluster/topology.ts';
-import type { Plan, Step } from '../../plan/plan.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
-import type { End, Way } from '../../plan/steps/step-kind.ts';
+import type { End } from '../../plan/steps/step-kind.ts';
 import { nameOfServer } from '../../protocol/text/server-replies.ts';
+import type { Route } from './facts.ts';
 
-export interface PlannedRoute {
-  readonly step: Step;
-  readonly way: Way;
+export interface PlannedRoute extends Pick<Route, 'step' | 'way'> {
   readonly source: End | undefined;
   readonly target: End;
 }
