@@ -14,8 +14,6 @@ import { serverOfPlan } from '../survey/addresses.ts';
 import { librariesOf, visibleLibrariesOf } from '../survey/libraries.ts';
 import { poolOfSource } from '../transfer/source.ts';
 
-const dump = ['FUNCTION', 'DUMP'] as const;
-
 export async function copyFunctions(step: CopyFunctions, context: StepContext): Promise<Outcome> {
   const source = context.pool.at(step.source);
   const target = context.pool.at(step.target);
@@ -33,7 +31,7 @@ export async function copyFunctions(step: CopyFunctions, context: StepContext): 
       hint: `If they are not needed, run FUNCTION FLUSH on it, then ${advice`trib resume`}.`,
     });
   }
-  const payload = await source.callOrFail(dump, { repeatable: true });
+  const payload = await source.callOrFail(['FUNCTION', 'DUMP'], { repeatable: true });
   if (!Buffer.isBuffer(payload)) return 'already';
   await target.callOrFail(['FUNCTION', 'RESTORE', payload]);
   return 'done';

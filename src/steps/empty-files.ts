@@ -3,7 +3,7 @@
  * the node would load them and claim their slots.
  */
 
-import { ReplyError } from '../client/command.ts';
+import { asFailure, ReplyError } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
 import { type StepContext, uninterruptible, waitFor } from '../context/context.ts';
 import { warning } from '../context/events.ts';
@@ -35,9 +35,8 @@ export async function emptyFiles(node: Peer, context: StepContext): Promise<void
     await untilIdle();
     if (info.get('aof_last_bgrewrite_status') === 'err') throw new TribError('failed', `${command} failed`);
   } catch (error) {
-    if (!(error instanceof TribError)) throw error;
     const file = info.get('aof_enabled') === '1' ? 'append only file' : 'RDB file';
-    const message = `The ${file} of ${formatAddress(node.address)} may still have keys: ${error.message.replace(/\.$/, '')}. Delete that file before the node starts again.`;
+    const message = `The ${file} of ${formatAddress(node.address)} may still have keys: ${asFailure(error).message.replace(/\.$/, '')}. Delete that file before the node starts again.`;
     context.emit(warning(message));
   }
 }

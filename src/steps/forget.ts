@@ -117,9 +117,7 @@ function outdatedNodeIn({ id, superseded }: Forget, knowing: readonly Answer[]):
   const outdated = knowing.find(({ lines }) =>
     lines?.some((line) => line.id === id && line.slots.length > 0),
   );
-  return outdated === undefined
-    ? undefined
-    : `${formatAddress(outdated.node.address)} still lists slots for it`;
+  return outdated && `${formatAddress(outdated.node.address)} still lists slots for it`;
 }
 
 async function sendForget({ id }: Forget, node: NodeRef, { pool }: StepContext): Promise<void> {

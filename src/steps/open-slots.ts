@@ -19,8 +19,10 @@ export async function openSlotsBetween(
   const given = SlotSet.fromRanges(own.slots);
   const taken = SlotSet.fromRanges(other?.slots ?? []);
   const wanted = [...SlotSet.fromRanges(slots)].filter((slot) => given.has(slot) && !taken.has(slot));
-  const toImport = without(wanted, other?.importing ?? [], source.id);
-  const toMigrate = without(wanted, own.migrating, target.id);
+  const importing = slotsOpenTo(other?.importing ?? [], source.id);
+  const migrating = slotsOpenTo(own.migrating, target.id);
+  const toImport = wanted.filter((slot) => !importing.has(slot));
+  const toMigrate = wanted.filter((slot) => !migrating.has(slot));
   await sendAll(taker, setSlots(toImport, 'IMPORTING', source.id));
   await sendAll(giver, setSlots(toMigrate, 'MIGRATING', target.id));
   return toImport.length + toMigrate.length === 0 ? 'already' : 'done';
@@ -69,7 +71,6 @@ export async function closeOnReplica(
   return 'done';
 }
 
-function without(slots: readonly number[], open: readonly OpenSlot[], otherId: string): number[] {
-  const done = new Set(open.filter(({ nodeId }) => nodeId === otherId).map(({ slot }) => slot));
-  return slots.filter((slot) => !done.has(slot));
+export function slotsOpenTo(open: readonly OpenSlot[], otherId: string): Set<number> {
+  return new Set(open.filter(({ nodeId }) => nodeId === otherId).map(({ slot }) => slot));
 }

@@ -1,6 +1,6 @@
 /** Sets cluster-replica-no-failover on nodes that replicate a master whose data they lack. */
 
-import { ifFailed } from '../client/command.ts';
+import { asFailure, ifFailed } from '../client/command.ts';
 import { peerOfLine } from '../client/peer.ts';
 import { lineIn } from '../cluster/topology.ts';
 import { type Outcome, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
@@ -102,8 +102,7 @@ async function untilSynchronised(
     });
     return true;
   } catch (error) {
-    if (!(error instanceof TribError)) throw error;
-    const message = `${error.message.replace(/\.$/, '')}. Do not stop its master until it does.`;
+    const message = `${asFailure(error).message.replace(/\.$/, '')}. Do not stop its master until it does.`;
     context.emit(warning(message));
     return false;
   }

@@ -110,10 +110,8 @@ async function returnKeys(
 async function sendWithoutOutage(owner: NodeClient, commands: readonly Command[]): Promise<void> {
   const [info, settings] = await Promise.all([owner.info('server'), askSettings(owner, [fullCoverage])]);
   if (!replicatesSetSlot(info) || settings?.get(fullCoverage) !== 'yes') return sendAll(owner, commands);
-  const [off, on] = [
-    ['CONFIG', 'SET', fullCoverage, 'no'],
-    ['CONFIG', 'SET', fullCoverage, 'yes'],
-  ];
+  const off = ['CONFIG', 'SET', fullCoverage, 'no'];
+  const on = ['CONFIG', 'SET', fullCoverage, 'yes'];
   const replies = await sendInOrder(owner, [off, ...commands, on]);
   refuseAny(owner, commands, replies.slice(1));
   // A user who may not change the setting can still roll back.

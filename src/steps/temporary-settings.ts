@@ -8,7 +8,6 @@ import type { Context, StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
-import { TribError } from '../core/errors.ts';
 import type { NodeRef, Step } from '../plan/plan.ts';
 import { isOfOtherShard } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
@@ -149,9 +148,8 @@ export async function restoreDirective(
     await setDirective(node, name, value, context);
     return true;
   } catch (error) {
-    if (!(error instanceof TribError)) throw error;
     const { host, port } = node.address;
-    const message = `${name} of ${formatAddress(node.address)} was not restored to ${value}: ${error.message.replace(/\.?$/, '.')} To restore it, run: ${advice`redis-cli -h ${host} -p ${port} config set ${name} ${value}`}`;
+    const message = `${name} of ${formatAddress(node.address)} was not restored to ${value}: ${asFailure(error).message.replace(/\.?$/, '.')} To restore it, run: ${advice`redis-cli -h ${host} -p ${port} config set ${name} ${value}`}`;
     context.emit(warning(message));
     return false;
   }

@@ -48,16 +48,15 @@ interface Claim {
   readonly epoch: number;
 }
 
-/** Notifies one node of the owner of slots. */
 async function announceTo(node: NodeRef, claim: Claim, context: StepContext): Promise<Outcome> {
   const { pool, clock } = context;
   let nudged = false;
   const announce = async ({ count, elapsedMs }: Attempt): Promise<Outcome | undefined> => {
     const lines = await fetchNodes(pool.at(node));
     const seen = lines.find(({ id }) => id === claim.owner.id);
-    const outcome = await notify(pool.at(node), claim, lines, seen, elapsedMs > busTimeoutMs);
+    const isKnown = await notify(pool.at(node), claim, lines, seen, elapsedMs > busTimeoutMs);
     const knowsEpoch = seen !== undefined && seen.configEpoch >= claim.epoch;
-    if (outcome === 'up to date' && knowsEpoch) return count === 1 ? 'already' : 'done';
+    if (isKnown && knowsEpoch) return count === 1 ? 'already' : 'done';
     if (!nudged && elapsedMs > nudgeAfterMs) {
       nudged = true;
       await introduce([[claim.owner, node]], context);
@@ -69,21 +68,20 @@ async function announceTo(node: NodeRef, claim: Claim, context: StepContext): Pr
   );
 }
 
-/** Sends what the cluster bus does not deliver: a node ignores claims to slots that it imports. */
+/** Sends what the cluster bus does not deliver: a node ignores claims to slots that it imports. True if nothing is missing. */
 async function notify(
   client: NodeClient,
   { owner, slots }: Claim,
   lines: readonly NodeLine[],
   seen: NodeLine | undefined,
   isLate: boolean,
-): Promise<'notified' | 'waits' | 'up to date'> {
+): Promise<boolean> {
   const known = SlotSet.fromRanges(seen?.slots ?? []);
   const unknown = slots.filter((slot) => !known.has(slot));
   const own = ownLineOf(lines);
-  if (unknown.length === 0 || !isMaster(own)) return 'up to date';
+  if (unknown.length === 0 || !isMaster(own)) return true;
   const ignored = new Set(own.importing.map(({ slot }) => slot));
   const toNotify = isLate ? unknown : unknown.filter((slot) => ignored.has(slot));
-  if (toNotify.length === 0) return 'waits';
-  await sendAll(client, setSlots(toNotify, 'NODE', owner.id));
-  return 'notified';
+  if (toNotify.length > 0) await sendAll(client, setSlots(toNotify, 'NODE', owner.id));
+  return false;
 }

@@ -29,7 +29,6 @@ import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';
-import { untilRejoinDelayEnds } from './rejoin-delay.ts';
 
 /**
  * A server gives up a manual failover after 5 s; elections take slightly longer. A busy server gets a second attempt.
@@ -39,6 +38,7 @@ const attemptMs = 7000;
 const usualMs = 1000;
 /** A new replica is known everywhere within half a node timeout; MEET speeds this up. */
 const knownWithinMs = 5000;
+const pauseMs = 100;
 
 export async function failover(step: Failover, context: StepContext): Promise<Outcome> {
   const { replica, way } = step;
@@ -71,6 +71,26 @@ export async function takeOver({ node, master }: TakeOver, context: StepContext)
     if (view !== undefined && hasWon(view, master)) return 'done';
     throw error;
   }
+}
+
+/** The rejoin delay is the node timeout, within these limits. */
+const shortestRejoinMs = 500;
+const longestRejoinMs = 5000;
+
+/**
+ * Keeps a server that has just joined from becoming a master too early. Alone, it counted as a minority. If it is a master
+ * within its rejoin delay and sees a slot without an owner, as happens for milliseconds in other failovers, it replies
+ * CLUSTERDOWN until the delay is over. `joinedMs`: a monotonic time at which it had joined. Source: Redis cluster.c
+ * clusterUpdateState.
+ */
+async function untilRejoinDelayEnds(node: NodeRef, joinedMs: number, context: StepContext): Promise<void> {
+  const { pool, clock, signal } = context;
+  const nodeTimeoutMs = await askNodeTimeoutMs(pool.at(node));
+  const endMs = joinedMs + Math.min(longestRejoinMs, Math.max(shortestRejoinMs, nodeTimeoutMs));
+  const example = `${formatAddress(node.address)} has just joined, and could still refuse clients as a master`;
+  const onWait = () => stillWaiting(context, example);
+  if (!(await poll(() => clock.monotonicMs() >= endMs, { clock, signal, pauseMs, onWait })))
+    throw new Interrupted();
 }
 
 export function isServing(view: Pick<NodeView, 'id' | 'lines'>): boolean {
@@ -124,7 +144,6 @@ async function untilWritten(node: NodeRef, context: StepContext): Promise<void> 
 
 /** A replica refuses while its bus link to the master is being made, which takes a moment. */
 const busLinkMs = 2000;
-const pauseMs = 100;
 
 async function sendFailover(node: NodeRef, way: FailoverWay, context: StepContext): Promise<void> {
   const { pool, clock } = context;

@@ -38,6 +38,7 @@ import { Sender } from '../../transfer/migrate/sender.ts';
 import type { SizeGuard, StayingKey } from '../../transfer/migrate/size-guard.ts';
 import { commandsOfReading } from '../../transfer/read-copies.ts';
 import { newerSource } from '../../transfer/source.ts';
+import type { KeysWritten } from '../../transfer/write/key-sender.ts';
 import type { Batch } from './key-queue.ts';
 import { wrongRoute } from './route.ts';
 
@@ -59,12 +60,7 @@ export interface LeftKey {
   readonly why: StayingKey['why'] | 'differs' | 'rejected';
 }
 
-export interface KeysMigrated {
-  written: number;
-  /** Keys that the cluster already had with the same value. */
-  already: number;
-  /** Those of them that an attempt without a reply may have written. */
-  unconfirmed: number;
+export interface KeysMigrated extends Pick<KeysWritten, 'written' | 'already' | 'unconfirmed'> {
   readonly left: LeftKey[];
 }
 
@@ -91,13 +87,11 @@ interface Unsent {
 
 export class Migrator {
   readonly result: KeysMigrated = { written: 0, already: 0, unconfirmed: 0, left: [] };
+  readonly sender: Sender;
   readonly #context: StepContext;
   readonly #router: KeyRouter;
   readonly #guard: SizeGuard;
-  readonly #copy: boolean;
-  /** The database of the source that becomes database 0. */
-  readonly #fromDb: number | undefined;
-  readonly #sender: Sender;
+  readonly #step: ImportKeys;
   /** The reason for each key of `result.left`, by its name. */
   readonly #left = new Map<string, LeftKey['why']>();
   readonly #unanswered = new WeakSet<Buffer>();
@@ -119,15 +113,9 @@ export class Migrator {
     this.#route = triesRoute ? undefined : Promise.resolve();
     this.#router = router;
     this.#guard = guard;
-    this.#copy = step.copy;
-    this.#fromDb = fromDbOfStep(step);
+    this.#step = step;
     this.#context = context;
-    this.#sender = new Sender(guard, context, minKeys);
-  }
-
-  /** Number of keys for the next MIGRATE. */
-  get batchKeys(): number {
-    return this.#sender.batchKeys;
+    this.sender = new Sender(guard, context, minKeys);
   }
 
   /**
@@ -261,18 +249,18 @@ export class Migrator {
    */
   async #settleBusy(source: NodeClient, batch: Batch): Promise<void> {
     const { database, keys } = batch;
-    if (!this.#copy && !this.#hasTransactions) {
+    if (!this.#step.copy && !this.#hasTransactions) {
       // If MULTI were refused, the deletion behind it would run whatever clients have written.
       await source.callAllOrFail([['MULTI'], ['EXEC']]);
       this.#hasTransactions = true;
     }
     const connection = await source.connect();
-    if (!this.#copy) await source.callOrFail(['WATCH', ...keys]);
+    if (!this.#step.copy) await source.callOrFail(['WATCH', ...keys]);
     const ends = { source, target: this.#targetOf(batch) };
     const own = [...commandsOfReading, 'WATCH', 'UNWATCH', this.#deletion];
     for (const end of [source, ends.target]) this.#context.pace?.throttle.noteOwn(end, own);
     const { equal, differing, missing } = await compareCopies(ends, keys, this.#context.clock);
-    if (!this.#copy) {
+    if (!this.#step.copy) {
       // WATCH applies only to its own connection.
       if ((await source.connect()) !== connection) throw new NotNow('the connection was lost');
       await this.#remove(source, equal);
@@ -306,7 +294,7 @@ export class Migrator {
   }
 
   #targetOf({ target, database }: Batch): NodeClient {
-    return this.#context.pool.at(target).in(swapDatabase(database, this.#fromDb));
+    return this.#context.pool.at(target).in(swapDatabase(database, fromDbOfStep(this.#step)));
   }
 
   /** SCAN may list a key twice, and a batch may be sent again. */
@@ -339,7 +327,7 @@ export class Migrator {
     source: NodeClient,
     { target, database, keys }: Batch,
     replace: boolean,
-    copy = this.#copy,
+    copy = this.#step.copy,
   ): Promise<{ readonly verdict: Outcome; readonly sent: Batch }> {
     const { pace, pool, signal } = this.#context;
     const client = pool.at(target);
@@ -351,14 +339,14 @@ export class Migrator {
     const way = {
       target: announced,
       credentials,
-      database: swapDatabase(database, this.#fromDb),
+      database: swapDatabase(database, fromDbOfStep(this.#step)),
       copy,
       replace,
     };
     // MIGRATE skips keys that have gone since they were listed, and does not say which.
     const prior = keys.map((key) => ['EXISTS', key]);
     pace?.throttle.noteOwn(source, ['EXISTS']);
-    const [reply = null, ...found] = await this.#sender
+    const [reply = null, ...found] = await this.sender
       .send({ source, target: client }, way, [keys], { prior })
       .catch((error: unknown) => {
         if (isTemporary(error) && !(error instanceof NotNow))
@@ -375,12 +363,12 @@ export class Migrator {
 
   /** Slots may move or fail over while keys are sent, which changes their masters. */
   #judge(reply: Reply, source: Address, target: Peer): Verdict {
-    const redirected = reply instanceof ReplyError ? this.#router.follow(reply.message, target) : undefined;
-    if (reply instanceof ReplyError && redirected?.kind === 'ASK')
-      throw new SlotOpen(reply.message, redirected.slot);
-    // If one slot has moved, others probably have too: survey once for all.
-    if (reply instanceof ReplyError && (redirected !== undefined || isReadOnly(reply.message)))
-      throw new NotNow(reply.message);
+    if (reply instanceof ReplyError) {
+      const redirected = this.#router.follow(reply.message, target);
+      if (redirected?.kind === 'ASK') throw new SlotOpen(reply.message, redirected.slot);
+      // If one slot has moved, others probably have too: survey once for all.
+      if (redirected !== undefined || isReadOnly(reply.message)) throw new NotNow(reply.message);
+    }
     return judgeMigrate(reply, source, target.address);
   }
 

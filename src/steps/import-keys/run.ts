@@ -59,7 +59,7 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
     const send = async (_: unknown, index: number): Promise<void> => {
       const client = sources.at(source, `migrate ${index}`);
       for (;;) {
-        const batch = await queue.take(() => migrator.batchKeys);
+        const batch = await queue.take(() => migrator.sender.batchKeys);
         if (batch === undefined) return;
         if (context.signal.aborted) return queue.abandon();
         await migrator.send(client.in(batch.database), batch);

@@ -19,6 +19,7 @@ export interface Dialect {
   /** "exclusive": a node takes part in one migration at a time. */
   readonly way: 'atomic' | 'exclusive';
   start(step: MoveSlots, ranges: readonly SlotRange[]): Command;
+  /** The migration may just have ended; then there is nothing to cancel. */
   cancel(ends: TaskEnds, migration: SlotMigration): Promise<unknown>;
 }
 

@@ -27,8 +27,6 @@ import type { Ends } from './ends.ts';
 
 interface Failure {
   readonly code: TribError['code'];
-  /** As worded by the server. */
-  readonly reason: string;
   /** State of the slots after the failure. */
   readonly outcome: string;
   /** Remedy for the next atomic migration; "" if unknown. */
@@ -59,7 +57,6 @@ export function migrationFailure(
   const reason = said.trim().replace(/[:.\s]+$/, '');
   const failure = {
     code: isAccessDenied(said) ? ('auth' as const) : ('failed' as const),
-    reason,
     outcome: `The slots stay with ${source}, and no key is lost.`,
     advice: '',
     allowsMigrate: true,

@@ -55,7 +55,7 @@ export class AtomicMover {
   /** Set when the target cannot take all keys of the running migration, which is then cancelled. */
   #obstacle: TribError | undefined;
   /** Of the running migration. */
-  #errors: ImportErrors;
+  errors: ImportErrors;
 
   constructor(dialect: Dialect, ends: Ends, context: StepContext, totalKeys: number) {
     this.#dialect = dialect;
@@ -64,7 +64,7 @@ export class AtomicMover {
     this.#starter = ends[dialect.starter];
     this.#list = migrationLists[dialect.brand].command;
     this.#keys.total = totalKeys;
-    this.#errors = new ImportErrors(ends);
+    this.errors = new ImportErrors(ends);
   }
 
   /** Migrations in progress on the starting node. */
@@ -79,8 +79,8 @@ export class AtomicMover {
       this.#mishaps = await askMishaps(this.#ends);
     }
     await refuseOtherFormat(this.#ends, slots);
-    this.#errors = new ImportErrors(this.#ends);
-    const obstacle = await this.#errors.check(slots);
+    this.errors = new ImportErrors(this.#ends);
+    const obstacle = await this.errors.check(slots);
     if (obstacle !== undefined) throw obstacle;
     if (this.#dialect.way === 'exclusive') await untilIdle(this.#ends, this.#context);
     // Not repeatable: the server would refuse the repetition because of the first command.
@@ -102,7 +102,7 @@ export class AtomicMover {
    * cancelled because the operator interrupted. Throws an AtomicMigrationFailed after a failed migration has ended.
    */
   async finish(started: SlotMigration, keys: number): Promise<boolean> {
-    const ended = await this.#end(started, keys);
+    const ended = await this.#untilEnded(started, keys);
     this.#report(ended, ended.progress === 'done' ? keys : 0);
     if (ended.progress !== 'done' && this.#obstacle !== undefined) throw this.#obstacle;
     if (ended.progress === 'cancelled' && this.#context.signal.aborted) return false;
@@ -110,16 +110,6 @@ export class AtomicMover {
     await this.#untilOwned(started.slots);
     this.#keys.moved += keys;
     return true;
-  }
-
-  /** After a complete migration. Throws a KeysDropped if the target has refused some of its writes. */
-  refuseDroppedWrites({ slots }: SlotMigration): Promise<void> {
-    return this.#errors.end(slots);
-  }
-
-  /** The migration may just have ended; then there is nothing to cancel. */
-  async cancel(migration: SlotMigration): Promise<void> {
-    await this.#dialect.cancel(this.#ends, migration);
   }
 
   /** Waits until the target has deleted the data of failed migrations: before that it refuses to open slots. */
@@ -164,8 +154,7 @@ export class AtomicMover {
     }
   }
 
-  /** Waits until the migration has ended. */
-  #end(started: SlotMigration, keys: number): Promise<SlotMigration> {
+  #untilEnded(started: SlotMigration, keys: number): Promise<SlotMigration> {
     const { clock, signal, emit } = this.#context;
     let isCancelled = false;
     let retryingSinceMs: number | undefined;
@@ -183,7 +172,7 @@ export class AtomicMover {
       if (isCancelled) return migration;
       isCancelled = signal.aborted || this.#obstacle !== undefined;
       const hasFailed = !isCancelled && migration.progress === 'retrying' && isHopeless(migration);
-      if (isCancelled || hasFailed) await this.cancel(migration);
+      if (isCancelled || hasFailed) await this.#dialect.cancel(this.#ends, migration);
       return hasFailed ? { ...migration, progress: 'failed' } : migration;
     };
     return poll(follow, {
@@ -215,7 +204,7 @@ export class AtomicMover {
     const guard = keys > 0 ? guards.of(this.#ends.target) : undefined;
     // A target that is busy must not delay the cancel after Ctrl-C.
     if (guard?.isCheckDue === true) await within(clock, limitMs, guard.check().catch(ifFailed(undefined)));
-    this.#obstacle ??= guard?.overflow ?? (await this.#errors.check(slots));
+    this.#obstacle ??= guard?.overflow ?? (await this.errors.check(slots));
   }
 
   /** `sent`: number of this migration's keys on the target. */

@@ -16,6 +16,7 @@ import { type NodeLine, parseNodes } from '../../protocol/text/nodes.ts';
 import { clusterNodes, fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { emptinessCommands, keysLeft } from '../../survey/slot-keys.ts';
 import { introduce } from '../meet/run.ts';
+import { slotsOpenTo } from '../open-slots.ts';
 import type { Ends } from './ends.ts';
 import { giveToTarget, learnsOwner, notifySource, untilReplicasKnow } from './set-slot.ts';
 
@@ -177,8 +178,4 @@ function findUnsafeState(
     if (!importing.has(slot)) return { reason: `slot ${slot} is no longer importing on ${targetName}` };
   }
   return undefined;
-}
-
-function slotsOpenTo(open: NodeLine['migrating'], nodeId: string): Set<number> {
-  return new Set(open.filter((entry) => entry.nodeId === nodeId).map(({ slot }) => slot));
 }

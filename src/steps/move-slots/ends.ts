@@ -82,7 +82,6 @@ interface Views {
   readonly target: readonly NodeLine[];
 }
 
-/** Closes the connections to both ends. */
 export function closeEnds({ source, target, stream }: Connected): void {
   for (const client of [source, target, stream]) client.close();
 }

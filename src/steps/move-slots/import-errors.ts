@@ -38,8 +38,8 @@ export class ImportErrors {
     return migrationFailure(this.#ends, slots, reason, { code: 'unsafe', advice: 'Use --engine migrate.' });
   }
 
-  /** The target owns the slots. Throws a KeysDropped, or another TribError. */
-  async end(slots: readonly SlotRange[]): Promise<void> {
+  /** After a complete migration. Throws a KeysDropped if the target has refused writes, or another TribError. */
+  async refuseDroppedWrites(slots: readonly SlotRange[]): Promise<void> {
     if (!this.#isAffected) return;
     await this.#ask();
     if (this.#refused === 0) return;

@@ -79,13 +79,13 @@ export async function moveAtomically(
       const ofSlot = { slot, source: source.address, target: target.address, keys: keys.get(slot) ?? 0 };
       context.emit({ type: 'slot-moved', ...ofSlot });
     }
-    await mover.refuseDroppedWrites(migration);
+    await mover.errors.refuseDroppedWrites(migration.slots);
   };
 
   for (const migration of await mover.underWay()) {
     if (!overlaps(migration, left)) continue;
     if (migration.targetId === ends.step.target.id) await finish(migration);
-    else await endMigrationElsewhere(ends, mover, migration);
+    else await endMigrationElsewhere(ends, dialect, migration);
   }
   await mover.untilTargetIsClean(left);
   const { dataBytes, bytesOfKey } = await askSizes(source);
@@ -126,9 +126,8 @@ export async function moveAtomically(
  */
 export function fallBackToMigrate(error: AtomicMigrationFailed, context: StepContext): StepContext {
   const { atomic, emit } = context;
-  if (atomic?.mayFallBack !== true) throw error;
   const { allowsMigrate, advice, code } = error.failure;
-  if (!allowsMigrate) throw error;
+  if (atomic?.mayFallBack !== true || !allowsMigrate) throw error;
   const message = `${error.message} Using MIGRATE instead. ${code === 'unsafe' ? '' : advice}`.trim();
   emit(note(message));
   return { ...context, atomic: undefined };
@@ -173,13 +172,13 @@ function whenBothAreReady(context: StepContext, migrate: () => Promise<void>): P
 
 /** Cancels a migration to a failed master. Throws a TribError ("unsafe") for any other. */
 async function endMigrationElsewhere(
-  { source }: Ends,
-  mover: AtomicMover,
+  ends: Ends,
+  dialect: Dialect,
   migration: SlotMigration,
-): Promise<void> {
-  const line = (await fetchNodes(source)).find(({ id }) => id === migration.targetId);
-  if (!isMaster(line) || isFailing(line)) return mover.cancel(migration);
-  const from = formatAddress(source.address);
+): Promise<unknown> {
+  const line = (await fetchNodes(ends.source)).find(({ id }) => id === migration.targetId);
+  if (!isMaster(line) || isFailing(line)) return dialect.cancel(ends, migration);
+  const from = formatAddress(ends.source.address);
   throw new TribError(
     'unsafe',
     `${from} is migrating slots ${formatRanges(migration.slots, ',')} to ${line.ip}:${line.port} (${migration.state}).`,

@@ -15,8 +15,7 @@ import type { SlotKeys } from '../../transfer/keys-differ.ts';
 import { SizeGuard } from '../../transfer/migrate/size-guard.ts';
 import { SlotDrainer } from '../../transfer/migrate/slot-drainer.ts';
 import { type Closer, closingCommands } from './close.ts';
-import type { Ends, Stages } from './ends.ts';
-import { refuseUnfitTarget } from './ends.ts';
+import { type Ends, refuseUnfitTarget, type Stages } from './ends.ts';
 import { closeLeftOpen, notifyOthers, openSlots, retakeLostSlots } from './set-slot.ts';
 import { isIdle, lookAtTraffic, type MoveParts, moveFullSlots } from './slot-rounds.ts';
 import type { Moved, OpenableSlot } from './slot-stream.ts';
@@ -27,14 +26,10 @@ const emptyBatchSlots = 512;
 /** Opens the next batch while one is being closed. */
 const emptyBatchesAtOnce = 2;
 
-interface CountedSlot {
-  readonly slot: number;
-  readonly keys: number;
-}
+type CountedSlot = Pick<OpenableSlot, 'slot' | 'keys'>;
 
 /** Returns the rest of the step after an interruption. Throws a TribError. */
 export async function moveStages(
-  step: MoveSlots,
   ends: Ends,
   stages: Stages,
   closer: Closer,
@@ -98,7 +93,7 @@ export async function moveStages(
   if (lost.length > 0) throw keysLost(ends, lost);
   if ([...done.values()].some((keys) => keys > 0)) await untilReplicated();
   if (stuck.length > 0) throw whyStuck(ends, stuck);
-  return left.size === 0 ? 'done' : { ...step, slots: left.ranges() };
+  return left.size === 0 ? 'done' : { ...ends.step, slots: left.ranges() };
 }
 
 /** Throws a TribError ("unsafe") if a key is too large for the allowed pause. */

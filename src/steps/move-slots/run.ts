@@ -135,7 +135,7 @@ async function moveBetween(
       void outcomeIgnored(cleared);
       if (SlotSet.fromRanges(step.slots).has(decoy.slot)) await cleared;
     }
-    return await moveStages(step, ends, stages, new Closer(ends, context, cleared), context);
+    return await moveStages(ends, stages, new Closer(ends, context, cleared), context);
   } finally {
     stopWatching();
     await outcomeIgnored(cleared);

@@ -36,7 +36,7 @@ const longestEndOfStreamMs = 1500;
 /** A replica that hangs must not delay the move. */
 const replicasWithinMs = 200;
 
-export interface MoveParts extends Omit<StreamParts, 'drainer'> {
+export interface MoveParts extends Omit<StreamParts, 'drainer' | 'stuck'> {
   readonly drainerOf: () => Promise<SlotDrainer>;
 }
 
@@ -81,10 +81,10 @@ export async function moveFullSlots(
   context: StepContext,
 ): Promise<StuckSlot[]> {
   if (slots.length === 0) return [];
-  const parts = { ...given, drainer: await drainerOf() };
+  const stuck: StuckSlot[] = [];
+  const parts = { ...given, drainer: await drainerOf(), stuck };
   const { ends, closer, drainer } = parts;
   const { signal, pace } = context;
-  const stuck: StuckSlot[] = [];
   const taken = new TakenSlots(closer, parts.moved);
 
   /** Returns the slots that it has not opened, because the masters are no longer idle. */
@@ -97,7 +97,7 @@ export async function moveFullSlots(
     const mustEnd = (): boolean =>
       pace?.limits.paused === true || (pace?.limits.keysPerSecond === null && !mayOpen());
     drainer.hurry(longestEndOfStreamMs, mustEnd);
-    return new SlotStream(parts, all, mayOpen, stuck).run();
+    return new SlotStream(parts, all, mayOpen).run();
   };
 
   const round = async (closed: readonly OpenableSlot[]): Promise<OpenableSlot[]> => {
@@ -106,7 +106,7 @@ export async function moveFullSlots(
     await drainer.restBefore(keys, longestRoundMs);
     // The source learns of the last slot from gossip, and that cannot be left for later.
     const own = parts.notify === 'gossip' ? parts : { ...parts, notify: 'later' as const, moved: taken.add };
-    const unopened = await new SlotStream(own, closed.slice(0, count), () => !signal.aborted, stuck).run();
+    const unopened = await new SlotStream(own, closed.slice(0, count), () => !signal.aborted).run();
     return [...unopened, ...closed.slice(count)];
   };
 
@@ -121,7 +121,7 @@ export async function moveFullSlots(
   if (late.size > 0) {
     const moved: Moved = (slot, keys) => parts.moved(slot, keys + (late.get(slot) ?? 0));
     const states = Array.from(late.keys(), (slot) => ({ slot, keys: 1, state: 'late' as const }));
-    await new SlotStream({ ...parts, moved }, states, () => false, stuck).run();
+    await new SlotStream({ ...parts, moved }, states, () => false).run();
   }
   return stuck;
 }

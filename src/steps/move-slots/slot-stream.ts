@@ -49,6 +49,8 @@ export interface StreamParts {
   readonly notify: NotifySource;
   readonly drainer: SlotDrainer;
   readonly moved: Moved;
+  /** Receives the slots that must stay open. */
+  readonly stuck: StuckSlot[];
 }
 
 export class SlotStream {
@@ -56,7 +58,6 @@ export class SlotStream {
   readonly #mayOpen: () => boolean;
   readonly #pending: OpenableSlot[];
   readonly #ready: ReadySlot[];
-  readonly #stuck: StuckSlot[];
   /** Number of keys moved out of each open slot. */
   readonly #keysMoved = new Map<number, number>();
   #drained: ReadySlot[] = [];
@@ -67,16 +68,9 @@ export class SlotStream {
   #closing: Promise<void> | undefined;
   #failure: { readonly error: unknown } | undefined;
 
-  /** Slots that must stay open are added to `stuck`. */
-  constructor(
-    parts: StreamParts,
-    slots: readonly OpenableSlot[],
-    mayOpen: () => boolean,
-    stuck: StuckSlot[],
-  ) {
+  constructor(parts: StreamParts, slots: readonly OpenableSlot[], mayOpen: () => boolean) {
     this.#parts = parts;
     this.#mayOpen = mayOpen;
-    this.#stuck = stuck;
     this.#pending = slots.filter(({ state }) => state === 'closed');
     this.#ready = slots.filter(({ state }) => state !== 'closed');
     this.#openSlots = this.#ready.length;
@@ -92,7 +86,6 @@ export class SlotStream {
     return this.#pending;
   }
 
-  /** Drains one slot after another until none is left. */
   async #lane(): Promise<void> {
     for (;;) {
       const slot = await this.#next();
@@ -112,7 +105,7 @@ export class SlotStream {
       this.#drained.push(unlisted(slot));
     } catch (error) {
       this.#release(slot);
-      if (error instanceof StuckSlot) this.#stuck.push(error);
+      if (error instanceof StuckSlot) this.#parts.stuck.push(error);
       else this.#fail(error);
     }
   }

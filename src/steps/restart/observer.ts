@@ -19,7 +19,7 @@ import {
   uninterruptible,
 } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
-import { defaultRestartTimeoutMs, type Restarts } from '../../context/restarts.ts';
+import { defaultRestartTimeoutMs } from '../../context/restarts.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, defaultPauseMs, poll } from '../../core/poll.ts';
@@ -34,30 +34,25 @@ const pausePerNodeMs = 5;
 type Condition = (topology: Topology, elapsedMs: number) => string | undefined;
 
 export class Observer {
-  readonly restarts: Restarts;
+  /** Replaced by `ignoreInterrupts`. */
+  context: StepContext;
   readonly timeoutMs: number;
+  readonly pool: ClientPool;
   readonly #id: string;
-  readonly #pool: ClientPool;
   #address: Address;
-  #context: StepContext;
   /** The offset that a replica must reach: that of its master when it was first seen connected to it. */
   readonly #goals = new Map<string, number | undefined>();
 
   constructor({ id, address }: NodeRef, context: StepContext) {
-    this.restarts = context.restarts;
     this.timeoutMs = context.restartTimeoutMs ?? defaultRestartTimeoutMs;
     this.#id = id;
     this.#address = address;
-    this.#context = context;
-    this.#pool = context.pool.withoutRetries();
-  }
-
-  get context(): StepContext {
-    return this.#context;
+    this.context = context;
+    this.pool = context.pool.withoutRetries();
   }
 
   get topology(): Topology {
-    return this.restarts.topology;
+    return this.context.restarts.topology;
   }
 
   /** The node in the latest survey. Throws a TribError if it is no member. */
@@ -79,21 +74,21 @@ export class Observer {
 
   /** From now on, the step is finished even if the operator interrupts. */
   ignoreInterrupts(): void {
-    this.#context = uninterruptible(this.#context);
+    this.context = uninterruptible(this.context);
   }
 
   warn(message: string): void {
-    this.#context.emit(warning(message));
+    this.context.emit(warning(message));
   }
 
   /** Surveys until the condition holds. Throws a TribError ("timeout") that begins with `failure`, or Interrupted. */
   async until(condition: Condition, failure: string, hint = ''): Promise<void> {
     const whyNot = async ({ elapsedMs }: Attempt): Promise<string | undefined> => {
       const reason = (await this.#survey()) ?? condition(this.topology, elapsedMs);
-      return reason && stillWaiting(this.#context, reason);
+      return reason && stillWaiting(this.context, reason);
     };
     await poll(whyNot, {
-      ...joinLimits(this.#context),
+      ...joinLimits(this.context),
       timeoutMs: this.timeoutMs,
       pauseMs: (pauses) => defaultPauseMs(pauses, 0) + this.topology.nodes.length * pausePerNodeMs,
       until: (reason) => reason === undefined,
@@ -116,10 +111,6 @@ export class Observer {
     return reason && `${nameOfNode(replica)} is not in sync: ${reason}`;
   }
 
-  close(): void {
-    this.#pool.close();
-  }
-
   /** Returns the reason if the cluster cannot be surveyed. */
   async #survey(): Promise<string | undefined> {
     const known = this.topology;
@@ -127,10 +118,10 @@ export class Observer {
     const others = known.nodes.filter((node) => node.id !== this.#id && hasAddress(node)).reverse();
     const seeds = [...others.map(({ address }) => address), this.#address];
     try {
-      const found = await survey(this.#pool, seeds, { settings: true, migrations: true, reportDenied: true });
+      const found = await survey(this.pool, seeds, { settings: true, migrations: true, reportDenied: true });
       if (found.nodes.every(({ id }) => nodeById(known, id) === undefined))
         return `${formatAddress(found.seed)} is not a node of this cluster any more`;
-      this.restarts.topology = found;
+      this.context.restarts.topology = found;
       const node = nodeById(found, this.#id);
       if (node?.view !== undefined) this.#address = node.address;
       return undefined;
@@ -153,6 +144,6 @@ export async function observing(
     observer.warn(`${observer.name} (${node.id.slice(0, 8)}) has left the cluster, so its step is skipped.`);
     return 'already';
   } finally {
-    observer.close();
+    observer.pool.close();
   }
 }

@@ -59,7 +59,7 @@ export function failBack(step: FailBack, context: StepContext): Promise<Outcome>
 
 async function promote(replica: ClusterNode, master: ClusterNode, observer: Observer): Promise<void> {
   const step: Failover = { kind: 'failover', replica: refTo(replica), master: refTo(master), way: 'manual' };
-  for (const warning of await observer.restarts.vet(step, observer.topology)) observer.warn(warning);
+  for (const warning of await observer.context.restarts.vet(step, observer.topology)) observer.warn(warning);
   if (observer.context.signal.aborted) throw new Interrupted();
   observer.ignoreInterrupts();
   const error = await failover(step, observer.context).catch(asFailure);

@@ -2,8 +2,7 @@
 
 import type { Outcome, StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
-import type { LoadFunctions } from '../../plan/steps/restore-files.ts';
-import { librariesIn } from '../../plan/steps/restore-files.ts';
+import { type LoadFunctions, librariesIn } from '../../plan/steps/restore-files.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { librariesOf } from '../../survey/libraries.ts';
 import { readItems, refuseChanged } from '../../transfer/backup/validate.ts';

@@ -15,14 +15,16 @@ const lookForFiles = 'Look for the keys in the files of the servers, and in back
 
 export class KeptData {
   readonly #watched: WatchedMaster;
-  readonly #copies: readonly KeptCopy[];
+  readonly #copies: readonly (readonly [Server, KeptCopy])[];
   readonly #context: Context;
   readonly #detached: Server[] = [];
 
   /** `copies`: as the plan saw them, which may be long ago. */
   constructor(watched: WatchedMaster, copies: readonly KeptCopy[], context: Context) {
     this.#watched = watched;
-    this.#copies = copies;
+    this.#copies = copies.flatMap((copy) =>
+      watched.replicas.filter(({ id }) => id === copy.id).map((replica) => [replica, copy] as const),
+    );
     this.#context = context;
   }
 
@@ -32,7 +34,7 @@ export class KeptData {
    */
   async protect(): Promise<void> {
     const { pool, emit } = this.#context;
-    for (const [replica, copy] of this.#replicas()) {
+    for (const [replica, copy] of this.#copies) {
       if (replica.view?.replicationId !== copy.replicationId) continue;
       const { host, port } = replica.address;
       const detaching = pool.at(replica).callOrFail(['REPLICAOF', host, port], { repeatable: true });
@@ -46,7 +48,7 @@ export class KeptData {
 
   /** Before the promotion. Throws a TribError. */
   async refuseOverwritten(): Promise<void> {
-    for (const [replica, copy] of this.#replicas()) {
+    for (const [replica, copy] of this.#copies) {
       const { replicationId, keyCount, loading } = await askServer(this.#context.pool, replica);
       if (replicationId === copy.replicationId && !loading) continue;
       throw new TribError(
@@ -80,11 +82,5 @@ export class KeptData {
       const message = `trib has detached ${nameOf(replica)} from its master. Unless it is promoted, the Sentinels attach it again after their failover-timeout, which overwrites its keys. Save them now, and copy the RDB file: ${advice`redis-cli -h ${host} -p ${port} save`}`;
       this.#context.emit(warning(message));
     }
-  }
-
-  #replicas(): (readonly [Server, KeptCopy])[] {
-    return this.#copies.flatMap((copy) =>
-      this.#watched.replicas.filter(({ id }) => id === copy.id).map((replica) => [replica, copy] as const),
-    );
   }
 }

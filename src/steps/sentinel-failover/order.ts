@@ -78,15 +78,7 @@ export class FailoverOrder {
    * Returns the candidate that was promoted, or undefined if the failover is still under way when the time is over.
    * Throws a TribError if it has ended without a promotion.
    */
-  async untilPromoted(candidates: readonly Server[]): Promise<Server | undefined> {
-    try {
-      return await this.#follow(candidates);
-    } finally {
-      await this.#restoreTimeout();
-    }
-  }
-
-  #follow(candidates: readonly Server[]): Promise<Server | undefined> {
+  untilPromoted(candidates: readonly Server[]): Promise<Server | undefined> {
     const { clock, joinTimeoutMs } = this.#context;
     const { leader } = this.#sentinels;
     const overdueMs = Math.min(longestOverdueMs, joinTimeoutMs / 3);
@@ -112,7 +104,7 @@ export class FailoverOrder {
         if (elapsedMs > orderReplyMs)
           stillWaiting(this.#context, `the failover is under way, and ${nameOf(leader)} ${state}`);
       },
-    });
+    }).finally(() => this.#restoreTimeout());
   }
 
   async #refuseEnded(activity: Activity): Promise<void> {

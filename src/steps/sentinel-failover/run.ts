@@ -102,7 +102,7 @@ interface Outcome {
  * does not end this.
  */
 async function untilAgreed(outcome: Outcome, context: StepContext): Promise<Server> {
-  const master = await poll(() => settledMaster(outcome, context), {
+  const master = await poll(() => settledMaster(outcome, context).catch(reasonToWait), {
     clock: context.clock,
     timeoutMs: context.joinTimeoutMs,
     pauseMs: 100,
@@ -118,27 +118,23 @@ async function settledMaster(
   { name, seeds, successor, broken }: Outcome,
   { pool, emit }: StepContext,
 ): Promise<Server | string> {
-  try {
-    const group = await surveyGroup(pool, seeds);
-    const unaware = watchersOf(group, name).filter(({ view }) => !sameAddress(view.address, successor));
-    if (unaware.length > 0)
-      return `${namesOf(unaware.map(({ sentinel }) => sentinel))} does not know the new master yet`;
-    const watched = findMasterNamed(group, name);
-    const isBroken = ({ address, view }: Server): boolean =>
-      view?.linkUp !== true && broken.some((other) => sameAddress(other.address, address));
-    const [missing] = missingServers({
-      ...watched,
-      replicas: watched.replicas.filter((one) => !isBroken(one)),
-    });
-    if (missing !== undefined) return missing;
-    const leader = leaderOf(group, name);
-    if (leader === undefined) return watched.master;
-    const awaited = watched.replicas.filter(isBroken);
-    if (awaited.length === 0) return `a failover of ${name} is in progress`;
-    const message = `${namesOf(awaited)} is not connected to the new master. ${nameOf(leader.sentinel)} waits up to ${leader.view.failoverTimeoutMs / 1000} s for that, and no other failover can be ordered meanwhile.`;
-    emit(warning(message));
-    return watched.master;
-  } catch (error) {
-    return reasonToWait(error);
-  }
+  const group = await surveyGroup(pool, seeds);
+  const unaware = watchersOf(group, name).filter(({ view }) => !sameAddress(view.address, successor));
+  if (unaware.length > 0)
+    return `${namesOf(unaware.map(({ sentinel }) => sentinel))} does not know the new master yet`;
+  const watched = findMasterNamed(group, name);
+  const isBroken = ({ address, view }: Server): boolean =>
+    view?.linkUp !== true && broken.some((other) => sameAddress(other.address, address));
+  const [missing] = missingServers({
+    ...watched,
+    replicas: watched.replicas.filter((one) => !isBroken(one)),
+  });
+  if (missing !== undefined) return missing;
+  const leader = leaderOf(group, name);
+  if (leader === undefined) return watched.master;
+  const awaited = watched.replicas.filter(isBroken);
+  if (awaited.length === 0) return `a failover of ${name} is in progress`;
+  const message = `${namesOf(awaited)} is not connected to the new master. ${nameOf(leader.sentinel)} waits up to ${leader.view.failoverTimeoutMs / 1000} s for that, and no other failover can be ordered meanwhile.`;
+  emit(warning(message));
+  return watched.master;
 }

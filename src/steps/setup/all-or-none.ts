@@ -3,8 +3,7 @@ import { asFailure, type Command, ReplyError, refusal } from '../../client/comma
 import { authenticate } from '../../client/login.ts';
 import type { Peer } from '../../client/peer.ts';
 import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
-import type { Context } from '../../context/context.ts';
-import { uninterruptible } from '../../context/context.ts';
+import { type Context, uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 
