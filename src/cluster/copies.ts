@@ -5,6 +5,7 @@
  * only file, has a new replication ID; then only the numbers of keys are left to compare.
  */
 
+import { sumOf } from '../core/collections.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { isAlone } from './node-state.ts';
 import { type ClusterNode, lineIn, mastersOf, nodeById, type Topology } from './topology.ts';
@@ -20,9 +21,7 @@ export function keysOf({ view }: ClusterNode): number {
 
 /** Keys of these slots on a node whose keys were counted by slot; 0 for other nodes. */
 export function keysIn({ view }: ClusterNode, slots: SlotSet): number {
-  let sum = 0;
-  for (const [slot, keys] of view?.keysBySlot ?? []) if (slots.has(slot)) sum += keys;
-  return sum;
+  return sumOf(view?.keysBySlot ?? [], ([slot, keys]) => (slots.has(slot) ? keys : 0));
 }
 
 /** The offset that a node has reached in each history that it remembers, the present one first. */
@@ -54,7 +53,7 @@ export function totalKeys(topology: Topology): number {
         heir.view?.replication.former?.id === node.view?.replication.id &&
         (node.slotCount === 0 || heir.slots[0]?.first === node.slots[0]?.first),
     );
-  return mastersOf(topology).reduce((sum, node) => sum + (isReplaced(node) ? 0 : keysOf(node)), 0);
+  return sumOf(mastersOf(topology), (node) => (isReplaced(node) ? 0 : keysOf(node)));
 }
 
 /** True if `node` has applied every write that `other` has. */
@@ -93,10 +92,8 @@ export function keysLost(kept: ClusterNode, discarded: ClusterNode): number {
   if (missing <= 0 || hasAllWritesOf(kept, discarded)) return 0;
   const lagBytes = lagBehind(kept, discarded);
   if (lagBytes === undefined) return missing;
-  const [own, other] = [kept, discarded].map(({ view }) => view?.replication.downSeconds ?? -1) as [
-    number,
-    number,
-  ];
+  const own = kept.view?.replication.downSeconds ?? -1;
+  const other = discarded.view?.replication.downSeconds ?? -1;
   const keptUp =
     kept.view?.masterLinkUp === true ||
     (own >= 0 && other >= 0 && own - other <= 1 && !hasFarFewerKeys(kept, discarded));

@@ -15,7 +15,7 @@ import { findDisagreements } from './disagreement.ts';
 import { findDrift } from './drift.ts';
 import { findIneligibleReplicas } from './eligibility.ts';
 import { type Finding, finding } from './finding.ts';
-import { isSettled } from './merge.ts';
+import { settledLineIn } from './merge.ts';
 import {
   describeFailedMigration,
   describeMigration,
@@ -33,7 +33,6 @@ import {
   type ClusterNode,
   distinctViews,
   inOrder,
-  lineIn,
   mastersOf,
   type NodeView,
   nameOfId,
@@ -155,7 +154,6 @@ function uncoveredSlots(topology: Topology): Finding[] {
   });
 }
 
-/** Slots that several masters claim. */
 function multipleOwners(topology: Topology): Finding[] {
   const claimed = mastersOf(topology)
     .flatMap(({ slots }) => slots)
@@ -180,10 +178,7 @@ function unknownNodes(topology: Topology): Finding[] {
   const views = viewsOf(topology);
   const distinct = distinctViews(views);
   return topology.nodes.flatMap((node) => {
-    const isStranger = (view: NodeView): boolean => {
-      const line = lineIn(view, node.id);
-      return line === undefined || !isSettled(line);
-    };
+    const isStranger = (view: NodeView): boolean => settledLineIn(view, node.id) === undefined;
     if (!distinct.some(isStranger)) return [];
     const names = namesOf(views.filter(isStranger));
     return [finding('unknown-node', 'error', `Node ${nameOfNode(node)} is not known to ${names}.`, [node])];
@@ -209,10 +204,7 @@ function brokenLinks(topology: Topology): Finding[] {
   const distinct = distinctViews(views);
   return topology.nodes.flatMap((node) => {
     if (node.suspectedBy.length > 0 || node.silence !== undefined) return [];
-    const isCut = (view: NodeView): boolean => {
-      const line = lineIn(view, node.id);
-      return line?.linkState === 'disconnected' && isSettled(line);
-    };
+    const isCut = (view: NodeView): boolean => settledLineIn(view, node.id)?.linkState === 'disconnected';
     if (!distinct.some(isCut)) return [];
     const names = namesOf(views.filter(isCut));
     const message = `The bus port ${node.busPort} of ${nameOfNode(node)} is not connected to ${names}.`;

@@ -197,15 +197,14 @@ function level(
 ): void {
   for (;;) {
     const poorest = minBy(masters, countOf);
-    const movable = open.filter(
-      ({ master }) => master !== undefined && poorest !== undefined && countOf(master) > countOf(poorest) + 1,
-    );
-    if (poorest === undefined || movable.length === 0) return;
+    if (poorest === undefined) return;
+    const movable = open.filter(({ master }) => countOf(master ?? poorest) > countOf(poorest) + 1);
     const best = minBy(
       movable,
       (place) => cost(place.node, poorest) - 1e9 * countOf(place.master ?? poorest),
     );
-    if (best !== undefined) best.master = poorest;
+    if (best === undefined) return;
+    best.master = poorest;
   }
 }
 

@@ -1,13 +1,9 @@
 /** Finds the links of the cluster bus that a node still lacks. Pure. */
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
 import { isFailing, isSettled } from './merge.ts';
-import { lineIn, type NodeView } from './topology.ts';
+import { type ClusterNode, lineIn, type NodeView } from './topology.ts';
 
-interface End {
-  readonly id: string;
-  readonly address: Address;
-  readonly busPort: number;
-}
+type End = Pick<ClusterNode, 'id' | 'address' | 'busPort'>;
 
 export interface MissingLink {
   readonly from: End;

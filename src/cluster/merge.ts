@@ -18,6 +18,12 @@ export function isSettled(line: NodeLine): boolean {
   return !line.flags.includes('handshake');
 }
 
+/** The line of a view about a node, unless that is only a handshake. */
+export function settledLineIn(view: NodeView | undefined, id: string): NodeLine | undefined {
+  const line = view && lineIn(view, id);
+  return line !== undefined && isSettled(line) ? line : undefined;
+}
+
 /** True if the node that sent this line suspects the peer or considers it failed. */
 export function isFailing({ flags }: NodeLine): boolean {
   return flags.includes('fail') || flags.includes('fail?');
@@ -44,9 +50,7 @@ export function mergeViews(
 ): Topology {
   const viewOf = new Map(views.map((view) => [view.id, view]));
   const silenceAt = new Map(silences.map((silence) => [formatAddress(silence.address), silence]));
-  const ids = new Set<string>();
-  const [seedView] = views;
-  if (seedView !== undefined) ids.add(seedView.id);
+  const ids = new Set(views.slice(0, 1).map(({ id }) => id));
   for (const { lines } of distinctViews(views))
     for (const line of lines) if (isSettled(line)) ids.add(line.id);
 
@@ -100,7 +104,7 @@ function clusterNode(
 ): ClusterNode {
   const address = view?.address ?? { host: line.ip === '' ? line.hostname : line.ip, port: line.port };
   // A node may not know its own address yet; nodes that met it do.
-  const ip = line.ip !== '' ? line.ip : addressSeenByOthers(line.id, views);
+  const ip = line.ip || (views.map((other) => lineIn(other, line.id)?.ip).find(Boolean) ?? '');
   const silence = view === undefined ? silenceAt.get(formatAddress(address)) : undefined;
   const refusal = view?.loadedPercent === undefined ? silence?.refusal : 'loading';
   return {
@@ -122,10 +126,6 @@ function clusterNode(
     silence: view === undefined ? (silence?.reason ?? 'its address is unknown') : undefined,
     ...(refusal !== undefined && { refusal, loadedPercent: (view ?? silence)?.loadedPercent }),
   };
-}
-
-function addressSeenByOthers(id: string, views: readonly NodeView[]): string {
-  return views.map((view) => lineIn(view, id)?.ip).find(Boolean) ?? '';
 }
 
 /** Nodes that flag each node as failing, by ID. */

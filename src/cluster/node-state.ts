@@ -77,32 +77,21 @@ export function strangerAt(topology: Topology, node: ClusterNode): ClusterNode |
 
 /** Completes "Master HOST:PORT". */
 export function describeState(topology: Topology, node: ClusterNode): string {
-  switch (stateOf(topology, node)) {
-    case 'up':
-      return node.view?.countFailure === undefined
-        ? 'answers'
-        : `did not count its keys (${node.view.countFailure.replace(/\.$/, '')})`;
-    case 'down':
-      return 'does not answer';
-    case 'loading':
-      return `is loading its data${node.loadedPercent === undefined ? '' : ` (${Math.floor(node.loadedPercent)} %)`}`;
-    case 'busy':
-      return 'is busy with a script';
-    case 'max-clients':
-      return 'has reached maxclients';
-    case 'denied':
-      return 'refuses the login that other nodes accept';
-    case 'stale':
-      return 'refuses commands until it reaches its master';
-    case 'not-clustered':
-      return 'runs without cluster mode';
-    case 'unreachable-from-here':
-      return 'does not answer trib, but other nodes are connected to it';
-    case 'replaced':
-      return 'is gone: a node with another ID has answered at its address';
-    case 'other-cluster':
-      return 'is gone: a member of another cluster has its address';
-  }
+  const failure = node.view?.countFailure?.replace(/\.$/, '');
+  const progress = node.loadedPercent === undefined ? '' : ` (${Math.floor(node.loadedPercent)} %)`;
+  return {
+    up: failure === undefined ? 'answers' : `did not count its keys (${failure})`,
+    down: 'does not answer',
+    loading: `is loading its data${progress}`,
+    busy: 'is busy with a script',
+    'max-clients': 'has reached maxclients',
+    denied: 'refuses the login that other nodes accept',
+    stale: 'refuses commands until it reaches its master',
+    'not-clustered': 'runs without cluster mode',
+    'unreachable-from-here': 'does not answer trib, but other nodes are connected to it',
+    replaced: 'is gone: a node with another ID has answered at its address',
+    'other-cluster': 'is gone: a member of another cluster has its address',
+  }[stateOf(topology, node)];
 }
 
 /** Like `describeState`, with a full stop, and with the error of a node that trib cannot reach. */

@@ -5,21 +5,13 @@
  * single-precision cursor, replicas on another host than their master if possible, then random swaps that improve the
  * result. Source: redis-cli.c clusterManagerCommandCreate, clusterManagerOptimizeAntiAffinity.
  */
-import { groupBy } from '../core/collections.ts';
+import { groupBy, sumOf } from '../core/collections.ts';
 import type { Random } from '../core/random.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
-import type { Address } from '../protocol/text/addresses.ts';
+import type { ClusterNode } from './topology.ts';
 
-export interface Placeable {
-  readonly id: string;
-  readonly address: Address;
-}
-
-interface MasterPlace<Node> {
-  readonly node: Node;
-  readonly slots: SlotRange;
-}
+export type Placeable = Pick<ClusterNode, 'id' | 'address'>;
 
 export interface ReplicaPlace<Node> {
   readonly node: Node;
@@ -30,7 +22,7 @@ export interface ReplicaPlace<Node> {
 export type AntiAffinity = 'perfect' | 'replicas-together' | 'replica-with-master';
 
 export interface Placement<Node> {
-  readonly masters: readonly MasterPlace<Node>[];
+  readonly masters: readonly { readonly node: Node; readonly slots: SlotRange }[];
   readonly replicas: readonly ReplicaPlace<Node>[];
   readonly antiAffinity: AntiAffinity;
 }
@@ -95,7 +87,7 @@ export function divideByWeight(weights: readonly number[]): SlotRange[][] {
   if (first > 0 && weights.every((weight) => weight === first)) {
     return divideSlots(weights.length).map((range) => [range]);
   }
-  const total = weights.reduce((sum, weight) => sum + weight, 0);
+  const total = sumOf(weights);
   let sum = 0;
   return weights.map((weight) => {
     const from = Math.round((SLOT_COUNT * sum) / total);
@@ -133,7 +125,7 @@ const withMasterPenalty = 10_000;
  * Lower is better. A replica on its master's host weighs heavily, several replicas of one master on a host lightly.
  */
 function penaltyOf(places: readonly ReplicaPlace<Placeable>[]): number {
-  return offences(places).reduce((sum, { penalty }) => sum + penalty, 0);
+  return sumOf(offences(places), ({ penalty }) => penalty);
 }
 
 /**

@@ -31,7 +31,6 @@ export type Condition = (typeof conditions)[number];
 /** Replication offset that the replicas of each master must reach, by master ID. */
 export type Goals = ReadonlyMap<string, number>;
 
-/** The current replication offset of each master. */
 export function goalsOf(topology: Topology): Map<string, number> {
   return new Map(
     mastersOf(topology).flatMap(({ id, view }) => {

@@ -138,7 +138,7 @@ function unservedShards(topology: Topology): Outage[] {
   const unplaced = unplacedCopies(topology);
   const absent = holders.filter((node) => !isUp(node)).sort((a, b) => b.configEpoch - a.configEpoch);
   const outages = absent.flatMap((master): Outage[] => {
-    const slots = new SlotSet([...SlotSet.fromRanges(master.slots)].filter((slot) => !taken.has(slot)));
+    const slots = taken.complement().within(master.slots);
     if (slots.size === 0) return [];
     taken.addAll(slots);
     const replicas = topology.nodes.filter((node) => node !== master && rootOf(topology, node) === master);

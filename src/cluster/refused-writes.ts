@@ -82,7 +82,6 @@ const saveFailureRemedy = inspect(
   'See its log and the free space of its disk. The next BGSAVE that succeeds ends it',
 );
 
-/** Why a master refuses writes. */
 export function writeRefusalsOf(
   info: InfoFields,
   settings: ReadonlyMap<string, string>,

@@ -4,13 +4,12 @@ import { groupBy } from '../core/collections.ts';
 import { hiddenByInfo } from '../protocol/modules/index-definition.ts';
 import { moduleNamed } from '../protocol/modules/known.ts';
 import { type Modules, searchModuleIn } from '../protocol/modules/loaded.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
 import { describeRemedies, inspect, type Remedy } from './remedy.ts';
+import type { ClusterNode } from './topology.ts';
 
 /** A server with its modules. */
-export interface ModuleHost {
-  readonly id: string;
-  readonly address: Address;
+export interface ModuleHost extends Pick<ClusterNode, 'id' | 'address'> {
   readonly modules: Modules;
   /** Names of its search indexes; undefined if it refuses FT._LIST. */
   readonly indexes: readonly string[] | undefined;

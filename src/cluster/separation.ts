@@ -3,15 +3,14 @@
  * new addresses (each pod of a Kubernetes cluster gets a new IP), each nodes.conf has only old addresses. Pure.
  */
 
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { sameAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { hasSynced } from './copies.ts';
-import { isFailing, isSettled } from './merge.ts';
+import { isFailing, settledLineIn } from './merge.ts';
 import {
   answeringNodes,
   type ClusterNode,
   distinctViews,
-  lineIn,
   nodeById,
   type Topology,
   viewsOf,
@@ -34,13 +33,10 @@ export function hasLostAddresses(topology: Topology): boolean {
   );
 }
 
-function isSoughtElsewhere(view: ClusterNode['view'], other: ClusterNode): boolean {
-  const line = view === undefined ? undefined : lineIn(view, other.id);
-  return line !== undefined && isSettled(line) && !isAt(line, other.address);
-}
-
-function isAt({ ip, port, flags }: NodeLine, address: Address): boolean {
-  return !flags.includes('noaddr') && formatAddress({ host: ip, port }) === formatAddress(address);
+function isSoughtElsewhere(view: ClusterNode['view'], { id, address }: ClusterNode): boolean {
+  const line = settledLineIn(view, id);
+  if (line === undefined) return false;
+  return line.flags.includes('noaddr') || !sameAddress({ host: line.ip, port: line.port }, address);
 }
 
 /** Groups nodes that are connected directly or through others. */
@@ -64,8 +60,8 @@ export function connectedGroups<T>(nodes: readonly T[], areConnected: (a: T, b: 
 
 /** A link that is being opened counts as connected, also to an address where no node is; the flags tell. */
 function isLinked({ view }: ClusterNode, other: ClusterNode): boolean {
-  const line = view === undefined ? undefined : lineIn(view, other.id);
-  return line !== undefined && isSettled(line) && line.linkState === 'connected' && !isFailing(line);
+  const line = settledLineIn(view, other.id);
+  return line?.linkState === 'connected' && !isFailing(line);
 }
 
 /** True if the only node that answers has no link to any other: its addresses may be outdated. */

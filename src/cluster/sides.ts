@@ -1,7 +1,7 @@
 /** Finds groups of nodes that are apart, and the masters that would lose their keys if the groups joined. Pure. */
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasAllWritesOf, keysOf } from './copies.ts';
-import { isFailing, isSettled } from './merge.ts';
+import { isFailing, settledLineIn } from './merge.ts';
 import { isUp } from './node-state.ts';
 import { connectedGroups } from './separation.ts';
 import { type ClusterNode, distinctViews, lineIn, type Topology, viewsOf } from './topology.ts';
@@ -78,14 +78,13 @@ export function peersOf(topology: Topology, node: ClusterNode): ClusterNode[] {
 }
 
 function knows({ view }: ClusterNode, { id }: ClusterNode): boolean {
-  const line = view && lineIn(view, id);
-  return line !== undefined && isSettled(line);
+  return settledLineIn(view, id) !== undefined;
 }
 
 /** Ignores the state of the link, which is down for a moment after each restart and MEET. */
 function reaches({ view }: Pick<ClusterNode, 'view'>, { id }: ClusterNode): boolean {
-  const line = view && lineIn(view, id);
-  return line !== undefined && isSettled(line) && !isFailing(line) && !line.flags.includes('noaddr');
+  const line = settledLineIn(view, id);
+  return line !== undefined && !isFailing(line) && !line.flags.includes('noaddr');
 }
 
 function rivalsAmong(nodes: readonly ClusterNode[]): Rivals[] {
@@ -97,7 +96,7 @@ function rivalsAmong(nodes: readonly ClusterNode[]): Rivals[] {
     const claimed = SlotSet.fromRanges(winner.slots);
     return masters.slice(index + 1).flatMap((loser) => {
       if (reaches(loser, winner) && knows(winner, loser)) return [];
-      const slots = new SlotSet([...SlotSet.fromRanges(loser.slots)].filter((slot) => claimed.has(slot)));
+      const slots = claimed.within(loser.slots);
       const losesData = keysOf(loser) > 0 && !hasAllWritesOf(winner, loser);
       return slots.size === 0 ? [] : [{ winner, loser, slots, losesData }];
     });

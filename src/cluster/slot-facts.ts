@@ -10,6 +10,7 @@ import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Finding } from './finding.ts';
 import { isUp } from './node-state.ts';
 import { describeRemedies, type Remedy, seedsOf } from './remedy.ts';
+import { openSlotsOf } from './replica-slots.ts';
 import {
   allAgreeAboutSlots,
   type ClusterNode,
@@ -65,10 +66,7 @@ export function claimantsBySlot(topology: Topology): readonly (readonly ClusterN
  * claimant.
  */
 export function slotsInDoubt(topology: Topology): SlotSet {
-  const doubtful = new SlotSet();
-  for (const { migrating, importing } of mastersOf(topology)) {
-    for (const { slot } of [...migrating, ...importing]) doubtful.add(slot);
-  }
+  const doubtful = new SlotSet(mastersOf(topology).flatMap(openSlotsOf));
   const claimants = claimantsBySlot(topology);
   for (let slot = 0; slot < SLOT_COUNT; slot++) if (claimants[slot]?.length !== 1) doubtful.add(slot);
   const views = distinctViews(viewsOf(topology));

@@ -64,41 +64,36 @@ export function splitFindings(topology: Topology, recovery: Recovery): Finding[]
 }
 
 /** Nodes that may have the only copy of some keys, and lose it when the sides join. */
-function exposedNodes(topology: Topology, recovery: Recovery): ClusterNode[] {
-  return [...exposedMasters(topology, recovery), ...exposedReplicas(topology, recovery)];
-}
-
-/**
- * Replicas that will copy a master on another side which does not continue their history. It may have restarted without its
- * data, and new writes hide that in the number of its keys.
- */
-function exposedReplicas(topology: Topology, { partitions }: Recovery): ClusterNode[] {
-  return partitions.flatMap((side) =>
-    side.filter((node) => {
-      if (node.role !== 'replica' || keysOf(node) === 0 || node.view?.masterLinkUp === true) return false;
-      const followed = slotsFollowedBy(node);
-      return slotHolders(topology).some(
-        (master) =>
-          isUp(master) &&
-          !side.includes(master) &&
-          (master.id === node.masterId || master.slots.some(({ first }) => followed.has(first))) &&
-          (lagBehind(master, node) ?? 1) > 0,
-      );
-    }),
+function exposedNodes(topology: Topology, { partitions }: Recovery): ClusterNode[] {
+  return [isExposedMaster, isExposedReplica].flatMap((isExposed) =>
+    partitions.flatMap((side) => side.filter((node) => isExposed(topology, node, side))),
   );
 }
 
-/** Masters that may yet be replaced by a replica on another side, which lacks their last writes. */
-function exposedMasters(topology: Topology, { partitions }: Recovery): ClusterNode[] {
-  return partitions.flatMap((side) =>
-    side.filter(
-      (node) =>
-        keysOf(node) > 0 &&
-        node.suspectedBy.some((id) => nodeById(topology, id)?.role === 'master') &&
-        replicasOf(topology, node.id).some(
-          (replica) => isUp(replica) && !side.includes(replica) && !hasAllWritesOf(replica, node),
-        ),
-    ),
+/**
+ * A replica that will copy a master on another side which does not continue its history. That may have restarted without
+ * its data, and new writes hide that in the number of its keys.
+ */
+function isExposedReplica(topology: Topology, node: ClusterNode, side: readonly ClusterNode[]): boolean {
+  if (node.role !== 'replica' || keysOf(node) === 0 || node.view?.masterLinkUp === true) return false;
+  const followed = slotsFollowedBy(node);
+  return slotHolders(topology).some(
+    (master) =>
+      isUp(master) &&
+      !side.includes(master) &&
+      (master.id === node.masterId || master.slots.some(({ first }) => followed.has(first))) &&
+      (lagBehind(master, node) ?? 1) > 0,
+  );
+}
+
+/** A master that may yet be replaced by a replica on another side, which lacks its last writes. */
+function isExposedMaster(topology: Topology, node: ClusterNode, side: readonly ClusterNode[]): boolean {
+  return (
+    keysOf(node) > 0 &&
+    node.suspectedBy.some((id) => nodeById(topology, id)?.role === 'master') &&
+    replicasOf(topology, node.id).some(
+      (replica) => isUp(replica) && !side.includes(replica) && !hasAllWritesOf(replica, node),
+    )
   );
 }
 

@@ -6,7 +6,7 @@
  * this is a minimum-cost flow from shards through hosts to zones, in which a place with n masters costs n squared. Each
  * shard is added along the cheapest path, which may move shards that were placed before.
  */
-import { getOrAdd } from '../core/collections.ts';
+import { getOrAdd, sumOf } from '../core/collections.ts';
 import { tolerableLagBytes } from './copies.ts';
 import { isUp } from './node-state.ts';
 import { whyBehind } from './readiness.ts';
@@ -128,9 +128,7 @@ function cheapestPath(added: Choice, hostOf: HostOf, hostWeight: number): Path |
     }
   }
   const ends = [...best].flatMap(([place, path]) =>
-    'hosts' in place
-      ? [{ path, masters: [...place.hosts.values()].reduce((sum, host) => sum + host.masters.size, 0) }]
-      : [],
+    'hosts' in place ? [{ path, masters: sumOf(place.hosts.values(), (host) => host.masters.size) }] : [],
   );
   return ends.sort((a, b) => a.masters - b.masters || a.path.cost - b.path.cost)[0]?.path;
 }

@@ -76,7 +76,6 @@ export interface Pause {
   readonly leftMs?: number;
 }
 
-/** Replication state of a node. */
 export interface Replication {
   /** Bytes of the replication stream that it has written (master) or applied (replica). */
   readonly offset: number | undefined;
@@ -167,7 +166,6 @@ export function slotHolders(topology: Topology): ClusterNode[] {
   return mastersOf(topology).filter(({ slotCount }) => slotCount > 0);
 }
 
-/** Nodes that answered the survey. */
 export function answeringNodes(topology: Topology): ClusterNode[] {
   return topology.nodes.filter(({ view }) => view !== undefined);
 }
@@ -189,7 +187,6 @@ export function nodeById({ nodes }: Topology, id: string): ClusterNode | undefin
 /** Positions of lines by ID: lineIn runs once per node and view. */
 const indexes = new WeakMap<object, ReadonlyMap<string, number>>();
 
-/** The line of a view about a node. */
 export function lineIn(view: NodeView, id: string): NodeLine | undefined {
   const index = getOrAdd(indexes, view.kind ?? view, () => new Map(view.lines.map(({ id }, at) => [id, at])));
   const at = index.get(id);
