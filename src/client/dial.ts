@@ -149,7 +149,6 @@ const reasons: Readonly<Record<string, string>> = {
   ENETUNREACH: 'no route to the host',
 };
 
-/** Describes why a connection failed. */
 function reasonOf(error: Error): string {
   // A name with several addresses fails with one error per address.
   const [first] = error instanceof AggregateError ? error.errors : [error];

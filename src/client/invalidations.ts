@@ -3,22 +3,19 @@
  * broadcasting mode, with a second connection for the messages. Source: Redis tracking.c.
  */
 
-import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { parseInfo } from '../protocol/text/info.ts';
 import { serverHasBug } from '../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
 import { isTemporary, ReplyError } from './command.ts';
 import type { NodeClient } from './node-client.ts';
-import { Subscription } from './subscription.ts';
+import { Subscription, type SubscriptionOptions } from './subscription.ts';
 
 /** Any subscriber gets invalidations, and the ACL of an administrator allows this channel. */
 const channel = '__trib__:invalidations';
 const clientId = ['CLIENT', 'ID'];
 
-export interface InvalidationOptions {
-  readonly clock: Clock;
-  readonly timeoutMs: number;
+export interface InvalidationOptions extends Pick<SubscriptionOptions, 'clock' | 'timeoutMs'> {
   /** In latin1; none for all keys. */
   readonly prefixes: readonly string[];
   /** Keys are in latin1, and of any database. */

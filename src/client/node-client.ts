@@ -112,7 +112,7 @@ export class NodeClient {
 
   constructor(address: Address, options: ClientOptions, clock: Clock, relations: Relations = {}) {
     const { proof, first, link = new Link(), capacity = first ?? new Capacity() } = relations;
-    this.id = proof?.id ?? '';
+    this.id = proof?.peer.id ?? '';
     this.address = address;
     this.allowance = capacity.allowance;
     this.occupancy = capacity.occupancy;

@@ -25,26 +25,22 @@ export function describeServer(info: InfoFields): string {
 }
 
 export class Proof {
-  readonly #peer: Peer;
+  readonly peer: Peer;
   readonly #directory: Directory;
 
   constructor(peer: Peer, directory: Directory) {
-    this.#peer = peer;
+    this.peer = peer;
     this.#directory = directory;
-  }
-
-  get id(): string {
-    return this.#peer.id;
   }
 
   /** Where to look if another server answers at a detour: a balancer may keep a client on one node for a while. */
   get otherAddress(): Address | undefined {
-    return this.#directory.detours.get(this.#peer.id)?.announced;
+    return this.#directory.detours.get(this.peer.id)?.announced;
   }
 
   /** True if the server has told its run ID on this connection, and that is the peer's. */
   accepts({ runId }: Connection): boolean {
-    const { id } = this.#peer;
+    const { id } = this.peer;
     return runId !== undefined && (runId === id || runId === this.#directory.runIds.get(id));
   }
 
@@ -53,7 +49,7 @@ export class Proof {
    * its reply.
    */
   async require(connection: Connection, timeoutMs: number): Promise<void> {
-    const { id, streams } = this.#peer;
+    const { id, streams } = this.peer;
     const { address } = connection;
     const questions = [['INFO', 'server'], ...(streams === undefined ? [] : [['INFO', 'replication']])];
     const replies = await connection.send(questions, timeoutMs);

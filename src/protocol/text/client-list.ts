@@ -22,16 +22,14 @@ export function parseClients(text: string): ListedClient[] {
     );
     const [id, command] = [fields.get('id'), fields.get('cmd')];
     if (id === undefined || command === undefined) return [];
-    return [
-      {
-        id,
-        address: fields.get('addr') ?? '',
-        name: fields.get('name') ?? '',
-        user: fields.get('user') ?? 'default',
-        idleSeconds: Number(fields.get('idle')),
-        command,
-        isBlocked: fields.get('flags')?.includes('b') === true,
-      },
-    ];
+    return {
+      id,
+      address: fields.get('addr') ?? '',
+      name: fields.get('name') ?? '',
+      user: fields.get('user') ?? 'default',
+      idleSeconds: Number(fields.get('idle')),
+      command,
+      isBlocked: fields.get('flags')?.includes('b') === true,
+    };
   });
 }
