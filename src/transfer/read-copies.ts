@@ -20,8 +20,6 @@ export interface Copies {
   readonly serverClock: ServerClock;
 }
 
-export type { Unread };
-
 /** `asking`: the node imports the slots of the keys. Throws a TribError. */
 export async function readCopies(
   client: NodeClient,

@@ -18,7 +18,6 @@ import {
 
 type State = 'IMPORTING' | 'MIGRATING' | 'NODE';
 
-/** Commands that set the state of slots. */
 export function setSlots(slots: readonly number[], state: State, nodeId: string): Command[] {
   return slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, state, nodeId]);
 }

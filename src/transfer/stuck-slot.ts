@@ -39,27 +39,21 @@ export function stuckBecause(stuck: readonly StuckSlot[], why: WhyStuck): SlotKe
 }
 
 /** Keys were left where they are because of their size; all others have moved. */
-export class KeysStay extends TribError {}
+export class KeysStay extends TribError {
+  constructor(heading: string, stuck: readonly SlotKeys[], hint: string) {
+    super('unsafe', [heading, ...keyLines(keysOfSlots(stuck))].join('\n'), { hint });
+  }
+}
 
 /** Remedies for hints. */
 export const raiseTimeout = 'Increase the node timeout temporarily with trib set-timeout';
 export const allowMore = '--big-keys alone or a longer --max-pause';
 
 export function keysTooLarge(source: Address, stuck: readonly SlotKeys[], hint: string): TribError {
-  return new KeysStay(
-    'unsafe',
-    [
-      `*** Found key(s) so large that moving them would block ${formatAddress(source)} long enough to cause a failover:`,
-      ...keyLines(keysOfSlots(stuck)),
-    ].join('\n'),
-    { hint },
-  );
+  const heading = `*** Found key(s) so large that moving them would block ${formatAddress(source)} long enough to cause a failover:`;
+  return new KeysStay(heading, stuck, hint);
 }
 
 export function keysSkipped(stuck: readonly SlotKeys[], hint: string): TribError {
-  return new KeysStay(
-    'unsafe',
-    ['*** Skipped key(s) too large for the allowed pause:', ...keyLines(keysOfSlots(stuck))].join('\n'),
-    { hint },
-  );
+  return new KeysStay('*** Skipped key(s) too large for the allowed pause:', stuck, hint);
 }

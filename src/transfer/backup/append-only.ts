@@ -6,6 +6,7 @@ import { createReadStream } from 'node:fs';
 import { open, readdir, readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { TribError } from '../../core/errors.ts';
+import { ifSystemError } from '../../core/expected-errors.ts';
 import { codeOf, reasonOf } from '../../core/file-errors.ts';
 import { shellWord } from '../../core/shell-words.ts';
 import { splitArgs } from '../../protocol/resp/split-args.ts';
@@ -47,7 +48,6 @@ async function namesIn(dir: string): Promise<string[]> {
   }
 }
 
-/** The append only files in a folder. */
 async function appendOnlyIn(dir: string): Promise<AppendOnly[]> {
   const names = await namesIn(dir);
   const paths = names
@@ -97,29 +97,29 @@ export async function wholeSnapshotOf({ stem, parts, hasManifest }: AppendOnly):
   const [base = stem, ...increments] = parts;
   // Before Redis 7.0 it is one file. Its verification shows whether commands follow the snapshot.
   if (base === stem && increments.length === 0) return base;
-  const [, ...sizes] = await Promise.all(parts.map(sizeOfPart));
+  const [, ...others] = await Promise.all(parts.map((part) => stat(part).catch(failOnPart(part))));
   if (!hasManifest && (increments.length === 0 || placeOf(base) > 0))
     throw incomplete(`${base} is only a part of an append only file, and its manifest is missing.`);
-  if (hasManifest && base.endsWith('.rdb') && sizes.every((size) => size === 0)) return base;
+  if (hasManifest && base.endsWith('.rdb') && others.every(({ size }) => size === 0)) return base;
   throw await needsReplay(stem, parts);
 }
 
-async function sizeOfPart(part: string): Promise<number> {
-  try {
-    return (await stat(part)).size;
-  } catch (error) {
-    throw unreadablePart(part, error);
-  }
+/** For `catch`. */
+function failOnPart(part: string): (error: unknown) => never {
+  return (error) => {
+    throw incomplete(`Cannot read ${part}, a part of the append only file: ${reasonOf(error)}.`);
+  };
 }
 
-function unreadablePart(part: string, error: unknown): TribError {
-  return incomplete(`Cannot read ${part}, a part of the append only file: ${reasonOf(error)}.`);
+function notRestored(message: string, remedy: string): TribError {
+  return new TribError('unsafe', message, { hint: `Nothing was restored. ${remedy}` });
 }
 
 function incomplete(message: string): TribError {
-  return new TribError('unsafe', message, {
-    hint: 'Nothing was restored. Give the folder with all parts. If they are lost, copy the base file to dump.rdb in a new folder and restore that: it lacks the writes since the last rewrite.',
-  });
+  return notRestored(
+    message,
+    'Give the folder with all parts. If they are lost, copy the base file to dump.rdb in a new folder and restore that: it lacks the writes since the last rewrite.',
+  );
 }
 
 /** Zeros stand for bytes beyond the end of the file. Throws an error of the system. */
@@ -134,40 +134,28 @@ export function beginsWithCommand(text: string): boolean {
 
 /** True if the file begins with a command, or with a snapshot that its server has marked as the start of such a file. */
 export async function beginsAppendOnly(file: string): Promise<boolean> {
-  try {
-    const head = (await readBytesAt(file, 0, headBytes)).latin1Slice();
-    const marks = ['\xfa\x08aof-base\xc0\x01', '\xfa\x0caof-preamble\xc0\x01'];
-    return beginsWithCommand(head) || marks.some((mark) => head.includes(mark));
-  } catch (error) {
-    if (codeOf(error) === '') throw error;
-    // The verification reports files that cannot be read.
-    return false;
-  }
+  // The verification reports files that cannot be read.
+  const head = (await readBytesAt(file, 0, headBytes).catch(ifSystemError(undefined)))?.latin1Slice() ?? '';
+  const marks = ['\xfa\x08aof-base\xc0\x01', '\xfa\x0caof-preamble\xc0\x01'];
+  return beginsWithCommand(head) || marks.some((mark) => head.includes(mark));
 }
 
 export async function needsReplay(stem: string, parts: readonly string[]): Promise<TribError> {
-  return new TribError(
-    'unsafe',
-    `${stem} is an append only file (AOF) with commands that only a server can replay.`,
-    {
-      hint: `Nothing was restored. ${await howToConvert(parts)}`,
-    },
-  );
+  const message = `${stem} is an append only file (AOF) with commands that only a server can replay.`;
+  return notRestored(message, await howToConvert(parts));
 }
 
 export async function hasBoth(snapshot: string, { stem, parts }: AppendOnly): Promise<TribError> {
-  return new TribError(
-    'unsafe',
+  return notRestored(
     `${snapshot} may lack writes that are in the append only file (AOF) ${stem}.`,
-    {
-      hint: `Nothing was restored. To restore only the snapshot, name that file instead of its folder.\n${await howToConvert(parts)}`,
-    },
+    `To restore only the snapshot, name that file instead of its folder.\n${await howToConvert(parts)}`,
   );
 }
 
 /** Servers of all versions load the parts as one file. This one has no TCP port for clients and works on a copy. */
 async function howToConvert(parts: readonly string[]): Promise<string> {
-  const needsCluster = (await Promise.all(parts.map(trimsSlots))).includes(true);
+  const needsSlots = (part: string) => trimsSlots(part).catch(failOnPart(part));
+  const needsCluster = (await Promise.all(parts.map(needsSlots))).includes(true);
   const mode = needsCluster ? ' --cluster-enabled yes --bind 127.0.0.1 --cluster-port 29999' : '';
   return [
     'To convert the AOF, run this with the server and modules that wrote it:',
@@ -183,13 +171,9 @@ async function howToConvert(parts: readonly string[]): Promise<string> {
 async function trimsSlots(part: string): Promise<boolean> {
   const command = '\r\nTRIMSLOTS\r\n';
   let text = '';
-  try {
-    for await (const chunk of createReadStream(part, 'latin1')) {
-      text = text.slice(-command.length) + chunk;
-      if (text.includes(command)) return true;
-    }
-    return false;
-  } catch (error) {
-    throw unreadablePart(part, error);
+  for await (const chunk of createReadStream(part, 'latin1')) {
+    text = text.slice(-command.length) + chunk;
+    if (text.includes(command)) return true;
   }
+  return false;
 }

@@ -4,10 +4,6 @@ import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Description, SavedShard } from './description.ts';
 
-/** The remedy for files that are not one set. */
-export const nameEachFile =
-  'Nothing was changed. Move the files that you do not mean out of the folder, or name each file that you mean instead of the folder, one per run.';
-
 const maxRangesShown = 10;
 
 /**
@@ -22,13 +18,7 @@ export function checkCoverage(
 ): string[] {
   const stranger = names.find((name) => !shards.some((shard) => shard.name === name));
   if (stranger !== undefined)
-    throw new TribError(
-      'unsafe',
-      `${stranger} in ${dir} is not a file of the backup that ${source} describes.`,
-      {
-        hint: nameEachFile,
-      },
-    );
+    throw mixedFiles(`${stranger} in ${dir} is not a file of the backup that ${source} describes.`);
   const unowned = unownedSlots(shards, source);
   const absent = shards.filter(({ name, slots }) => slots.length > 0 && !names.includes(name));
   const gaps = [
@@ -48,6 +38,12 @@ export function checkCoverage(
   // A file that backup.json lists and that is gone counts as damage.
   throw new TribError(absent[0]?.expected === undefined ? 'unsafe' : 'failed', gaps.join('\n'), {
     hint: `Nothing was changed. ${remedy} To use the keys that are there, add --partial.`,
+  });
+}
+
+export function mixedFiles(message: string): TribError {
+  return new TribError('unsafe', message, {
+    hint: 'Nothing was changed. Move the files that you do not mean out of the folder, or name each file that you mean instead of the folder, one per run.',
   });
 }
 

@@ -46,18 +46,11 @@ export class BackupFolder {
     const found = await readdir(dir).catch((error: unknown) => {
       throw new TribError('failed', `Cannot read the folder ${dir}: ${reasonOf(error)}.`);
     });
-    const names = await removeLeftovers(dir, found, clock).catch((error: unknown) => {
-      // Leftovers that cannot be removed make the folder not empty.
-      if (codeOf(error) === '') throw error;
-      return found;
-    });
+    // Leftovers that cannot be removed make the folder not empty.
+    const names = await removeLeftovers(dir, found, clock).catch(ifSystemError(found));
     if (names.includes(MAKER_FILE) && !names.includes(MANIFEST_FILE)) throw inUse(dir);
     const [name] = names.filter((other) => other !== 'lost+found');
-    if (name !== undefined) {
-      throw new TribError('usage', `The folder ${dir} is not empty: it contains ${name}.`, {
-        hint: 'Give a new or an empty folder.',
-      });
-    }
+    if (name !== undefined) throw unusable(`The folder ${dir} is not empty: it contains ${name}.`);
     const folder = new BackupFolder(dir, made);
     try {
       await writeFile(join(dir, MAKER_FILE), makerText(), { mode: 0o600, flag: 'wx' });
@@ -156,9 +149,11 @@ export class BackupFolder {
 }
 
 function inUse(dir: string): TribError {
-  return new TribError('usage', `Another backup is being written to ${dir}.`, {
-    hint: 'Give a new or an empty folder.',
-  });
+  return unusable(`Another backup is being written to ${dir}.`);
+}
+
+function unusable(message: string): TribError {
+  return new TribError('usage', message, { hint: 'Give a new or an empty folder.' });
 }
 
 /** The errors of systems that cannot open or sync a folder. */

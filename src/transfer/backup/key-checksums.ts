@@ -5,15 +5,11 @@ import type { KeyName } from '../write/entries.ts';
 
 export class KeyChecksums {
   #checksums: BigUint64Array;
-  #count = 0;
   #isSorted = true;
+  size = 0;
 
   constructor(expectedKeys = 1024) {
     this.#checksums = new BigUint64Array(Math.max(1, expectedKeys));
-  }
-
-  get size(): number {
-    return this.#count;
   }
 
   add(name: KeyName): void {
@@ -41,17 +37,17 @@ export class KeyChecksums {
   }
 
   #add(checksum: bigint): void {
-    if (this.#count === this.#checksums.length) {
-      const larger = new BigUint64Array(2 * this.#count);
+    if (this.size === this.#checksums.length) {
+      const larger = new BigUint64Array(2 * this.size);
       larger.set(this.#checksums);
       this.#checksums = larger;
     }
-    this.#checksums[this.#count++] = checksum;
+    this.#checksums[this.size++] = checksum;
     this.#isSorted = false;
   }
 
   #sorted(): BigUint64Array {
-    const used = this.#checksums.subarray(0, this.#count);
+    const used = this.#checksums.subarray(0, this.size);
     if (!this.#isSorted) used.sort();
     this.#isSorted = true;
     return used;

@@ -4,13 +4,13 @@
  */
 import { basename } from 'node:path';
 import { roughly } from '../../context/jobs/job-text.ts';
-import { TribError } from '../../core/errors.ts';
+import type { TribError } from '../../core/errors.ts';
 import { masterIdOfFile } from '../../plan/backup-manifest.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { idOfKey, nameOfKey } from '../live/scope.ts';
-import { nameEachFile } from './coverage.ts';
+import { mixedFiles } from './coverage.ts';
 import { KeyChecksums } from './key-checksums.ts';
 import type { ListedFile } from './list-files.ts';
 import { type Origin, readKeysOf } from './validate.ts';
@@ -106,9 +106,7 @@ function isOfSameServer(a: Seen, b: Seen): boolean {
 }
 
 function notOneSet(a: ListedFile, b: ListedFile, evidence: string): TribError {
-  return new TribError(
-    'unsafe',
+  return mixedFiles(
     `${basename(a.file)} and ${basename(b.file)} ${evidence}, so trib cannot tell which data you mean.`,
-    { hint: nameEachFile },
   );
 }

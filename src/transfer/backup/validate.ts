@@ -6,31 +6,40 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
+import { shellWord } from '../../core/shell-words.ts';
 import { MANIFEST_FILE } from '../../plan/backup-manifest.ts';
 import type { FoundFile, VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { RdbError } from '../../protocol/rdb/errors.ts';
 import { MARKED_END_BYTES, markBytesIn, RdbFileChecksum } from '../../protocol/rdb/file-checksum.ts';
 import { type RdbItem, type RdbKey, RdbScanner } from '../../protocol/rdb/scanner.ts';
+import { beginsCompressed, familyOfVersion, MAGIC_BYTES } from '../../protocol/rdb/version.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { beginsAppendOnly, needsReplay, readBytesAt, stemOf } from './append-only.ts';
+import { beginsAppendOnly, beginsWithCommand, needsReplay, readBytesAt, stemOf } from './append-only.ts';
 import { isUnknownFormat } from './incoming-file.ts';
 import type { ListedFile } from './list-files.ts';
-import type { KeysBySlot } from './moved-slots.ts';
-import { judgeRest } from './rest-of-file.ts';
-import { refuseCompressed, unknownFormat } from './unknown-format.ts';
 
 /** The keys of a larger chunk would outlive a collection of the young generation, which makes it slow. */
 const chunkBytes = 64 * 1024;
+/** The mark of a diskless transfer, and a header. */
+const restHeadBytes = 64;
 
 /** What a file says about itself. */
 export interface Origin {
   /** Unix ms. */
   readonly savedAtMs: number | undefined;
   readonly replicationId: string | undefined;
+}
+
+export interface KeysBySlot {
+  /** The slots of a file in which it has keys. */
+  readonly own: SlotSet;
+  /** The number of its keys in each other slot. */
+  readonly stray: ReadonlyMap<number, number>;
 }
 
 interface Validated {
@@ -128,6 +137,28 @@ async function contentsOf(
     }
   }
   return { keys, otherKeys, strayKeys, functions, bySlot };
+}
+
+/**
+ * Judges the bytes after the end of an RDB file. redis-cli does not truncate a file that it overwrites, so the rest of a
+ * longer one may follow the checksum, and servers ignore it. Commands or another RDB file there are data.
+ * Returns a warning if the bytes can be ignored. Throws a TribError, an RdbError or an error of the system.
+ */
+async function judgeRest(
+  file: string,
+  { at, bytes, isEndChecked }: NonNullable<RdbScanner['rest']>,
+): Promise<string> {
+  const head = (await readBytesAt(file, at, restHeadBytes)).latin1Slice();
+  if (beginsWithCommand(head)) throw await needsReplay(file, [file]);
+  if (/^(?:[0-9a-f]{40})?(?:REDIS|VALKEY)\d{3}/.test(head))
+    throw damaged(
+      file,
+      `another RDB file follows its end at byte ${at}`,
+      'Put the files into one folder, each by itself, and name the folder.',
+    );
+  if (!isEndChecked)
+    throw new RdbError('there is data after its end and no checksum, so it may be cut short or damaged');
+  return `Ignored: ${counted(bytes, 'byte')} after the end of ${basename(file)}, whose checksum is right. redis-cli leaves such bytes when it overwrites a longer file.`;
 }
 
 /** Reads the keys of a validated file's slots, one chunk at a time, and counts the others. Throws a TribError. */
@@ -252,6 +283,33 @@ function asDamage(file: string, error: unknown): TribError {
   return new TribError('failed', `Cannot read ${file}: ${reasonOf(error)}.`);
 }
 
-function damaged(file: string, why: string): TribError {
-  return new TribError('failed', `${basename(file)} cannot be restored: ${why}.`);
+function damaged(file: string, why: string, hint?: string): TribError {
+  return new TribError('failed', `${basename(file)} cannot be restored: ${why}.`, { hint });
+}
+
+function unknownFormat(file: string, version: number, reason: string): TribError {
+  const message = `${basename(file)} (RDB version ${version}) cannot be restored: ${reason}.`;
+  return needsServer(message, file, `${familyOfVersion(version)}-server`);
+}
+
+/** Throws a TribError ("unsafe"), or the system's error. */
+async function refuseCompressed(file: string): Promise<void> {
+  if (!beginsCompressed(await readBytesAt(file, 0, MAGIC_BYTES))) return;
+  const message = `${basename(file)} cannot be restored: it is compressed as a whole.`;
+  throw needsServer(message, file, 'valkey-server');
+}
+
+/** The server gets a copy, because it may save. A sync converts values, but takes only one source. */
+function needsServer(message: string, file: string, server: string): TribError {
+  const port = 6399;
+  const source = `127.0.0.1:${port}`;
+  const hint = [
+    'Use a newer trib, or load the file into a server with the version and modules that wrote it:',
+    `  d=$(mktemp -d) && cp ${shellWord(file)} "$d/dump.rdb" && ${server} --dir "$d" --bind 127.0.0.1 --port ${port}`,
+    `To copy it into an empty cluster, even an older one, run: ${advice`trib sync HOST:PORT --from ${source} --once`}`,
+    `To compare it with a cluster, run: ${advice`trib verify HOST:PORT --from ${source}`}`,
+    `If the backup has several files, load each in turn and add it to a cluster of that version: ${advice`trib import HOST:PORT --from ${source} --copy`}`,
+    'An import leaves out function libraries. That cluster can then be the source of the first two commands.',
+  ].join('\n');
+  return new TribError('unsafe', message, { hint });
 }

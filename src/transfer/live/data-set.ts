@@ -48,13 +48,13 @@ export class DataSet {
   readonly router = new KeyRouter(() => this.survey());
   readonly #crashes: CrashWatch;
   readonly #find: Finder;
-  #layout!: Layout;
   /** For each slot the nodes that may have its keys, and the last survey at which these changed. */
   #holders: string[] = [];
   readonly #changedAt = new Uint32Array(SLOT_COUNT);
   #signature = '';
   #running: Promise<unknown> = Promise.resolve();
   #next: Promise<readonly Shard[]> | undefined;
+  layout!: Layout;
   surveys = 0;
   /** This database and database 0 swap their numbers: in the names of keys, in `databases` and in the INFO of shards. */
   readonly fromDb: number;
@@ -74,12 +74,8 @@ export class DataSet {
     this.#find = find;
   }
 
-  get layout(): Layout {
-    return this.#layout;
-  }
-
   get shards(): readonly Shard[] {
-    return this.#layout.shards;
+    return this.layout.shards;
   }
 
   /** The databases that had keys at the last survey. */
@@ -162,11 +158,11 @@ export class DataSet {
 
   async #survey(): Promise<readonly Shard[]> {
     const startMs = this.pool.clock.nowMs();
-    const found = await this.#find(this.#layout);
+    const found = await this.#find(this.layout);
     const swapped = (shard: Shard): Shard => ({ ...shard, info: swapInInfo(shard.info, this.fromDb) });
-    this.#layout = this.fromDb === 0 ? found : { ...found, shards: found.shards.map(swapped) };
+    this.layout = this.fromDb === 0 ? found : { ...found, shards: found.shards.map(swapped) };
     this.surveys++;
-    const { shards, lines, nodes } = this.#layout;
+    const { shards, lines, nodes } = this.layout;
     const importers = new Map(shards.flatMap(({ id, importing }) => importing.map((slot) => [slot, id])));
     this.router.update({ masters: shards, lines, reached: nodes, importers });
     const signature = JSON.stringify(shards.map(({ id, slots, importing }) => [id, slots, importing]));

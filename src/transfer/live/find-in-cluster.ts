@@ -1,6 +1,6 @@
 /** Finds the present masters of a cluster. */
 
-import { ConnectionLost, NotNow } from '../../client/command.ts';
+import { asFailure, ConnectionLost, NotNow } from '../../client/command.ts';
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { isFailing } from '../../cluster/merge.ts';
@@ -33,8 +33,7 @@ export async function findInCluster(
       const own = ownLineOf(view.lines);
       if (own?.id === node.id && !views.has(own.id)) views.set(own.id, { ...view, own });
     } catch (error) {
-      if (!(error instanceof TribError)) throw error;
-      failures.push({ node, error });
+      failures.push({ node, error: asFailure(error) });
     }
   };
   await Promise.all(earlier?.shards.map(add) ?? []);

@@ -17,6 +17,13 @@ export function swapInInfo(info: InfoFields, fromDb: number): InfoFields {
   return new Map(Array.from(info, ([name, value]) => [renamed(name), value]));
 }
 
+/** Each database once, in ascending order. */
+export function sumByDatabase(found: readonly DatabaseKeys[]): [database: number, keys: number][] {
+  const sums = new Map<number, number>();
+  for (const { database, keys } of found) sums.set(database, (sums.get(database) ?? 0) + keys);
+  return [...sums].sort(([a], [b]) => a - b);
+}
+
 /** Undefined unless `fromDb` was chosen and has no keys. `found`: by the real numbers; a database may be repeated. */
 export function emptyDatabase(
   fromDb: number | undefined,
@@ -24,11 +31,7 @@ export function emptyDatabase(
   place: string,
 ): string | undefined {
   if (fromDb === undefined || found.some(({ database }) => database === fromDb)) return undefined;
-  const sums = new Map<number, number>();
-  for (const { database, keys } of found) sums.set(database, (sums.get(database) ?? 0) + keys);
-  const others = [...sums]
-    .sort(([a], [b]) => a - b)
-    .map(([database, keys]) => `database ${database} has ${counted(keys, 'key')}`);
+  const others = sumByDatabase(found).map(([db, keys]) => `database ${db} has ${counted(keys, 'key')}`);
   return `${[`Database ${fromDb} of ${place} is empty`, ...others].join('; ')}.`;
 }
 

@@ -15,8 +15,6 @@ import type { KeyName } from '../write/entries.ts';
 import { swapDatabase } from './from-db.ts';
 import type { Shard } from './shard.ts';
 
-export type { Selection };
-
 /** Databases are those of the target: with `fromDb`, the source presents that one as database 0. */
 export class Scope {
   /** Plain data, equal for selections that differ only in the order of their patterns. */

@@ -7,6 +7,8 @@
  * regression line through the latest batches separates the two parts; it needs batches of different sizes.
  */
 
+import { sumOf } from '../../core/collections.ts';
+
 const firstSize = 100;
 const largestSize = 1000;
 /** A full batch may grow if its keys take less than this share of their allowed time. */
@@ -22,7 +24,7 @@ export class BatchSize {
   readonly #fixed: number | undefined;
   readonly #maxPauseMs: () => number;
   readonly #line = new Line();
-  #size: number;
+  keys: number;
   /** Fixed time of a MIGRATE (round trip), as far as known. */
   #roundTripMs = 0;
   #usual: { readonly keys: number; readonly commandMs: number } | undefined;
@@ -32,11 +34,7 @@ export class BatchSize {
   constructor(fixed: number | undefined, maxPauseMs: number | (() => number)) {
     this.#fixed = fixed;
     this.#maxPauseMs = typeof maxPauseMs === 'number' ? () => maxPauseMs : maxPauseMs;
-    this.#size = fixed ?? firstSize;
-  }
-
-  get keys(): number {
-    return this.#size;
+    this.keys = fixed ?? firstSize;
   }
 
   /** True if MIGRATE commands with these numbers of keys probably fit into one pause together. */
@@ -44,9 +42,7 @@ export class BatchSize {
     if (this.#usual === undefined) return false;
     const { keys, commandMs } = this.#usual;
     // Fewer keys may take just as long, since the round trip to the target stays.
-    return (
-      counts.reduce((sum, count) => sum + commandMs * Math.max(1, count / keys), 0) <= this.#maxPauseMs()
-    );
+    return sumOf(counts, (count) => commandMs * Math.max(1, count / keys)) <= this.#maxPauseMs();
   }
 
   /**
@@ -62,7 +58,7 @@ export class BatchSize {
     if (this.#fixed !== undefined || keys === 0) return;
     const former = this.#former ?? { keys, tookMs };
     this.#former = { keys, tookMs };
-    this.#judge((keys + former.keys) / 2, (tookMs + former.tookMs) / 2, keys >= this.#size);
+    this.#judge((keys + former.keys) / 2, (tookMs + former.tookMs) / 2, keys >= this.keys);
   }
 
   /** `full`: the batch had the maximum size. */
@@ -74,9 +70,9 @@ export class BatchSize {
     const keysTookMs = Math.max(0, tookMs - this.#roundTripMs);
     if (keysTookMs > allowedKeysMs) {
       // Shrink at once to the size that would have fitted: values can be a thousand times larger than earlier ones.
-      this.#size = Math.max(1, Math.min(largestSize, Math.floor((keys * allowedKeysMs) / keysTookMs)));
+      this.keys = Math.max(1, Math.min(largestSize, Math.floor((keys * allowedKeysMs) / keysTookMs)));
     } else if (keysTookMs < allowedKeysMs * shortShare && full) {
-      this.#size = Math.min(largestSize, this.#size * 2);
+      this.keys = Math.min(largestSize, this.keys * 2);
     }
   }
 }

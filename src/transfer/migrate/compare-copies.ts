@@ -6,7 +6,9 @@ import type { Clock } from '../../core/clock.ts';
 import { inChunks } from '../../core/collections.ts';
 import { isRedirection } from '../../protocol/text/server-replies.ts';
 import { type Copy, differenceBetween, transferToleranceMs } from '../copy-difference.ts';
-import { readCopies, type Unread } from '../read-copies.ts';
+import type { Unread } from '../plain-values.ts';
+import { readCopies } from '../read-copies.ts';
+import type { MigrateEnds } from './migrate.ts';
 
 export interface Comparison {
   /** On both nodes, equal. */
@@ -20,17 +22,9 @@ export interface Comparison {
 /** Keys per comparison; limits the values in memory. */
 const chunkKeys = 32;
 
-/** Two nodes with copies; the target imports or owns the slot. */
-interface CopyEnds {
-  readonly source: NodeClient;
-  readonly target: NodeClient;
-  /** True if the source does not own the slot. */
-  readonly sourceImports?: boolean;
-}
-
 /** Ignores keys that the source no longer has. Throws a TribError. */
 export async function compareCopies(
-  { source, target, sourceImports = false }: CopyEnds,
+  { source, target, sourceImports = false }: MigrateEnds,
   keys: readonly Buffer[],
   clock: Clock,
 ): Promise<Comparison> {

@@ -4,6 +4,7 @@
  */
 
 import { type Command, NotNow, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
 import { isWaitedFor } from '../../client/waiting.ts';
 import type { Context } from '../../context/context.ts';
 import { outOfMemory } from '../../context/guards/stops.ts';
@@ -18,7 +19,14 @@ import {
   replyOfTarget,
 } from '../../protocol/text/server-replies.ts';
 
-/** Target and options of a MIGRATE. */
+export interface MigrateEnds {
+  readonly source: NodeClient;
+  /** It imports or owns the slots. */
+  readonly target: NodeClient;
+  /** The source has the keys in slots that it imports. */
+  readonly sourceImports?: boolean | undefined;
+}
+
 export interface MigrateWay {
   /** Address of the target as seen from the source. */
   readonly target: Address;
@@ -59,7 +67,6 @@ function authWords(credentials: Credentials | undefined): string[] {
 const replyTimeoutFactor = 4;
 const replyMarginMs = 15_000;
 
-/** Reply timeout for a MIGRATE with the given timeout. */
 export function replyTimeoutMs(timeoutMs: number): number {
   return timeoutMs * replyTimeoutFactor + replyMarginMs;
 }

@@ -16,19 +16,15 @@ import { presenceCommands, presenceIn, unseen } from '../../survey/key-presence.
 import { askSizes } from '../../survey/key-samples.ts';
 import { migrateWithRules } from '../series/migrate-rules.ts';
 import { BatchSize } from './batch-size.ts';
-import { type MigrateWay, migrateCommand, replyTimeoutMs } from './migrate.ts';
+import { type MigrateEnds, type MigrateWay, migrateCommand, replyTimeoutMs } from './migrate.ts';
 import { refuseOversized } from './oversized.ts';
 import type { SizeGuard } from './size-guard.ts';
 
 /** The longest request while trib gives way. Shorter ones would cost more time for each key. */
 const busyPauseMs = 3;
 
-interface SenderEnds {
-  readonly source: NodeClient;
-  readonly target: NodeClient;
+interface SenderEnds extends MigrateEnds {
   readonly lost?: AbortController | undefined;
-  /** The source has the keys in slots that it imports. */
-  readonly sourceImports?: boolean | undefined;
   /** True while the keys are not to wait for a rest. */
   readonly hurries?: () => boolean;
 }

@@ -9,6 +9,7 @@
  */
 import { type Command, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import type { StepContext } from '../../context/context.ts';
 import type { Pace } from '../../context/throttle/pace.ts';
 import type { BigKeys, MoveOptions } from '../../plan/plan.ts';
 import { type DatabaseKeys, infoDatabases, infoNumber, parseInfo } from '../../protocol/text/info.ts';
@@ -41,11 +42,7 @@ export interface StayingKey {
   readonly why: 'too large' | 'skipped';
 }
 
-/** The limits in a StepContext. */
-export interface MoveLimits {
-  readonly moveOptions: MoveOptions;
-  readonly pace?: Pace | undefined;
-}
+export type MoveLimits = Pick<StepContext, 'moveOptions' | 'pace'>;
 
 /** The node whose keys are checked. */
 export interface GuardedSource {

@@ -173,7 +173,6 @@ export class SlotDrainer {
     return moved;
   }
 
-  /** Databases of the source with keys. */
   #databases(): Promise<number[]> {
     return this.#retry(async () => {
       const [reply] = await this.#ends.source.pipeline([keyspaceCommand], { repeatable: true });

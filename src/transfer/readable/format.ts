@@ -10,8 +10,7 @@ import {
   RDB_VERSION_WRITTEN,
   readsRdbVersion,
 } from '../../protocol/rdb/version.ts';
-import type { InfoFields } from '../../protocol/text/info.ts';
-import { infoDatabases } from '../../protocol/text/info.ts';
+import { type InfoFields, infoDatabases } from '../../protocol/text/info.ts';
 import { isNewerThanKnown, rdbVersionOf } from '../../protocol/text/releases.ts';
 import {
   brandedVersion,

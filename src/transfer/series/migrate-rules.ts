@@ -7,15 +7,13 @@ import type { RulesInTransit } from '../../context/rules-in-transit.ts';
 import { TribError } from '../../core/errors.ts';
 import { crossesSlots } from '../../protocol/modules/compaction.ts';
 import { SERIES_TYPE } from '../../protocol/modules/known.ts';
+import type { MigrateEnds } from '../migrate/migrate.ts';
 import type { KeyName } from '../write/entries.ts';
 import { commandsOfCreating, createRules, type Family, familiesOf, rulesWith } from './create-rules.ts';
 import { type AskSeries, onNode, rulesAround } from './read-rules.ts';
 import { aboutRules, missedSamples } from './texts.ts';
 
-interface Batch {
-  readonly source: NodeClient;
-  readonly sourceImports?: boolean | undefined;
-  readonly target: NodeClient;
+interface Batch extends MigrateEnds {
   /** On the target. */
   readonly database: number;
   readonly keys: readonly Buffer[];

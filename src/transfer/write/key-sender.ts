@@ -62,28 +62,21 @@ export interface Destination extends Encoding {
   readonly onUnreadable: (entry: Entry, reply: string) => void;
 }
 
-export interface KeysWritten {
-  written: number;
-  deleted: number;
+export class KeysWritten {
+  written = 0;
+  deleted = 0;
   /** Keys that existed with the same value and time to live. */
-  already: number;
+  already = 0;
   /** Those of them that an attempt without a reply may have written. */
-  unconfirmed: number;
+  unconfirmed = 0;
   /** Keys that existed with another value or time to live. */
-  readonly differing: Buffer[];
+  readonly differing: Buffer[] = [];
   /** Keys that existed with other bytes, which proves nothing for their type. */
-  readonly uncompared: Buffer[];
+  readonly uncompared: Buffer[] = [];
 }
 
 export class KeySender {
-  readonly result: KeysWritten = {
-    written: 0,
-    deleted: 0,
-    already: 0,
-    unconfirmed: 0,
-    differing: [],
-    uncompared: [],
-  };
+  readonly result = new KeysWritten();
   readonly #context: StepContext;
   readonly #destination: Destination;
   readonly #unanswered = new WeakSet<Entry>();

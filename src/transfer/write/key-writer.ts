@@ -23,6 +23,7 @@ interface Lane {
 
 /** Two entries for one key may be written in either order, unless `finish` is between them. */
 export class KeyWriter {
+  readonly result: KeysWritten;
   readonly #context: StepContext;
   readonly #router: Destination['router'];
   readonly #sender: KeySender;
@@ -36,10 +37,7 @@ export class KeyWriter {
     this.#router = destination.router;
     this.#context = context;
     this.#sender = new KeySender(destination, context);
-  }
-
-  get result(): KeysWritten {
-    return this.#sender.result;
+    this.result = this.#sender.result;
   }
 
   /** Queues a value that every master can read. If it returns false, wait for `drain` before the next. */
