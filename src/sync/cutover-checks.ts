@@ -10,6 +10,7 @@ import { formatAddress } from '../protocol/text/addresses.ts';
 import { infoVolatileKeys } from '../protocol/text/info.ts';
 import { clockToleranceMs } from '../transfer/clock-warnings.ts';
 import { keyLines } from '../transfer/keys-differ.ts';
+import { sumByDatabase } from '../transfer/live/from-db.ts';
 import { KeyLister } from '../transfer/live/list-keys.ts';
 import { askWithExpiry } from '../transfer/live/read-keys.ts';
 import { nameOfKey, Scope } from '../transfer/live/scope.ts';
@@ -37,7 +38,7 @@ export async function planCutover(ends: Ends, retry: Retry): Promise<string[]> {
     );
   if (uncopied !== undefined)
     warnings.push(`The cutover will also stop the writes to keys that are not copied: ${uncopied}.`);
-  if (keysByDatabase(ends).size === 0)
+  if (ends.source.realDatabases.length === 0)
     warnings.push('The source has no keys. Check that --from names the server that your applications use.');
   return warnings;
 }
@@ -61,7 +62,7 @@ export async function checkKeys(ends: Ends, retry: Retry): Promise<string | unde
   await retry(() => Promise.all([source.survey(), target.survey()]));
   const { fromDb } = scope.selection;
   const isCopied = (db: number): boolean => (fromDb === undefined ? scope.hasDatabase(db) : db === fromDb);
-  const databases = [...keysByDatabase(ends)].sort(([a], [b]) => a - b);
+  const databases = sumByDatabase(source.realDatabases);
   const uncopied = databases.flatMap(([db, keys]) =>
     isCopied(db) ? [] : `${counted(keys, 'key')} in database ${db}`,
   );
@@ -126,12 +127,4 @@ export async function refuseEarlyExpiry(ends: Ends, names: readonly KeyName[]): 
 export function targetAheadMs({ source, target }: Ends): number {
   const known = ({ clocks }: Ends['source']): number[] => clocks.flatMap(({ aheadMs }) => aheadMs ?? []);
   return Math.max(...known(target)) - Math.min(...known(source));
-}
-
-/** By the numbers that the source uses. */
-function keysByDatabase({ source }: Ends): Map<number, number> {
-  const counts = new Map<number, number>();
-  for (const { database, keys } of source.realDatabases)
-    if (keys > 0) counts.set(database, (counts.get(database) ?? 0) + keys);
-  return counts;
 }

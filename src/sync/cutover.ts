@@ -93,7 +93,7 @@ export async function cutOver(
   }
   const stoppedMs = Math.round(clock.monotonicMs() - startMs);
   syncer.saveCutover('done');
-  const [replicas] = await Promise.all([lock.unlockedReplicas(), endPause()]);
+  const [replicas] = await Promise.all([lock.unlockedReplicas, endPause()]);
   for (const { node, reason } of replicas)
     warn(`${formatAddress(node)} will accept writes if it becomes a master. ${reason}`);
   if (uncopied !== undefined)

@@ -7,7 +7,7 @@ import { lackingDatabases } from '../survey/databases.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
 import { noSuchDatabase } from '../transfer/live/from-db.ts';
 import { forReading, openDataSet } from '../transfer/live/open.ts';
-import { retryUnavailable } from '../transfer/live/retry-unavailable.ts';
+import { retryOn } from '../transfer/live/retry-unavailable.ts';
 import type { Scope } from '../transfer/live/scope.ts';
 import { hintForSource, poolOfSource } from '../transfer/source.ts';
 
@@ -88,10 +88,10 @@ function refuseSame(source: DataSet, target: DataSet): void {
 }
 
 async function refuseLackingDatabase(source: DataSet, context: Context): Promise<void> {
-  const { fromDb, pool, shards } = source;
+  const { fromDb, pool } = source;
   if (fromDb === 0 || source.databases.includes(0)) return;
-  const lacking = await retryUnavailable(context, shards[0]?.address as Address, async (isRepeated) => {
-    const [shard] = isRepeated ? await source.survey() : shards;
+  const lacking = await retryOn([source], context, async () => {
+    const [shard] = source.shards;
     return shard && (await lackingDatabases(pool.at(shard), [fromDb])).length > 0 ? shard : undefined;
   });
   if (lacking !== undefined) throw noSuchDatabase(formatAddress(lacking.address), fromDb);

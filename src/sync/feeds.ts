@@ -15,7 +15,7 @@ import { Feed } from './feed.ts';
 import { identityOf, keysOn, markOfFeed } from './proof/source-loss.ts';
 import { hasWrites } from './target.ts';
 
-export interface FeedListener {
+interface FeedListener {
   onWrite(write: Write, effect: Effect): void;
   /** Any key in these slots may differ. `reason` is undefined for the first copy. */
   onGap(slots: SlotSet, reason: string | undefined): void;

@@ -46,9 +46,9 @@ export class SourceLock {
   readonly #leftOut = new Map<string, NodeFailure>();
   /** The addresses to which the lock was sent. */
   readonly #changed = new Set<string>();
-  #lockingReplicas: Promise<NodeFailure[]> = Promise.resolve([]);
   #pauseEndMs = 0;
   #isReleased = false;
+  unlockedReplicas: Promise<NodeFailure[]> = Promise.resolve([]);
 
   constructor(source: DataSet) {
     this.#source = source;
@@ -120,12 +120,8 @@ export class SourceLock {
         await client.callOrFail(pauseForTenYears, this.#optionsOf(node));
     };
     const leftOut = this.#replicas.flatMap(({ address }) => this.#leftOut.get(formatAddress(address)) ?? []);
-    this.#lockingReplicas = this.#onNodes(this.#askedReplicas, change).then((more) => [...leftOut, ...more]);
+    this.unlockedReplicas = this.#onNodes(this.#askedReplicas, change).then((more) => [...leftOut, ...more]);
     return this.#onMasters(change);
-  }
-
-  unlockedReplicas(): Promise<NodeFailure[]> {
-    return this.#lockingReplicas;
   }
 
   /** The writes that have waited are now refused. Returns the masters on which they still wait. */

@@ -37,7 +37,7 @@ export class Sync {
   #phase: SyncProgress['phase'] = 'copying';
 
   constructor(inspection: Inspection, watch: Watch, context: StepContext) {
-    const { request: step, ends, checkpoint, admission } = inspection;
+    const step = inspection.request;
     this.#step = step;
     this.#inspection = inspection;
     this.#watch = watch;
@@ -52,7 +52,7 @@ export class Sync {
     };
     const { proxyWatch } = context.pool.options;
     if (proxyWatch !== undefined && step.until === 'stopped') proxyWatch.waitsUntil = this.#context.signal;
-    this.#syncer = new Syncer(step, ends, checkpoint, admission.saved, this.#context);
+    this.#syncer = new Syncer(inspection, this.#context);
   }
 
   async run(): Promise<'done'> {
@@ -67,7 +67,8 @@ export class Sync {
       await this.#copy();
       if (this.#step.until === 'stopped') await this.#follow();
       syncer.obstacles.refuse();
-      if (this.#step.until === 'caught-up') await this.#checkTarget();
+      // Success must not be reported over the writes of others.
+      if (this.#step.until === 'caught-up') await syncer.checkTarget();
       const cutover = this.#step.until === 'cutover' ? { stoppedMs: await this.#cutOver() } : null;
       emit({
         type: 'synced',
@@ -102,12 +103,6 @@ export class Sync {
     this.#isContinued = taken.isContinued;
     this.#syncer.begin(taken, this.#watch);
     if (taken.isContinued && this.#step.readsStream) emit(note(continuing));
-  }
-
-  /** Success must not be reported over the writes of others. */
-  async #checkTarget(): Promise<void> {
-    this.#syncer.copies.doubtUnwatched();
-    await this.#syncer.checkTarget();
   }
 
   async #copy(): Promise<void> {

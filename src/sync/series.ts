@@ -2,6 +2,7 @@
  * Keeps the compaction rules of time series through a sync. A write to a series also changes its destinations, which the
  * stream does not name, and each copy of a series arrives without its rules.
  */
+import { ifExpected } from '../client/command.ts';
 import type { StepContext } from '../context/context.ts';
 import { inChunks } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
@@ -25,6 +26,8 @@ const keysAtOnce = 200;
 export class Series {
   readonly #ends: Ends;
   readonly #allowsLoss: boolean;
+  /** For `catch`. With `allowDataLoss`, the preflight has warned of this. */
+  readonly #ifDenied = ifExpected<CompactionRule[]>((error) => this.#allowsLoss && lacksRules(error), []);
   /** Series with new samples: those of the next round, and those of rounds that have not ended well yet. */
   #written = new Map<string, KeyName>();
   readonly #taken = new Map<string, KeyName>();
@@ -57,8 +60,8 @@ export class Series {
     for (const names of inChunks(sources, keysAtOnce)) {
       // Only the target still has a rule that was deleted after the write, with or without its series.
       const rules = await Promise.all([
-        rulesFrom(inDataSet(source), names).catch((error: unknown) => this.#ifDenied(error)),
-        rulesFrom(inDataSet(target), names).catch(ifWithoutRules),
+        rulesFrom(inDataSet(source), names).catch(this.#ifDenied),
+        rulesFrom(inDataSet(target), names).catch(ifExpected<CompactionRule[]>(lacksRules, [])),
       ]);
       for (const { db, destination: key } of rules.flat())
         if (scope.has({ db, key })) this.#destinations.set(idOfKey({ db, key }), { db, key });
@@ -73,9 +76,7 @@ export class Series {
   async createRules(): Promise<void> {
     const { source, target, scope } = this.#ends;
     for (const names of inChunks([...this.#copied.values()], keysAtOnce)) {
-      const all = await rulesAround(inDataSet(source), names).catch((error: unknown) =>
-        this.#ifDenied(error),
-      );
+      const all = await rulesAround(inDataSet(source), names).catch(this.#ifDenied);
       const rules = all.filter((rule) => scope.hasKey(rule.source) && scope.hasKey(rule.destination));
       const [loss] = this.#allowsLoss ? [] : lossesOf(rules, true);
       if (loss !== undefined) throw new TribError('unsafe', loss.message, { hint: loss.remedy });
@@ -89,16 +90,9 @@ export class Series {
   confirm(): void {
     for (const names of [this.#taken, this.#destinations, this.#copied]) names.clear();
   }
-
-  /** The preflight has warned of this. */
-  #ifDenied(error: unknown): CompactionRule[] {
-    if (this.#allowsLoss) return ifWithoutRules(error);
-    throw error;
-  }
 }
 
-/** For `catch`: a sync has created no rule on a server that lacks or denies TS.INFO. */
-function ifWithoutRules(error: unknown): CompactionRule[] {
-  if (error instanceof TribError && (error.code === 'auth' || isUnknownCommand(error.message))) return [];
-  throw error;
+/** A sync has created no rule on a server that lacks or denies TS.INFO. */
+function lacksRules(error: unknown): boolean {
+  return error instanceof TribError && (error.code === 'auth' || isUnknownCommand(error.message));
 }

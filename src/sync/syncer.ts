@@ -25,14 +25,14 @@ import { Copier } from './copier.ts';
 import type { Ends } from './ends.ts';
 import { Feeds } from './feeds.ts';
 import { copyLibraries } from './functions.ts';
+import type { Inspection } from './inspect.ts';
 import { Obstacles } from './obstacles.ts';
 import { Pass } from './pass.ts';
-import { countOwnWrites } from './proof/last-counts.ts';
 import { OwnCopies } from './proof/own-copies.ts';
 import { refuseSourceLoss } from './proof/source-loss.ts';
 import type { Watch } from './proof/watch.ts';
 import { countWrites, type WriteCount } from './proof/write-counts.ts';
-import { Recorder } from './recorder.ts';
+import { type Recording, recordRescan, recordWrite } from './recorder.ts';
 import { KeyReplay } from './replay.ts';
 import { Series } from './series.ts';
 import type { TakenOver } from './take-over.ts';
@@ -56,7 +56,7 @@ export class Syncer {
   readonly #target: Target;
   readonly #large = new KeyReplay();
   readonly #series: Series;
-  readonly #recorder: Recorder;
+  readonly #recording: Recording;
   readonly #warnings = new Set<string>();
   /** Every database that was seen in use on the source. */
   readonly #databases = new Set<number>();
@@ -67,7 +67,8 @@ export class Syncer {
   #inspectedFeeds: readonly FeedState[] = [];
   #pass: Pass | undefined;
   #leftKeys: readonly KeyName[];
-  #cutover: Progress['cutover'];
+  /** Change it with `saveCutover`. */
+  cutover: Progress['cutover'];
   /** Monotonic time up to which the target has all writes of the source. */
   syncedMs = never;
   deleted = 0;
@@ -77,20 +78,15 @@ export class Syncer {
   onCopied: (names: readonly KeyName[]) => void = () => {};
 
   /** Reads the streams from the `saved` progress on. Call `begin` before the first round. */
-  constructor(
-    step: SyncKeys,
-    ends: Ends,
-    checkpoint: Checkpoint,
-    saved: Progress | undefined,
-    context: StepContext,
-  ) {
+  constructor({ request: step, ends, checkpoint, admission }: Inspection, context: StepContext) {
+    const { saved } = admission;
     this.ends = ends;
     this.#step = step;
     this.#context = context;
     this.#checkpoint = checkpoint;
     this.#saved = saved;
     this.#series = new Series(ends, context);
-    this.#cutover = saved?.cutover;
+    this.cutover = saved?.cutover;
     this.#target = new Target(ends.target, saved?.marks ?? [], context);
     const { copy = [], sweep = [], keys = [] } = saved?.left ?? {};
     this.#leftKeys = keys;
@@ -99,9 +95,9 @@ export class Syncer {
     this.changes.addSlots({ ...slots, sinceMs: never });
     this.usage = step.readsStream ? followUsage(ends, saved?.usage, context.emit) : undefined;
     const parts = { changes: this.changes, large: this.#large, series: this.#series, usage: this.usage };
-    this.#recorder = new Recorder({ ...parts, scope: ends.scope, warn: this.#warn.bind(this) });
+    this.#recording = { ...parts, scope: ends.scope, warn: this.#warn.bind(this) };
     const listener = {
-      onWrite: this.#recorder.onWrite.bind(this.#recorder),
+      onWrite: recordWrite.bind(undefined, this.#recording),
       onGap: this.#onGap.bind(this),
       onReplaced: context.allowDataLoss ? undefined : this.#onReplaced.bind(this),
     };
@@ -159,7 +155,7 @@ export class Syncer {
   copyMovedSlots(quietMs: number): void {
     const { moved, movedMs } = this.#target;
     if (moved.size === 0 || this.#context.clock.monotonicMs() < movedMs + quietMs) return;
-    this.#recorder.rescan(moved, new SlotSet(), this.changes.heardMs);
+    recordRescan(this.#recording, moved, new SlotSet(), this.changes.heardMs);
     moved.clear();
   }
 
@@ -176,17 +172,14 @@ export class Syncer {
     });
   }
 
-  get cutover(): Progress['cutover'] {
-    return this.#cutover;
-  }
-
   saveCutover(stage: Progress['cutover']): void {
-    this.#cutover = stage;
+    this.cutover = stage;
     this.#save();
   }
 
   /** Throws a TribError ("unsafe") if others have written to the target by now. */
   checkTarget(): Promise<void> {
+    this.copies.doubtUnwatched();
     return this.retry(() => this.#checkTarget(true));
   }
 
@@ -198,10 +191,10 @@ export class Syncer {
   /** Call this after the last round. */
   async saveEnd(): Promise<void> {
     if (this.#copies === undefined) return;
-    if (this.#cutover === 'done') this.#save(await countWrites(this.ends.source));
+    if (this.cutover === 'done') this.#save(await countWrites(this.ends.source));
     // After a cutover that ran out of time, a round may still write.
     else if (!this.isUrgent && !this.copies.hasGaps)
-      this.#save(await countOwnWrites(this.ends.target, this.copies, () => this.#checkTarget(false)));
+      this.#save(await this.copies.countOwnWrites(() => this.#checkTarget(false)));
   }
 
   close(): void {
@@ -338,7 +331,7 @@ export class Syncer {
     if (slots.size === 0) return;
     this.usage?.skip();
     this.syncedMs = never;
-    this.#recorder.rescan(slots, slots, never);
+    recordRescan(this.#recording, slots, slots, never);
     const message = `${reason}. Copying ${counted(slots.size, 'slot')} again.`;
     if (reason !== undefined) this.#context.emit(note(message));
   }
@@ -357,7 +350,7 @@ export class Syncer {
           keys: this.#leftKeys,
         },
         usage: this.usage?.saved,
-        cutover: this.#cutover,
+        cutover: this.cutover,
         writes,
         ledger: ledger.state,
         edits: edited.counts,

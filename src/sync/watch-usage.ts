@@ -8,7 +8,7 @@ import { formatDuration } from '../core/duration.ts';
 import { poll } from '../core/poll.ts';
 import type { SourceUsage } from '../plan/reports.ts';
 import type { Ends } from './ends.ts';
-import { type FeedListener, Feeds } from './feeds.ts';
+import { Feeds } from './feeds.ts';
 import { type SavedUsage, TRANSACTION, Usage } from './usage.ts';
 
 type Emit = Context['emit'];
@@ -36,11 +36,10 @@ export async function watchUsage(
 ): Promise<void> {
   const usage = usageOf(ends);
   if (usage === undefined || watchMs <= 0) return;
-  const listener: FeedListener = {
+  const feeds = new Feeds(ends.source, [], {
     onWrite: (write, effect) => usage.add(write, effect),
     onGap: () => usage.skip(),
-  };
-  const feeds = new Feeds(ends.source, [], listener);
+  });
   const time = formatDuration(watchMs);
   try {
     await feeds.catchUp();

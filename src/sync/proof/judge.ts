@@ -10,15 +10,13 @@ import { type Circumstances, verdictOn } from './verdict.ts';
 import { hasEvicted } from './write-counts.ts';
 
 /** Causes of a difference other than a write by another client. */
-export interface Excuses {
+export interface Excuses extends Pick<Circumstances, 'areEditsOwn' | 'mayBeShifted'> {
   /** Slots whose master may have lost writes. */
   readonly older: SlotSet;
   /** Those of them that may also lack keys. */
   readonly gone: SlotSet;
   /** The target has not accepted the last value of the key. */
   readonly isRefused: (name: KeyName) => boolean;
-  readonly areEditsOwn: boolean;
-  readonly mayBeShifted: boolean;
   readonly isReported?: ((name: KeyName) => boolean) | undefined;
 }
 

@@ -3,11 +3,12 @@
  * that it has missed, is compared with the source and the ledger before the sync writes again.
  */
 
-import { ifFailed, NotNow } from '../../client/command.ts';
+import { ifExpected, ifFailed, ifThrown, NotNow } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
+import { within } from '../../core/clock.ts';
 import { inChunks } from '../../core/collections.ts';
-import { Interrupted } from '../../core/errors.ts';
+import { Interrupted, TribError } from '../../core/errors.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { isStream } from '../../protocol/rdb/fingerprint.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
@@ -29,11 +30,12 @@ import { OthersWrote, othersWrote, replaceHint } from './losses.ts';
 import { compareLevels, jobsTaken, type Queue } from './queues.ts';
 import { changesByItself, hasExpired, stateOf } from './verdict.ts';
 import type { Watch } from './watch.ts';
-import { hasEvicted } from './write-counts.ts';
+import { countWrites, hasEvicted, type WriteCount } from './write-counts.ts';
 
 /** Where servers do not report changes, full comparisons get this share of the time. */
 const restPerComparison = 20;
 const minRestMs = 2000;
+const lastCountMs = 3000;
 const keysAtOnce = 10_000;
 const raceHint = 'Stop the clients that write to the target before you sync again.';
 const echoWarning =
@@ -128,8 +130,31 @@ export class OwnCopies {
     this.#surveys = [this.#surveys[1], surveys];
   }
 
+  /**
+   * Call this at the end of a run: the write counts of the target spare the next one a comparison of all keys. Undefined
+   * if they may include writes of other clients. `check` looks for such writes.
+   */
+  countOwnWrites(check: () => Promise<void>): Promise<WriteCount[] | undefined> {
+    const { target } = this.#ends;
+    const { clock } = target.pool;
+    const deadlineMs = clock.monotonicMs() + lastCountMs / 2;
+    const count = async (): Promise<WriteCount[] | undefined> => {
+      this.edited.end();
+      for (;;) {
+        const writes = await countWrites(target);
+        const isUntouched = await check().then(() => true, ifThrown(OthersWrote, false));
+        if (!isUntouched) await this.#fingerprintUntouched();
+        if (!this.isWatched || this.hasGaps) return undefined;
+        if (this.edited.isEmpty || clock.monotonicMs() > deadlineMs) return isUntouched ? writes : undefined;
+      }
+    };
+    // The next run finds what has stopped this check.
+    const isLeft = (error: unknown): boolean => error instanceof TribError || error instanceof Interrupted;
+    return within(clock, lastCountMs, count().catch(ifExpected(isLeft, undefined)));
+  }
+
   /** After a stop for the writes of others: lets the next run recognise the large keys that they have left alone. */
-  async fingerprintUntouched(): Promise<void> {
+  async #fingerprintUntouched(): Promise<void> {
     const keepEvidence = await this.edited.collectEvidence();
     await this.#watch.catchUp();
     if (this.hasGaps || !this.isWatched) return;

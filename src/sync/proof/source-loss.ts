@@ -175,10 +175,8 @@ async function doWritesExplain(
   source: DataSet,
 ): Promise<boolean> {
   const all = await Promise.all(heirs.map((shard) => callsOn(source, shard)));
-  const [writes, removals] = [
-    sumOf(all, (calls) => calls?.writes ?? 0),
-    sumOf(all, (calls) => calls?.removals ?? 0),
-  ];
+  const writes = sumOf(all, (calls) => calls?.writes ?? 0);
+  const removals = sumOf(all, (calls) => calls?.removals ?? 0);
   const differing = keys.delete + keys.overwrite;
   if (writes === 0 || differing > keys.none || (keys.delete > 0 && removals === 0)) return false;
   // The same process has only failed over and back.
