@@ -85,8 +85,7 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
     peers.fate = { state: 'failed', message: 'Connection reset by peer' };
     await expect(moveSlots(stepOf(0, 9), running(atomic).context)).rejects.toMatchObject({
       code: 'failed',
-      message: expect.stringContaining('slots 0-9 to 127.0.0.1'),
-      failure: { reason: 'Connection reset by peer' },
+      message: expect.stringMatching(/slots 0-9 to 127\.0\.0\.1.*Connection reset by peer/),
     });
     expect([...peers.ownedBy('target')]).toEqual([]);
   });
