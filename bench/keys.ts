@@ -10,7 +10,7 @@ import { outputOf } from '../test/helpers/programs/run.ts';
 import { programOf } from '../test/helpers/servers/engines.ts';
 import { callEach, plantLargeKeys } from '../test/keys/data.ts';
 import { clusterOn } from '../test/sync/scene.ts';
-import { belowRow, fasterRow, type Row, rounds, timeAlternately } from './measure.ts';
+import { belowRow, fasterRow, medianRows, type Row, rounds, timeAlternately } from './measure.ts';
 
 const million = 1_000_000;
 const batch = 20_000;
@@ -41,7 +41,7 @@ export async function keysRows(isLarge = false): Promise<Row[]> {
     await accuracyRow(cluster, words),
     beside([], '--scan --count 1000', 1),
     beside(['--biggest', '20'], '--memkeys', 2),
-    ...memoryRows(words, 'a million'),
+    ...(await medianRows(() => memoryRows(words, 'a million'))),
   ];
 }
 

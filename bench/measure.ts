@@ -1,5 +1,6 @@
 /** Measures the duration of commands, and prints the table of results. */
 import { spawnSync } from 'node:child_process';
+import { groupBy } from '../src/core/collections.ts';
 
 export interface Row {
   readonly name: string;
@@ -19,6 +20,16 @@ export function median(values: readonly number[]): number {
   const middle = sorted.length >> 1;
   const upper = sorted[middle] ?? Number.NaN;
   return sorted.length % 2 === 1 ? upper : ((sorted[middle - 1] ?? Number.NaN) + upper) / 2;
+}
+
+/** Repeats a measurement without a peer. Returns each row from the round in which its value was the median. */
+export async function medianRows(measure: () => Row[] | Promise<Row[]>): Promise<Row[]> {
+  const all: Row[] = [];
+  for (let round = 0; round < rounds; round++) all.push(...(await measure()));
+  return [...groupBy(all, ({ name }) => name).values()].map(
+    (rows) =>
+      rows.toSorted((a, b) => Number.parseFloat(a.ours) - Number.parseFloat(b.ours))[rounds >> 1] as Row,
+  );
 }
 
 /** Runs a command and returns its duration in ms. Throws with its output if it fails. */

@@ -16,7 +16,7 @@ import { until } from '../test/helpers/servers/servers.ts';
 import type { Standalone } from '../test/helpers/servers/standalone.ts';
 import type { Words } from '../test/sync/client.ts';
 import { fromServer, type Scene } from '../test/sync/scene.ts';
-import { belowRow, median, milliseconds, type Row, rounds, timeCommand } from './measure.ts';
+import { belowRow, median, medianRows, milliseconds, type Row, rounds, timeCommand } from './measure.ts';
 
 type Bench = Scene<Standalone>;
 
@@ -27,12 +27,17 @@ const trib = (...words: string[]): number => timeCommand(process.execPath, ['bin
 const syncWords = ({ words, dir }: Bench): string[] => ['sync', ...words, '--yes', '--state-dir', dir];
 
 export async function syncRows(isLarge = false): Promise<Row[]> {
+  if (isLarge) return onScene(10 * million, async (scene) => [await memoryRow(scene, 10 * million)]);
+  const following = async (scene: Bench) => [await memoryRow(scene, million), ...(await followRows(scene))];
+  // A cutover locks the source, so each round needs new servers.
+  return [...(await onScene(million, copyRows)), ...(await medianRows(() => onScene(million, following)))];
+}
+
+async function onScene(keys: number, measure: (scene: Bench) => Promise<Row[]>): Promise<Row[]> {
   const directives = ['--rdbcompression', 'no', '--repl-backlog-size', '100mb'];
   await using scene = await fromServer(['redis-8.8', 'valkey-9'], directives, { config: { save: '' } });
-  const keys = isLarge ? 10 * million : million;
   await scene.from.call('DEBUG', 'POPULATE', keys, 'key', value.length);
-  if (isLarge) return [await memoryRow(scene, keys)];
-  return [...(await copyRows(scene)), await memoryRow(scene, keys), ...(await followRows(scene))];
+  return await measure(scene);
 }
 
 async function copyRows(scene: Bench): Promise<Row[]> {
