@@ -8,8 +8,12 @@ import { systemRandom } from '../../../src/core/random.ts';
 /** Divides the distance of the bus port, so that a port and its bus port are in the same share. */
 const shares = 4;
 const own = Number(process.env['VITEST_POOL_ID']) % shares;
+/** Tests that run concurrently in one worker must not draw the same port either, so all of its ports come in turn. */
+const stride = 37 * shares;
+let port = shares * Math.floor((Math.random() * randomPorts.count) / shares) + own;
 
 systemRandom.below = (limit) => {
-  const drawn = Math.floor(Math.random() * limit);
-  return limit === randomPorts.count ? drawn - (drawn % shares) + own : drawn;
+  if (limit !== randomPorts.count) return Math.floor(Math.random() * limit);
+  port = (port + stride) % limit;
+  return port;
 };
