@@ -40,7 +40,7 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
       engine,
       processes: true,
       replicas: 1,
-      // On a busy machine, loading the keys keeps a bundled node silent for more than a second.
+      // With one second, a busy machine could cause a failover while the keys are loaded.
       nodeTimeoutMs: 3000,
       directives: [
         ['cluster-databases', '4'],
