@@ -31,7 +31,7 @@ import {
 import { noteAddress } from './addresses.ts';
 import { ownLineOf } from './cluster-nodes.ts';
 import { migrationQuestions, readMigrations } from './migrations.ts';
-import { failedSecondsIn, loadedPercentIn, notClustered } from './outage.ts';
+import { failedSecondsIn, hasBusTraffic, loadedPercentIn, notClustered } from './outage.ts';
 import {
   fewerSettingsQuestions,
   maskedSettingsOf,
@@ -143,12 +143,12 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
   }
   const clusterInfo = parseInfo(String(cluster));
   // A link that is being opened is listed as connected, also to an address where no node is any more.
-  const isUnheard = lines.length > 1 && clusterInfo.get('cluster_stats_messages_received') === '0';
+  const hasLinks = lines.length === 1 || hasBusTraffic(nodes, clusterInfo, info);
   const linkStatus = info.get('master_link_status');
   return {
     id: own.id,
     address,
-    ...(isUnheard ? { lines: lines.map(withoutLink), kind: undefined } : { lines, kind }),
+    ...(hasLinks ? { lines, kind } : { lines: lines.map(withoutLink), kind: undefined }),
     state: clusterInfo.get('cluster_state') === 'ok' ? 'ok' : 'fail',
     currentEpoch: infoNumber(clusterInfo, 'cluster_current_epoch') ?? 0,
     keyCount: infoKeyCount(info),

@@ -53,6 +53,15 @@ export function failedSecondsIn(nodes: Buffer, info: InfoFields): Map<string, nu
   );
 }
 
+/** True if the node has received a bus message since its start. CONFIG RESETSTAT clears the counter on Valkey 9. */
+export function hasBusTraffic(nodes: Buffer, clusterInfo: InfoFields, info: InfoFields): boolean {
+  if (clusterInfo.get('cluster_stats_messages_received') !== '0') return true;
+  const nowMs = (infoNumber(info, 'server_time_usec') ?? Number.NaN) / 1000;
+  // The uptime has whole seconds, and the start itself counts as a PONG.
+  const afterStartMs = nowMs - ((infoNumber(info, 'uptime_in_seconds') ?? 0) - 2) * 1000;
+  return parseNodes(String(nodes)).some(({ pongReceivedMs }) => pongReceivedMs > afterStartMs);
+}
+
 /** The error for a server without cluster mode. Sentinels show among the clients of the servers that they watch. */
 export async function notClustered(client: NodeClient): Promise<NotClustered> {
   const clients = await client.call(['CLIENT', 'LIST']).catch(ifFailed(''));
