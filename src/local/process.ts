@@ -115,8 +115,11 @@ export async function killProcesses(nodes: readonly NodeProcess[], clock: Clock)
 }
 
 export function signalAll(nodes: readonly NodeProcess[], signal: NodeJS.Signals): void {
+  // A killed node cannot end the child that saves its data, which would go on writing to its folder.
+  const toGroup = signal === 'SIGKILL' && process.platform !== 'win32';
   // A process can end between the check and the signal.
-  for (const node of nodes) if (isRunning(node)) unlessSystemError(() => process.kill(node.pid, signal));
+  for (const node of nodes)
+    if (isRunning(node)) unlessSystemError(() => process.kill(toGroup ? -node.pid : node.pid, signal));
 }
 
 /**

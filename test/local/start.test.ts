@@ -1,10 +1,17 @@
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { systemClock } from '../../src/core/clock.ts';
 import { freePorts, isPortFree, portsFrom } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { isRunning, prepareNodeProcess, stopProcesses, waitUntilReady } from '../../src/local/process.ts';
+import {
+  isRunning,
+  killProcesses,
+  prepareNodeProcess,
+  stopProcesses,
+  waitUntilReady,
+} from '../../src/local/process.ts';
 import { startNodes } from '../../src/local/start.ts';
 import { defaultDir, ensureDir, readState, writeState } from '../../src/local/state.ts';
 import { useTempDir } from '../helpers/data/temp-dirs.ts';
@@ -53,6 +60,17 @@ describe('processes', () => {
     expect(isRunning({ pid: node.pid, startId: 'another' })).toBe(false);
     await stopProcesses([node], systemClock, 50);
     expect(isRunning(node)).toBe(false);
+  });
+
+  it('take their children along when they are killed', async () => {
+    const fork = 'child_process.spawn(process.execPath, ["-e", "setInterval(() => {}, 1000)"])';
+    const node = startNodeProcess([process.execPath, '-p', `String(${fork}.pid)`], dir());
+    const childPid = () => Number(readFileSync(join(dir(), 'node.log'), 'utf8'));
+    await until(() => childPid() > 0, 'the child');
+    const child = { pid: childPid(), startId: '' };
+    expect([isRunning(node), isRunning(child)]).toEqual([true, true]);
+    await killProcesses([node], systemClock);
+    await until(() => !isRunning(child), 'the end of the child');
   });
 
   it('are not stopped if the pid belongs to another process', async () => {
