@@ -26,18 +26,21 @@ export async function trySeed({ name, run }: Scenario, seed: number): Promise<Co
   }
 }
 
-async function traceOf({ run }: Scenario, seed: number): Promise<string[]> {
-  const lines: string[] = [];
-  const trace = (line: string): void => void lines.push(line);
-  await simulate(seed, (world) => run(world, seed), { trace, detail: 'packets' }).catch(() =>
-    trace('failed'),
-  );
-  return lines;
-}
-
 /** Throws unless two runs have the same trace, with every packet. */
 export async function trySeedTwice(scenario: Scenario, seed: number): Promise<Counts> {
-  const [first, second] = [await traceOf(scenario, seed), await traceOf(scenario, seed)];
+  // Both use the same folder: the trace hides its name, but not the parts of it in a split packet.
+  let dir: string | undefined;
+  const run = (world: World): Promise<Counts> => {
+    dir = world.dir;
+    return scenario.run(world, seed);
+  };
+  const traceOfRun = async (): Promise<string[]> => {
+    const lines: string[] = [];
+    const trace = (line: string): void => void lines.push(line);
+    await simulate(seed, run, { trace, detail: 'packets', dir }).catch(() => trace('failed'));
+    return lines;
+  };
+  const [first, second] = [await traceOfRun(), await traceOfRun()];
   const at = [...first, undefined].findIndex((line, index) => line !== second[index]);
   if (at < 0) return { lines: first.length };
   const shown = [first[at - 1], first[at], second[at]].join('\n');

@@ -2,7 +2,7 @@
  * A simulated machine. Code that runs in it, with the nodes of trib/testing and the trib commands that it starts, has
  * virtual time and a network in memory. The seed decides all that would otherwise be chance, so a run can be repeated.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
@@ -36,6 +36,8 @@ export interface WorldOptions {
   readonly trace?: ((line: string) => void) | undefined;
   /** "logs": the trace also has the logs of the nodes. "packets": these, and every packet. */
   readonly detail?: string | undefined;
+  /** The folder of a world that has ended, to use the same name. */
+  readonly dir?: string | undefined;
 }
 
 /** Above those of any system, so that no real process has them. */
@@ -71,7 +73,7 @@ export class World {
   /** For the choices of a scenario. Nodes, trib and the network have generators of their own. */
   readonly random: Random;
   /** The temporary folder and the home of its processes. */
-  readonly dir = mkdtempSync(join(tmpdir(), 'trib-sim-'));
+  readonly dir: string;
   /** A call to the disk takes up to this time. */
   diskMs = 0.2;
   readonly #trace: WorldOptions['trace'];
@@ -81,9 +83,11 @@ export class World {
   readonly #failures = new Set<(error: unknown) => void>();
   readonly #processes: SimProcess[] = [];
 
-  constructor(seed: number, { trace, detail }: WorldOptions = {}) {
+  constructor(seed: number, { trace, detail, dir }: WorldOptions = {}) {
     if (current !== undefined) throw new Error('One world exists at a time.');
     current = this;
+    this.dir = dir ?? mkdtempSync(join(tmpdir(), 'trib-sim-'));
+    mkdirSync(this.dir, { recursive: true, mode: 0o700 });
     const { scheduler } = this;
     const seeds = seededRandom(seed);
     const nextRandom = (): Random => seededRandom(seeds.below(2 ** 32));
