@@ -81,6 +81,19 @@ describe('startSentinel under faults', () => {
     expect(await group.master.call('EXISTS', 'lost')).toBe(0);
   });
 
+  it('a replica takes over soon after an attempt that the Sentinel gave up', async () => {
+    const { group } = await start({ sentinels: 1 });
+    const [first, replica] = [group.master, group.replicas[0]];
+    const view = async () => String(await group.sentinels[0]?.call('SENTINEL', 'MASTER', group.name));
+    await replica?.kill();
+    first.pause();
+    await until(async () => (await view()).includes('o_down'), 'the false alarm');
+    await group.heal();
+    await first.kill();
+    await group.ready();
+    expect(group.master).toBe(replica);
+  });
+
   it('a minority of the Sentinels cannot promote a replica', async () => {
     const { group } = await start();
     const [one, two, last] = group.sentinels;

@@ -105,11 +105,20 @@ export class SentinelGroup extends TestGroup {
     return this.#servers.filter(({ isRunning }) => isRunning);
   }
 
+  get #active(): SentinelNode[] {
+    return this.#sentinels.filter(({ isRunning, isPaused }) => isRunning && !isPaused);
+  }
+
+  override async ready(): Promise<void> {
+    await super.ready();
+    // A slow event loop can make a Sentinel try a failover and give it up. It would not try again for six minutes.
+    for (const sentinel of this.#active) sentinel.watched.failoverStartMs = 0;
+  }
+
   /** Has the Sentinels promote a replica while the master works. Resolves when all follow the new one. */
   async failover(): Promise<void> {
     const former = this.master;
-    const sentinel = this.sentinels.find(({ isRunning, isPaused }) => isRunning && !isPaused);
-    await sentinel?.call('SENTINEL', 'FAILOVER', this.name);
+    await this.#active[0]?.call('SENTINEL', 'FAILOVER', this.name);
     await this.ready();
     if (former.role === 'master')
       throw new TribError('failed', `${former.address} is still the master: no replica could take over.`);
@@ -135,12 +144,13 @@ export class SentinelGroup extends TestGroup {
 
   /** @internal */
   whyNotReady(): string | undefined {
-    const sentinels = this.#sentinels.filter(({ isRunning, isPaused }) => isRunning && !isPaused);
+    const sentinels = this.#active;
     const masters = new Set(sentinels.map(({ watched }) => watched.currentAddress.port));
     if (masters.size > 1) return 'the Sentinels name different masters';
     const master = this.#running.find(({ port }) => masters.has(port));
     if (master?.role !== 'master') return 'the Sentinels have not named a running master yet';
-    for (const { address, watched } of sentinels) {
+    for (const sentinel of sentinels) {
+      const { address, watched } = sentinel;
       if (watched.isFailingOver) return `${address} has not finished the failover`;
       if (watched.isSubjectivelyDown) return `${address} considers the master down`;
       const known = [...watched.replicas.values(), ...watched.sentinels.values()].map(
@@ -150,12 +160,23 @@ export class SentinelGroup extends TestGroup {
         (node) => node !== master && node.address !== address && !known.includes(node.port),
       );
       if (unknown !== undefined) return `${address} does not know ${unknown.address}`;
-      // Sentinels promote only replicas whose INFO they have seen.
-      for (const replica of watched.replicas.values())
-        if (replica.infoMs === 0 && this.#running.some(({ port }) => port === replica.address.port))
-          return `${address} has not asked the replica on port ${replica.address.port} yet`;
+      const reason = this.#whyNotPromotable(sentinel);
+      if (reason !== undefined) return reason;
     }
     return this.#whyNotReplicated(master);
+  }
+
+  /** A Sentinel promotes only replicas whose INFO it has seen, and that it considers up. */
+  #whyNotPromotable({ address, port, watched }: SentinelNode): string | undefined {
+    for (const replica of watched.replicas.values()) {
+      const server = this.#running.find((node) => node.port === replica.address.port);
+      if (server === undefined) continue;
+      if (replica.infoMs === 0) return `${address} has not asked the replica on port ${server.port} yet`;
+      const isReachable = !server.isPaused && !this.network.isCut(port, server.port);
+      if (isReachable && (replica.isSubjectivelyDown || replica.link.isDisconnected))
+        return `${address} considers the replica on port ${server.port} down`;
+    }
+    return undefined;
   }
 
   #whyNotReplicated(master: WatchedServer): string | undefined {
