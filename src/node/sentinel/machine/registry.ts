@@ -118,6 +118,8 @@ function resetState(core: SentinelCore, master: Master): void {
   releaseAll(master.replicas);
   const { link } = master;
   link.closeAll();
+  // Connect at once: with a short down-after-milliseconds, a new master would count as down before the next attempt.
+  link.reconnectMs = 0;
   link.pendingPingMs = nowMs;
   link.pingSentMs = 0;
   link.availableMs = nowMs;
