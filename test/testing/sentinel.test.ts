@@ -3,7 +3,10 @@ import { tmpdir } from 'node:os';
 import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { type SentinelOptions, startSentinel } from '../../src/testing/index.ts';
+import { delay, systemClock } from '../../src/core/clock.ts';
+import { startFailover } from '../../src/node/sentinel/machine/failover.ts';
+import { type SentinelGroup, type SentinelOptions, startSentinel } from '../../src/testing/index.ts';
+import type { SentinelNode } from '../../src/testing/sentinel/nodes.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
@@ -22,6 +25,11 @@ async function start(options?: SentinelOptions) {
     return group.stop();
   });
   return { group, redis };
+}
+
+/** What the first Sentinel knows about the master. */
+async function viewOf({ sentinels, name }: SentinelGroup): Promise<string> {
+  return String(await sentinels[0]?.call('SENTINEL', 'MASTER', name));
 }
 
 describe('startSentinel', () => {
@@ -81,27 +89,54 @@ describe('startSentinel under faults', () => {
     expect(await group.master.call('EXISTS', 'lost')).toBe(0);
   });
 
+  it('ready() does not wait for a paused master that was replaced', async () => {
+    const { group } = await start();
+    group.master.pause();
+    await until(() => group.replicas.length === 0, 'the promotion');
+    await group.ready();
+    expect(group.master.isPaused).toBe(false);
+  });
+
   it('a replica takes over soon after an attempt that the Sentinel gave up', async () => {
     const { group } = await start({ sentinels: 1 });
     const [first, replica] = [group.master, group.replicas[0]];
-    const view = async () => String(await group.sentinels[0]?.call('SENTINEL', 'MASTER', group.name));
     await replica?.kill();
     first.pause();
-    await until(async () => (await view()).includes('o_down'), 'the false alarm');
+    await until(async () => (await viewOf(group)).includes('o_down'), 'the false alarm');
     await group.heal();
     await first.kill();
     await group.ready();
     expect(group.master).toBe(replica);
   });
 
+  it('a new master keeps its role, whenever the Sentinel last tried to reach the old one', async () => {
+    const { group } = await start({ replicas: 2, sentinels: 1 });
+    for (const epoch of [1, 2, 3, 4, 5]) {
+      await group.master.kill();
+      await group.ready();
+      await delay(systemClock, 2000);
+      expect(await viewOf(group)).toContain(`config-epoch,${epoch},`);
+      await group.heal();
+    }
+  });
+
+  it('ready() lets the Sentinels vote again after a split vote', async () => {
+    const { group } = await start();
+    const [replica] = group.replicas;
+    await group.master.kill();
+    for (const { parts, watched } of group.sentinels as SentinelNode[])
+      if (parts.sentinel !== undefined) startFailover(parts.sentinel.core, watched);
+    await group.ready();
+    expect(group.master).toBe(replica);
+  });
+
   it('a minority of the Sentinels cannot promote a replica', async () => {
     const { group } = await start();
-    const [one, two, last] = group.sentinels;
+    const [, one, two] = group.sentinels;
     await one?.kill();
     await two?.kill();
     await group.master.kill();
-    const isDown = async (): Promise<string> => String(await last?.call('SENTINEL', 'MASTER', group.name));
-    await until(async () => (await isDown()).includes('s_down'), 'the master to be down');
+    await until(async () => (await viewOf(group)).includes('s_down'), 'the master to be down');
     expect(() => group.master).toThrow(/not named a running master/);
     await group.heal();
     expect(group.master.isRunning).toBe(true);

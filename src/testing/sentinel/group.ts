@@ -109,12 +109,6 @@ export class SentinelGroup extends TestGroup {
     return this.#sentinels.filter(({ isRunning, isPaused }) => isRunning && !isPaused);
   }
 
-  override async ready(): Promise<void> {
-    await super.ready();
-    // A slow event loop can make a Sentinel try a failover and give it up. It would not try again for six minutes.
-    for (const sentinel of this.#active) sentinel.watched.failoverStartMs = 0;
-  }
-
   /** Has the Sentinels promote a replica while the master works. Resolves when all follow the new one. */
   async failover(): Promise<void> {
     const former = this.master;
@@ -138,8 +132,22 @@ export class SentinelGroup extends TestGroup {
   }
 
   /** @internal */
-  refresh(): Promise<void> {
-    return settle(this.nodes);
+  async refresh(): Promise<void> {
+    await settle(this.nodes);
+    this.#allowNextFailover();
+  }
+
+  /**
+   * A slow event loop causes false alarms and split votes. After an attempt that it has given up, a Sentinel would wait
+   * six minutes. It keeps waiting while another one is at work, or while it has not noticed that the master is back.
+   */
+  #allowNextFailover(): void {
+    const views = this.#active.map(({ watched }) => watched);
+    const port = views[0]?.address.port;
+    if (views.some(({ isFailingOver, address }) => isFailingOver || address.port !== port)) return;
+    const answers = this.#running.some((node) => node.port === port && !node.isPaused);
+    if (answers && views.some(({ isSubjectivelyDown }) => isSubjectivelyDown)) return;
+    for (const view of views) view.failoverStartMs = 0;
   }
 
   /** @internal */
@@ -170,10 +178,9 @@ export class SentinelGroup extends TestGroup {
   #whyNotPromotable({ address, port, watched }: SentinelNode): string | undefined {
     for (const replica of watched.replicas.values()) {
       const server = this.#running.find((node) => node.port === replica.address.port);
-      if (server === undefined) continue;
+      if (server === undefined || server.isPaused || this.network.isCut(port, server.port)) continue;
       if (replica.infoMs === 0) return `${address} has not asked the replica on port ${server.port} yet`;
-      const isReachable = !server.isPaused && !this.network.isCut(port, server.port);
-      if (isReachable && (replica.isSubjectivelyDown || replica.link.isDisconnected))
+      if (replica.isSubjectivelyDown || replica.link.isDisconnected)
         return `${address} considers the replica on port ${server.port} down`;
     }
     return undefined;
