@@ -232,9 +232,12 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
       listRemedy(topology, 'If the node that took its address is down, start it with its data, and add it'),
     );
   if (down.length > 0) {
+    const copy = recovery.outages.find((outage) => outage.master === master)?.copies[0];
+    const hasCopy = copy !== undefined && keysOf(copy) > 0;
+    const caution = hasCopy ? `, unless that is older than the data of ${nameOfNode(copy)}` : '';
     const text =
       down.length === 1
-        ? `Start ${namesOf(down)} again, with its data`
+        ? `Start ${namesOf(down)} again, with its data${caution}`
         : `Of ${namesOf(down)}, start the one with the newest data on disk, and check again before you start the others`;
     remedies.push({ action: 'start', text, nodes: down.map(({ id }) => id) });
   }
@@ -250,7 +253,7 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
   const giveUp: Remedy = {
     action: 'run',
     text: hasOldCopies
-      ? `If the data of ${whose} is gone for good, continue with what is left`
+      ? `If the data of ${whose} is older or gone for good, continue with what is left`
       : lost.length === 1
         ? 'If the data is gone for good, serve the slots without it'
         : `If the data of these ${lost.length} shards is gone for good, serve their slots without it`,

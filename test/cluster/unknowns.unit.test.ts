@@ -71,6 +71,14 @@ it('does not offer an empty, barred replica as the copy of a failed master', () 
   ]);
 });
 
+it('warns that the files of a failed master may be older than a restarted replica', () => {
+  const members = failing(threeAndThree, (number) => number === 1);
+  const back = viewOf(4, members, { keyCount: 9, masterLinkUp: false, replication: { downSeconds: -1 } });
+  const topology = topologyOf([...[2, 3, 5, 6].map((number) => viewOf(number, members)), back]);
+  const start = remediesOf(topology, 'master-unavailable').find(({ action }) => action === 'start');
+  expect(start?.text).toMatch(/7001 again, with its data, unless that is older than the data of \S+7004$/);
+});
+
 it('removes an old ID by that ID, since peers may drop its address at any time', () => {
   const members = failing(threeAndThree, (number) => number === 4);
   const topology = topologyOf([1, 2, 3, 5, 6].map((number) => viewOf(number, members)));
