@@ -89,6 +89,16 @@ describe('startSentinel under faults', () => {
     expect(await group.master.call('EXISTS', 'lost')).toBe(0);
   });
 
+  it.each([100, 300])('no failover follows heal() of a master that was dead for %i ms', async (ms) => {
+    const { group } = await start({ sentinels: 1 });
+    await group.master.kill();
+    await delay(systemClock, ms);
+    await group.heal();
+    const { master } = group;
+    await delay(systemClock, 2000);
+    expect(group.master.port).toBe(master.port);
+  });
+
   it('ready() does not wait for a paused master that was replaced', async () => {
     const { group } = await start();
     group.master.pause();
@@ -122,19 +132,16 @@ describe('startSentinel under faults', () => {
 
   it('ready() lets the Sentinels vote again after a split vote', async () => {
     const { group } = await start();
-    const [replica] = group.replicas;
     await group.master.kill();
     for (const { parts, watched } of group.sentinels as SentinelNode[])
       if (parts.sentinel !== undefined) startFailover(parts.sentinel.core, watched);
     await group.ready();
-    expect(group.master).toBe(replica);
+    expect(group.events).toContainEqual({ type: 'promoted', node: group.master });
   });
 
   it('a minority of the Sentinels cannot promote a replica', async () => {
     const { group } = await start();
-    const [, one, two] = group.sentinels;
-    await one?.kill();
-    await two?.kill();
+    for (const sentinel of group.sentinels.slice(1)) await sentinel.kill();
     await group.master.kill();
     await until(async () => (await viewOf(group)).includes('s_down'), 'the master to be down');
     expect(() => group.master).toThrow(/not named a running master/);

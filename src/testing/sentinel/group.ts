@@ -161,6 +161,7 @@ export class SentinelGroup extends TestGroup {
       const { address, watched } = sentinel;
       if (watched.isFailingOver) return `${address} has not finished the failover`;
       if (watched.isSubjectivelyDown) return `${address} considers the master down`;
+      if (watched.link.isDisconnected) return `${address} is not connected to the master`;
       const known = [...watched.replicas.values(), ...watched.sentinels.values()].map(
         ({ address }) => address.port,
       );
