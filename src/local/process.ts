@@ -118,8 +118,10 @@ export function signalAll(nodes: readonly NodeProcess[], signal: NodeJS.Signals)
   // A killed node cannot end the child that saves its data, which would go on writing to its folder.
   const toGroup = signal === 'SIGKILL' && process.platform !== 'win32';
   // A process can end between the check and the signal.
-  for (const node of nodes)
-    if (isRunning(node)) unlessSystemError(() => process.kill(toGroup ? -node.pid : node.pid, signal));
+  for (const { pid } of nodes.filter(isRunning)) {
+    if (toGroup) unlessSystemError(() => process.kill(-pid, signal));
+    unlessSystemError(() => process.kill(pid, signal));
+  }
 }
 
 /**
