@@ -9,6 +9,7 @@ import { type SentinelGroup, type SentinelOptions, startSentinel } from '../../s
 import type { SentinelNode } from '../../src/testing/sentinel/nodes.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
+import { currentWorld, type World } from '../sim/world/world.ts';
 
 async function start(options?: SentinelOptions) {
   const group = await startSentinel(options);
@@ -97,6 +98,16 @@ describe('startSentinel under faults', () => {
     const { master } = group;
     await delay(systemClock, 2000);
     expect(group.master.port).toBe(master.port);
+  });
+
+  it('failover() outlasts a blocked event loop', async () => {
+    const { group } = await start({ sentinels: 1 });
+    const { network, scheduler } = currentWorld() as World;
+    const blocksMs = [2000, 2000, 2000];
+    network.watch((_, packet) => {
+      if (/FAILOVER|INFO/.test(String(packet))) scheduler.timeMs += blocksMs.pop() ?? 0;
+    });
+    await expect(group.failover()).resolves.toBeUndefined();
   });
 
   it('ready() does not wait for a paused master that was replaced', async () => {

@@ -2,6 +2,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { type Clock, systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { NodeOptions } from '../../node/node.ts';
 import type { Master } from '../../node/sentinel/machine/instances.ts';
@@ -43,9 +44,28 @@ const periods: Partial<Periods> = {
   'info-period': 500,
   'ask-period': 100,
   'publish-period': 200,
-  // A test that blocks the event loop, or stops in a debugger, must not disable failovers for 30 s.
-  'tilt-trigger': 3_600_000,
 };
+
+/** A Sentinel reads its clock at least every 100 ms, unless the event loop is blocked. */
+const longestStepMs = 150;
+/** What a block counts for. With 0, time would stand still in a test that blocks each turn. */
+const blockedStepMs = 20;
+
+/**
+ * A clock that does not count the time in which the event loop is blocked, by a test or a debugger. Otherwise a Sentinel
+ * would find the INFO of the replicas too old to promote one, or enter TILT mode.
+ */
+function unblockedClock(): Clock {
+  let readMs = systemClock.monotonicMs();
+  let blockedMs = 0;
+  const nowMs = (): number => {
+    const stepMs = systemClock.monotonicMs() - readMs;
+    readMs += stepMs;
+    if (stepMs > longestStepMs) blockedMs += Math.floor(stepMs) - blockedStepMs;
+    return systemClock.nowMs() - blockedMs;
+  };
+  return { ...systemClock, nowMs };
+}
 
 export class SentinelNode extends InProcessNode {
   /** A Sentinel saves its state there and needs the file. */
@@ -53,7 +73,7 @@ export class SentinelNode extends InProcessNode {
 
   /** `text`: its configuration. */
   constructor(options: InProcessNodeOptions, text: string) {
-    super({ ...options, isOpen: true });
+    super({ ...options, isOpen: true, clock: unblockedClock() });
     this.#file = join(tmpdir(), `trib-testing-${process.pid}-${options.port}-sentinel.conf`);
     writeFileSync(this.#file, text, { mode: 0o600 });
   }
