@@ -1,5 +1,4 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { systemClock } from '../../src/core/clock.ts';
@@ -9,18 +8,11 @@ import { isRunning, prepareNodeProcess, stopProcesses, waitUntilReady } from '..
 import { startNodes } from '../../src/local/start.ts';
 import { defaultDir, ensureDir, readState, writeState } from '../../src/local/state.ts';
 import { useTempDir } from '../helpers/data/temp-dirs.ts';
+import { listen } from '../helpers/fakes/listen.ts';
 import { freePort, until } from '../helpers/servers/servers.ts';
 import { startNodeProcess } from '../helpers/servers/start-process.ts';
 
 const dir = useTempDir();
-
-function listenOn(port: number): Promise<() => Promise<void>> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once('error', reject);
-    server.listen(port, '127.0.0.1', () => resolve(() => new Promise((done) => server.close(() => done()))));
-  });
-}
 
 describe('ports', () => {
   it('are free, as are their bus ports', async () => {
@@ -31,12 +23,12 @@ describe('ports', () => {
 
   it('are named in the error if they or their bus ports are taken', async () => {
     const port = await freePort();
-    const closePort = await listenOn(port);
+    const onPort = await listen(undefined, port);
     await expect(portsFrom(port, 2)).rejects.toThrow(`The port ${port} on 127.0.0.1 is taken`);
-    await closePort();
-    const closeBusPort = await listenOn(port + 10000);
+    await onPort.stop();
+    const onBusPort = await listen(undefined, port + 10000);
     await expect(portsFrom(port, 2)).rejects.toThrow(`The bus port ${port + 10000} on 127.0.0.1 is taken`);
-    await closeBusPort();
+    await onBusPort.stop();
     expect((await portsFrom(port, 1))[0]).toBe(port);
   });
 

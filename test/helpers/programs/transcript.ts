@@ -1,6 +1,4 @@
-/**
- * Makes transcripts reproducible: replaces ids and ports, and removes lines and waits that depend on timing.
- */
+/** Makes transcripts reproducible: replaces ids and ports, and removes lines and waits that depend on timing. */
 
 /** `ports` are in the order of the nodes, which are numbered from 7001; `ids` are by port. */
 export function normalise(text: string, ports: readonly number[], ids: ReadonlyMap<number, string>): string {

@@ -1,6 +1,4 @@
-/**
- * Checks every message of a simulation as it is sent. Throws an error for a message that no node may ever send.
- */
+/** Checks every message of a simulation as it is sent. Throws an error for a message that no node may ever send. */
 import type { BusMessage } from '../../../src/protocol/bus/message.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
 import type { SimNode } from './sim-node.ts';
