@@ -118,6 +118,14 @@ describe('startSentinel under faults', () => {
     expect(group.master.isPaused).toBe(false);
   });
 
+  it('ready() does not wait for a replica whose password the Sentinels lack', async () => {
+    const { group } = await start();
+    await group.replicas[0]?.call('CONFIG', 'SET', 'requirepass', 'other');
+    await group.replicas[0]?.call('CLIENT', 'KILL', 'TYPE', 'normal');
+    await delay(systemClock, 2000);
+    await expect(group.ready()).resolves.toBeUndefined();
+  });
+
   it('a replica takes over soon after an attempt that the Sentinel gave up', async () => {
     const { group } = await start({ sentinels: 1 });
     const [first, replica] = [group.master, group.replicas[0]];

@@ -181,7 +181,9 @@ export class SentinelGroup extends TestGroup {
       const server = this.#running.find((node) => node.port === replica.address.port);
       if (server === undefined || server.isPaused || this.network.isCut(port, server.port)) continue;
       if (replica.infoMs === 0) return `${address} has not asked the replica on port ${server.port} yet`;
-      if (replica.isSubjectivelyDown || replica.link.isDisconnected)
+      // A replica that refuses PING, for instance without its password, does not recover by itself.
+      const isRefused = replica.link.pongMs > replica.link.availableMs;
+      if (!isRefused && (replica.isSubjectivelyDown || replica.link.isDisconnected))
         return `${address} considers the replica on port ${server.port} down`;
     }
     return undefined;
