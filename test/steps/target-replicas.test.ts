@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { bulk } from '../../src/protocol/resp/encode.ts';
-import { untilReplicasKnow } from '../../src/steps/move-slots/set-slot.ts';
+import { untilTakenIsKnown } from '../../src/steps/move-slots/set-slot.ts';
 import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -23,7 +23,7 @@ const targetLine = (flags: string, epoch: number, slots: string): string =>
  */
 async function take(
   views: readonly string[],
-  silent = new Set<string>(),
+  { silent = new Set<string>(), version = '8.0.6', master = targetId, isLast = false } = {},
 ): Promise<{ readonly asked: number; readonly met: boolean }> {
   let asked = 0;
   const replica = await scriptedServer(([name, part]) => {
@@ -33,7 +33,7 @@ async function take(
   }, replicaId);
   const target = await scriptedServer(([name, part]) => {
     if (name !== 'CLUSTER' || part !== 'NODES') return '+OK\r\n';
-    const ofReplica = `${replicaId} 127.0.0.1:${replica.address.port}@2 slave ${targetId} 0 0 9 connected\n`;
+    const ofReplica = `${replicaId} 127.0.0.1:${replica.address.port}@2 slave ${master} 0 0 9 connected\n`;
     return bulk(targetLine('myself,master', 9, '5 10-20') + ofReplica);
   }, targetId);
   for (const server of [replica, target]) onTestFinished(server.stop);
@@ -44,9 +44,9 @@ async function take(
     target: { id: targetId, address: target.address, busPort: 2 },
     slots: [{ first: 5, last: 5 }],
   };
-  await untilReplicasKnow(
-    { step, target: pool.at(step.target), targetInfo: new Map([['redis_version', '8.0.6']]) },
-    [5],
+  await untilTakenIsKnown(
+    { step, target: pool.at(step.target), targetInfo: new Map([['redis_version', version]]) },
+    { slots: [5], isLast },
     silent,
     stepContext(pool),
   );
@@ -69,7 +69,16 @@ it('A target meets a replica again that does not learn of its new slots', async 
 
 it('A replica that does not answer is asked only once in a move', async () => {
   const silent = new Set<string>();
-  expect(await take([], silent)).toEqual({ asked: 1, met: false });
+  expect(await take([], { silent })).toEqual({ asked: 1, met: false });
   expect([...silent]).toEqual([replicaId]);
-  expect(await take([], silent)).toEqual({ asked: 0, met: false });
+  expect(await take([], { silent })).toEqual({ asked: 0, met: false });
+});
+
+it('Redis 6 meets other nodes after the last slot, unless they have been reset', async () => {
+  const other = { version: '6.0.16', master: sourceId, isLast: true };
+  const views = [targetLine('master', 3, '10-20'), targetLine('master', 9, '5 10-20')];
+  expect(await take(views, other)).toMatchObject({ met: true });
+  expect(await take([''], other)).toEqual({ asked: 1, met: false });
+  expect(await take(views, { ...other, isLast: false })).toEqual({ asked: 0, met: false });
+  expect(await take(views, { ...other, version: '7.0.15' })).toEqual({ asked: 0, met: false });
 });

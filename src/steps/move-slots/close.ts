@@ -18,7 +18,7 @@ import { emptinessCommands, keysLeft } from '../../survey/slot-keys.ts';
 import { introduce } from '../meet/run.ts';
 import { slotsOpenTo } from '../open-slots.ts';
 import type { Ends } from './ends.ts';
-import { giveToTarget, learnsOwner, notifySource, untilReplicasKnow } from './set-slot.ts';
+import { giveToTarget, learnsOwner, notifySource, untilTakenIsKnown } from './set-slot.ts';
 
 /** A new epoch may still be propagating, so a difference counts only if it persists. */
 const maxTries = 30;
@@ -51,8 +51,8 @@ export type NotifySource = 'setslot' | 'gossip' | 'later';
 export class Closer {
   readonly #ends: Ends;
   readonly #context: StepContext;
-  /** IDs of the target's replicas that do not answer. */
-  readonly #silentReplicas = new Set<string>();
+  /** IDs of nodes that do not answer. */
+  readonly #silent = new Set<string>();
   /** Resolves when the target may take slots. Rejects with a TribError if it never may. */
   readonly ready: Promise<unknown>;
   isReady = false;
@@ -90,7 +90,7 @@ export class Closer {
 
   /** Like `closeTaken`, for slots that the target has just taken: its replicas must know of them first. */
   async release(slots: readonly number[], notify: NotifySource): Promise<number[]> {
-    await untilReplicasKnow(this.#ends, slots, this.#silentReplicas, this.#context);
+    await untilTakenIsKnown(this.#ends, { slots, isLast: notify === 'gossip' }, this.#silent, this.#context);
     return this.closeTaken(slots, notify);
   }
 

@@ -23,12 +23,13 @@ import {
   refusal,
 } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
-import { isFailing } from '../../cluster/merge.ts';
+import { isFailing, isSettled } from '../../cluster/merge.ts';
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import type { StepContext } from '../../context/context.ts';
 import { within } from '../../core/clock.ts';
 import { growing, poll } from '../../core/poll.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import {
   holdsKeys,
@@ -121,7 +122,7 @@ export async function retakeLostSlots({ step, target }: Ends, slots: readonly nu
 
 /** A packet may wait 40 ms for an acknowledgement. Nodes that miss this limit are notified with SETSLOT. */
 const busTimeoutMs = 500;
-/** A replica that does not answer for longer is not waited for. */
+/** A node that does not answer for longer is not waited for. */
 const answerTimeoutMs = 1000;
 
 /**
@@ -151,36 +152,45 @@ export async function learnsOwner(
  * The source must not give them up before: if the target fails meanwhile, the promoted replica would not claim them, or
  * an older packet of the source would take them from it, and no node would serve them.
  *
- * Replicas that do not answer are added to `silent`, and not asked again: a replica that hangs, or that trib cannot
- * reach, must not delay every batch.
+ * Redis 6 does not announce taken slots, so with `isLast` all other nodes are told too. A source without slots may become
+ * a replica, and a node that hears of that first sees its slots without an owner and answers CLUSTERDOWN.
+ *
+ * Nodes that do not answer are added to `silent`, and not asked again: one that hangs, or that trib cannot reach, must
+ * not delay every batch.
  */
-export async function untilReplicasKnow(
+export async function untilTakenIsKnown(
   ends: Pick<Ends, 'step' | 'target' | 'targetInfo'>,
-  slots: readonly number[],
+  { slots, isLast }: { readonly slots: readonly number[]; readonly isLast: boolean },
   silent: Set<string>,
   context: StepContext,
 ): Promise<void> {
   const { step, target, targetInfo } = ends;
+  const announces = hasTrait(versionOf(targetInfo), 'announces-taken-slots');
   const lines = await fetchNodes(target);
   const configEpoch = lines.find(({ id }) => id === step.target.id)?.configEpoch;
-  const replicas = lines.filter(
-    (line) =>
-      line.masterId === step.target.id &&
-      line.linkState === 'connected' &&
-      !isFailing(line) &&
-      !silent.has(line.id),
-  );
+  const isReplica = ({ masterId }: NodeLine): boolean => masterId === step.target.id;
+  const isThird = ({ id }: NodeLine): boolean => id !== step.source.id && id !== step.target.id;
+  const listeners = lines
+    .filter(isSettled)
+    .filter(isLast && !announces ? isThird : isReplica)
+    .filter((line) => line.linkState === 'connected' && !isFailing(line) && !silent.has(line.id));
   await Promise.all(
-    replicas.map(async ({ id, ip, port, busPort }) => {
+    listeners.map(async (line) => {
+      const { id, ip, port, busPort } = line;
       const address = { host: ip, port };
-      const replica = context.pool.at({ id, address });
-      const knows = async (): Promise<boolean> => {
-        const learns = learnsOwner(replica, ends, slots, context, configEpoch);
-        const known = await within(context.clock, answerTimeoutMs, learns);
-        if (known === undefined) silent.add(id);
-        return known !== false;
+      const node = context.pool.at({ id, address });
+      const answerOf = async <Answer>(asking: Promise<Answer>): Promise<Answer | undefined> => {
+        const answer = await within(context.clock, answerTimeoutMs, asking);
+        if (answer === undefined) silent.add(id);
+        return answer;
       };
-      if (hasTrait(versionOf(targetInfo), 'announces-taken-slots') && (await knows())) return;
+      const knows = () => answerOf(learnsOwner(node, ends, slots, context, configEpoch));
+      if (announces && (await knows()) !== false) return;
+      if (!isReplica(line)) {
+        // A node that has been reset would join the cluster again.
+        const view = await answerOf(fetchNodes(node, { waitMs: 0 }).catch(ifFailed([])));
+        if (!view?.some((seen) => seen.id === step.target.id)) return;
+      }
       // The target sends its slots to a node that it meets.
       await introduce([[step.target, { id, address, busPort }]], context);
       await knows();
