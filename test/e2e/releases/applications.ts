@@ -11,11 +11,14 @@ export class Application {
   readonly port: number;
   /** What the consumer has taken from the queue. */
   readonly jobs: string[] = [];
+  /** Lets the consumer block again after CLUSTERDOWN. */
+  outlastsClusterDown = false;
   readonly #tag: string;
   readonly #writer: RawConnection;
   readonly #subscriber: Subscriber;
   readonly #tracker: Subscriber;
   #consumer: RawConnection | undefined;
+  #failure: Promise<unknown> | undefined;
   #probes = 0;
 
   private constructor(port: number, tag: string, clients: readonly [RawConnection, Subscriber, Subscriber]) {
@@ -44,7 +47,7 @@ export class Application {
     const consumer = await RawConnection.open(this.port);
     this.#consumer = consumer;
     await consumer.text('CLIENT', 'SETNAME', `consumer:${this.#tag}`);
-    void this.#consume(consumer);
+    this.#failure = this.#consume(consumer);
     await this.#untilConsumerWaits();
   }
 
@@ -54,11 +57,12 @@ export class Application {
     await until(async () => (await this.#consumerFlags()) === undefined, 'the consumer to leave');
   }
 
-  /** Ends at the first error, which `expectServed` then notices. */
-  async #consume(consumer: RawConnection): Promise<void> {
+  /** Ends at the first error, which `expectServed` then reports. */
+  async #consume(consumer: RawConnection): Promise<unknown> {
     for (;;) {
       const reply = await consumer.call('BLPOP', queueOf(this.#tag), 0).catch((error: Error) => error);
-      if (!Array.isArray(reply)) return;
+      if (this.outlastsClusterDown && String(reply).includes('CLUSTERDOWN')) continue;
+      if (!Array.isArray(reply)) return reply;
       this.jobs.push(String(reply[1]));
     }
   }
@@ -86,7 +90,8 @@ export class Application {
     await this.#subscriber.take(`message ${probe}`);
     if (this.#consumer === undefined) return;
     await this.#writer.text('RPUSH', queueOf(this.#tag), probe);
-    await until(() => this.jobs.includes(probe), `the consumer on ${this.port} to get a job`);
+    const served = until(() => this.jobs.includes(probe), `the consumer on ${this.port} to get a job`);
+    expect(await Promise.race([served, this.#failure])).toBeUndefined();
     await this.#untilConsumerWaits();
   }
 

@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import { compareCopies } from '../../helpers/data/copies.ts';
 import { ownerPorts } from '../../helpers/data/dataset.ts';
 import { trib } from '../../helpers/programs/run.ts';
+import { isRedis6 } from '../../helpers/servers/engines.ts';
 import type { Use } from '../networks/commands.ts';
 import { expectNoCrashIn, runIdsOf, untilReplicated } from './health.ts';
 import type { Keys, Site } from './site.ts';
@@ -34,6 +35,9 @@ const driftMs = 5000;
 export async function runRow(site: Site, row: Row, keys: Keys): Promise<Keys> {
   const runIds = await runIdsOf(site.ports);
   await site.connect(row.withoutConsumers !== true);
+  // Redis 6 itself can be down for a moment at any CLUSTER FAILOVER: see "Bugs of servers" in docs/safety.md.
+  const mayBeDown = isRedis6(site.engine) && ['failover', 'replace-node', 'restart'].includes(commandOf(row));
+  for (const application of site.applications.values()) application.outlastsClusterDown = mayBeDown;
   const { words, afterSuccess } = await row.use(site);
   expect(words[0]).toBe(commandOf(row));
   const before = row.writesKeys === true ? await site.keys() : keys;
