@@ -38,13 +38,13 @@ describeOn(['valkey-9'], (engine) => {
     await inDatabase(client, 0, 'DBSIZE'),
     await inDatabase(client, 3, 'DBSIZE'),
   ];
-  const run = async (options: Partial<ImportOptions> = {}): Promise<TribEvent[]> => {
-    const ends = {
+  const importing = (options: Partial<ImportOptions>) =>
+    importKeys({
       seeds: [{ host: '127.0.0.1', port: target.nodes[0]?.port ?? 0 }],
       source: { host: '127.0.0.1', port: source.port },
-    };
-    return eventsOf(importKeys({ ...ends, ...options }));
-  };
+      ...options,
+    });
+  const run = (options: Partial<ImportOptions> = {}): Promise<TribEvent[]> => eventsOf(importing(options));
 
   it('An import writes every key to its original database', async () => {
     await source.client.text('SET', 'same', 'in 0');
@@ -105,11 +105,7 @@ describeOn(['valkey-9'], (engine) => {
     await inDatabase(source.client, 3, 'DEBUG', 'POPULATE', '80000', 'key', '50');
     const stop = new AbortController();
     let plan: Plan | undefined;
-    const ends = {
-      seeds: [{ host: '127.0.0.1', port: target.nodes[0]?.port ?? 0 }],
-      source: { host: '127.0.0.1', port: source.port },
-    };
-    for await (const event of importKeys({ ...ends, signal: stop.signal })) {
+    for await (const event of importing({ signal: stop.signal })) {
       if (event.type === 'planned') plan = parsePlan(serialisePlan(event.plan));
       // Not all keys are listed yet; listed ones will still be sent.
       if (event.type === 'progress') stop.abort();

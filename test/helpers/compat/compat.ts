@@ -26,6 +26,8 @@ export interface Pair {
   same(...commands: Command[]): Promise<void>;
   /** Opens new connections with this protocol version and flushes all data. */
   reset(resp?: 2 | 3): Promise<void>;
+  /** The changes since the last save: of the server, then of the node. */
+  writeCounts(): Promise<number[]>;
   /**
    * Subscribes to keyspace notifications of these classes. The returned function unsubscribes and returns the
    * notifications of each server in order, as "channel message".
@@ -157,6 +159,8 @@ export async function startPair(options: PairOptions = {}): Promise<Pair> {
         commands.map((command, i) => `${JSON.stringify(command)} -> ${JSON.stringify(texts[i])}`);
       expect(lines(replies.node)).toEqual(lines(replies.redis));
     },
+    writeCounts: () =>
+      Promise.all([redis, node].map(async (each) => Number(await each.info('rdb_changes_since_last_save')))),
     async reset(resp = 2) {
       await open();
       await run(['FLUSHALL', ...(resp === 3 ? ['HELLO 3'] : [])]);

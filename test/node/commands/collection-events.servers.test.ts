@@ -52,18 +52,12 @@ describe('notifications and write counts of collections', needs('redis-server'),
 
   it.each(Object.entries(scripts))('%s', async (_name, script) => {
     await pair().reset();
-    const changes = (): Promise<number[]> =>
-      Promise.all(
-        [pair().redis, pair().node].map(async (server) =>
-          Number(await server.info('rdb_changes_since_last_save')),
-        ),
-      );
-    const before = await changes();
+    const before = await pair().writeCounts();
     const heard = await pair().listen('KEAn');
     // The members are chosen at random, so do not compare the replies.
     await pair().run(script);
     const { redis, node } = await heard();
-    const after = await changes();
+    const after = await pair().writeCounts();
     expect((after[1] ?? 0) - (before[1] ?? 0)).toBe((after[0] ?? 0) - (before[0] ?? 0));
     expect(redis.length).toBeGreaterThan(script.length);
     expect(node).toEqual(redis);

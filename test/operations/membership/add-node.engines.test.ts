@@ -3,7 +3,7 @@ import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import { cleanly, expectDone, expectFailure, redisCli, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../../helpers/servers/engines.ts';
-import { until } from '../../helpers/servers/servers.ts';
+import { until, untilShown } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
 import { expectRefused, stayPut } from './membership.shared.ts';
 
@@ -133,10 +133,7 @@ describeOnRedis7('trib add-node', (redis7) => {
     await refused('[ERR] Node 127.0.0.1:7009 is not empty: it has 1 slot.');
     await live.call(8, 'CLUSTER', 'DELSLOTS', 866);
     await live.call(8, 'CLUSTER', 'MEET', '127.0.0.1', live.ports[9] ?? 0);
-    await until(
-      async () => String(await live.call(8, 'CLUSTER', 'NODES')).includes(live.idOf(9)),
-      'the two to meet',
-    );
+    await untilShown(() => live.call(8, 'CLUSTER', 'NODES'), live.idOf(9));
     await refused('[ERR] Node 127.0.0.1:7009 is not empty: it knows 1 other node.');
   });
 

@@ -61,18 +61,12 @@ describe('commands that count as changes of a stream', needs('redis-server'), ()
     await pair().reset(resp);
     await pair().run([...[1, 2, 3, 4, 5].map((n) => `XADD s ${n}-0 a 1`), 'XGROUP CREATE s g 0']);
     await pair().run(['XREADGROUP GROUP g anna COUNT 1 STREAMS s >']);
-    const changes = (): Promise<number[]> =>
-      Promise.all(
-        [pair().redis, pair().node].map(async (server) =>
-          Number(await server.info('rdb_changes_since_last_save')),
-        ),
-      );
     for (const command of watched) {
-      const [redisBefore = 0, nodeBefore = 0] = await changes();
+      const [redisBefore = 0, nodeBefore = 0] = await pair().writeCounts();
       await pair().same('WATCH s none', 'PING');
       await pair().run([command]);
       await pair().same('MULTI', 'PING', 'EXEC');
-      const [redisAfter = 0, nodeAfter = 0] = await changes();
+      const [redisAfter = 0, nodeAfter = 0] = await pair().writeCounts();
       expect([command, nodeAfter - nodeBefore]).toEqual([command, redisAfter - redisBefore]);
     }
   });
