@@ -186,8 +186,10 @@ for (const engines of inTier(pairs)) {
         it(`copies once with SCAN, and refuses to follow, if ${denial[0]} denies PSYNC`, async () => {
           await using scene = await fromServer(engines, denial);
           await scene.fill(200);
+          const message = expect.stringContaining('which denies PSYNC');
+          const hint = expect.stringMatching(turn === 0 ? /^Add .* \+psync/ : /^Stop the applications/);
           for (const end of ['stopped', 'cutover'] as const)
-            await expect(scene.sync({ until: end })).rejects.toThrow('which denies PSYNC');
+            await expect(scene.sync({ until: end })).rejects.toMatchObject({ message, hint });
           await scene.sync();
           expect(scene.notes.join()).toContain('Writers must be stopped');
           await scene.from.call('FLUSHALL');

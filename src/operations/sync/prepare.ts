@@ -92,6 +92,8 @@ async function planStep(options: SyncOptions, masters: SyncKeys['masters'], ends
 /** Throws a TribError if the source does not offer what `until` needs. */
 async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<boolean> {
   const hint = 'Stop the applications that write to the source, then use --once.';
+  const aclHint =
+    "Add to the ACL rules of the source's user: +sync +psync +replconf\nIf you cannot, stop the applications that write to the source, then use --once.";
   for (const shard of source.shards) {
     const { address, info } = shard;
     const name = formatAddress(address);
@@ -111,7 +113,7 @@ async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<bo
       throw new TribError(
         'auth',
         `trib cannot follow the changes of ${name}, which denies PSYNC or REPLCONF: ${reason}`,
-        { hint },
+        { hint: reason.includes('NOPERM') ? aclHint : hint },
       );
     if (until === 'cutover' && !canLockWrites(info))
       throw new TribError(
