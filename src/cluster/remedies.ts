@@ -65,7 +65,11 @@ export function remediesFor(
     case 'multiple-owners':
       return [fix('Leave them to one master, with all keys')];
     case 'unknown-node':
-      return [fix('Unless it is being added or removed, reconnect the nodes')];
+      return [
+        fix(
+          'If it was removed, run trib del-node again. Otherwise, unless it is being added, reconnect the nodes',
+        ),
+      ];
     case 'unknown-master':
       return [fix('Give it a master')];
     case 'epoch-collision':
