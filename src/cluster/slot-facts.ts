@@ -95,7 +95,8 @@ export function slotsWithStrays(topology: Topology, facts: SlotFacts): SlotSet {
 export function misplacedKeys(topology: Topology, slots: SlotSet, severity: Severity): Finding[] {
   if (slots.size === 0) return [];
   const command = commandLine`trib fix ${seedsOf(topology)} --search-multiple-owners`;
-  const remedies: Remedy[] = [{ action: 'run', text: 'Move them to the owners', command }];
+  const text = 'Move them to the owners. If they are old copies, keys that were deleted since come back';
+  const remedies: Remedy[] = [{ action: 'run', text, command }];
   const message = `Keys of slots ${formatRanges(slots.ranges(), ',')} are on masters that do not own them, where clients cannot reach them.`;
   const cure = describeRemedies(remedies);
   return [{ kind: 'misplaced-keys', severity, message, nodes: [], slots: slots.ranges(), remedies, cure }];

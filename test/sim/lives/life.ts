@@ -146,10 +146,12 @@ class Life {
     const holds = ({ parts, core }: Node, slot: number) =>
       !core.state.myself.slots.has(slot) &&
       parts.databases.some((database) => database.countInSlot(slot) > 0);
-    if (!this.#cluster.masters.some((node) => usedSlots.some((slot) => holds(node, slot)))) return;
+    const stale = usedSlots.filter((slot) => this.#cluster.masters.some((node) => holds(node, slot)));
+    if (stale.length === 0) return;
     const { stdout } = await this.#trib('check', this.#seed).exited;
-    if (!stdout.includes('--search-multiple-owners')) throw new Error('trib check missed stale copies.');
+    if (!stdout.includes('deleted since come back')) throw new Error('trib check missed stale copies.');
     await this.#succeed('fix', this.#seed, '--search-multiple-owners', '--replace', '--yes');
+    this.#application.excuseDeletions(stale, this.#cluster.all, 0);
   }
 
   /** Waits for the nodes to return, and then does what trib has asked for if a removal could not reach them. */
