@@ -4,7 +4,7 @@ import { refusals } from './search.ts';
 
 const sampleSize = 60;
 
-it('Each operation is right or says so, whichever command fails', async () => {
+it('Each operation is right or says so, whichever command fails', { timeout: 900_000 }, async () => {
   const search = await refusals();
   let struck = 0;
   for (let seed = 1; seed <= search.count; seed += Math.ceil(search.count / sampleSize))

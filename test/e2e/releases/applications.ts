@@ -44,10 +44,9 @@ export class Application {
   /** Returns when the consumer is blocked. */
   async startConsumer(): Promise<void> {
     if (this.#consumer !== undefined) return;
-    const consumer = await RawConnection.open(this.port);
-    this.#consumer = consumer;
-    await consumer.text('CLIENT', 'SETNAME', `consumer:${this.#tag}`);
-    this.#failure = this.#consume(consumer);
+    this.#consumer = await RawConnection.open(this.port);
+    await this.#consumer.text('CLIENT', 'SETNAME', `consumer:${this.#tag}`);
+    this.#failure = this.#consume(this.#consumer);
     await this.#untilConsumerWaits();
   }
 
