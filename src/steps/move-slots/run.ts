@@ -3,7 +3,7 @@
  * after a failover, and returns the remaining slots after an interruption.
  */
 
-import { ConnectionLost } from '../../client/command.ts';
+import { ConnectionLost, ifFailed } from '../../client/command.ts';
 import type { Outcome, StepContext } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import { KeysDropped } from '../../context/guards/stops.ts';
@@ -21,7 +21,7 @@ import { untilTargetServes } from '../until-target-serves.ts';
 import { AtomicMigrationFailed } from './atomic-failure.ts';
 import { clearEarlierTasks } from './atomic-tasks.ts';
 import { Closer } from './close.ts';
-import { closeEnds, type Ends, prepareEnds } from './ends.ts';
+import { closeEnds, type Ends, prepareEnds, type Stages } from './ends.ts';
 import { dialectFor, fallBackToMigrate, moveAtomically } from './move-atomically.ts';
 import { moveStages } from './move-stages.ts';
 import { chooseDecoyOwner, clearStaleBits } from './redis70-stale-claims.ts';
@@ -127,6 +127,7 @@ async function moveBetween(
     if (step.formerIds !== undefined) await warnOfHiddenKeys(ends, stages.hidden, context);
     for (const end of [ends.source, ends.target]) await context.crashes.before(end);
     if (dialect !== undefined) return await moveAtomically(dialect, ends, stages.toMove, context);
+    if (step.formerIds !== undefined) await outrankFormerTarget(ends, stages);
     const decoy = await chooseDecoyOwner(ends, context);
     if (decoy !== undefined) {
       // This runs beside the move, unless the decoy slot itself is moved.
@@ -141,6 +142,17 @@ async function moveBetween(
     await outcomeIgnored(cleared);
     closeEnds(ends);
   }
+}
+
+/**
+ * A target that fails right after it has taken a slot can have a config epoch that no other node knows of, and its
+ * successor is elected with the same one. When it returns, it may then win all its slots back, with its old data.
+ * BUMPEPOCH does nothing on the successor, which has the highest known epoch. But if the source raises its own, the
+ * successor goes beyond that with the next slot.
+ */
+async function outrankFormerTarget({ source }: Ends, { toClose }: Stages): Promise<void> {
+  // With a higher epoch, the source would take back the slots that it has not closed yet.
+  if (toClose.length === 0) await source.callOrFail(['CLUSTER', 'BUMPEPOCH']).catch(ifFailed(undefined));
 }
 
 /** The successor of a source has served these slots without the keys that had moved. */

@@ -9,7 +9,7 @@ import {
   startCluster,
 } from '../../helpers/servers/clusters.ts';
 import { describeOn, describeSimulated } from '../../helpers/servers/engines.ts';
-import { until, untilShown } from '../../helpers/servers/servers.ts';
+import { until, untilIs, untilShown } from '../../helpers/servers/servers.ts';
 import { expectRefusal, expectUnchanged, replicaCounts, succeed, topologyFile } from './run-twice.shared.ts';
 
 let live: LiveCluster;
@@ -76,10 +76,7 @@ describeSimulated('at a later start', (redis7) => {
     live = await startCluster(4, quick);
     for (const index of [0, 1, 2]) await live.kill(index);
     for (const node of live.nodes.slice(0, 3)) await node.restart({ data: false, nodesConf: false });
-    await until(
-      async () => (await live.linesOf(3)).filter((line) => line.includes('noaddr')).length === 3,
-      'the PINGs',
-    );
+    await untilIs(async () => (await live.linesOf(3)).filter((line) => line.includes('noaddr')).length, 3);
     await expectRefusal(
       `create ${at(0)} ${at(1)} ${at(2)} -y --if-not-exists`,
       5,

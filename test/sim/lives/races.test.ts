@@ -109,18 +109,21 @@ it('A node executes no write after kill() has saved its keys', async () => {
   expect(databases[0]?.countInSlot(3300)).toBe(1);
 });
 
-it('A source keeps its slots while the replica of the target has not heard of them', async () => {
-  await using cluster = await testing.startCluster({ replicas: 1, version: 'redis-7.0' });
+it.each([20, 0])('A target that dies unheard after %i ms gets no slot and no winning epoch', async (ms) => {
+  await using cluster = await testing.startCluster({ replicas: 1, version: ms ? 'redis-7.0' : 'redis-6.2' });
   const [source, target] = cluster.masters as [TestNode, TestNode];
   const move = ['reshard', source.address, '--range', '1-3', '--to', target.address];
+  const [old, heir] = [target, ...cluster.replicasOf(target)].map((node) => (node as InProcessNode).core);
+  await source.call('CLUSTER', 'BUMPEPOCH');
   let kept: unknown;
   const { code } = await runUnder(move, /\nMIGRATING\r.*\nNODE\r/s, async () => {
     cluster.partition(target);
-    await sleep(20);
+    await currentWorld()?.sleep(ms);
     await target.kill();
     kept = source.slots;
   });
   expect([code, kept]).toEqual([0, [{ first: 0, last: 5460 }]]);
+  expect(heir?.state.myself.configEpoch).toBeGreaterThan(Number(old?.state.myself.configEpoch));
 });
 
 it('A move closes a slot that its source has open again, as after a restart with an older nodes.conf', async () => {
