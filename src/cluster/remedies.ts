@@ -67,7 +67,7 @@ export function remediesFor(
     case 'unknown-node':
       return [
         fix(
-          'If it was removed, run trib del-node again. Otherwise, unless it is being added, reconnect the nodes',
+          'If you have removed one of these nodes, run trib del-node for it again: fix would bring it back. Otherwise, unless one is being added, reconnect them',
         ),
       ];
     case 'unknown-master':

@@ -13,7 +13,7 @@ import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { eventsOf } from '../helpers/programs/events-of.ts';
 import { expectDone, expectOutput, trib } from '../helpers/programs/run.ts';
 import { byDefault, describeOn, on } from '../helpers/servers/engines.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { until, untilShown } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
 const keys = Array.from({ length: 30 }, (_, index) => `k${index}`);
@@ -41,10 +41,7 @@ async function served({ nodes }: TestCluster): Promise<unknown[]> {
 async function killAll({ nodes }: TestCluster, victims: readonly TestNode[]): Promise<void> {
   for (const node of victims) await node.kill();
   for (const node of nodes.filter(({ isRunning }) => isRunning))
-    await until(
-      async () => String(await node.call('CLUSTER', 'NODES')).match(/,fail/g)?.length === victims.length,
-      'the failures to be noticed',
-    );
+    await untilShown(() => node.call('CLUSTER', 'NODES'), new RegExp(`(,fail.*){${victims.length}}`, 's'));
 }
 
 async function untilFound(seeds: readonly TestNode[], text: string): Promise<Finding> {

@@ -9,9 +9,11 @@ import { type TribEvent, warning } from '../../context/events.ts';
 import { KeysDropped } from '../../context/guards/stops.ts';
 import { TribError } from '../../core/errors.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
-import type { MoveSlots } from '../../plan/plan.ts';
+import type { MoveSlots, NodeRef } from '../../plan/plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { hasTrait } from '../../protocol/text/releases.ts';
+import { versionOf } from '../../protocol/text/server-replies.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
 import { sendAll, setSlots } from '../../transfer/slot-commands.ts';
@@ -49,6 +51,7 @@ export async function moveSlots(given: MoveSlots, context: StepContext): Promise
       const error = await unlessFinal(thrown, step, context);
       const next = await context.failovers.followFailure(step, context);
       if (next === undefined) return 'done';
+      await warnOfReturn(step.target, next.target, context);
       if (next !== step) step = next;
       else if (error instanceof AtomicMigrationFailed) moving = fallBackToMigrate(error, moving);
       else await refuseUnlessReturned(error, ++returns, step, context);
@@ -153,6 +156,16 @@ async function moveBetween(
 async function outrankFormerTarget({ source }: Ends, { toClose }: Stages): Promise<void> {
   // With a higher epoch, the source would take back the slots that it has not closed yet.
   if (toClose.length === 0) await source.callOrFail(['CLUSTER', 'BUMPEPOCH']).catch(ifFailed(undefined));
+}
+
+/** A failed target raises its epoch for the importing slots in its nodes.conf, which may be older than its last state. */
+async function warnOfReturn(former: NodeRef, successor: NodeRef, context: StepContext): Promise<void> {
+  if (former.id === successor.id) return;
+  const info = await context.pool.at(successor).info('server').catch(ifFailed(undefined));
+  if (info === undefined || !hasTrait(versionOf(info), 'takes-unclaimed-imports')) return;
+  if ((await presenceOf(former, context)) === 'there') return;
+  const message = `Before you start ${formatAddress(former.address)} again, delete any entries like [SLOT-<-ID] from its nodes.conf. With them, Valkey can take all its slots back, with its old data.`;
+  context.emit(warning(message));
 }
 
 /** The successor of a source has served these slots without the keys that had moved. */

@@ -114,10 +114,7 @@ describeOnEach(pairsWithBundled, '%s as master, %s as replica', (masterEngine, r
     await fill(master.client, random, 1000);
     await replicate(replica, master);
     await master.client.pipeline(Array.from({ length: 50 }, () => anyWrite(random)).flat());
-    await until(
-      async () => (await master.info('master_repl_offset')) === (await replica.info('slave_repl_offset')),
-      'equal offsets',
-    );
+    await replica.untilInfo('slave_repl_offset', String(await master.info('master_repl_offset')));
     const id = await master.info('master_replid');
     expect(await replica.client.text('REPLICAOF', 'NO', 'ONE')).toBe('OK');
     expect(await replica.info('master_replid2')).toBe(id);

@@ -20,8 +20,8 @@ simulated();
 const engine = 'bundled';
 
 /** The first master has the key "b", which is in slot 3300. */
-async function start() {
-  const live = await startCluster(6, { engine, replicas: 1, version: 'redis-7.0', nodeTimeoutMs: 2000 });
+async function start(version: 'redis-7.0' | 'valkey-8.1' = 'redis-7.0') {
+  const live = await startCluster(6, { engine, replicas: 1, version, nodeTimeoutMs: 2000 });
   onTestFinished(() => live.stop());
   const [source, target] = live.nodes as [TestNode, TestNode];
   await source.call('SET', 'b', 'value');
@@ -57,6 +57,12 @@ it('A move names a key that the source deleted because a frozen target acknowled
   const { code, text } = await runUnder(move, /\nMIGRATE\r/, () => freeze(target, 6000));
   expect(text).toMatch(/in flight when \S+ failed are missing.*\n.*\bb\b/);
   expect(code).toBe(1);
+});
+
+it('A move on Valkey warns of the importing slots in the file of its dead target', async () => {
+  const { target, move } = await start('valkey-8.1');
+  const { text } = await runUnder(move, /\nMIGRATE\r/, () => target.kill());
+  expect(text).toContain(`Before you start ${target.address} again`);
 });
 
 it('A move does not vouch for a lost key that a client has created anew', async () => {
