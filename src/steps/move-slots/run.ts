@@ -35,8 +35,18 @@ const maxReturns = 3;
 
 /** Returns the rest of the step after an interruption. Throws a TribError. */
 export async function moveSlots(given: MoveSlots, context: StepContext): Promise<Outcome | MoveSlots> {
+  const lost: number[] = [];
+  const outcome = await moveThroughFailovers(given, lost, context);
+  if (lost.length === 0) return outcome;
+  const message = `*** The keys of slots ${formatRanges(new SlotSet(lost).ranges(), ',')} are lost, unless clients have deleted them or they have expired: the successor of the target does not have them.`;
+  throw new TribError('failed', message, { hint: 'Restore them from a backup.' });
+}
+
+async function moveThroughFailovers(given: MoveSlots, lost: number[], context: StepContext) {
   const unreported = new SlotSet();
+  const sent = new SlotSet();
   const emit = (event: TribEvent): void => {
+    if (event.type === 'keys-moved') sent.add(event.slot);
     if (event.type === 'slot-moved') unreported.delete(event.slot);
     context.emit(event);
   };
@@ -51,7 +61,8 @@ export async function moveSlots(given: MoveSlots, context: StepContext): Promise
       const error = await unlessFinal(thrown, step, context);
       const next = await context.failovers.followFailure(step, context);
       if (next === undefined) return 'done';
-      await warnOfReturn(step.target, next.target, context);
+      const open = [...sent].filter((slot) => unreported.has(slot));
+      lost.push(...(await afterValkeyFailover(step.target, next.target, open, context)));
       if (next !== step) step = next;
       else if (error instanceof AtomicMigrationFailed) moving = fallBackToMigrate(error, moving);
       else await refuseUnlessReturned(error, ++returns, step, context);
@@ -158,14 +169,24 @@ async function outrankFormerTarget({ source }: Ends, { toClose }: Stages): Promi
   if (toClose.length === 0) await source.callOrFail(['CLUSTER', 'BUMPEPOCH']).catch(ifFailed(undefined));
 }
 
-/** A failed target raises its epoch for the importing slots in its nodes.conf, which may be older than its last state. */
-async function warnOfReturn(former: NodeRef, successor: NodeRef, context: StepContext): Promise<void> {
-  if (former.id === successor.id) return;
-  const info = await context.pool.at(successor).info('server').catch(ifFailed(undefined));
-  if (info === undefined || !hasTrait(versionOf(info), 'takes-unclaimed-imports')) return;
-  if ((await presenceOf(former, context)) === 'there') return;
+/**
+ * Two bugs of Valkey follow the failure of a target. When it returns, it raises its epoch for the importing slots in its
+ * nodes.conf. And on Valkey 9 its successor deletes the keys of slots that were taken but not announced: returns these.
+ */
+async function afterValkeyFailover(
+  former: NodeRef,
+  successor: NodeRef,
+  filled: readonly number[],
+  context: StepContext,
+): Promise<number[]> {
+  if (former.id === successor.id) return [];
+  const client = context.pool.at(successor);
+  const info = await client.info('server').catch(ifFailed(undefined));
+  if (info === undefined || !hasTrait(versionOf(info), 'takes-unclaimed-imports')) return [];
+  const counts = versionOf(info).major < 9 ? [] : await countKeys(client, filled);
   const message = `Before you start ${formatAddress(former.address)} again, delete any entries like [SLOT-<-ID] from its nodes.conf. With them, Valkey can take all its slots back, with its old data.`;
-  context.emit(warning(message));
+  if ((await presenceOf(former, context)) !== 'there') context.emit(warning(message));
+  return filled.filter((_, index) => counts[index] === 0);
 }
 
 /** The successor of a source has served these slots without the keys that had moved. */

@@ -20,7 +20,7 @@ simulated();
 const engine = 'bundled';
 
 /** The first master has the key "b", which is in slot 3300. */
-async function start(version: 'redis-7.0' | 'valkey-8.1' = 'redis-7.0') {
+async function start(version: 'redis-7.0' | 'valkey-9.1' = 'redis-7.0') {
   const live = await startCluster(6, { engine, replicas: 1, version, nodeTimeoutMs: 2000 });
   onTestFinished(() => live.stop());
   const [source, target] = live.nodes as [TestNode, TestNode];
@@ -59,10 +59,14 @@ it('A move names a key that the source deleted because a frozen target acknowled
   expect(code).toBe(1);
 });
 
-it('A move on Valkey warns of the importing slots in the file of its dead target', async () => {
-  const { target, move } = await start('valkey-8.1');
-  const { text } = await runUnder(move, /\nMIGRATE\r/, () => target.kill());
-  expect(text).toContain(`Before you start ${target.address} again`);
+it('A move on Valkey 9 warns of the file of its dead target, and names slots that the successor drops', async () => {
+  const { live, target, move } = await start('valkey-9.1');
+  const heir = live.nodes[await replicaOf(live, 1)] as TestNode;
+  await heir.call('CONFIG', 'SET', 'replica-read-only', 'no');
+  const { code, text } = await runUnder(move, /\nNODE\r/, () =>
+    target.kill().then(() => heir.call('FLUSHDB')),
+  );
+  expect([code, text]).toEqual([1, expect.stringMatching(/Before you start .*keys of slots 3300 are lost/s)]);
 });
 
 it('A move does not vouch for a lost key that a client has created anew', async () => {
