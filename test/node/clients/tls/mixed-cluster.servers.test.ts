@@ -7,7 +7,7 @@ import { redisCli, trib } from '../../../helpers/programs/run.ts';
 import { Authority } from '../../../helpers/servers/certificates.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers/servers.ts';
+import { until, untilShown } from '../../../helpers/servers/servers.ts';
 
 /** Masters of both engines, then a replica of the other engine for each of the first two. */
 const engines = [
@@ -100,10 +100,7 @@ describe('a cluster with TLS, of bundled nodes and redis-server', needs('redis-s
     ] as const) {
       const { sparePort } = cluster.member(replica);
       const online = `ip=127.0.0.1,port=${sparePort},state=online`;
-      await until(
-        async () => (await cluster.member(master).infoLine('slave0')).startsWith(online),
-        'the replica to be online at its TLS port',
-      );
+      await untilShown(() => cluster.member(master).infoLine('slave0'), online);
       // PSYNC worked at first, without a fallback to SYNC.
       expect(await cluster.member(master).infoLine('cmdstat_sync')).toBe('');
       expect(await cluster.member(replica).infoLine('master_port')).toBe(

@@ -375,10 +375,7 @@ describe('blocked clients', needs('redis-server'), () => {
     try {
       // Ignore writes left over from an earlier failed scene.
       await server.client.text('SET', 'mark', `before ${name}`);
-      await until(
-        () => writes.includes(`SET mark before ${name}`),
-        `the beginning of "${name}" in the stream`,
-      );
+      await until(() => writes.includes(`SET mark before ${name}`), `the mark of "${name}"`);
       writes.length = 0;
       await server.client.text('FLUSHALL');
       const told = await plays[name]?.(scene);
