@@ -12,9 +12,10 @@ import { currentWorld, type World } from '../../sim/world/world.ts';
 const NODE_TIMEOUT_MS = 1500;
 const FAILOVER_LIMIT_MS = 2 * NODE_TIMEOUT_MS + 2000;
 
-/** Three masters with one replica each. With appendfsync everysec, kill -9 would lose the writes made during an fsync. */
+/** Three masters with one replica each, all bundled nodes with an append-only file. */
 async function startSix(): Promise<{ mixed: MixedCluster; seat: string }> {
   const directives = ['--cluster-node-timeout', String(NODE_TIMEOUT_MS), '--appendonly', 'yes'];
+  // The default, everysec, holds writes back during an fsync, and kill -9 would lose them.
   directives.push('--appendfsync', 'always');
   const mixed = await MixedCluster.start(Array(6).fill('bundled-process'), directives);
   onTestFinished(() => mixed.stop());
