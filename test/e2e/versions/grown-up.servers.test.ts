@@ -80,6 +80,7 @@ describe('Replacing all nodes of a cluster', needs('redis-server'), () => {
     const before = await copiesOn(await mastersOf(first));
     expect(before.size).toBe(keyCount);
     const traffic = startTraffic(portOf(first), 4, 100);
+    traffic.seeds.push(...all.addresses);
     await until(() => traffic.writes > 200, 'traffic');
     await outgrow(bundled, real);
     await expectMoved(bundled, real);

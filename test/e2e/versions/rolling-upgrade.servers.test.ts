@@ -15,12 +15,7 @@ const nodeCount = 4;
 /** A new node takes over only after its node timeout. */
 const nodeTimeoutMs = 1500;
 
-interface Member {
-  readonly address: string;
-  readonly role: string;
-}
-
-async function membersOf(address: string): Promise<Member[]> {
+async function membersOf(address: string): Promise<{ address: string; role: string }[]> {
   const { stdout } = await trib(['nodes', address, '--json']);
   const { nodes } = JSON.parse(stdout) as { nodes: { host: string; port: number; role: string }[] };
   return nodes.map(({ host, port, role }) => ({ address: `${host}:${port}`, role }));
@@ -77,6 +72,7 @@ for (const [from, ...steps] of ways) {
           for (const server of steps) {
             const fresh = await startServers(Array(nodeCount).fill(server), { nodeTimeoutMs });
             running.push(fresh);
+            traffic.seeds.push(...fresh.addresses);
             member = await upgrade(member, fresh.addresses);
             expect((await membersOf(member)).map(({ address }) => address).sort()).toEqual(
               [...fresh.addresses].sort(),

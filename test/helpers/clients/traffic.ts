@@ -18,6 +18,8 @@ interface TrafficFindings {
 
 export interface Traffic {
   readonly writes: number;
+  /** Where the client reconnects too. It may not have seen these nodes by the time that all others have left. */
+  readonly seeds: string[];
   /** Stops the workers, verifies every acknowledged write, and closes the client. */
   stop(): Promise<TrafficFindings>;
 }
@@ -27,8 +29,7 @@ const defaultKey = (worker: number, index: number): string => `traffic:${worker}
 /** Rest of a worker after each write. Without it, the clients take a whole core from the servers and from trib. */
 const restMs = 2;
 
-/** Maximum number of attempts per command. */
-const maxAttempts = 5;
+const maxAttemptsPerCommand = 5;
 
 /**
  * Retries commands that fail because ioredis has lost all nodes: a node that has just left the cluster replies with
@@ -40,15 +41,12 @@ async function withRetries<T>(command: () => Promise<T>): Promise<T> {
       return await command();
     } catch (error) {
       const lost = error instanceof Error && error.message === 'Connection is closed.';
-      if (!lost || attempt === maxAttempts) throw error;
+      if (!lost || attempt === maxAttemptsPerCommand) throw error;
     }
   }
 }
 
-/**
- * Starts `workers` loops over `keysEach` keys each, with a cluster client that connects to `port`, through TLS if
- * `tls` is given.
- */
+/** Starts `workers` loops over `keysEach` keys each, with a cluster client that connects to `port`. */
 export function startTraffic(
   port: number,
   workers = 8,
@@ -64,11 +62,14 @@ export function startTraffic(
     maxRedirections: 32,
   });
   client.on('error', () => {});
-  // When ioredis has lost all nodes, it goes back to those that it was started with, which may have left the cluster.
+  const seeds: string[] = [];
+  let known = [`127.0.0.1:${port}`];
   client.on('refresh', () => {
-    const nodes = client.nodes('all').map(({ options: { host, port: own } }) => ({ host, port: own }));
-    if (nodes.length > 0) Object.assign(client, { startupNodes: nodes });
+    const nodes = client.nodes('all').map(({ options }) => `${options.host}:${options.port}`);
+    if (nodes.length > 0) known = nodes;
   });
+  // When ioredis has lost all nodes, it goes back to those that it was started with, which may have left the cluster.
+  client.on('reconnecting', () => Object.assign(client, { startupNodes: [...known, ...seeds] }));
   const acknowledged = new Map<string, string>();
   const errors: string[] = [];
   let [writes, reads, wrongReads, running] = [0, 0, 0, true];
@@ -97,6 +98,7 @@ export function startTraffic(
   const loops = Array.from({ length: workers }, (_, worker) => work(worker));
 
   return {
+    seeds,
     get writes() {
       return writes;
     },
