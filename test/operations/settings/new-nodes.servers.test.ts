@@ -33,7 +33,8 @@ for (const [from, to] of [
       const at = (cluster: MixedCluster, index: number): string => `127.0.0.1:${cluster.member(index).port}`;
       const idle = await trib(['replace-node', at(old, 1), at(old, 1), at(fresh, 1), '--dry-run']);
       expect([idle.code, idle.stderr]).toEqual([5, expect.stringContaining('sees no application')]);
-      const app = new Cluster([at(old, 1)], { redisOptions: { username: 'app', password: 'sesame' } });
+      const seeds = [at(old, 1)];
+      const app = new Cluster(seeds, { redisOptions: { username: 'app', password: 'sesame' } });
       onTestFinished(() => app.disconnect());
       let [count, isOver] = [0, false];
       const working = (async () => {
@@ -50,15 +51,12 @@ for (const [from, to] of [
       expect(outdated.stdout).not.toContain('acl sync');
       // The new replica must get the user although the old one lacks it.
       await onAll([fresh.member(0), old.member(2)], 'ACL', 'DELUSER', 'app');
-      for (const index of [2, 0, 1])
-        await expectDone(
-          'replace-node',
-          at(old, 1),
-          at(old, index),
-          at(fresh, index),
-          '--copy-setup',
-          '--yes',
-        );
+      for (const index of [2, 0, 1]) {
+        const nodes = [at(old, 1), at(old, index), at(fresh, index)];
+        await expectDone('replace-node', ...nodes, '--copy-setup', '--yes');
+        // After it has asked a removed node for the slots, ioredis reconnects only to these.
+        seeds.push(at(fresh, index));
+      }
       isOver = true;
       expect(await working).toBeUndefined();
       app.disconnect();
