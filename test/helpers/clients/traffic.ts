@@ -18,7 +18,7 @@ interface TrafficFindings {
 
 export interface Traffic {
   readonly writes: number;
-  /** Where the client reconnects too. It may not have seen these nodes by the time that all others have left. */
+  /** Further addresses for reconnecting. A test that removes all nodes adds the new ones here. */
   readonly seeds: string[];
   /** Stops the workers, verifies every acknowledged write, and closes the client. */
   stop(): Promise<TrafficFindings>;
@@ -46,7 +46,10 @@ async function withRetries<T>(command: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Starts `workers` loops over `keysEach` keys each, with a cluster client that connects to `port`. */
+/**
+ * Starts `workers` loops over `keysEach` keys each, with a cluster client that connects to `port`, through TLS if
+ * `tls` is given.
+ */
 export function startTraffic(
   port: number,
   workers = 8,
