@@ -24,7 +24,7 @@ describe('files from version 0.1.0', () => {
 
   describeOn(['bundled', 'redis-server'], (engine) => {
     it('restore loads a backup', async () => {
-      await using live = await startCluster(3, { engine });
+      await using live = await startCluster(3, { engine, nodeTimeoutMs: 15_000 });
       await expectDone(['restore', join(released, 'backup'), live.addresses[0] ?? '', '--yes']);
       expect(await digest(...live.ports)).toBe(clusterData);
     });

@@ -37,7 +37,7 @@ describe('files from commit df28756', () => {
   });
 
   it('restore loads a backup', async () => {
-    await using live = await startCluster(3, { engine: 'bundled' });
+    await using live = await startCluster(3, { engine: 'bundled', nodeTimeoutMs: 15_000 });
     await expectDone(['restore', join(released, 'df28756/backup'), live.addresses[0] ?? '', '--yes']);
     await expectFourKeys(live.ports[0]);
   });
