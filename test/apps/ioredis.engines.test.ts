@@ -28,10 +28,10 @@ describePlaces(
   (place) => {
     it('ioredis runs string, number and bit commands', async () => {
       const client = place.ioredis();
-      expect(await client.set('name', 'trib', 'EX', 100, 'NX')).toBe('OK');
+      expect(await client.set('name', 'trib', 'EX', 1000, 'NX')).toBe('OK');
       expect(await client.set('name', 'other', 'NX')).toBeNull();
       expect(await client.set('name', 'new', 'KEEPTTL', 'GET')).toBe('trib');
-      expect(await client.ttl('name')).toBeGreaterThan(90);
+      expect(await client.ttl('name')).toBeGreaterThan(800);
       expect(await client.getex('name', 'PERSIST')).toBe('new');
       expect(await client.incrbyfloat('price', '10.5')).toBe('10.5');
       expect(await client.mset({ [`${tag}a`]: 1, [`${tag}b`]: 'two' })).toBe('OK');

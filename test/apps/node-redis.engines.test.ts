@@ -20,9 +20,9 @@ describePlaces((place) => {
   describe.each([2, 3] as const)('RESP%i', (resp) => {
     it('node-redis returns values of all types', async () => {
       const client = await place.nodeRedis(resp);
-      expect(await client.set('name', 'trib', { expiration: { type: 'EX', value: 100 } })).toBe('OK');
+      expect(await client.set('name', 'trib', { expiration: { type: 'EX', value: 1000 } })).toBe('OK');
       expect(await client.set('name', 'x', { condition: 'NX' })).toBeNull();
-      expect(await client.ttl('name')).toBeGreaterThan(90);
+      expect(await client.ttl('name')).toBeGreaterThan(800);
       expect(await client.mSet({ [`${tag}a`]: '1', [`${tag}b`]: 'two' })).toBe('OK');
       expect(await client.mGet([`${tag}a`, `${tag}none`])).toEqual(['1', null]);
       expect(await client.hSet('user', { name: 'eve', age: 30 })).toBe(2);

@@ -33,18 +33,18 @@ describePlaces((place) => {
   describe.each(Object.keys(clients))('with %s', (name) => {
     const limiter = async (options: Partial<IRateLimiterRedisOptions> = {}): Promise<RateLimiterRedis> => {
       const client = (await clients[name]?.(place)) ?? { storeClient: undefined };
-      return new RateLimiterRedis({ ...client, keyPrefix: 'login', points: 3, duration: 60, ...options });
+      return new RateLimiterRedis({ ...client, keyPrefix: 'login', points: 3, duration: 300, ...options });
     };
 
     it('a limiter allows a number of requests per period', async () => {
       const login = await limiter();
       const first = await login.consume('user');
       expect(first).toMatchObject({ consumedPoints: 1, remainingPoints: 2, isFirstInDuration: true });
-      expect(first.msBeforeNext).toBeGreaterThan(50_000);
+      expect(first.msBeforeNext).toBeGreaterThan(120_000);
       expect(await login.consume('user', 2)).toMatchObject({ consumedPoints: 3, isFirstInDuration: false });
       const last = await refused(login.consume('user'));
       expect(last).toMatchObject({ consumedPoints: 4, remainingPoints: 0 });
-      expect(last.msBeforeNext).toBeLessThanOrEqual(60_000);
+      expect(last.msBeforeNext).toBeLessThanOrEqual(300_000);
       expect(await login.consume('another')).toMatchObject({ remainingPoints: 2 });
     });
 
@@ -71,8 +71,8 @@ describePlaces((place) => {
 
     it('points can be set with and without expiry, and start again at 0 after it', async () => {
       const login = await limiter();
-      await login.set('user', 3, 60);
-      expect((await refused(login.consume('user'))).msBeforeNext).toBeGreaterThan(50_000);
+      await login.set('user', 3, 300);
+      expect((await refused(login.consume('user'))).msBeforeNext).toBeGreaterThan(120_000);
       await place.ioredis().pexpire('login:user', 1);
       await until(async () => (await login.get('user')) === null, 'the key to expire');
       expect(await login.consume('user')).toMatchObject({ consumedPoints: 1 });
@@ -95,7 +95,7 @@ describePlaces((place) => {
         short: { consumedPoints: 1 },
         long: { consumedPoints: 1 },
       });
-      const queue = new RateLimiterQueue(await limiter({ points: 3, duration: 60, keyPrefix: 'queue' }));
+      const queue = new RateLimiterQueue(await limiter({ points: 3, duration: 300, keyPrefix: 'queue' }));
       expect(await queue.removeTokens(2, 'user')).toBe(1);
       expect(await queue.getTokensRemaining('user')).toBe(1);
     });

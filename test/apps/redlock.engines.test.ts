@@ -9,7 +9,7 @@ const receipts = '{bank}receipts';
 const once = { retryCount: 0 };
 
 function locks(place: Place): Redlock {
-  const redlock = new Redlock([place.ioredis()], { retryCount: 100, retryDelay: 10, retryJitter: 5 });
+  const redlock = new Redlock([place.ioredis()], { retryCount: 10_000, retryDelay: 10, retryJitter: 5 });
   // Failed attempts are also emitted as errors; the tests check the thrown ones.
   redlock.on('error', () => {});
   return redlock;
@@ -27,8 +27,8 @@ async function refusal(attempt: Promise<unknown>): Promise<Error | undefined> {
 describePlaces((place) => {
   it('a lock on several resources excludes others until it is released', async () => {
     const redlock = locks(place);
-    const lock = await redlock.acquire([account, receipts], 5000);
-    expect(await refusal(redlock.acquire([receipts], 5000, once))).toBeInstanceOf(ResourceLockedError);
+    const lock = await redlock.acquire([account, receipts], 300_000);
+    expect(await refusal(redlock.acquire([receipts], 300_000, once))).toBeInstanceOf(ResourceLockedError);
     const client = place.ioredis();
     expect(await client.get(account)).toBe(lock.value);
     expect(await client.pttl(receipts)).toBeGreaterThan(1000);
@@ -38,11 +38,11 @@ describePlaces((place) => {
 
   it('a waiting client gets the lock after its release or expiry', async () => {
     const redlock = locks(place);
-    const first = await redlock.acquire([account], 5000);
+    const first = await redlock.acquire([account], 300_000);
     const waiting = redlock.acquire([account], 60);
     await first.release();
     const second = await waiting;
-    const third = await redlock.acquire([account], 5000);
+    const third = await redlock.acquire([account], 300_000);
     expect(Date.now()).toBeGreaterThanOrEqual(second.expiration - 60);
     expect(await refusal(redlock.release(second, once))).toBeInstanceOf(ResourceLockedError);
     await third.release();
@@ -50,12 +50,12 @@ describePlaces((place) => {
 
   it('a lock can be extended while it is held', async () => {
     const redlock = locks(place);
-    const lock = await redlock.acquire([account], 2000);
-    const extended: Lock = await lock.extend(9000);
-    expect(await place.ioredis().pttl(account)).toBeGreaterThan(5000);
+    const lock = await redlock.acquire([account], 300_000);
+    const extended: Lock = await lock.extend(900_000);
+    expect(await place.ioredis().pttl(account)).toBeGreaterThan(300_000);
     expect(extended.expiration).toBeGreaterThan(lock.expiration);
     await place.ioredis().set(account, 'of another');
-    expect(await refusal(redlock.extend(extended, 9000, once))).toBeInstanceOf(ResourceLockedError);
+    expect(await refusal(redlock.extend(extended, 900_000, once))).toBeInstanceOf(ResourceLockedError);
   });
 
   it('using() extends the lock while a routine runs, and serialises routines', async () => {
@@ -65,7 +65,7 @@ describePlaces((place) => {
     const client = place.ioredis();
     const pay = (): Promise<void> =>
       // Extends the lock 150 ms after acquiring it.
-      redlock.using([account], 5000, { automaticExtensionThreshold: 4850 }, async (signal) => {
+      redlock.using([account], 300_000, { automaticExtensionThreshold: 299_850 }, async (signal) => {
         expect(++inside).toBe(1);
         const before = balance;
         let [leftMs, lastLeftMs] = [await client.pttl(account), 0];

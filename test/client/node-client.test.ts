@@ -7,6 +7,9 @@ import { listen } from '../helpers/fakes/listen.ts';
 import { type Script, type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { testPool } from '../helpers/fakes/step-context.ts';
 import { expectRejection } from '../helpers/programs/events-of.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 async function serve(script: Script): Promise<ScriptedServer> {
   const server = await scriptedServer(script);

@@ -5,6 +5,9 @@ import { readSnapshot } from '../../src/client/snapshot.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { fc, forAllAsync } from '../helpers/data/for-all.ts';
 import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 const mark = 'abcdefghij'.repeat(4);
 const seed = 20_251_126;

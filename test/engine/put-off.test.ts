@@ -11,7 +11,7 @@ const busy = 'BUSY Redis is busy running a script. You can only call SCRIPT KILL
 const addressOf = ({ host, port }: TestNode): trib.Address => ({ host, port });
 
 async function twoMasters() {
-  const cluster = await startCluster({ masters: 2 });
+  const cluster = await startCluster({ masters: 2, config: { 'cluster-node-timeout': '15000' } });
   onTestFinished(() => cluster.stop());
   const owner = cluster.masterOf('key');
   const other = cluster.nodes.find((node) => node !== owner) as TestNode;

@@ -6,7 +6,7 @@ import { startCluster } from '../../src/testing/index.ts';
 import { eventsOf } from '../helpers/programs/events-of.ts';
 
 it('obeys options that are methods and getters of a class', async () => {
-  await using cluster = await startCluster();
+  await using cluster = await startCluster({ config: { 'cluster-node-timeout': '15000' } });
   const planned = await eventsOf(
     reshard({
       seeds: cluster.addresses,

@@ -99,11 +99,11 @@ describe('bin/trib-node.js', () => {
     const path = join(dir, 'redis.conf');
     writeFileSync(path, `dir ${dir}\nport 0\nlogfile node.log\ntimeout 1\ntcp-keepalive 1\nhz 20\n`);
     const socket = join(dir, 'd');
-    const node = run([path, '--hz', '30', '-'], `unixsocket ${socket}\ntimeout 2\nhz 25\n`);
+    const node = run([path, '--hz', '30', '-'], `unixsocket ${socket}\ntimeout 200\nhz 25\n`);
     await until(() => existsSync(join(dir, 'node.log')), 'the log');
     await untilShown(() => readFileSync(join(dir, 'node.log'), 'utf8'), `connections at ${socket}`);
     const client = await TextSocket.open(socket);
-    await client.expect('CONFIG GET timeout\r\n', '*2\r\n$7\r\ntimeout\r\n$1\r\n2\r\n');
+    await client.expect('CONFIG GET timeout\r\n', '*2\r\n$7\r\ntimeout\r\n$3\r\n200\r\n');
     await client.expect('CONFIG GET hz\r\n', '*2\r\n$2\r\nhz\r\n$2\r\n30\r\n');
     client.close();
     node.child.kill('SIGTERM');

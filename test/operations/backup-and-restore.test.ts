@@ -9,7 +9,7 @@ import { tempDir } from '../helpers/data/temp-dirs.ts';
 let cluster: TestCluster;
 let dir: string;
 beforeAll(async () => {
-  cluster = await startCluster();
+  cluster = await startCluster({ config: { 'cluster-node-timeout': '15000' } });
   dir = tempDir();
 });
 afterAll(() => cluster?.stop());

@@ -4,7 +4,9 @@ import { startCluster } from '../../src/testing/index.ts';
 import { eventsOf } from '../helpers/programs/events-of.ts';
 
 it('accepts seeds as objects, strings, lists and URLs', async () => {
-  await using cluster = await startCluster({ config: { requirepass: 'secret' } });
+  await using cluster = await startCluster({
+    config: { requirepass: 'secret', 'cluster-node-timeout': '15000' },
+  });
   const names = cluster.masters.map(({ address }) => address);
   const credentials = { username: undefined, password: 'secret' };
   for (const options of [

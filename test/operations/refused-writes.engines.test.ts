@@ -15,7 +15,7 @@ async function refusalOf(connection: RawConnection): Promise<string> {
 
 describeOn(allEngines, (engine) => {
   it('check reports a master that refuses writes, with the reason', async () => {
-    await using live = await startCluster(3, { engine, processes: true });
+    await using live = await startCluster(3, { engine, processes: true, nodeTimeoutMs: 15_000 });
     // The owner of "key" (slot 12539) is the third master.
     using third = await RawConnection.open(live.ports[2] ?? 0);
     const findings = async (): Promise<string[]> => {

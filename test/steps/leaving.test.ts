@@ -12,6 +12,9 @@ import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-s
 import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 import { idOf } from '../helpers/fakes/views.ts';
 import { expectRejection } from '../helpers/programs/events-of.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 let pool: ClientPool;
 let events: TribEvent[] = [];

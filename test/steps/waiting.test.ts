@@ -8,6 +8,9 @@ import { waitServing } from '../../src/steps/waits/wait-serving.ts';
 import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 import { expectRejection } from '../helpers/programs/events-of.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 const id = 'a'.repeat(40);
 

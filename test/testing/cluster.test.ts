@@ -217,8 +217,10 @@ describe('startCluster', () => {
     await start();
     const owner = cluster.masterOf('user:42');
     const patient = new Redis(owner.port, owner.host);
-    const hasty = new Redis(owner.port, owner.host, { commandTimeout: 50 });
+    const hasty = new Redis(owner.port, owner.host);
     clients.push(patient, hasty);
+    await hasty.ping();
+    hasty.options.commandTimeout = 50;
     await patient.set('user:42', 'Ada');
     owner.pause();
     await expect(hasty.get('user:42')).rejects.toThrow('Command timed out');

@@ -36,7 +36,7 @@ test('node-redis finds the new master after a failover', async ({ cluster }) => 
   await cluster.masterOf('user:42').kill();
   await cluster.ready();
   // Requests fail until it has found the new master; an application repeats them, too.
-  await expect.poll(() => redis.get('user:42')).toBe('Ada');
+  await expect.poll(() => redis.get('user:42'), { timeout: 60_000 }).toBe('Ada');
   expect(await redis.set('user:42', 'Grace')).toBe('OK');
   redis.destroy();
 });

@@ -12,7 +12,7 @@ async function fill({ client }: Standalone): Promise<void> {
 }
 
 const migrate = ({ client }: Standalone, { port }: Standalone): Promise<string> =>
-  client.text('MIGRATE', '127.0.0.1', port, '', 0, 5000, 'KEYS', ...keys);
+  client.text('MIGRATE', '127.0.0.1', port, '', 0, 60_000, 'KEYS', ...keys);
 
 describeOn(['redis-8', 'valkey-9', 'bundled'], (engine) => {
   it.each(['redis-8.0', 'valkey-9.1'])(

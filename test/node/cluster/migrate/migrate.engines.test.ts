@@ -22,7 +22,7 @@ describeOnEach(pairsWithBundled, 'MIGRATE from %s to %s', (sourceEngine, targetE
     const before = await contentsOf(client);
     const firstMs = Date.now();
     expect(
-      await client.text('MIGRATE', '127.0.0.1', target.port, '', 0, 5000, 'KEYS', 'none', ...names),
+      await client.text('MIGRATE', '127.0.0.1', target.port, '', 0, 60_000, 'KEYS', 'none', ...names),
     ).toBe('OK');
     expect(await client.call('DBSIZE')).toBe(0);
     const after = await contentsOf(target.client);
@@ -41,7 +41,7 @@ describeOnEach(pairsWithBundled, 'MIGRATE from %s to %s', (sourceEngine, targetE
       }),
     );
     expect(differences(before, near)).toEqual([]);
-    expect(await client.text('MIGRATE', '127.0.0.1', target.port, 'number', 0, 5000)).toBe('NOKEY');
+    expect(await client.text('MIGRATE', '127.0.0.1', target.port, 'number', 0, 60_000)).toBe('NOKEY');
   });
 
   it('supports COPY and REPLACE, and keeps keys that the target rejects', async () => {
@@ -50,24 +50,24 @@ describeOnEach(pairsWithBundled, 'MIGRATE from %s to %s', (sourceEngine, targetE
       source.client.call('MIGRATE', '127.0.0.1', target.port, ...args);
     await source.client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
     await target.client.text('SET', 'b', 'old');
-    expect(messageOf(await migrate('', 0, 5000, 'KEYS', 'a', 'b', 'c'))).toBe(
+    expect(messageOf(await migrate('', 0, 60_000, 'KEYS', 'a', 'b', 'c'))).toBe(
       'ERR Target instance replied with error: BUSYKEY Target key name already exists.',
     );
     expect(await source.client.call('EXISTS', 'a', 'c')).toBe(0);
     expect(await source.client.text('GET', 'b')).toBe('2');
     expect(await target.client.text('GET', 'b')).toBe('old');
-    expect(messageOf(await migrate('b', 0, 5000, 'COPY', 'REPLACE'))).toBe('OK');
+    expect(messageOf(await migrate('b', 0, 60_000, 'COPY', 'REPLACE'))).toBe('OK');
     expect(await source.client.text('GET', 'b')).toBe('2');
     expect(await target.client.text('GET', 'b')).toBe('2');
-    expect(messageOf(await migrate('b', 3, 5000))).toBe('OK');
+    expect(messageOf(await migrate('b', 3, 60_000))).toBe('OK');
     await target.client.text('SELECT', 3);
     expect(await target.client.text('GET', 'b')).toBe('2');
     await source.client.text('SET', 'd', '4');
-    expect(messageOf(await migrate('d', 9999, 5000))).toBe(
+    expect(messageOf(await migrate('d', 9999, 60_000))).toBe(
       'ERR Target instance replied with error: ERR DB index is out of range',
     );
     expect(await source.client.text('GET', 'd')).toBe('4');
-    expect(messageOf(await migrate('d', 2, 5000))).toBe('OK');
+    expect(messageOf(await migrate('d', 2, 60_000))).toBe('OK');
     await target.client.text('SELECT', 2);
     expect(await target.client.text('GET', 'd')).toBe('4');
   });
@@ -80,13 +80,13 @@ describeOnEach(pairsWithBundled, 'MIGRATE from %s to %s', (sourceEngine, targetE
     const migrate = (...args: (string | number)[]) =>
       source.client.call('MIGRATE', '127.0.0.1', target.port, ...args).then(messageOf);
     await source.client.text('MSET', 'a', '1', 'b', '2');
-    expect(await migrate('a', 0, 5000)).toMatch(/^ERR Target instance replied with error: NOAUTH/);
-    expect(await migrate('a', 0, 5000, 'AUTH', 'wrong')).toMatch(
+    expect(await migrate('a', 0, 60_000)).toMatch(/^ERR Target instance replied with error: NOAUTH/);
+    expect(await migrate('a', 0, 60_000, 'AUTH', 'wrong')).toMatch(
       /^ERR Target instance replied with error: WRONGPASS/,
     );
     expect(await source.client.text('GET', 'a')).toBe('1');
-    expect(await migrate('a', 0, 5000, 'AUTH', 'pass')).toBe('OK');
-    expect(await migrate('', 0, 5000, 'AUTH2', 'default', 'pass', 'KEYS', 'b')).toBe('OK');
+    expect(await migrate('a', 0, 60_000, 'AUTH', 'pass')).toBe('OK');
+    expect(await migrate('', 0, 60_000, 'AUTH2', 'default', 'pass', 'KEYS', 'b')).toBe('OK');
     expect(source.log.join('\n')).not.toContain('pass');
   });
 });

@@ -6,6 +6,7 @@ import { RawConnection, type RawReply } from '../../../helpers/clients/raw-conne
 import { listen } from '../../../helpers/fakes/listen.ts';
 import { until, untilShown } from '../../../helpers/servers/servers.ts';
 import { type Standalone, startForTest } from '../../../helpers/servers/standalone.ts';
+import { simulated } from '../../../sim/world/vitest.ts';
 import { messageOf } from './migrate.shared.ts';
 
 interface FakeTarget {
@@ -52,7 +53,7 @@ describe('MIGRATE of a bundled node', () => {
     using transaction = await RawConnection.open(source.port);
     using other = await RawConnection.open(source.port);
     await source.client.text('MSET', 'a', '1', 'b', '2');
-    const migration = migrate(target, 'a', 0, 5000);
+    const migration = migrate(target, 'a', 0, 60_000);
     await until(() => target.received.length > 0, 'the keys on their way');
     const order: string[] = [];
     const held = [
@@ -85,7 +86,7 @@ describe('MIGRATE of a bundled node', () => {
     source.node?.parts.propagation.subscribe((db, argv) => propagated.push(`${db} ${argv.join(' ')}`));
     await source.client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
     propagated.length = 0;
-    expect(await migrate(target, '', 0, 5000, 'KEYS', 'a', 'b', 'none', 'c')).toBe(
+    expect(await migrate(target, '', 0, 60_000, 'KEYS', 'a', 'b', 'none', 'c')).toBe(
       'ERR Target instance replied with error: ERR no',
     );
     expect(propagated).toEqual(['0 DEL a c']);
@@ -103,7 +104,7 @@ describe('MIGRATE of a bundled node', () => {
       ['c', 2, ['SELECT', 'RESTORE']],
       ['d', 2, ['RESTORE']],
     ] as const) {
-      expect(await migrate(target, key, db, 1000)).toBe('OK');
+      expect(await migrate(target, key, db, 60_000)).toBe('OK');
       expect(target.received.at(-1)?.match(/SELECT|RESTORE/g)).toEqual(commands);
     }
     expect(await source.info('migrate_cached_sockets')).toBe('1');
@@ -115,27 +116,13 @@ describe('MIGRATE of a bundled node', () => {
       connection === 1 && text.includes('second') ? undefined : '+OK\r\n+OK\r\n',
     );
     await source.client.text('MSET', 'first', '1', 'second', '2');
-    expect(await migrate(target, 'first', 0, 1000)).toBe('OK');
-    expect(await migrate(target, 'second', 0, 1000)).toBe('OK');
+    expect(await migrate(target, 'first', 0, 60_000)).toBe('OK');
+    expect(await migrate(target, 'second', 0, 60_000)).toBe('OK');
     expect(await source.client.call('DBSIZE')).toBe(0);
   });
 
-  it('deletes only acknowledged keys after a lost connection', async () => {
-    const target = await fakeTarget((text) => (text.includes('RESTORE') ? '+OK\r\n+OK\r\n' : ''));
-    await source.client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
-    // The target replies to SELECT and the first key only.
-    expect(await migrate(target, '', 0, 60, 'KEYS', 'a', 'b', 'c')).toBe(
-      'IOERR error or timeout reading to target instance',
-    );
-    expect(await source.client.call('EXISTS', 'a')).toBe(0);
-    expect(await source.client.call('EXISTS', 'b', 'c')).toBe(2);
-    expect(await source.info('migrate_cached_sockets')).toBe('0');
-  });
-
-  it('fails if the target does not reply or does not exist', async () => {
-    const target = await fakeTarget(() => '');
+  it('fails if the target does not exist', async () => {
     await source.client.text('SET', 'a', '1');
-    expect(await migrate(target, 'a', 0, 50)).toBe('IOERR error or timeout reading to target instance');
     expect(messageOf(await source.client.call('MIGRATE', 'no.such.host.invalid', 1, 'a', 0, 2000))).toBe(
       'IOERR error or timeout connecting to the client',
     );
@@ -145,7 +132,7 @@ describe('MIGRATE of a bundled node', () => {
   it('closes a connection with unexpected replies', async () => {
     const target = await fakeTarget(() => '+OK\r\n+OK\r\n+OK\r\nwhat else');
     await source.client.text('MSET', 'a', '1', 'b', '2');
-    expect(await migrate(target, 'a', 0, 1000)).toBe('OK');
+    expect(await migrate(target, 'a', 0, 60_000)).toBe('OK');
     expect(await source.info('migrate_cached_sockets')).toBe('0');
     expect(await source.client.text('GET', 'b')).toBe('2');
   });
@@ -154,7 +141,7 @@ describe('MIGRATE of a bundled node', () => {
     const target = await fakeTarget(() => '');
     await source.client.text('SET', 'a', '1');
     const gone = await RawConnection.open(source.port);
-    const pending = gone.call('MIGRATE', '127.0.0.1', target.port, 'a', 0, 5000).catch(() => 'gone');
+    const pending = gone.call('MIGRATE', '127.0.0.1', target.port, 'a', 0, 60_000).catch(() => 'gone');
     await until(() => target.received.length > 0, 'the keys on their way');
     const waiting = source.client.call('EXISTS', 'a');
     gone.close();
@@ -167,7 +154,7 @@ describe('MIGRATE of a bundled node', () => {
     const target = await fakeTarget(() => '');
     await source.client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
     await source.client.text('SETRANGE', 'd', 2, 'x');
-    const migration = migrate(target, '', 0, 5000, 'KEYS', 'a', 'b', 'c', 'd');
+    const migration = migrate(target, '', 0, 60_000, 'KEYS', 'a', 'b', 'c', 'd');
     await until(() => target.received.length > 0, 'the keys on their way');
     // Clients are blocked on these keys, so simulate changes by the node itself.
     const db = source.node?.parts.databases[0];
@@ -184,26 +171,11 @@ describe('MIGRATE of a bundled node', () => {
     ]);
   });
 
-  it('allows a key to expire during the migration', async () => {
-    const target = await fakeTarget(() => '');
-    const atMs = Date.now() + 100;
-    // One pipeline, so that the key is sent before it expires.
-    const migration = source.client.pipeline([
-      ['SET', 'a', '1', 'PXAT', atMs],
-      ['MIGRATE', '127.0.0.1', target.port, 'a', 0, 60_000],
-    ]);
-    await until(() => target.received.length > 0, 'the key on its way');
-    await until(() => Date.now() > atMs, 'the expiry');
-    target.say('+OK\r\n+OK\r\n');
-    expect((await migration).map(String)).toEqual(['OK', 'OK']);
-    expect(await source.client.call('DBSIZE')).toBe(0);
-  });
-
   it('deletes nothing if the node has become a replica', async () => {
     const target = await fakeTarget(() => '');
     await source.client.text('SET', 'a', '1');
     using other = await RawConnection.open(source.port);
-    const migration = migrate(target, 'a', 0, 5000);
+    const migration = migrate(target, 'a', 0, 60_000);
     await until(() => target.received.length > 0, 'the key on its way');
     await other.text('REPLICAOF', '127.0.0.1', 1);
     target.say('+OK\r\n+OK\r\n');
@@ -220,5 +192,43 @@ describe('MIGRATE of a bundled node', () => {
     ]);
     expect(messageOf((replies[2] as RawReply[])[0] as RawReply)).toMatch(/^ERR MIGRATE cannot run inside/);
     expect(await source.client.text('GET', 'a')).toBe('1');
+  });
+
+  describe('with short time limits', () => {
+    simulated();
+
+    it('deletes only acknowledged keys after a lost connection', async () => {
+      const target = await fakeTarget((text) => (text.includes('RESTORE') ? '+OK\r\n+OK\r\n' : ''));
+      await source.client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
+      // The target replies to SELECT and the first key only.
+      expect(await migrate(target, '', 0, 60, 'KEYS', 'a', 'b', 'c')).toBe(
+        'IOERR error or timeout reading to target instance',
+      );
+      expect(await source.client.call('EXISTS', 'a')).toBe(0);
+      expect(await source.client.call('EXISTS', 'b', 'c')).toBe(2);
+      expect(await source.info('migrate_cached_sockets')).toBe('0');
+    });
+
+    it('fails if the target does not reply', async () => {
+      const target = await fakeTarget(() => '');
+      await source.client.text('SET', 'a', '1');
+      expect(await migrate(target, 'a', 0, 50)).toBe('IOERR error or timeout reading to target instance');
+      expect(await source.client.text('GET', 'a')).toBe('1');
+    });
+
+    it('allows a key to expire during the migration', async () => {
+      const target = await fakeTarget(() => '');
+      const atMs = Date.now() + 100;
+      // One pipeline, so that the key is sent before it expires.
+      const migration = source.client.pipeline([
+        ['SET', 'a', '1', 'PXAT', atMs],
+        ['MIGRATE', '127.0.0.1', target.port, 'a', 0, 60_000],
+      ]);
+      await until(() => target.received.length > 0, 'the key on its way');
+      await until(() => Date.now() > atMs, 'the expiry');
+      target.say('+OK\r\n+OK\r\n');
+      expect((await migration).map(String)).toEqual(['OK', 'OK']);
+      expect(await source.client.call('DBSIZE')).toBe(0);
+    });
   });
 });

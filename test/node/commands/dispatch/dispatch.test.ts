@@ -105,8 +105,8 @@ describe('Dispatcher', () => {
 
     it('ALL ends at its timeout', async () => {
       const [admin, a] = [await open(), await open()];
-      await admin.expect('CLIENT PAUSE 60\r\n', OK);
       const sentAtMs = performance.now();
+      await admin.expect('CLIENT PAUSE 60\r\n', OK);
       await a.expect('PING\r\n', '+PONG\r\n');
       expect(performance.now() - sentAtMs).toBeGreaterThan(20);
     });
