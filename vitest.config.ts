@@ -1,7 +1,8 @@
 import { join } from 'node:path';
-import { defineConfig, type Plugin } from 'vitest/config';
+import { defineConfig, type Plugin, type TestProjectConfiguration } from 'vitest/config';
 import { LongestFirst } from './test/tiers/order.ts';
 import { earlyServers, knownServers, selectedEngines, tagsFilterFor } from './test/tiers/servers.ts';
+import { filesOf, type Tier } from './test/tiers/table.ts';
 
 /**
  * Applies TRIB_ENGINES to the server tier; the option --tagsFilter would apply to all. Projects with different plugins
@@ -25,38 +26,19 @@ const announceImports: Plugin = {
   },
 };
 
-export default defineConfig({
+function projectOf(tier: Tier, mode: string, setupFiles: string[] = []): TestProjectConfiguration {
+  const include = filesOf(tier, mode).map((file) => `test/${file}`);
+  return { extends: true, test: { name: tier, provide: { tier, mode }, include, setupFiles } };
+}
+
+export default defineConfig(({ mode }) => ({
   plugins: [selectEngines, announceImports],
   test: {
     // The tiers; CONTRIBUTING.md explains them.
     projects: [
-      {
-        extends: true,
-        test: {
-          name: 'unit',
-          provide: { tier: 'unit' },
-          include: ['test/**/*.unit.test.ts'],
-          setupFiles: ['test/tiers/no-processes.ts'],
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'bundled',
-          provide: { tier: 'bundled' },
-          include: ['test/**/*.test.ts'],
-          exclude: ['test/**/*.{unit,servers}.test.ts'],
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'servers',
-          provide: { tier: 'servers' },
-          include: ['test/**/*.{servers,engines}.test.ts'],
-          setupFiles: ['test/tiers/no-repeats.ts'],
-        },
-      },
+      projectOf('unit', mode, ['test/tiers/no-processes.ts']),
+      projectOf('bundled', mode),
+      projectOf('servers', mode, ['test/tiers/no-repeats.ts']),
     ],
     tags: [...knownServers, ...earlyServers].map((name) => ({ name })),
     // TRIB_ENGINES can leave a file without tests.
@@ -75,4 +57,4 @@ export default defineConfig({
     testTimeout: 180_000,
     hookTimeout: 180_000,
   },
-});
+}));

@@ -1,11 +1,11 @@
 // Reads the JSON reports of vitest that .ci/run has left in DIR.
-//   repeatable DIR             prints the failed files of the server tier, unless too many tests failed
-//   summary DIR FAILED_STEPS   prints flaky and failed tests and the totals; exits with 1 if anything failed
+//   repeatable DIR                       prints the failed files outside `npm test`, unless too many tests failed
+//   summary DIR FAILED_STEPS [SUBJECT]   prints flaky and failed tests and the totals; exits with 1 if anything failed
 import { existsSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
 const maxRepeated = 5;
-const [command, dir, failedSteps] = process.argv.slice(2);
+const [command, dir, failedSteps, subject] = process.argv.slice(2);
 
 function testsOf(report) {
   const path = join(dir, `${report}.json`);
@@ -39,8 +39,9 @@ function printSummary() {
   }
   for (const { name } of failures) process.stdout.write(`!! failed: ${name}\n`);
   const passed = tests.filter(({ status }) => status === 'passed').length;
+  const isEmpty = servers.length === 0 || (!subject && node.length === 0);
   // A step that failed without a failing test, such as the linter, still counts. So does a tier without tests.
-  const failed = failures.length || Number(failedSteps) || Number(node.length === 0 || servers.length === 0);
+  const failed = failures.length || Number(failedSteps) || Number(isEmpty);
   process.stdout.write(`${passed} passed, ${failed} failed, ${tests.length - passed - failures.length} skipped\n`);
   process.exitCode = failed === 0 ? 0 : 1;
 }

@@ -3,10 +3,15 @@ on: [push, pull_request]
 permissions:
   contents: read
 jobs:
-  # The linter, the types, the generated files and every tier of the tests.
-  all:
+  # Every test, in one job for each subject. The job without a subject has the linter, the types and the generated files.
+  tests:
+    name: ${{ matrix.subject || 'checks' }}
+    strategy:
+      fail-fast: false
+      matrix:
+        subject: ['', moves, admin, data, sync, cli, node, releases, docs]
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 45
     container:
       # scripts/install-servers.sh needs Debian 12, root and micromamba.
       image: node:20-bookworm
@@ -20,7 +25,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.subject }}
 
   # What users run inside their own tests, and the code below it, on each system and version of Node.js.
   systems:

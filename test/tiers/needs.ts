@@ -1,14 +1,17 @@
 /** Lets tests say which real servers they use, and selects the engines of the running tier. */
 import { expect, inject, TestRunner } from 'vitest';
 import type { TestEngine } from './servers.ts';
+import type { Tier } from './table.ts';
 
 declare module 'vitest' {
   interface ProvidedContext {
-    tier: 'unit' | 'bundled' | 'servers';
+    tier: Tier;
+    /** The selection of table.ts that is running. */
+    mode: string;
   }
 }
 
-/** True in a file that `npm test` and the server tier both load. */
+/** True in a file that the bundled tier and the server tier both load. */
 export function isEnginesFile(): boolean {
   return expect.getState().testPath?.endsWith('.engines.test.ts') === true;
 }

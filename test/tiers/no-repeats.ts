@@ -1,4 +1,4 @@
-/** Fails a test of the server tier that `npm test` runs too. */
+/** Fails a test of the server tier that the bundled tier runs too. */
 import { beforeEach } from 'vitest';
 import { isEnginesFile } from './needs.ts';
 

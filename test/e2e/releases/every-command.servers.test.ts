@@ -1,9 +1,10 @@
 /**
  * Runs every command that connects on each release, on a cluster with data and applications.
- * `npm run test:long -- patches` takes early patch levels instead.
+ * `.ci/run` takes three releases, and `npm run test:long -- patches` takes early patch levels instead.
  */
-import { describe, it, type TestContext } from 'vitest';
+import { describe, inject, it, type TestContext } from 'vitest';
 import {
+  allServers,
   earlyServers,
   knownServers,
   needs,
@@ -14,7 +15,8 @@ import { runRow } from './row.ts';
 import { Site } from './site.ts';
 import { table } from './table.ts';
 
-const servers = process.env['TRIB_PATCHES'] === 'early' ? earlyServers : knownServers;
+const releases = inject('mode') === 'ci' ? allServers : knownServers;
+const servers = process.env['TRIB_PATCHES'] === 'early' ? earlyServers : releases;
 /** A release waits for half of its time, and no row depends on an election after a node timeout. */
 const lanes = 3;
 /** Sites start one after the other, because two could choose the same free port. */

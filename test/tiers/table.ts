@@ -1,0 +1,77 @@
+/** Says which test files run when. A pattern is the beginning of a path below test/. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+
+const within = (folder: string, ...names: string[]): string[] => names.map((name) => `${folder}/${name}`);
+
+/** The subjects of `npm run test:all`. A file belongs to the subject of the longest pattern that matches it. */
+export const subjects: Readonly<Record<string, readonly string[]>> = {
+  moves: [
+    ...['context/', 'engine/', 'lives/', 'modules/', 'plan/', 'sim/', 'steps/', 'transfer/'],
+    ...within('e2e', 'failures/', 'moves/'),
+    ...within('operations', 'balance-by-load', 'both-engines', 'fix', 'rebalance', 'reshard', 'resume'),
+    ...within('operations/plans', 'fix', 'rebalance', 'reshard'),
+  ],
+  admin: ['cluster/', 'e2e/clusters/', 'local/', 'operations/', 'outages/', 'refusals/', 'sentinel/'],
+  data: ['keys/', ...within('operations', 'backup', 'data-on-bundled', 'field-times', 'import', 'restore')],
+  sync: ['sync/'],
+  cli: ['cli/', 'client/', 'core/', 'e2e/networks/', 'house/'],
+  node: ['apps/', 'node/', 'protocol/', 'testing/', ...within('sim', 'bus/', 'chaos', 'sentinel/')],
+  releases: ['ci/', 'released/', ...within('e2e', 'releases/', 'versions/')],
+  docs: ['docs/'],
+};
+
+/** `npm test` runs the unit tier and, of the bundled tier, the subject `moves` and these files. */
+export const quick: readonly string[] = [
+  // Has each command that connects. The other files have the remaining commands.
+  'house/',
+  ...within('cli', 'help', 'profiles/'),
+  'operations/completion',
+  'e2e/clusters/local-cluster',
+  'e2e/networks/every-command.test',
+  'node/main',
+  // What a move relies on.
+  'client/',
+  'node/cluster/migrate/',
+  ...within('operations', 'check', 'create', 'membership/del-node'),
+];
+
+/** After `npm test`, `.ci/run` runs the rest of the bundled tier and, of the server tier, these files. */
+export const ci: readonly string[] = [
+  ...within('e2e', 'moves/main-job', 'releases/'),
+  ...within('operations', 'fix.', 'rebalance', 'reshard', 'resume'),
+  'released/',
+  'sim/',
+  'steps/',
+];
+
+/** The name of a file says which tiers load it. */
+export const tiers = {
+  unit: /\.unit\.test\.ts$/,
+  bundled: /(?<!\.unit|\.servers)\.test\.ts$/,
+  servers: /\.(?:servers|engines)\.test\.ts$/,
+};
+export type Tier = keyof typeof tiers;
+
+/** Returns the pattern of `subjects` that decides about a file. */
+export function patternOf(file: string): string | undefined {
+  const matching = Object.values(subjects)
+    .flat()
+    .filter((pattern) => file.startsWith(pattern));
+  return matching.sort((one, other) => other.length - one.length)[0];
+}
+
+function runs(mode: string, tier: Tier, file: string): boolean {
+  const isIn = (patterns: readonly string[]): boolean => patterns.some((pattern) => file.startsWith(pattern));
+  if (mode === 'quick')
+    return tier === 'bundled' ? isIn(quick) || runs('moves', tier, file) : tier === 'unit';
+  if (mode === 'ci') return tier === 'servers' ? isIn(ci) : !runs('quick', tier, file);
+  return subjects[mode]?.includes(patternOf(file) ?? '') ?? true;
+}
+
+/** Returns the files of a tier that `vitest --mode MODE` runs: "quick", "ci" or a subject. Other modes run all. */
+export function filesOf(tier: Tier, mode = 'test'): string[] {
+  return readdirSync(join(import.meta.dirname, '..'), { recursive: true, encoding: 'utf8' })
+    .map((file) => file.replaceAll('\\', '/'))
+    .filter((file) => tiers[tier].test(file) && runs(mode, tier, file));
+}
