@@ -5,7 +5,7 @@ import { messageOf, type TribError } from '../core/errors.ts';
 import { codeOf } from '../core/file-errors.ts';
 import { systemNetwork } from '../core/network.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { ConnectionLost, ProxyGone } from './command.ts';
+import { ConnectionBroke, ConnectionLost, ProxyGone } from './command.ts';
 import { openTunnel, type SocksProxy } from './proxy.ts';
 import { openTlsSocket, plainPortHint, type TlsSettings, tlsFailure } from './tls.ts';
 
@@ -127,7 +127,9 @@ function unreachable(
   hint = unreachableHint,
   cause?: Error,
 ): ConnectionLost {
-  return new ConnectionLost(`Cannot connect to ${formatAddress(address)}: ${reason}.`, { hint, cause });
+  // A reset can arrive before the socket has reported that it is connected.
+  const Failure = codeOf(cause) === 'ECONNRESET' ? ConnectionBroke : ConnectionLost;
+  return new Failure(`Cannot connect to ${formatAddress(address)}: ${reason}.`, { hint, cause });
 }
 
 /** Whether no process listens at the address. */
