@@ -71,6 +71,10 @@ const searches = {
     does: 'moves 20,000 keys under writes, to a target that drops 5% of them or to a healthy one',
     args: '[RUNS [SEED]]',
   },
+  moves: {
+    does: 'lets each machine of a small move fail in each way at each request of trib, on each family of servers',
+    args: '[EVERY [SEED [PATTERN]]], or CASE [logs|packets]',
+  },
   networks: {
     does: 'runs each command behind a load balancer, forwarded ports and a proxy, and beside another cluster',
     env: { TRIB_NETWORKS: 'all' },

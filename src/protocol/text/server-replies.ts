@@ -169,10 +169,13 @@ export function versionFrom({ version, brand = 'redis' }: Server): ServerVersion
 
 /**
  * SETSLOT waits until the replicas have it: since Valkey 8 (valkey cluster_legacy.c, blockClientForReplicaAck), and on
- * the bundled node.
+ * a bundled node that is not limited to a release. That one reports Redis 7.2.
  */
 export function replicatesSetSlot(info: InfoFields): boolean {
-  return hasTrait(versionOf(info), 'replicates-setslot') || isBundledNode(info);
+  return (
+    hasTrait(versionOf(info), 'replicates-setslot') ||
+    (isBundledNode(info) && versionText(info).startsWith('7.2.'))
+  );
 }
 
 /** INFO has this field only while min-replicas-to-write is in force. */

@@ -1,9 +1,11 @@
 /** The commands that an operator can give next, and what each has done if it exits with 0. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Application } from '../servers/application.ts';
+import { type Cluster, slotCount } from '../servers/cluster.ts';
+import type { Server } from '../servers/server.ts';
 import type { World } from '../world/world.ts';
-import { type Application, usedSlots } from './application.ts';
-import { type Cluster, type Node, slotCount } from './cluster.ts';
+import { usedSlots } from './nodes.ts';
 
 export interface Command {
   readonly args: readonly string[];
@@ -33,14 +35,14 @@ function some<Item>(world: World, items: readonly Item[]): Item | undefined {
   return items.length === 0 ? undefined : world.pick(items);
 }
 
-function usedSlotsOf(cluster: Cluster, master: Node): number[] {
+function usedSlotsOf(cluster: Cluster, master: Server): number[] {
   return usedSlots.filter((slot) => cluster.ownersOf(slot).includes(master));
 }
 
 /** A node that trib has called unreachable learns of the new one later. */
-function whyNotMember(cluster: Cluster, node: Node, output = ''): string | undefined {
+function whyNotMember(cluster: Cluster, node: Server, output = ''): string | undefined {
   const knowers = cluster.knowersOf(node.id);
-  const knows = (member: Node) =>
+  const knows = (member: Server) =>
     knowers.includes(member) || output.includes(`${member.address} is unreachable`);
   const isKnown = knowers.includes(node) && cluster.members.every(knows);
   return unless(isKnown, `not all nodes know ${node.address}`);
@@ -152,7 +154,7 @@ const addReplica: Choice = ({ world, cluster, seed }) => {
 
 /** Leaves each large shard a replica. */
 const delNode: Choice = ({ world, cluster }) => {
-  const isSpare = (node: Node): boolean => {
+  const isSpare = (node: Server): boolean => {
     const master = cluster.masterOf(node);
     return slotCount(master) < fewSlots || (master !== node && cluster.replicasOf(master).length > 1);
   };

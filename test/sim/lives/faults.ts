@@ -1,19 +1,18 @@
 /** What can happen to a node, to the network or to trib while a command runs. Each fault resolves when it is over. */
-import { keepBusy } from '../world/dispatch.ts';
-import type { Child, World } from '../world/world.ts';
-import { type Application, usedSlots } from './application.ts';
-import type { Cluster, Node } from './cluster.ts';
 
-interface Moment {
-  readonly world: World;
-  readonly cluster: Cluster;
-  readonly application: Application;
+import { allWays, Failure, type Stage, type Way } from '../servers/failure.ts';
+import type { Server } from '../servers/server.ts';
+import { keepBusy } from '../world/dispatch.ts';
+import type { Child } from '../world/world.ts';
+import { usedSlots } from './nodes.ts';
+
+interface Moment extends Stage {
   readonly trib: Child;
   /** The victim. */
-  readonly node: Node;
+  readonly node: Server;
 }
 
-type Fault = (moment: Moment) => Promise<void>;
+export type Faults<Result = void> = Record<string, (moment: Moment) => Promise<Result>>;
 
 /** Too short for any node to suspect another. */
 function briefly({ world, cluster }: Moment): Promise<void> {
@@ -21,7 +20,7 @@ function briefly({ world, cluster }: Moment): Promise<void> {
 }
 
 /** trib must outlast these without a doubt. */
-export const passingFaults: Record<string, Fault> = {
+export const passingFaults: Faults = {
   async 'a short pause'(moment) {
     moment.node.pause();
     await briefly(moment);
@@ -54,76 +53,49 @@ export const passingFaults: Record<string, Fault> = {
   },
 };
 
-/** Longer than a failover takes, or not. */
-function outage({ world, cluster }: Moment): Promise<void> {
-  return world.sleep(world.pick([300, cluster.nodeTimeoutMs, 2 * cluster.nodeTimeoutMs + 2000]));
+/** A node stays dead only if its shard has a replica that can take over or stay. */
+async function fail(moment: Moment, way: Way): Promise<Failure> {
+  const { cluster, node } = moment;
+  const isSpare = cluster.replicasOf(cluster.masterOf(node)).some(({ report }) => report?.linkUp);
+  const failure = new Failure(moment, node, way === 'stays dead' && !isSpare ? 'restarts late' : way);
+  await failure.over;
+  return failure;
 }
-
-/** A failover loses the writes that the elected replica lacks. */
-function losingLag(fault: Fault): Fault {
-  return async (moment) => {
-    const { world, cluster, application, node } = moment;
-    const offsets = cluster.replicasOf(node).map(({ report }) => (report?.linkUp ? report.offset : -1));
-    const sinceMs = world.scheduler.timeMs;
-    await fault(moment);
-    // A master that returns accepts writes until it hears of its successor.
-    await world.sleep(1000);
-    if (offsets.length > 0) application.excuse(node, Math.min(...offsets), sinceMs);
-  };
-}
-
-/** The last packets of its host to other nodes are lost, and never sent again. */
-const cutPower = losingLag(async ({ world, cluster, node }) => {
-  const reconnect = cluster.isolate(node);
-  await world.sleep(20);
-  await node.kill();
-  await world.sleep(2 * cluster.nodeTimeoutMs + 2000);
-  await node.restart();
-  reconnect();
-});
 
 /** For the moment at which a target takes its first slot. A slot that only the target knows of would lose its master. */
-export const powerFailure: Record<string, Fault> = {
+export const powerFailure: Faults<Failure> = {
   async 'a power failure at a hand-over'(moment) {
     const { world, cluster, application, node } = moment;
     const heirs = cluster.replicasOf(node).filter(({ report }) => report?.linkUp);
-    const over = cutPower(moment);
-    await world.sleep(19);
+    // The last packets of its host to other nodes are lost.
+    const reconnect = cluster.isolate(node);
+    await world.sleep(20);
     for (const slot of usedSlots.filter((one) => cluster.ownersOf(one).every((owner) => owner === node)))
       if (
         heirs.some(({ core }) => !core.state.nodes.some(({ id, slots }) => id === node.id && slots.has(slot)))
       )
         application.failures.push(`Slot ${slot} was given up before the replicas of ${node.address} knew.`);
-    await over;
+    return fail(moment, 'loses power').finally(reconnect);
   },
 };
 
-export const nodeFaults: Record<string, Fault> = {
-  'a power failure': cutPower,
-  'a crash': losingLag(async (moment) => {
-    await moment.node.kill();
-    await outage(moment);
-    await moment.node.restart();
-  }),
-  'a long pause': losingLag(async (moment) => {
-    moment.node.pause();
-    await outage(moment);
-    moment.node.resume();
-  }),
-  'a long partition': losingLag(async (moment) => {
-    const reconnect = moment.cluster.isolate(moment.node);
-    await outage(moment);
-    reconnect();
-  }),
-  async 'a failover by another operator'({ world, cluster, node }) {
-    const [replica] = cluster.replicasOf(cluster.masterOf(node));
-    // It is refused if the replica is not ready.
-    await replica?.failover().catch(() => {});
-    await world.sleep(5000);
+export const nodeFaults: Faults<Failure> = {
+  'a failure': (moment) => fail(moment, moment.world.pick(allWays)),
+  async 'a failure with replicas that are behind'(moment) {
+    moment.node.stallReplication();
+    await moment.world.sleep(moment.world.random.below(300));
+    return fail(moment, moment.world.pick(allWays)).finally(() => moment.node.dropStalled());
+  },
+  'a failure together with trib'(moment) {
+    moment.trib.kill();
+    return fail(
+      moment,
+      moment.world.pick(['restarts at once', 'restarts late', 'stays dead', 'loses power']),
+    );
   },
 };
 
-export const tribFaults: Record<string, Fault> = {
+export const tribFaults: Faults = {
   'kill -9 of trib': async ({ trib }) => trib.kill('SIGKILL'),
   'Ctrl-C': async ({ trib }) => trib.kill('SIGINT'),
 };

@@ -1,10 +1,10 @@
 /** A life without faults beside an ordinary application, with `check` after each command. trib must raise no alarm. */
 import { alarmsIn, startOrdinaryLoad } from '../../helpers/clients/ordinary.ts';
+import { Application } from '../servers/application.ts';
 import type { Scenario } from '../world/seeds.ts';
 import { startTrib } from '../world/trib.ts';
-import { Application, usedSlots } from './application.ts';
-import { Cluster } from './cluster.ts';
 import { create, nextCommand } from './commands.ts';
+import { startNodes, usedSlots } from './nodes.ts';
 
 const commandCount = 5;
 
@@ -12,8 +12,8 @@ export const healthy: Scenario = {
   name: 'healthy',
   async run(world) {
     world.network.quality = { latencyMs: world.pick([0.02, 0.3, 2]), late: 0, split: 0 };
-    const cluster = await Cluster.start(world);
-    const application = new Application(world, cluster);
+    await using cluster = await startNodes(world);
+    const application = new Application(world, cluster, usedSlots);
     // A replica of Redis 6 names no other node while it loads, and `check` does not wait.
     const seed = (): string => world.pick(cluster.masters).address;
     const run = async (args: readonly string[]): Promise<void> => {
@@ -24,7 +24,8 @@ export const healthy: Scenario = {
       if (args[0] !== 'check') await run(['check', seed()]);
     };
     await run(create(cluster).args);
-    await application.start();
+    await application.fill();
+    application.start();
     await using _ = startOrdinaryLoad(cluster.members, usedSlots, world.random, 40);
     for (let count = 0; count < commandCount; count++)
       await run(nextCommand({ world, cluster, application, seed: seed() }).args);

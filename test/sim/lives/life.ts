@@ -1,23 +1,25 @@
 /**
  * The life of a cluster: `trib create`, and nine more commands without a pause, beside an application and under faults.
  *
- * Safety: a command that exits with 0 has done its work, and no acknowledged write is lost unless docs/safety.md says so.
- * Calm: under faults that pass, each command exits with 0, has no doubt, and asks for no --allow flag.
+ * Safety: a command that exits with 0 has done its work, and trib reports each key that a failure has cost.
+ * Calm: under faults that pass, each command exits with 0, has no doubt, and asks for no --allow flag. No client gets CLUSTERDOWN.
  */
+
+import { Application } from '../servers/application.ts';
+import type { Cluster } from '../servers/cluster.ts';
+import { Failure, type Stage } from '../servers/failure.ts';
+import { followCheck, repair } from '../servers/operator.ts';
+import type { Server } from '../servers/server.ts';
+import { judge } from '../servers/verdict.ts';
 import type { Scenario } from '../world/seeds.ts';
 import { startTrib } from '../world/trib.ts';
 import type { Child, Exit, World } from '../world/world.ts';
-import { Application, usedSlots } from './application.ts';
-import { Cluster, type Node } from './cluster.ts';
 import { type Command, create, nextCommand } from './commands.ts';
-import { nodeFaults, passingFaults, powerFailure, tribFaults } from './faults.ts';
+import { type Faults, nodeFaults, passingFaults, powerFailure, tribFaults } from './faults.ts';
+import { startNodes, usedSlots } from './nodes.ts';
 
 const commandCount = 10;
 const unease = /.*(?:cannot tell|--allow-).*/;
-/** After the failure of a target, trib looks for the keys that no replica had confirmed. */
-const keyInFlight = /(?<=\nEXISTS\r\n\$\d+\r\n)\S+/g;
-const reportedLoss =
-  /\b(?:are|is|were|was|may be) (?:lost|missing)\b(?!: no replica)|different values|two values/;
 
 /** A fault strikes at one of the first packets of trib that match one of these. */
 const moments = [
@@ -43,12 +45,8 @@ export const lives: Scenario = {
     };
     world.diskMs = world.pick([0.2, 2, 20]);
     world.log(`network ${JSON.stringify(world.network.quality)}`);
-    const cluster = await Cluster.start(world);
-    try {
-      return await new Life(world, cluster).live();
-    } finally {
-      await cluster.stop();
-    }
+    await using cluster = await startNodes(world);
+    return await new Life(world, cluster).live();
   },
 };
 
@@ -68,29 +66,27 @@ class Life {
   constructor(world: World, cluster: Cluster) {
     this.#world = world;
     this.#cluster = cluster;
-    this.#application = new Application(world, cluster);
+    this.#application = new Application(world, cluster, usedSlots);
   }
 
   async live(): Promise<Record<string, number>> {
     const [world, cluster, application] = [this.#world, this.#cluster, this.#application];
     const isHarsh = world.random.below(2) === 0;
     await this.#calmly(create(cluster));
-    await application.start();
+    await application.fill();
+    application.start();
     for (let count = 2; count < commandCount; count++) {
       const command = nextCommand({ world, cluster, application, seed: this.#seed });
       application.busySlots = command.slots?.length ? command.slots : usedSlots;
-      if (isHarsh && world.random.below(3) === 0) {
-        await this.#harshly(command);
-        await this.#removeStaleCopies();
-      } else await this.#calmly(command);
+      await (isHarsh && world.random.below(3) === 0 ? this.#harshly(command) : this.#calmly(command));
     }
-    await this.#untilQuiet();
-    await application.stop();
+    await this.#judge([]);
     await this.#succeed('check', this.#seed);
-    const differences = await application.differences();
-    if (differences.length > 0)
-      throw new Error(`The application was harmed:\n${differences.slice(0, 5).join('\n')}`);
     return { ...this.#counts, writes: application.writeCount };
+  }
+
+  get #stage(): Stage {
+    return { world: this.#world, cluster: this.#cluster, application: this.#application };
   }
 
   get #seed(): string {
@@ -99,7 +95,7 @@ class Life {
 
   async #calmly(command: Command): Promise<void> {
     const { deletionCount } = this.#application;
-    const exit = await this.#run(command, this.#world.random.below(2) === 0 ? passingFaults : {});
+    const { exit } = await this.#run(command, this.#world.random.below(2) === 0 ? passingFaults : {});
     const { code, stdout, stderr } = exit;
     const [name] = command.args;
     if (code !== 0) throw new Error(`trib ${name} exited with ${code}: ${stderr.trim().split('\n')[0]}`);
@@ -109,6 +105,11 @@ class Life {
       this.#counts.doubtsAfterDeletions++;
     else if (doubt !== undefined) throw new Error(`trib ${name} is uneasy: ${doubt}`);
     this.#verify(command, exit, false);
+    // A node that has left the cluster has no slots to offer.
+    const down = this.#application.downs
+      .splice(0)
+      .find(({ node }) => this.#cluster.owners.includes(node as Server));
+    if (down !== undefined) throw new Error(`${down.node?.address} has answered CLUSTERDOWN.`);
   }
 
   /** Ends with a healthy cluster, after `resume` or `fix` if that is needed. */
@@ -120,50 +121,78 @@ class Life {
       tribFaults,
       command.slots?.length ? powerFailure : nodeFaults,
     ]);
-    const hitsNode = faults !== tribFaults;
-    const exit = await this.#run(command, faults);
-    if (hitsNode) await this.#followAdvice(exit);
-    if (exit.code === 0) return this.#verify(command, exit, hitsNode);
-    this.#counts.stopped++;
+    await this.#judge([]);
+    await this.#cluster.save();
+    const { exit, failure } = await this.#run(command, faults);
     const exits = [exit];
+    if (failure !== undefined) await this.#followAdvice(exit);
     // `fix` finishes only moves.
-    if (!['reshard', 'rebalance'].includes(command.args[0] as string) || world.random.below(2) === 0)
-      exits.push(await this.#trib('resume', this.#seed, '--yes').exited);
-    if (!hitsNode && exits[1]?.stdout.includes('[OK]') && exits[1].code === 0)
-      this.#verify(command, exit, false);
-    exits.push(await this.#trib('fix', this.#seed, '--yes').exited);
-    if (hitsNode && exits.some(({ stdout, stderr }) => reportedLoss.test(stdout + stderr))) {
-      this.#counts.reportedLosses++;
-      this.#application.excuseSlots(command.slots ?? []);
-      await this.#trib('fix', this.#seed, '--replace', '--yes').exited;
+    const resumes =
+      !['reshard', 'rebalance'].includes(command.args[0] as string) || world.random.below(2) === 0;
+    if (exit.code !== 0) {
+      this.#counts.stopped++;
+      if (resumes) exits.push(...(await repair(this.#stage, ['resume', this.#seed])));
+      if (failure === undefined && exits[1]?.stdout.includes('[OK]') && exits[1].code === 0)
+        this.#verify(command, exit, false);
+      exits.push(...(await repair(this.#stage, ['fix', this.#seed])));
+    } else if (failure?.way !== 'stays dead') {
+      await this.#cluster.untilQuiet();
+      this.#verify(command, exit, failure !== undefined);
     }
-    await this.#untilQuiet();
+    exits.push(...(await followCheck(this.#stage, this.#seed)));
+    if (failure?.way === 'stays dead') await this.#replaceMachine(failure);
+    exits.push(...(await this.#removeStaleCopies()));
+    await this.#judge(exits, failure, resumes || exit.code !== null);
     await this.#succeed('check', this.#seed);
+    this.#application.downs.length = 0;
+  }
+
+  /** Compares every key with what the application has written, and the harm with what trib has said in `exits`. */
+  async #judge(exits: readonly Exit[], failure?: Failure, hasJournal = true): Promise<void> {
+    const application = this.#application;
+    await this.#cluster.untilQuiet();
+    await application.stop();
+    if (failure !== undefined) application.excuse(failure.hasLost);
+    const harms = await application.findHarm();
+    const isUnavoidable = (key: string): boolean => failure?.hadToLose(key, exits[0]?.code !== null) === true;
+    const problems = [
+      ...application.failures,
+      ...judge(harms, exits, { isIdle: false, hasJournal, isUnavoidable }),
+    ];
+    if (problems.length > 0) throw new Error(problems.join('\n'));
+    if (harms.length > 0) this.#counts.reportedLosses++;
+    application.start();
+  }
+
+  /** Removes a dead node from the cluster, and starts an empty one in its place. */
+  async #replaceMachine({ node, id }: Failure): Promise<void> {
+    const [knower] = this.#cluster.knowersOf(id);
+    if (knower !== undefined) await this.#succeed('del-node', knower.address, id, '--yes');
+    await node.boot(true);
   }
 
   /** A replica that missed a move and was promoted still has the moved keys. `check` must say so. */
-  async #removeStaleCopies(): Promise<void> {
-    const holds = ({ parts, core }: Node, slot: number) =>
+  async #removeStaleCopies(): Promise<Exit[]> {
+    const holds = ({ parts, core }: Server, slot: number) =>
       !core.state.myself.slots.has(slot) &&
       parts.databases.some((database) => database.countInSlot(slot) > 0);
     const stale = usedSlots.filter((slot) => this.#cluster.masters.some((node) => holds(node, slot)));
-    if (stale.length === 0) return;
-    const { stdout } = await this.#trib('check', this.#seed).exited;
-    if (!stdout.includes('deleted since come back')) throw new Error('trib check missed stale copies.');
+    if (stale.length === 0) return [];
+    const check = await this.#trib('check', this.#seed).exited;
+    if (!check.stdout.includes('deleted since come back')) throw new Error('trib check missed stale copies.');
     await this.#succeed('fix', this.#seed, '--search-multiple-owners', '--replace', '--yes');
-    this.#application.excuseDeletions(stale, this.#cluster.all, 0);
+    return [check];
   }
 
-  /** Waits for the nodes to return, and then does what trib has asked for if a removal could not reach them. */
+  /** Does what trib has asked for if a removal could not reach them. */
   async #followAdvice({ stdout, stderr }: Exit): Promise<void> {
     const cluster = this.#cluster;
     const [, notReset] = /(\S+) does not answer, so it was not reset/.exec(stdout + stderr) ?? [];
-    await cluster.all.find(({ address }) => address === notReset)?.call('CLUSTER', 'RESET', 'SOFT');
+    await cluster.members.find(({ address }) => address === notReset)?.call('CLUSTER', 'RESET', 'SOFT');
     const [, notTold, removed] =
       /(\S+) is unreachable. When it returns, it may add (\S+)/.exec(stdout + stderr) ?? [];
     // It exits with 2 if no node knows the removed one any more.
     if (notTold && removed) await this.#trib('del-node', notTold, removed, '--yes').exited;
-    await this.#untilQuiet();
   }
 
   #verify(command: Command, { stdout, stderr }: Exit, hadFailover: boolean): void {
@@ -172,31 +201,24 @@ class Life {
   }
 
   /** Runs a command under one of the faults, and resolves when both are over. The application writes most while trib works. */
-  async #run(command: Command, faults: typeof passingFaults): Promise<Exit> {
+  async #run(command: Command, faults: Faults<unknown>): Promise<{ exit: Exit; failure?: Failure }> {
     const [world, cluster, application] = [this.#world, this.#cluster, this.#application];
     const { network, random } = world;
     const trib = this.#trib(...command.args);
     const { pattern, among } = faults === powerFailure ? handOver : world.pick(moments);
     let packetsLeft = Object.keys(faults).length === 0 ? -1 : random.below(among);
-    let fault: Promise<void> | undefined;
-    const [startMs, sent] = [world.scheduler.timeMs, new Map<unknown, string>()];
-    let excuse = (): void => {};
+    let fault: Promise<unknown> | undefined;
     const strike = (port: number): void => {
       const [name, cause] = world.pick(Object.entries(faults));
-      const addressee = cluster.all.find((node) => node.port === port) as Node;
+      const addressee = cluster.all.find((node) => node.port === port) as Server;
       const node = world.pick([addressee, addressee, world.pick(cluster.all)]);
       world.log(`FAULT: ${name}, ${node.role} ${node.address}`);
       this.#counts[faults === passingFaults ? 'passingFaults' : 'otherFaults']++;
-      const own = command.slots?.filter((slot) => cluster.ownersOf(slot).includes(node)) ?? [];
-      const successors = cluster.replicasOf(node);
-      excuse = () => application.excuseDeletions(own, successors, startMs);
       fault = cause({ world, cluster, application, trib, node });
     };
     const unwatch = network.watch((to, packet) => {
       if (to.peer?.owner !== trib.owner) return;
       if (random.below(8) === 0) application.writeOnce();
-      if (fault !== undefined && faults !== passingFaults)
-        sent.set(to, (sent.get(to) ?? '') + packet.latin1Slice());
       if (packetsLeft < 0 || !pattern.test(packet.latin1Slice()) || packetsLeft-- > 0) return;
       // Before the node reads the packet, or while its reply is on the way.
       if (random.below(2) === 0) strike(to.localPort);
@@ -204,13 +226,9 @@ class Life {
     });
     const exit = await trib.exited;
     unwatch();
-    excuse();
     await world.sleep(network.quality.latencyMs);
-    await fault;
-    if ((exit.stdout + exit.stderr).includes('in flight when'))
-      for (const key of [...sent.values()].join('').match(keyInFlight) ?? [])
-        application.excuseRewritten(key, startMs);
-    return exit;
+    const failure = await fault;
+    return failure instanceof Failure ? { exit, failure } : { exit };
   }
 
   #trib(...args: string[]): Child {
@@ -221,12 +239,5 @@ class Life {
   async #succeed(...args: string[]): Promise<void> {
     const { code } = await this.#trib(...args).exited;
     if (code !== 0) throw new Error(`trib ${args[0]} exited with ${code}.`);
-  }
-
-  async #untilQuiet(): Promise<void> {
-    for (let waitedMs = 0; !this.#cluster.isQuiet; waitedMs += 200) {
-      if (waitedMs > 120_000) throw new Error('The cluster does not recover.');
-      await this.#world.sleep(200);
-    }
   }
 }

@@ -26,7 +26,7 @@ export async function trySeed({ name, run }: Scenario, seed: number): Promise<Co
   }
 }
 
-/** Throws unless two runs have the same trace, with every packet. */
+/** Throws unless two runs pass and have the same trace, with every packet. */
 export async function trySeedTwice(scenario: Scenario, seed: number): Promise<Counts> {
   // Both use the same folder: the trace hides its name, but not the parts of it in a split packet.
   let dir: string | undefined;
@@ -37,7 +37,7 @@ export async function trySeedTwice(scenario: Scenario, seed: number): Promise<Co
   const traceOfRun = async (): Promise<string[]> => {
     const lines: string[] = [];
     const trace = (line: string): void => void lines.push(line);
-    await simulate(seed, run, { trace, detail: 'packets', dir }).catch(() => trace('failed'));
+    await simulate(seed, run, { trace, detail: 'packets', dir });
     return lines;
   };
   const [first, second] = [await traceOfRun(), await traceOfRun()];
@@ -51,7 +51,7 @@ export async function trySeedTwice(scenario: Scenario, seed: number): Promise<Co
 
 /**
  * The program of a search, whose arguments are `[RUNS [SEED [logs|packets|twice]]]`. One run prints its trace, on request
- * with the logs of the nodes or every packet. "twice" only compares two runs of each seed.
+ * with the logs of the nodes or every packet. "twice" also compares two runs of each seed.
  */
 export async function searchSeeds(scenario: Scenario, defaultRuns: number): Promise<void> {
   const [runs = defaultRuns, firstSeed = Date.now() % 1_000_000] = process.argv.slice(2, 4).map(Number);

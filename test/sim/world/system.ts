@@ -26,6 +26,8 @@ export interface System {
   readonly random: Random;
   /** The time of the next call to the disk. */
   diskMs(path?: unknown): number;
+  /** The size of each file at its last fsync, by inode. */
+  readonly syncedBytes: Map<number, number>;
   /** True for a simulated process that has not ended. */
   isRunning(pid: number): boolean;
 }
@@ -141,7 +143,7 @@ function refuse(what: string): Call {
 }
 
 /** Files are real. Calls that would run beside each other run one at a time, in the order of the seed. */
-function replaceDisk({ scheduler, diskMs }: System, replace: Replace): void {
+function replaceDisk({ scheduler, diskMs, syncedBytes }: System, replace: Replace): void {
   const promised = outside(scheduler, diskMs);
   function withCallback(this: (...args: unknown[]) => void, ...args: unknown[]): void {
     const done = args.pop() as (...results: unknown[]) => void;
@@ -158,15 +160,22 @@ function replaceDisk({ scheduler, diskMs }: System, replace: Replace): void {
       Reflect.set(file, name, promised.bind(Reflect.get(file, name).bind(file)));
     return Object.assign(file, { sync: pause, datasync: pause });
   }
-  // The machine never crashes, so nothing has to reach the disk.
+  // Nothing has to reach the real disk. A simulated power failure keeps what was synced.
+  const noteSync = (file: number): void => {
+    const { ino, size } = fs.fstatSync(file);
+    syncedBytes.set(ino, size);
+  };
   const pause = () => new Promise<void>((resolve) => scheduler.after(diskMs(), resolve));
-  const sync = (_file: number, done: (error: null) => void) => scheduler.after(diskMs(), () => done(null));
+  const sync = (file: number, done: (error: null) => void): void => {
+    noteSync(file);
+    scheduler.after(diskMs(), () => done(null));
+  };
   replace(fs.promises, { open });
   function homedir(this: () => string): string {
     return process.env['HOME'] || this();
   }
   replace(os, { homedir });
-  replace(fs, { ...all('fsync fdatasync', sync), ...all('fsyncSync fdatasyncSync', () => {}) });
+  replace(fs, { ...all('fsync fdatasync', sync), ...all('fsyncSync fdatasyncSync', noteSync) });
   replace(thisSystem, { fsync: () => {} });
   // vitest.config.ts passes each import() of src/ through this.
   replace(Object.assign(globalThis, { loadModule: (load: () => unknown) => load() }), {

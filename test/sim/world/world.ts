@@ -76,6 +76,8 @@ export class World {
   readonly dir: string;
   /** A call to the disk takes up to this time. */
   diskMs = 0.2;
+  /** The size of each file at its last fsync, by inode. */
+  readonly syncedBytes = new Map<number, number>();
   readonly #trace: WorldOptions['trace'];
   readonly #main: SimProcess;
   readonly #restore: (() => void)[] = [];
@@ -101,7 +103,8 @@ export class World {
         ? 0
         : (this.diskMs * (1 + random.below(100))) / 100;
     const isRunning = (pid: number): boolean => this.#processes[pid - firstPid]?.isDead === false;
-    this.#restore.push(replaceSystem({ scheduler, network: this.network, random, diskMs, isRunning }));
+    const { network, syncedBytes } = this;
+    this.#restore.push(replaceSystem({ scheduler, network, random, diskMs, syncedBytes, isRunning }));
     this.#useOwnFolder();
     const home = { XDG_STATE_HOME: join(this.dir, 'state'), XDG_CONFIG_HOME: join(this.dir, 'config') };
     this.#main = this.#newProcess([], { ...realProcess.env, ...home }, '', () => {});

@@ -1,0 +1,161 @@
+/** Moves a few slots, lets one machine fail at a given request of trib, recovers as an operator would, and judges. */
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
+import { Application } from '../servers/application.ts';
+import { Cluster } from '../servers/cluster.ts';
+import { Failure, type Stage } from '../servers/failure.ts';
+import { followCheck, repair } from '../servers/operator.ts';
+import type { Server } from '../servers/server.ts';
+import { judge } from '../servers/verdict.ts';
+import { startTrib } from '../world/trib.ts';
+import { type Child, type Exit, simulate, type WorldOptions } from '../world/world.ts';
+import { type Case, nameOf, type Variant } from './cases.ts';
+
+/** The source has the highest config epoch of the masters with slots, so the target must raise its own. */
+const [first, last] = [10_923, 10_927];
+/** One of the moving slots is empty, unless the target is new: then even its first slot has keys. */
+const fullSlots = [first, first + 1, first + 2, last];
+const stayingSlots = [0, 5461, 16_383];
+const nodeTimeoutMs = 2000;
+const lagMs = 150;
+/** The plan begins with the announcement of the job. */
+const begin = /\nSETNAME\r/;
+
+/** Returns what trib has done wrong; undefined if the move has ended before the moment. The name is the seed. */
+export function tryCase(given: Case, options?: WorldOptions): Promise<string[] | undefined> {
+  const has = (variant: Variant): boolean => given.variants.includes(variant);
+  return simulate(
+    crc32(nameOf(given)),
+    async (world) => {
+      await using cluster = await Cluster.start(world, {
+        count: has('new target') ? 8 : 6,
+        version: given.family,
+        nodeTimeoutMs,
+        hasAof: has('aof'),
+        databases: has('two databases') ? 2 : 1,
+      });
+      await cluster.form();
+      const moving = has('new target') ? [...fullSlots, first + 3] : fullSlots;
+      const application = new Application(world, cluster, [...moving, ...stayingSlots]);
+      await application.fill();
+      await cluster.save();
+      application.busySlots = moving;
+      if (has('writes')) application.start();
+      return await new SmallMove({ world, cluster, application }, given).run();
+    },
+    options,
+  );
+}
+
+class SmallMove {
+  readonly #stage: Stage;
+  readonly #case: Case;
+  /** A master that never fails. */
+  readonly #seed: string;
+  readonly #source: Server;
+  readonly #target: Server;
+  readonly #replica: Server;
+  #failure: Failure | undefined;
+
+  constructor(stage: Stage, given: Case) {
+    const { all } = stage.cluster;
+    this.#stage = stage;
+    this.#case = given;
+    this.#seed = (all[0] as Server).address;
+    this.#source = all[2] as Server;
+    this.#target = all[this.#has('new target') ? 3 : 1] as Server;
+    this.#replica = stage.cluster.replicasOf(this.#target)[0] as Server;
+  }
+
+  async run(): Promise<string[] | undefined> {
+    const { world, cluster, application } = this.#stage;
+    const move = await this.#move();
+    if (move === undefined) return undefined;
+    const exits = [move];
+    const hasJournal = move.code !== null || !this.#has('no journal');
+    const journal = join(world.dir, 'state', 'trib');
+    if (!hasJournal) rmSync(journal, { recursive: true, force: true });
+    const hasPlan = existsSync(journal) && readdirSync(journal).some((name) => name.endsWith('.json'));
+    if (move.code !== 0)
+      exits.push(...(await repair(this.#stage, [hasJournal ? 'resume' : 'fix', this.#seed])));
+    exits.push(...(await followCheck(this.#stage, this.#seed)));
+    // Claims may still be on their way.
+    await world.sleep(nodeTimeoutMs);
+    await application.stop();
+    const illness = (await cluster.untilWell()) ?? this.#whyUnfinished(hasPlan || move.code === 0);
+    if (illness !== undefined) return [`not recovered: ${illness}`];
+    if (this.#failure !== undefined) application.excuse(this.#failure.hasLost);
+    const isUnavoidable = (key: string): boolean =>
+      this.#failure?.node === this.#target &&
+      this.#failure.hadToLose(key, !this.#case.victim.startsWith('trib'));
+    const harms = await application.findHarm();
+    return [
+      ...application.failures,
+      ...judge(harms, exits, { isIdle: !this.#has('writes'), hasJournal, isUnavoidable }),
+      ...this.#outages(),
+    ];
+  }
+
+  #has(variant: Variant): boolean {
+    return this.#case.variants.includes(variant);
+  }
+
+  /** Resolves when both trib and the failure have ended. */
+  async #move(): Promise<Exit | undefined> {
+    const { world, cluster, application } = this.#stage;
+    const { engine, moment } = this.#case;
+    const args = ['--range', `${first}-${last}`, '--to', this.#target.address, '--engine', engine, '--yes'];
+    const trib = startTrib(world, ['reshard', this.#seed, ...args]);
+    const [count, word] = moment.split(' ').reverse();
+    let [left, hasBegun] = [Number(count), false];
+    let striking: Promise<void> | undefined;
+    const unwatch = world.network.watch((to, packet) => {
+      if (to.peer?.owner !== trib.owner) return;
+      const text = packet.latin1Slice();
+      if (world.random.below(4) === 0) application.writeOnce();
+      hasBegun ||= begin.test(text);
+      if (!hasBegun || !new RegExp(word ? `\n(?:${word})\r` : '').test(text) || --left !== 0) return;
+      striking = this.#strike(trib);
+    });
+    const exit = await trib.exited.finally(unwatch);
+    const open = this.#failure === undefined && exit.code === 0 ? cluster.whyNotWhole : undefined;
+    if (open !== undefined) application.failures.push(`false success: ${open}`);
+    await striking;
+    return striking && exit;
+  }
+
+  async #strike(trib: Child): Promise<void> {
+    const { world } = this.#stage;
+    const { victim, way } = this.#case;
+    if (this.#has('lag')) this.#target.stallReplication();
+    if (this.#has('lag') || !this.#has('early'))
+      await world.sleep(this.#has('lag') ? lagMs : world.network.latencyMs() / 2);
+    if (victim.startsWith('trib')) trib.kill();
+    if (victim === 'trib then target') await world.sleep(1000);
+    const ofTarget = victim.startsWith('replica') ? this.#replica : this.#target;
+    const node = victim.endsWith('source') ? this.#source : ofTarget;
+    if (victim !== 'trib') this.#failure = new Failure(this.#stage, node, way);
+    await this.#failure?.over;
+    this.#target.dropStalled();
+  }
+
+  #whyUnfinished(mustHaveMoved: boolean): string | undefined {
+    const { cluster } = this.#stage;
+    const masters = cluster.masters.filter((node) => node === this.#target || node === this.#replica);
+    if (masters.length > 1) return 'the shard of the target has split';
+    const isMoved = fullSlots.every((slot) => cluster.ownersOf(slot)[0] === masters[0]);
+    return mustHaveMoved && !isMoved ? 'slots have not moved' : undefined;
+  }
+
+  /** Only a failed master may take the cluster down, and only until an election can have ended. */
+  #outages(): string[] {
+    const failure = this.#failure;
+    const isOfMaster = failure !== undefined && failure.node !== this.#replica;
+    const limitMs = isOfMaster ? failure.timeMs + 3 * nodeTimeoutMs : 0;
+    const down = this.#stage.application.downs.find(
+      ({ timeMs, node }) => timeMs > limitMs && node !== failure?.node,
+    );
+    return down ? [`outage: CLUSTERDOWN on ${down.node?.address} at ${(down.timeMs / 1000).toFixed(4)}`] : [];
+  }
+}

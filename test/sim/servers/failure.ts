@@ -1,0 +1,115 @@
+/** The ways in which a machine fails and returns, and what the nodes themselves show of the cost. */
+import type { World } from '../world/world.ts';
+import type { Application, Write } from './application.ts';
+import type { Cluster } from './cluster.ts';
+import type { Promotion, Server } from './server.ts';
+
+export interface Stage {
+  readonly world: World;
+  readonly cluster: Cluster;
+  readonly application: Application;
+}
+
+/** A supervisor starts a server again within this time. */
+const restartMs = 1000;
+/** Packets that were on their way have arrived by then. */
+const inTransitMs = 20;
+
+function untilAfterElection({ world, cluster }: Stage): Promise<void> {
+  return world.sleep(2 * cluster.nodeTimeoutMs + 3000);
+}
+
+/** Each resolves when the machine is back, or when an operator would give up on it. */
+const ways = {
+  async 'restarts at once'({ world }, node) {
+    await node.crash();
+    await world.sleep(restartMs);
+    await node.boot();
+  },
+  async 'restarts late'(stage, node) {
+    await node.crash();
+    await untilAfterElection(stage);
+    await node.boot();
+  },
+  async 'stays dead'(stage, node) {
+    await node.crash();
+    await untilAfterElection(stage);
+  },
+  async 'loses power'(stage, node) {
+    node.cutPower();
+    await untilAfterElection(stage);
+    await node.boot();
+  },
+  async freezes(stage, node) {
+    node.pause();
+    await untilAfterElection(stage);
+    node.resume();
+  },
+  async 'is cut off'(stage, node) {
+    const reconnect = stage.cluster.isolate(node);
+    await untilAfterElection(stage);
+    reconnect();
+  },
+  async 'is failed over'({ world, cluster }, node) {
+    const [replica] = cluster.replicasOf(cluster.masterOf(node));
+    // It is refused if the replica is not ready.
+    await replica?.failover().catch(() => {});
+    await world.sleep(5000);
+  },
+} satisfies Record<string, (stage: Stage, node: Server) => Promise<void>>;
+
+export type Way = keyof typeof ways;
+export const allWays = Object.keys(ways) as Way[];
+
+export class Failure {
+  readonly node: Server;
+  readonly id: string;
+  readonly way: Way;
+  readonly timeMs: number;
+  readonly over: Promise<void>;
+  /** The keys that other nodes had right after it. */
+  #survivingKeys = new Set<string>();
+  readonly #cluster: Cluster;
+  readonly #replicationId: string;
+
+  constructor(stage: Stage, node: Server, way: Way) {
+    const { world, cluster, application } = stage;
+    world.log(`FAULT: ${node.role} ${node.address} ${way}`);
+    this.node = node;
+    this.id = node.id;
+    this.way = way;
+    this.timeMs = world.scheduler.timeMs;
+    this.#cluster = cluster;
+    this.#replicationId = node.parts.replication.replicationId;
+    node.unsavedSinceMs = Number.POSITIVE_INFINITY;
+    world.scheduler.after(inTransitMs, () => {
+      this.#survivingKeys = application.keysOn(cluster.members.filter((other) => other !== node));
+    });
+    this.over = ways[way](stage, node).then(() => world.log('The fault is over.'));
+  }
+
+  /** Of the replica that has taken over with the data from before the failure. */
+  get promotion(): Promotion | undefined {
+    return this.#cluster.all
+      .flatMap(({ promotions }) => promotions)
+      .find(({ replicationId, timeMs }) => replicationId === this.#replicationId && timeMs >= this.timeMs);
+  }
+
+  /**
+   * True if no tool could have kept the key: no other node had it, or the node has returned at once with an old snapshot,
+   * and emptied its replica while no trib was running.
+   */
+  hadToLose(key: string, wasWatched: boolean): boolean {
+    const hasEmptied = this.way === 'restarts at once' && !this.#cluster.hasAof && !wasWatched;
+    return hasEmptied || !this.#survivingKeys.has(key);
+  }
+
+  /** True for a write that neither the successor of the node had received nor, without one, its files. */
+  readonly hasLost = ({ node, replicationId, offset, timeMs }: Write): boolean => {
+    if (node !== this.node) return false;
+    const { promotion } = this;
+    if (promotion === undefined) return timeMs >= node.unsavedSinceMs && timeMs <= this.timeMs;
+    // A master that returns accepts writes until it learns of its successor.
+    return replicationId === this.#replicationId ? offset > promotion.offset : timeMs > this.timeMs;
+  };
+}
