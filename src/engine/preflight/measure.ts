@@ -251,7 +251,7 @@ async function measureFiles(step: RestoreFiles, routes: readonly Route[], scope:
     load.unweighed.push({ db, key, bytes: estimateKeyBytes(found, load.target.info) });
   };
   for (const file of step.files) {
-    for await (const { keys } of readKeysOf(file)) {
+    for await (const { keys } of readKeysOf(file, step.ranges)) {
       for (const found of keys.flatMap((key) => wanted.fromSource(key) ?? [])) add(found);
       // A resumed restore finds keys that are there already.
       for (const load of loads) load.bytes += await growthBy(load.unweighed.splice(0), load.target, scope);

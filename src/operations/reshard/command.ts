@@ -12,10 +12,10 @@ import { explainStray, warnOfStray } from '../../cli/words.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseMoves } from '../../plan/obstacles.ts';
+import { parseRanges } from '../../plan/slot-ranges.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { output } from './lines.ts';
 import type { ReshardRequest } from './plan.ts';
-import { parseRanges } from './plan-range.ts';
 import { type MasterIdOf, reshard } from './run.ts';
 
 type Flags = FlagsOf<typeof Reshard.flags>;

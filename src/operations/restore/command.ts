@@ -1,13 +1,14 @@
 /** `trib restore`: restores a backup into a cluster. */
 
 import { existsSync } from 'node:fs';
-import { boolean } from '@oclif/core/flags';
+import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { clusterOf, isProfileName } from '../../cli/seeds.ts';
 import { selectionFlags, selectionOf } from '../../cli/selection-flags.ts';
 import { warnOfStrayPattern } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
+import { parseRanges } from '../../plan/slot-ranges.ts';
 import { output } from './lines.ts';
 import { restore } from './run.ts';
 
@@ -27,6 +28,12 @@ export class Restore extends TribCommand {
   static override flags = {
     replace: boolean({ summary: 'Overwrite conflicting keys and functions.' }),
     ...selectionFlags,
+    range: string({
+      summary: 'Restore only the keys of these slots, such as 100-200,5000, and no functions.',
+      helpValue: 'SLOTS',
+      multiple: true,
+      multipleNonGreedy: true,
+    }),
     'only-db0': boolean({ summary: 'Restore only the keys of database 0.' }),
     partial: boolean({ summary: 'Accept a backup that lacks slots, or was made while slots moved.' }),
     functions: boolean({
@@ -54,12 +61,14 @@ export class Restore extends TribCommand {
       });
     });
     const selection = selectionOf(flags);
+    const ranges = flags.range?.flatMap(parseRanges);
     const session = await this.session(flags, cluster);
     warnOfStrayPattern(nodes, afterPatterns, session);
     await this.operate(session, { output, flags, question: 'Do you want to restore these keys?' }, restore, {
       dir,
       replace: flags.replace,
       ...selection,
+      ranges,
       functions: flags.functions,
       partial: flags.partial,
     });

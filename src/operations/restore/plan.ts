@@ -6,6 +6,7 @@ import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { defaultMoveOptions, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import { type FoundFile, librariesIn, type VerifiedFile } from '../../plan/steps/restore-files.ts';
 import type { CompactionRule } from '../../protocol/modules/compaction.ts';
+import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 
 export interface RestoreRequest {
   readonly files: readonly FoundFile[];
@@ -13,7 +14,11 @@ export interface RestoreRequest {
   /** Skip keys of databases other than 0. */
   readonly onlyDb0: boolean;
   /** Takes the place of `onlyDb0`. `keys`: how many it selects, by the path of their file. */
-  readonly chosen?: { readonly selection: Selection; readonly keys: ReadonlyMap<string, number> };
+  readonly chosen?: {
+    readonly selection: Selection;
+    readonly ranges?: readonly SlotRange[] | undefined;
+    readonly keys: ReadonlyMap<string, number>;
+  };
   readonly functions: boolean;
   /** Those of the time series in the files. */
   readonly rules?: readonly CompactionRule[];
@@ -51,6 +56,7 @@ export function planRestore(topology: Topology, request: RestoreRequest): PlainP
     ...(chosen
       ? { allDatabases: 'selection', selection: chosen.selection }
       : allDatabases && { allDatabases }),
+    ...(chosen?.ranges && { allDatabases: 'ranges', ranges: chosen.ranges }),
   });
   // The files have the rules, but a series drops one if a client uses it before its destination has arrived.
   if (rules.length > 0) steps.push({ kind: 'keep-rules', masters, rules });

@@ -8,13 +8,16 @@ import { slotHolders } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { TribError } from '../../core/errors.ts';
 import type { Selection } from '../../core/selection.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { validSlots } from '../../plan/slot-ranges.ts';
 import type { CompactionRule } from '../../protocol/modules/compaction.ts';
 import { isSeries, rulesInValue } from '../../protocol/modules/time-series.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
+import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { Choice } from '../../transfer/backup/choice.ts';
 import { askLeftOut } from '../../transfer/backup/left-out.ts';
 import { listFiles } from '../../transfer/backup/list-files.ts';
@@ -27,6 +30,8 @@ import { planRestore } from './plan.ts';
 export interface RestoreOptions extends SeededOptions, Selection {
   /** Folder of a backup or of RDB files. */
   readonly dir: string;
+  /** Only the keys of these slots, and no function libraries. */
+  readonly ranges?: readonly SlotRange[] | undefined;
   /** Overwrite keys that exist with other values. */
   readonly replace?: boolean;
   /** Accept a backup that lacks slots, or was made while slots moved. */
@@ -44,8 +49,14 @@ const progressEveryMs = 100;
 export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
     const { partial = false } = options;
+    const wanted = options.ranges && validSlots(options.ranges);
+    if (wanted?.size === 0)
+      throw new TribError('usage', 'ranges is empty. To restore all slots, leave it out.');
+    const ranges = wanted?.ranges();
+    // Functions belong to no slot.
+    const functions = options.functions !== false && ranges === undefined;
     const choice = new Choice(options);
-    const listing = await listFiles(options.dir, partial);
+    const listing = await listFiles(options.dir, partial, wanted);
     // Slots may be moving, as long as the nodes come to agree.
     const topology = await surveySettled(context, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
@@ -66,17 +77,19 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
       return chosen && holdable?.check(chosen);
     };
     const files = await validateFiles(listing, { partial, check, ...reportsTo(context) });
+    if (ranges !== undefined) choice.refuseEmptySlots(ranges, options.dir);
     choice.refuseEmpty();
     holdable?.refuse();
-    if (options.functions !== false) holdable?.checkFunctions(files.flatMap(({ functions }) => functions));
+    if (functions) holdable?.checkFunctions(files.flatMap((file) => file.functions));
     const { selection, hasPatterns } = choice.scope;
+    const isChosen = hasPatterns || selection.fromDb !== undefined || ranges !== undefined;
     const plan = planRestore(topology, {
       files,
       rules,
       replace: options.replace ?? false,
       onlyDb0: selection.onlyDb0 ?? false,
-      ...((hasPatterns || selection.fromDb !== undefined) && { chosen: { selection, keys: choice.keys } }),
-      functions: options.functions ?? true,
+      ...(isChosen && { chosen: { selection, ranges, keys: choice.keys } }),
+      functions,
     });
     const leftOut = await askLeftOut(files, masters, context.pool);
     for (const message of [...(holdable?.warnings ?? []), ...leftOut]) yield warning(message);

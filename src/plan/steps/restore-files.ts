@@ -11,7 +11,7 @@ import {
   savedSelectionFields,
 } from '../../core/selection.ts';
 import type { AuxData } from '../../protocol/modules/aux-data.ts';
-import type { SlotRange } from '../../protocol/slots/slot-set.ts';
+import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Entries, Fields } from '../field-schemas.ts';
 import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
 import { changesNoShard, changesOnlyKeys } from './traits.ts';
@@ -38,10 +38,12 @@ export interface RestoreFiles {
   readonly files: readonly VerifiedFile[];
   /**
    * Restore each key to its original database; otherwise restore only database 0. With a `selection` it is
-   * "selection", so that earlier versions reject the plan and do not restore all keys.
+   * "selection", and with `ranges` "ranges", so that earlier versions reject the plan and do not restore all keys.
    */
-  readonly allDatabases?: boolean | 'selection';
+  readonly allDatabases?: boolean | 'selection' | 'ranges';
   readonly selection?: Selection | undefined;
+  /** Only the keys of these slots. */
+  readonly ranges?: readonly SlotRange[] | undefined;
 }
 
 export function selectionOfStep({ selection, allDatabases }: RestoreFiles): Selection {
@@ -61,12 +63,16 @@ export const restoreFilesKind: StepKind<RestoreFiles> = {
   schema: (fields) => ({
     masters: fields.nodes,
     files: filesSchema(fields),
-    allDatabases: v.optional(v.union([fields.flag, v.literal('selection')], 'is not true or false')),
+    allDatabases: v.optional(
+      v.union([fields.flag, v.picklist(['selection', 'ranges'])], 'is not true or false'),
+    ),
     selection: v.optional(v.object({ ...savedSelectionFields(), onlyDb0: v.optional(fields.flag) })),
+    ranges: v.optional(fields.slots),
   }),
-  describe: ({ files, masters, selection = {} }) => {
+  describe: ({ files, masters, selection = {}, ranges }) => {
     const keys = files.reduce((sum, file) => sum + file.keys, 0);
-    const place = Object.keys(selection).length === 0 ? 'of' : 'from';
+    const preposition = Object.keys(selection).length === 0 ? 'of' : 'from';
+    const place = ranges === undefined ? preposition : `in slots ${formatRanges(ranges, ',')} from`;
     return `restore ${keys} ${describeSelection(normalSelection(selection))} ${place} ${counted(files.length, 'file')} to ${counted(masters.length, 'master')}`;
   },
   needs: ({ masters }) => masters,

@@ -55,7 +55,7 @@ export async function restoreFiles(step: RestoreFiles, context: StepContext): Pr
     const owner = router.of(keySlot(key));
     return expireAtMs <= (clocks[masters.findIndex(({ id }) => id === owner?.id)]?.nowMs() ?? 0);
   };
-  const request = { files, scope, payloadVersion, nowMs, hasExpired };
+  const request = { files, ranges: step.ranges, scope, payloadVersion, nowMs, hasExpired };
   const { expired, strayKeys } = await writeFiles(request, writer, context);
   const { written, already, unconfirmed, ...existing } = writer.result;
   await untilReplicated(context);
@@ -88,6 +88,7 @@ async function withSlots(file: VerifiedFile): Promise<VerifiedFile> {
 
 interface Request {
   readonly files: readonly VerifiedFile[];
+  readonly ranges: RestoreFiles['ranges'];
   readonly scope: Scope;
   /** The newest payload version that every master accepts. */
   readonly payloadVersion: number;
@@ -99,7 +100,7 @@ interface Request {
 
 /** Returns the numbers of keys that were left out. */
 async function writeFiles(
-  { files, scope, payloadVersion, nowMs, hasExpired }: Request,
+  { files, ranges, scope, payloadVersion, nowMs, hasExpired }: Request,
   writer: KeyWriter,
   { clock, pace, signal, emit }: StepContext,
 ): Promise<{ readonly expired: number; readonly strayKeys: number }> {
@@ -114,7 +115,7 @@ async function writeFiles(
   };
 
   const writeFile = async (file: VerifiedFile): Promise<void> => {
-    for await (const { keys, strayKeys } of readKeysOf(file)) {
+    for await (const { keys, strayKeys } of readKeysOf(file, ranges)) {
       const chosen = keys.map((key) => scope.fromSource(key)).filter((key) => key !== undefined);
       await pace?.pass(chosen.length, signal);
       const batchMs = nowMs();

@@ -2,8 +2,10 @@
 import { TribError } from '../../core/errors.ts';
 import type { Selection } from '../../core/selection.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
+import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { emptyDatabase } from '../live/from-db.ts';
 import { Scope } from '../live/scope.ts';
+import { slotsInBrief } from './coverage.ts';
 
 export class Choice {
   readonly scope: Scope;
@@ -30,6 +32,18 @@ export class Choice {
   get emptyDatabase(): string | undefined {
     const found = Array.from(this.#byDatabase, ([database, keys]) => ({ database, keys }));
     return emptyDatabase(this.#fromDb, found, 'the backup');
+  }
+
+  /** For a choice among the keys of some slots. Throws a TribError ("usage") if it is empty. */
+  refuseEmptySlots(ranges: readonly SlotRange[], path: string): void {
+    if (this.keys.size > 0) return;
+    const [keys, remedy] =
+      this.#byDatabase.size > 0
+        ? [this.scope.describe(), 'Choose other keys.']
+        : ['keys', 'Use a file that a node saved while it had the keys of these slots.'];
+    throw new TribError('usage', `${path} has no ${keys} in slots ${slotsInBrief(ranges)}.`, {
+      hint: `Nothing was restored. ${remedy}`,
+    });
   }
 
   /** Throws a TribError ("usage") if a pattern or the chosen database leaves no key. */

@@ -8,19 +8,21 @@ const maxRangesShown = 10;
 
 /**
  * `names`: the RDB files in `dir`. Throws a TribError if they are not one set, or are incomplete and not `partial`.
- * Returns what they lack.
+ * Returns what they lack. Only the `wanted` slots have to be complete.
  */
 export function checkCoverage(
   dir: string,
-  { source, shards, open }: Description,
+  { source, shards, open: allOpen }: Description,
   names: readonly string[],
   partial: boolean,
+  wanted = new SlotSet().complement(),
 ): string[] {
   const stranger = names.find((name) => !shards.some((shard) => shard.name === name));
   if (stranger !== undefined)
     throw mixedFiles(`${stranger} in ${dir} is not a file of the backup that ${source} describes.`);
-  const unowned = unownedSlots(shards, source);
-  const absent = shards.filter(({ name, slots }) => slots.length > 0 && !names.includes(name));
+  const unowned = wanted.within(unownedSlots(shards, source)).ranges();
+  const open = wanted.within(allOpen).ranges();
+  const absent = shards.filter(({ name, slots }) => !names.includes(name) && wanted.within(slots).size > 0);
   const gaps = [
     ...absent.map(
       ({ name, master, slots }) =>

@@ -31,6 +31,8 @@ export interface Listing {
   readonly files: readonly ListedFile[];
   /** What the files lack together, or what is unknown about that. */
   readonly warnings: readonly string[];
+  /** Keys of other slots are ignored. */
+  readonly wanted?: SlotSet;
 }
 
 /**
@@ -38,8 +40,17 @@ export interface Listing {
  * `given`. `partial`: accept a backup that lacks slots. Throws a TribError: "usage" if there is no finished backup,
  * "unsafe" for an append only file and for files that are not one whole set.
  */
-export async function listFiles(given: string, partial: boolean): Promise<Listing> {
-  const dir = resolve(given);
+export async function listFiles(given: string, partial: boolean, wanted?: SlotSet): Promise<Listing> {
+  const listing = await listAll(resolve(given), partial, wanted);
+  if (wanted === undefined) return listing;
+  // Only the slots in backup.json are verified. Other files are read for signs that the wanted slots had moved.
+  const files = listing.files.filter(
+    ({ expected, slots = [] }) => expected === undefined || wanted.within(slots).size > 0,
+  );
+  return { ...listing, files, wanted };
+}
+
+async function listAll(dir: string, partial: boolean, wanted: SlotSet | undefined): Promise<Listing> {
   if (await isFileAt(dir)) return listNamed(dir);
   const names = await readdir(dir).catch((error: unknown) => {
     throw new TribError('usage', `Cannot read the folder ${dir}: ${reasonOf(error)}.`);
@@ -53,7 +64,7 @@ export async function listFiles(given: string, partial: boolean): Promise<Listin
   const snapshots = names.filter((name) => name.endsWith('.rdb') && stemOf(name) === name).sort();
   const description = await descriptionOf(dir, names);
   if (description === undefined) return listLoose(dir, snapshots);
-  const warnings = checkCoverage(dir, description, snapshots, partial);
+  const warnings = checkCoverage(dir, description, snapshots, partial, wanted);
   const shards = description.shards.filter(({ name }) => snapshots.includes(name));
   if (shards.length === 0)
     throw new TribError('usage', `There is no backup in ${dir}: it has no *.rdb files.`);

@@ -16,7 +16,7 @@ export interface Validating {
   readonly partial: boolean;
   readonly warn: (message: string) => void;
   readonly onBytes?: (file: string, bytes: number) => void;
-  /** Gets each key of a file's slots. The validation waits for the promise that it may return. */
+  /** Gets each key of a file's wanted slots. The validation waits for the promise that it may return. */
   readonly check?: (key: RdbKey, file: string) => Promise<void> | undefined;
   readonly onFile?: (file: FoundFile) => void;
 }
@@ -28,7 +28,7 @@ const maxLeftovers = 3;
 
 /** Throws a TribError. */
 export async function validateFiles(
-  { files, warnings }: Listing,
+  { files, warnings, wanted }: Listing,
   { partial, warn, onBytes, check, onFile }: Validating,
 ): Promise<FoundFile[]> {
   const set = new OneSet(files);
@@ -42,6 +42,7 @@ export async function validateFiles(
         set.addKey(listed, key);
         return check?.(key, listed.file);
       },
+      wanted,
     );
     const { found, origin, bySlot } = validated;
     counts.push({ ...listed, ...bySlot });

@@ -18,7 +18,7 @@ import { MARKED_END_BYTES, markBytesIn, RdbFileChecksum } from '../../protocol/r
 import { type RdbItem, type RdbKey, RdbScanner } from '../../protocol/rdb/scanner.ts';
 import { beginsCompressed, familyOfVersion, MAGIC_BYTES } from '../../protocol/rdb/version.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
-import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { beginsAppendOnly, beginsWithCommand, needsReplay, readBytesAt, stemOf } from './append-only.ts';
 import { isUnknownFormat } from './incoming-file.ts';
 import type { ListedFile } from './list-files.ts';
@@ -52,12 +52,13 @@ interface Validated {
 
 /**
  * Throws a TribError that names the file and its fault. Calls `check` for every key of the file's slots, and waits for
- * the promise that it may return.
+ * the promise that it may return. Keys outside the `wanted` slots are neither checked nor counted as stray.
  */
 export async function validateFile(
   { file, expected, slots, warning }: ListedFile,
   onBytes: (bytes: number) => void,
   check: (key: RdbKey) => Promise<void> | undefined,
+  wanted?: SlotSet,
 ): Promise<Validated> {
   const modifiedMs = Math.trunc((await stat(file).catch(failOn(file))).mtimeMs);
   const { bytes, sha256, endsWithChecksum } = await checkSums(file, (done) => onBytes(done / 2)).catch(
@@ -74,7 +75,7 @@ export async function validateFile(
   }
   const scanner = scannerOf({ checksum: !endsWithChecksum });
   const chunks = readItems(file, (done) => onBytes((bytes + done) / 2), scanner);
-  const { bySlot, ...contents } = await contentsOf(chunks, slots && SlotSet.fromRanges(slots), check);
+  const { bySlot, ...contents } = await contentsOf(chunks, slots && SlotSet.fromRanges(slots), check, wanted);
   const warnings = warning === undefined ? [] : [warning];
   if (scanner.rest !== undefined) warnings.push(await judgeRest(file, scanner.rest).catch(failOn(file)));
   if (scanner.hasUnknownVersion)
@@ -111,14 +112,17 @@ async function contentsOf(
   chunks: AsyncIterable<readonly RdbItem[]>,
   own: SlotSet | undefined,
   check: (key: RdbKey) => Promise<void> | undefined,
+  wanted: SlotSet | undefined,
 ): Promise<Contents> {
   let [keys, otherKeys, strayKeys] = [0, 0, 0];
   const bySlot = { own: new SlotSet(), stray: new Map<number, number>() };
   const functions: string[] = [];
   const add = (key: RdbKey): Promise<void> | undefined => {
+    const isWanted = wanted?.has(keySlot(key.key)) ?? true;
     if (own !== undefined) {
       const slot = keySlot(key.key);
       if (!own.has(slot)) {
+        if (!isWanted) return undefined;
         strayKeys++;
         bySlot.stray.set(slot, (bySlot.stray.get(slot) ?? 0) + 1);
         return undefined;
@@ -127,7 +131,7 @@ async function contentsOf(
     }
     if (key.db === 0) keys++;
     else otherKeys++;
-    return check(key);
+    return isWanted ? check(key) : undefined;
   };
   for await (const items of chunks) {
     for (const item of items) {
@@ -161,16 +165,20 @@ async function judgeRest(
   return `Ignored: ${counted(bytes, 'byte')} after the end of ${basename(file)}, whose checksum is right. redis-cli leaves such bytes when it overwrites a longer file.`;
 }
 
-/** Reads the keys of a validated file's slots, one chunk at a time, and counts the others. Throws a TribError. */
-export async function* readKeysOf({
-  file,
-  slots,
-}: Pick<VerifiedFile, 'file' | 'slots'>): AsyncGenerator<{ keys: RdbKey[]; strayKeys: number }, void> {
+/**
+ * Reads the keys of a validated file's slots, one chunk at a time, and counts the others. Ignores keys outside
+ * `ranges`. Throws a TribError.
+ */
+export async function* readKeysOf(
+  { file, slots }: Pick<VerifiedFile, 'file' | 'slots'>,
+  ranges?: readonly SlotRange[],
+): AsyncGenerator<{ keys: RdbKey[]; strayKeys: number }, void> {
   const own = slots && SlotSet.fromRanges(slots);
+  const wanted = ranges && SlotSet.fromRanges(ranges);
   for await (const items of readItems(file)) {
     const chunk = { keys: [] as RdbKey[], strayKeys: 0 };
     for (const item of items) {
-      if (item.kind !== 'key') continue;
+      if (item.kind !== 'key' || wanted?.has(keySlot(item.key.key)) === false) continue;
       if (own === undefined || own.has(keySlot(item.key.key))) chunk.keys.push(item.key);
       else chunk.strayKeys++;
     }

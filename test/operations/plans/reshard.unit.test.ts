@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Topology } from '../../../src/cluster/topology.ts';
 import { planReshard, type ReshardRequest } from '../../../src/operations/reshard/plan.ts';
-import { parseRanges } from '../../../src/operations/reshard/plan-range.ts';
 import { describeStep } from '../../../src/plan/plan.ts';
+import { parseRanges } from '../../../src/plan/slot-ranges.ts';
 import { countMovedSlots } from '../../../src/plan/slots-of-plan.ts';
 import {
   clusterOf,
