@@ -7,14 +7,17 @@ import type { NodeClient } from '../client/node-client.ts';
 import { isUnrestricted, parseUsers } from '../cluster/acl-users.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { isAccessDenied } from '../protocol/text/server-replies.ts';
+import { isAccessDenied, isUnknownCommand } from '../protocol/text/server-replies.ts';
 
 export interface DeniedCommand {
   readonly node: string;
   /** As in ACL rules: "cluster|setslot". */
   readonly command: string;
-  /** "key": denied for a key of the plan. "pattern": allowed only for some keys, including all that were tried. */
-  readonly why: 'command' | 'key' | 'pattern' | 'disabled' | 'no reply';
+  /**
+   * "key": denied for a key of the plan. "pattern": allowed only for some keys, including all that were tried.
+   * "not replayable": disabled, although the server would propagate it.
+   */
+  readonly why: 'command' | 'key' | 'pattern' | 'disabled' | 'not replayable' | 'no reply';
 }
 
 const replyTimeoutMs = 2000;
@@ -60,11 +63,15 @@ function probeOf(command: string, key: string | Buffer = invalid): Command {
   return [...command.split('|'), ...Array(argumentCounts[command] ?? 1).fill(invalid)];
 }
 
-/** Uses up the connection of `client`. `keys`: a sample of those for which the commands are needed. */
+/**
+ * Uses up the connection of `client`. `keys`: a sample of those for which the commands are needed.
+ * `propagated`: commands that only have to exist.
+ */
 export async function probeRights(
   client: NodeClient,
   commands: readonly string[],
   keys: readonly Buffer[],
+  propagated: readonly string[] = [],
 ): Promise<DeniedCommand[]> {
   const node = formatAddress(client.address);
   try {
@@ -72,11 +79,11 @@ export async function probeRights(
     const connection = await client.connect(replyTimeoutMs, Number.POSITIVE_INFINITY);
     const send: Send = (sent) => client.sendOn(connection, sent, replyTimeoutMs);
     const user = client.acceptedCredentials?.username ?? 'default';
-    const reasons = await reasonsOf(send, user, commands, keys).finally(() => connection.close());
+    const reasons = await reasonsOf(send, user, commands, keys, propagated).finally(() => connection.close());
     return [...reasons].flatMap(([command, why]) => (why === undefined ? [] : [{ node, command, why }]));
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
-    return commands.map((command) => ({ node, command, why: 'no reply' }));
+    return [...commands, ...propagated].map((command) => ({ node, command, why: 'no reply' }));
   }
 }
 
@@ -88,10 +95,17 @@ async function reasonsOf(
   user: string,
   commands: readonly string[],
   keys: readonly Buffer[],
+  propagated: readonly string[],
 ): Promise<Map<string, Reason>> {
   const reasons = new Map<string, Reason>();
   // Probes count as failed calls in the server's statistics, so avoid them if the answer is plain.
-  if (await allowsAll(send, user, commands)) return reasons;
+  if (await allowsAll(send, user, [...commands, ...propagated])) return reasons;
+  for (const command of propagated) {
+    // Without arguments it fails the check of the arity, before that of the permissions.
+    const [reply] = await send([[command]]);
+    if (reply instanceof ReplyError && isUnknownCommand(reply.message))
+      reasons.set(command, 'not replayable');
+  }
   const direct = commands.filter((command) => !queued.includes(command));
   const replies = await send(direct.map((command) => probeOf(command)));
   for (const [index, command] of direct.entries()) {

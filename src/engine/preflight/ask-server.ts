@@ -17,7 +17,7 @@ import {
 } from '../../protocol/text/info.ts';
 import { requestLimitSettings } from '../../protocol/text/request-limit.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
-import { versionOf } from '../../protocol/text/server-replies.ts';
+import { isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { librariesIn } from '../../survey/libraries.ts';
 import type { Server } from './facts.ts';
@@ -43,11 +43,15 @@ export async function askServer(
   // Without INFO, the server would seem to have no keys and no memory limit.
   if (text instanceof ReplyError) throw refusal(client.address, ['INFO'], text);
   const info = parseInfo(`${text}\n${stats}`);
-  const { major } = versionOf(info);
+  const { brand, major } = versionOf(info);
   const { host, port } = client.address;
   const isAtRisk =
     serverHasBug(info, 'crashes-with-blocked-consumers') &&
     routes.some(({ way, source }) => way === 'migrate' && source?.id === id);
+  const mayUnlink =
+    brand === 'valkey' &&
+    !isBundledNode(info) &&
+    routes.some(({ way, source }) => way === 'atomic' && source?.id === id);
   return {
     id,
     address: { host, port },
@@ -60,7 +64,14 @@ export async function askServer(
     users: Array.isArray(users) ? parseUsers(users.map(String)) : major < 6 ? new Map() : undefined,
     libraries: librariesOf(functions, major),
     hasFatalConsumers: isAtRisk && (await hasConsumers(client, info)),
+    deletesLazily: mayUnlink ? await deletesLazily(client) : undefined,
   };
+}
+
+async function deletesLazily(client: NodeClient): Promise<boolean | undefined> {
+  const name = 'lazyfree-lazy-server-del';
+  const value = (await askSettings(client, [name]))?.get(name);
+  return value === undefined ? undefined : value === 'yes';
 }
 
 function librariesOf(reply: Reply | undefined, major: number): Server['libraries'] {

@@ -103,6 +103,8 @@ export interface Server {
   readonly libraries: ReadonlyMap<string, string> | 'unsupported' | 'unknown';
   /** True if it moves slots, has consumers of streams, and runs a release that MIGRATE then crashes. */
   readonly hasFatalConsumers?: boolean;
+  /** lazyfree-lazy-server-del. Only asked of a Valkey that migrates atomically; undefined if CONFIG is denied. */
+  readonly deletesLazily?: boolean | undefined;
 }
 
 /** Keys that one step gives to one node. */

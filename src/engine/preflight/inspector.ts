@@ -172,9 +172,10 @@ async function askDenials(needs: readonly Need[], connect: Connect): Promise<Den
     const { node } = own.at(-1) as Need;
     const commands = [...new Set(own.flatMap((need) => need.commands))];
     const keys = [...new Set(own.flatMap((need) => need.keys ?? []))];
-    return (await probeRights(connect(node, 'rights'), commands, keys)).map((denial) => {
+    const propagated = [...new Set(own.flatMap((need) => need.propagated ?? []))];
+    return (await probeRights(connect(node, 'rights'), commands, keys, propagated)).map((denial) => {
       const purposes = own
-        .filter((need) => need.commands.includes(denial.command))
+        .filter((need) => need.commands.includes(denial.command) || need.propagated?.includes(denial.command))
         .map(({ onlyFor }) => onlyFor);
       return { ...denial, onlyFor: purposes.includes(undefined) ? undefined : purposes[0] };
     });

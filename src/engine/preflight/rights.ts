@@ -7,12 +7,15 @@ import { kindOf } from '../../plan/steps/kinds.ts';
 import type { Right } from '../../plan/steps/step-kind.ts';
 import { replicatesSetSlot, versionOf } from '../../protocol/text/server-replies.ts';
 import { needsOfRules } from './compactions.ts';
+import { propagatedDeletions } from './deletions.ts';
 import type { Denial, Flow, Purpose } from './facts.ts';
 import { note, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
 
 export interface Need extends Right {
   /** Keys for which it must allow them. */
   readonly keys?: readonly Buffer[];
+  /** Commands that the server itself propagates. They must exist, but the user needs no right to them. */
+  readonly propagated?: readonly string[];
   /** Set if the plan can do without them. */
   readonly onlyFor?: Purpose;
 }
@@ -21,14 +24,18 @@ const setSlot = 'cluster|setslot';
 const countKeys = 'cluster|countkeysinslot';
 
 export function needsOf({ steps, options }: Plan, flows: readonly Flow[], topology: Topology): Need[] {
+  const needsOfWay = (flow: Flow): Need[] => {
+    const propagated = propagatedDeletions(flow, topology);
+    return needsOfFlow(flow).map((need) => (need.node === flow.source ? { ...need, propagated } : need));
+  };
   const needsOfEngines = (flow: Flow): Need[] => {
-    if (flow.way !== 'atomic') return needsOfFlow(flow);
+    if (flow.way !== 'atomic') return needsOfWay(flow);
     const counting = flow.source === undefined ? [] : [{ node: flow.source, commands: [countKeys] }];
-    if (options.engine !== 'auto') return [...counting, ...needsOfFlow(flow)];
-    const ofMigrate = needsOfFlow({ ...flow, way: 'migrate' }).filter(({ onlyFor }) => onlyFor === undefined);
+    if (options.engine !== 'auto') return [...counting, ...needsOfWay(flow)];
+    const ofMigrate = needsOfWay({ ...flow, way: 'migrate' }).filter(({ onlyFor }) => onlyFor === undefined);
     return [
       ...counting,
-      ...optional(needsOfFlow(flow), 'atomic migration'),
+      ...optional(needsOfWay(flow), 'atomic migration'),
       ...optional(ofMigrate, 'fallback'),
     ];
   };
@@ -110,7 +117,10 @@ function without(purpose: Purpose, denials: readonly Denial[]): Objection[] {
   if (own.length === 0) return [];
   const nodes = [...new Set(own.map(({ node }) => node))].sort().join(', ');
   const names = namesOf([...new Set(own.map(({ command }) => command))]);
-  return [note(`trib may not run ${names} on ${nodes}, so ${effects[purpose]}.`)];
+  const cause = own.every(({ why }) => why === 'not replayable')
+    ? `rename-command has removed ${names}`
+    : `trib may not run ${names}`;
+  return [note(`${cause} on ${nodes}, so ${effects[purpose]}.`)];
 }
 
 function namesOf(commands: readonly string[]): string {
@@ -140,6 +150,11 @@ function objectionTo(denials: readonly [Denial, ...Denial[]]): Objection {
       return refused(
         `${node} has disabled or renamed ${names}, which the plan needs.`,
         'Remove that rename-command from its configuration.',
+      );
+    case 'not replayable':
+      return refused(
+        `${node} has disabled or renamed ${names}, but would propagate ${names} for the keys that leave it. A server with that configuration cannot load such an append only file, and as a replica can keep the keys.`,
+        'Remove that rename-command from the server and its replicas. If clients have used a new name, run BGREWRITEAOF before the restart. An ACL rule can deny the command instead.',
       );
     case 'no reply':
       return unknown(`It is unknown whether ${node} allows ${names}: it did not reply.`);
