@@ -1,9 +1,12 @@
 /** Warns at the end of a run of unfinished plans that its success would hide. */
+
+import { describeSplit } from '../cluster/broken-moves.ts';
 import { seedsOf } from '../cluster/remedy.ts';
 import { nodeById, type Topology } from '../cluster/topology.ts';
 import { type TribEvent, warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { describeBarred } from '../plan/hold-followers.ts';
+import { splitShardsOf } from '../plan/mend-shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import type { Journal } from './journal.ts';
 
@@ -21,7 +24,25 @@ export class EarlierRuns {
       this.#seen[event.type] = event.topology;
     if (event.type !== 'finished') return [];
     const ofDeletion = event.operation === 'delete-keys' ? this.#ofDeletion() : [];
-    return [...this.#ofRules(ownFile), ...this.#ofBars(ownFile), ...ofDeletion];
+    const ofMoves = event.operation === 'check' ? this.#ofMoves() : [];
+    return [...this.#ofRules(ownFile), ...this.#ofBars(ownFile), ...ofDeletion, ...ofMoves];
+  }
+
+  /** A cluster can look healthy although a move has lost keys, or has split a shard. */
+  #ofMoves(): TribEvent[] {
+    const topology = this.#seen.checked;
+    if (topology === undefined || !this.#journal.hasEvidenceOf(topology.nodes)) return [];
+    const plans = this.#journal
+      .unfinished()
+      .map(({ plan }) => plan)
+      .filter(({ steps }) =>
+        stepsOf(steps, 'move-slots').some(({ source }) => nodeById(topology, source.id)),
+      );
+    const command = advice`trib ${plans.length > 0 ? 'resume' : 'fix'} ${seedsOf(topology)}`;
+    return [
+      ...plans.flatMap((plan) => splitShardsOf(plan, topology)).map(describeSplit),
+      `A move from this machine did not finish. This finishes it, and counts its keys: ${command}`,
+    ].map(warning);
   }
 
   /** A command that is repeated finds the slots and roles in place, and would not mention these settings. */

@@ -177,7 +177,7 @@ export const waitForNodesFlags = {
 /** A command has those of these flags that affect it. */
 export type ChangeFlags = Partial<
   FlagsOf<typeof planFlags & typeof guardFlags & typeof dataLossFlags & typeof waitForNodesFlags> &
-    FlagsOf<typeof copySetupFlags & typeof downtimeFlags>
+    FlagsOf<typeof copySetupFlags & typeof downtimeFlags> & { durable: boolean }
 >;
 
 export function changeOptionsOf(flags: ChangeFlags) {
@@ -188,6 +188,7 @@ export function changeOptionsOf(flags: ChangeFlags) {
     allowEviction: flags['allow-eviction'],
     replicaTimeoutMs: flags['replica-timeout'],
     ignoreLaggingReplicas: flags['ignore-lagging-replicas'],
+    durable: flags.durable,
     allowDowntime: flags['allow-downtime'],
     allowDataLoss: flags['allow-data-loss'],
     waitForNodesMs: flags['wait-for-nodes'] && Math.round(flags['wait-for-nodes'] * 1000),

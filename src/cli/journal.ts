@@ -8,10 +8,12 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as v from 'valibot';
 import type { Topology } from '../cluster/topology.ts';
+import { EvidenceFolder } from '../context/evidence/folder.ts';
 import { systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { expectSystemError, unlessSystemError } from '../core/expected-errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
+import { folderOfTrib } from '../core/home-folders.ts';
 import { makeFolder } from '../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
 import { tryParseJson } from '../core/schema.ts';
@@ -21,7 +23,6 @@ import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { sameAddress } from '../protocol/text/addresses.ts';
-import { folderOfTrib } from './home-folders.ts';
 import { unmovedSlots } from './left-of-plan.ts';
 import { removeParts, writeWhole } from './plan-store.ts';
 
@@ -68,6 +69,15 @@ export class Journal {
     }
     await this.#removeReplaced(file, plan);
     return { file };
+  }
+
+  /** True if a move among these nodes has ended before its keys were accounted for. */
+  hasEvidenceOf(nodes: readonly { readonly id: string }[]): boolean {
+    return this.dir !== undefined && new EvidenceFolder(this.dir).leftFor(nodes).length > 0;
+  }
+
+  forgetEvidenceOf(nodes: readonly { readonly id: string }[]): void {
+    if (this.dir !== undefined) new EvidenceFolder(this.dir).forget(nodes);
   }
 
   /** True for a file in the folder of the journal. */

@@ -23,8 +23,12 @@ export const rateFlag = wholeNumber({
 });
 
 export const moveFlags = inGroup('MOVING', {
+  durable: boolean({
+    summary:
+      'Lose no key if the target fails: keep copies on this machine until its replicas and files have them.',
+  }),
   timeout: milliseconds({
-    summary: 'Timeout of MIGRATE.',
+    summary: 'Timeout of MIGRATE. Unless you set it, small keys get less than the node timeout.',
     min: 1,
     max: 2_147_483_647,
     default: defaultMoveOptions.timeoutMs,
@@ -60,9 +64,10 @@ export const moveFlags = inGroup('MOVING', {
 /** For commands whose plan moves slots. */
 export const movePlanFlags = { ...moveFlags, ...guardFlags, ...dataLossFlags, ...planFlags };
 
-/** Throws a TribError ("usage") for conflicting flags. */
-export function moveOptionsOf(flags: MoveFlags): MoveOptions {
+/** `given`: the names of the flags that were typed. Throws a TribError ("usage") for conflicting flags. */
+export function moveOptionsOf(flags: MoveFlags, given?: ReadonlySet<string>): MoveOptions {
   const ofMigrate = [
+    ...(flags.durable ? ['--durable'] : []),
     ...(flags.replace ? ['--replace'] : []),
     ...(flags.pipeline === undefined ? [] : ['--pipeline']),
     ...(flags.rate === undefined ? [] : ['--rate']),
@@ -75,6 +80,8 @@ export function moveOptionsOf(flags: MoveFlags): MoveOptions {
   }
   return {
     timeoutMs: flags.timeout,
+    ...(given?.has('timeout') && { isTimeoutFixed: true }),
+    ...(flags.durable && { durable: true }),
     pipeline: flags.pipeline,
     replace: flags.replace,
     maxPauseMs: flags['max-pause'],

@@ -69,6 +69,7 @@ export class RunRecord {
     switch (event.type) {
       case 'planned':
         this.#plan = event.plan;
+        this.#finishedSteps.clear();
         this.topology = event.topology;
         this.#movedBefore = slotsAtTarget(event.plan, event.topology);
         break;

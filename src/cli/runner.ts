@@ -100,6 +100,7 @@ export class Runner {
       copySetup: flags['copy-setup'] || (offers && offer),
       signal: this.#interrupts.signal,
       pace: this.#pace,
+      journalDir: this.#journal.dir,
       savePlan: (plan) => this.#save(this.#withProfiles(plan)),
       approve: asks ? () => this.#confirm(question) : undefined,
     };

@@ -10,6 +10,7 @@ export type FindingKind =
   | 'stranded-keys'
   | 'partition'
   | 'split-brain'
+  | 'split-shard'
   | 'two-clusters'
   | 'replica-without-master'
   | 'outsider'

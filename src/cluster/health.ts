@@ -10,6 +10,7 @@ import { counted } from '../core/counted.ts';
 import type { Severity } from '../core/severity.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { isStuck } from '../protocol/text/slot-migrations.ts';
+import { findSplitShards } from './broken-moves.ts';
 import { diagnose } from './diagnosis.ts';
 import { findDisagreements } from './disagreement.ts';
 import { findDrift } from './drift.ts';
@@ -55,6 +56,7 @@ export function findProblems(given: Topology): Finding[] {
     ...failingNodes(topology),
     ...findDisagreements(topology),
     ...openSlots(topology),
+    ...findSplitShards(topology),
     ...openOnReplicas(topology),
     ...uncoveredSlots(topology),
     ...multipleOwners(topology),

@@ -1,6 +1,7 @@
 /** Finds the remedies for single nodes, and for findings that do not depend on where the data is. Pure. */
 import { commandLine } from '../core/advice.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
+import { deadPredecessors } from './broken-moves.ts';
 import { secondsGone } from './copy-age.ts';
 import type { Finding } from './finding.ts';
 import { isUp, stateOf } from './node-state.ts';
@@ -57,7 +58,12 @@ export function remediesFor(
     case 'uncovered-slots':
       return [fix('If it lasts longer than a few seconds')];
     case 'open-slots':
-      return [fix('Finish or cancel the move')];
+      // These slots stay open until the former target has returned or is removed.
+      return topology.nodes.some((one) => deadPredecessors(topology, one).length > 0)
+        ? [checkAgain(topology)]
+        : [fix('Finish or cancel the move')];
+    case 'split-shard':
+      return [fix('Merge their keys, and make it a replica again')];
     case 'open-on-replica':
       return [fix('Close them')];
     case 'failed-migration':

@@ -8,6 +8,7 @@ import type { Random } from '../core/random.ts';
 import type { MoveOptions, Plan, Shard, Step } from '../plan/plan.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import type { TribEvent } from './events.ts';
+import type { Evidence } from './evidence/evidence.ts';
 import type { CrashWatch } from './guards/crash-watch.ts';
 import type { Guards } from './guards/guards.ts';
 import type { Job } from './jobs/job.ts';
@@ -41,6 +42,7 @@ export interface StepContext extends Context {
   readonly plan: Pick<Plan, 'steps' | 'shards'>;
   readonly moveOptions: MoveOptions;
   readonly guards: Guards;
+  readonly evidence: Evidence;
   readonly failovers: Failovers;
   readonly restarts: Restarts;
   /** Set if slots move by atomic migration. */
@@ -65,6 +67,8 @@ export interface Atomic {
 export interface Failovers {
   /** Calls `onReplaced` when a replica of `shards` has replaced a master of the step. The result stops watching. */
   watch(step: Step, shards: readonly Shard[], onReplaced: () => void): () => void;
+  /** Until the plan ends, has a replica elected at once if this run of the master ends. */
+  protect(shard: Shard, runId: string): void;
   /**
    * After a failure, waits for an election, and returns the step with the present masters: the same object if they
    * have not changed, undefined if nothing is left to do. Never throws.

@@ -43,6 +43,13 @@ export interface OperationOptions extends SafetyOptions, RestartMeans {
    * be reported.
    */
   readonly savePlan?: ((plan: Plan) => Promise<string | undefined>) | undefined;
+  /**
+   * The folder in which moves record their evidence, so that a later run finds out what a failure has cost. Default: none,
+   * and with `durable` that of the command line.
+   */
+  readonly journalDir?: string | undefined;
+  /** With `durable`: the size of the copies at which a target saves, and they are deleted. Default: 1 GiB. */
+  readonly maxCopyBytes?: number | undefined;
   readonly joinTimeoutMs?: number | undefined;
   /** Changes the pace of running moves. Each operation needs its own. In a context: undefined for work that must not wait. */
   readonly pace?: Pace | undefined;

@@ -6,6 +6,7 @@ import { nodeById, type Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
 import { filterAsync } from '../core/collections.ts';
 import { emptiedShards, hasLoneReceiver, newFollowers, withHeldFollowers } from '../plan/hold-followers.ts';
+import { withPredecessors } from '../plan/mend-shards.ts';
 import { isPinned, isPlaced, membersToPin, withEmptyTaker, withPinnedMembers } from '../plan/pin-members.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
 import { withShards } from '../plan/shards.ts';
@@ -32,16 +33,19 @@ export async function completePlan(
   const { allowEviction, ignoreLaggingReplicas, replicaTimeoutMs, maxLoadPercent } = context;
   const options = {
     ...given.options,
+    ...(context.durable === true && { durable: true }),
     ...(allowEviction === true && { allowEviction }),
     ...(ignoreLaggingReplicas === true && { ignoreLaggingReplicas }),
     ...(replicaTimeoutMs !== undefined && { replicaTimeoutMs }),
     ...(maxLoadPercent !== undefined && { maxLoadPercent }),
   };
   // A resumed plan copies the libraries that are missing now, and nothing to a node that has joined since.
-  const steps = given.steps.filter(
-    (step) =>
-      step.kind !== 'copy-libraries' && !(step.kind === 'copy-setup' && hasJoined(step.target, topology)),
-  );
+  const steps = given.steps
+    .map((step) => withPredecessors(step, topology))
+    .filter(
+      (step) =>
+        step.kind !== 'copy-libraries' && !(step.kind === 'copy-setup' && hasJoined(step.target, topology)),
+    );
   const listed = topology.listed === undefined ? [] : [topology.seed, ...topology.listed];
   const unfit = await unfitToFollow(given, topology, context.pool);
   const unfitShards = unfit.map(({ emptiedId }) => emptiedId);

@@ -3,12 +3,13 @@
  * each. Every step first checks what is left to do, so executing a plan again completes it.
  */
 
-import { ConnectionBroke } from '../client/command.ts';
+import { ConnectionBroke, ifFailed } from '../client/command.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
+import { uninterruptible } from '../context/context.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
-import { kindOf, type StepOf } from '../plan/steps/kinds.ts';
+import { kindOf, type StepOf, stepsOf } from '../plan/steps/kinds.ts';
 import { activateMasters } from '../steps/activate-masters.ts';
 import { adopt } from '../steps/adopt.ts';
 import { assignSlots } from '../steps/assign-slots.ts';
@@ -45,12 +46,14 @@ import { waitAgreement } from '../steps/waits/wait-agreement.ts';
 import { waitServing } from '../steps/waits/wait-serving.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { MasterTracker } from './master-tracker.ts';
+import { auditMoves, type Running, secureMoves } from './secure-moves.ts';
 import { type Pair, runConcurrently } from './side-by-side.ts';
 
 /** Limit for one step. */
 const maxFailovers = 5;
 
-type Running = StepContext & { readonly failovers: MasterTracker };
+/** These can overwrite or empty the files of a source, so the moved keys must be safe before them. */
+const afterMoves: readonly Step['kind'][] = ['replicate', 'release', 'forget', 'reset'];
 
 /** When a step fails, waits for the concurrent ones, then throws a TribError. Restores temporary settings where that is safe. */
 export async function execute(plan: Plan, base: Omit<StepContext, 'failovers'>): Promise<void> {
@@ -61,6 +64,11 @@ export async function execute(plan: Plan, base: Omit<StepContext, 'failovers'>):
     for (let index = 0; index < pieces.length; ) {
       const group = groupAt(pieces, index);
       const steps = group.map(({ step }) => step);
+      if (steps.some(({ kind }) => afterMoves.includes(kind)))
+        await secureMoves(
+          uninterruptible(context),
+          steps[0]?.kind !== 'replicate' && stepsOf(plan.steps, 'reset').length > 0,
+        );
       changed.begin(steps);
       const leftOfGroup = await runGroup(group, plan.steps.length, context);
       // The caller may abort in response to an event.
@@ -69,13 +77,19 @@ export async function execute(plan: Plan, base: Omit<StepContext, 'failovers'>):
       const left = [...leftOfGroup, ...pieces.slice(index).map(({ step }) => step)];
       if (leftOfGroup.length > 0 || (context.signal.aborted && left.length > 0)) {
         await changed.setBack(context);
+        await secureMoves(context, false).catch(ifFailed(undefined));
         context.emit({ type: 'interrupted', left });
         return;
       }
       changed.end(steps);
     }
+    for (const step of await context.failovers.reunions())
+      await runStep(step, { ...context, atomic: undefined });
+    await secureMoves(context, false);
   } catch (error) {
     await changed.setBack(context);
+    // What cannot be examined at once is left to the next run.
+    await auditMoves({ ...context, joinTimeoutMs: 0 }).catch(ifFailed(undefined));
     throw error;
   } finally {
     context.failovers.close();

@@ -11,6 +11,7 @@ import type { Failovers, StepContext } from '../context/context.ts';
 import { note, type TribEvent } from '../context/events.ts';
 import { poll } from '../core/poll.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
+import { reunionSteps, splitShardsOf } from '../plan/mend-shards.ts';
 import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../plan/plan.ts';
 import { nodesOfShard, shardsIn } from '../plan/shards.ts';
 import { mastersIn } from '../plan/steps/kinds.ts';
@@ -18,6 +19,7 @@ import type { NodeLine } from '../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { survey } from '../survey/survey.ts';
 import { surveyAfterElections } from './elections.ts';
+import { RestartWatch } from './restart-watch.ts';
 
 /** A node that hangs counts as unreachable. */
 const answerTimeoutMs = 1000;
@@ -30,19 +32,44 @@ export class MasterTracker implements Failovers {
   /** Pool whose requests fail at once if a node is unreachable. */
   readonly #pool: ClientPool;
   readonly #reported = new Set<string>();
+  readonly #restarts: RestartWatch;
 
-  constructor(plan: Plan, { pool }: Pick<StepContext, 'pool'>) {
+  constructor(plan: Plan, { pool, emit }: Pick<StepContext, 'pool' | 'emit'>) {
     this.#plan = plan;
     this.#pool = pool.withoutRetries();
+    this.#restarts = new RestartWatch({ pool: this.#pool, clock: pool.clock, emit });
+  }
+
+  protect(shard: Shard, runId: string): void {
+    this.#restarts.add(shard, runId);
+  }
+
+  /** The cluster once no election is expected for the masters of the step. Throws a TribError. */
+  async surveyFor(step: Step, context: StepContext): Promise<Topology> {
+    await this.#restarts.look();
+    return surveyAfterElections(() => this.#survey(), [step], this.#plan, context);
+  }
+
+  /** The steps that reunite the shards which have split in the failovers of this run. Throws a TribError. */
+  async reunions(): Promise<Step[]> {
+    if (this.#reported.size === 0) return [];
+    const topology = await this.#survey();
+    return splitShardsOf(this.#plan, topology).flatMap((pair) => reunionSteps(pair, topology));
+  }
+
+  #survey(): Promise<Topology> {
+    return survey(this.#pool, this.#seeds, { timeoutMs: answerTimeoutMs });
   }
 
   /** The step with the present masters; undefined if nothing is left to do. Throws a TribError. */
   async follow<S extends Step>(step: S, context: StepContext): Promise<S | undefined> {
     // A cluster in creation has no failovers.
     if (this.#plan.operation === 'create') return step;
-    if (await this.#allStand(step)) return step;
-    const resurvey = (): Promise<Topology> => survey(this.#pool, this.#seeds, { timeoutMs: answerTimeoutMs });
-    const topology = await surveyAfterElections(resurvey, [step], this.#plan, context);
+    return this.#reported.size === 0 && (await this.#allStand(step)) ? step : this.#followNow(step, context);
+  }
+
+  async #followNow<S extends Step>(step: S, context: StepContext): Promise<S | undefined> {
+    const topology = await this.surveyFor(step, context);
     for (const succession of successionsIn([step], this.#plan, topology)) this.#report(succession, context);
     // A step keeps its kind.
     return followInPlan(step, this.#plan, topology) as S | undefined;
@@ -51,7 +78,11 @@ export class MasterTracker implements Failovers {
   async followFailure<S extends Step>(step: S, context: StepContext): Promise<S | undefined> {
     const { clock, signal, joinTimeoutMs } = context;
     const search = async (): Promise<{ next: S | undefined; waitMs: number }> => {
-      const next = await this.follow(step, context).catch(ifFailed(step));
+      await this.#restarts.look();
+      const following = (await this.#isReplaced(step))
+        ? this.#followNow(step, context)
+        : this.follow(step, context);
+      const next = await following.catch(ifFailed(step));
       if (!isDeepStrictEqual(next, step)) return { next, waitMs: 0 };
       // A master that was cut off does not know yet that it has been replaced.
       if (await this.#isReplaced(step)) return { next: step, waitMs: joinTimeoutMs };
@@ -90,6 +121,7 @@ export class MasterTracker implements Failovers {
   }
 
   close(): void {
+    this.#restarts.close();
     this.#pool.close();
   }
 
@@ -113,8 +145,8 @@ export class MasterTracker implements Failovers {
       const [own, former] = [ownLineOf(lines), lines.find(({ id }) => id === master.id)];
       return (
         isMaster(own) &&
-        own.slots.length > 0 &&
         former?.slots.length === 0 &&
+        (own.slots.length > 0 || own.configEpoch > former.configEpoch) &&
         !this.#reported.has(`${own.id} ${master.id}`)
       );
     };

@@ -7,11 +7,13 @@
 import type { Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
 import { type Finished, type TribEvent, warning } from '../context/events.ts';
+import { beginEvidence, leftEvidence } from '../context/evidence/open.ts';
 import { Guards } from '../context/guards/guards.ts';
 import { Claim } from '../context/jobs/claim.ts';
 import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
 import { RulesInTransit } from '../context/rules-in-transit.ts';
 import type { Plan } from '../plan/plan.ts';
+import type { RuleResult } from '../plan/reports.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { accountForKeys, withLosses } from './account/account.ts';
@@ -22,6 +24,7 @@ import { untilReplicasSync } from './new-replicas.ts';
 import { askIndexesLeft } from './preflight/ask-modules.ts';
 import { atomicOf } from './preflight/choose-engine.ts';
 import { unsettledRules } from './preflight/compactions.ts';
+import type { Facts } from './preflight/facts.ts';
 import { Inspector } from './preflight/inspector.ts';
 import { mayEvict } from './preflight/room.ts';
 import { preflight } from './preflight/rules.ts';
@@ -34,6 +37,8 @@ import { Tally } from './tally.ts';
 interface RunContext extends Context {
   /** The operator wants slots repaired although another process moves them. */
   readonly includeMoving?: boolean;
+  /** Another plan follows, which reports what earlier runs have lost. */
+  readonly hasSequel?: boolean;
 }
 
 /**
@@ -61,7 +66,10 @@ export async function* runPlan(
   const facts = await withSetups(ready, inspector, context);
   const { plan } = facts;
   yield { type: 'planned', plan, topology };
-  if (plan.steps.length === 0) return tally.finished('done');
+  if (plan.steps.length === 0) {
+    if (isDry || leftEvidence(plan, topology, context).length === 0) return tally.finished('done');
+    return yield* runApproved(facts, [], { topology, inspector, tally }, { ...context, savePlan: undefined });
+  }
   const approved = yield* preflight(facts);
   yield* await slowdownNotes(facts, context);
   if (isDry) {
@@ -71,7 +79,18 @@ export async function* runPlan(
 
   if (!context.signal.aborted && context.approve !== undefined && !(await context.approve(plan, topology)))
     return tally.finished('declined');
+  return yield* runApproved(facts, approved, { topology, inspector, tally }, context);
+}
 
+async function* runApproved(
+  facts: Facts,
+  approved: readonly RuleResult[],
+  { topology, inspector, tally }: { topology: Topology; inspector: Inspector; tally: Tally },
+  context: RunContext,
+): AsyncGenerator<TribEvent, Finished> {
+  const { plan } = facts;
+  const evidence = beginEvidence(plan, context);
+  let isReported = false;
   const claim = new Claim(plan, topology, context);
   const guards = new Guards(context.pool, {
     ...plan.options,
@@ -95,6 +114,8 @@ export async function* runPlan(
       return tally.finished('interrupted');
     }
     yield* save(plan, context);
+    const left = leftEvidence(plan, topology, context);
+    await evidence.takeOver(left);
 
     const staying = await sampleStayingKeys(present, context.pool);
     context.pace?.start(plan.options);
@@ -111,6 +132,7 @@ export async function* runPlan(
       plan,
       moveOptions: plan.options,
       guards,
+      evidence,
       restarts,
       atomic,
       rulesInTransit,
@@ -119,14 +141,16 @@ export async function* runPlan(
     await execute(plan, running).catch((error: unknown) => (tally.failure = error));
     yield* unsettledRules(rulesInTransit?.pending ?? [], plan).map(warning);
 
-    const failure = withLosses(
-      tally.failure,
-      yield* accountForKeys(present, { tally, guards, staying }, context.pool),
-    );
+    const defers = context.hasSequel === true && left.length > 0 && tally.isComplete;
+    if (defers && evidence.damage.length > 0) return tally.finished('done');
+    const records = { tally, guards, staying, damage: evidence.damage };
+    const failure = withLosses(tally.failure, yield* accountForKeys(present, records, context.pool));
+    isReported = true;
     if (failure !== undefined) throw failure;
     for (const message of await askIndexesLeft(present, context.pool)) yield warning(message);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
+    evidence.close(isReported);
     guards.close();
     claim.release();
   }

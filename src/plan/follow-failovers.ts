@@ -13,9 +13,11 @@ import {
 } from '../cluster/topology.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { NodeLine, OpenSlot } from '../protocol/text/nodes.ts';
+import { hasTrait } from '../protocol/text/releases.ts';
+import { versionFrom } from '../protocol/text/server-replies.ts';
 import type { Plan } from './plan.ts';
 import { masterNow, ownsSlots, shardsIn } from './shards.ts';
-import { followStep, mastersIn, type Step } from './steps/kinds.ts';
+import { followStep, mastersIn, type Step, stepsOf } from './steps/kinds.ts';
 import type { Replicate } from './steps/replicate.ts';
 import { distinctNodes, type NodeRef } from './steps/step-kind.ts';
 
@@ -93,12 +95,19 @@ export function withSuccessions(topology: Topology, successions: readonly Succes
 export function awaitingElection(steps: readonly Step[], plan: Plan, topology: Topology): ClusterNode[] {
   const now = mastersOfToday(plan, topology);
   const ids = new Set(steps.flatMap(mastersIn).map((node) => now(node).id));
+  const targets = new Set(stepsOf(steps, 'move-slots').map(({ target }) => now(target).id));
   return topology.nodes.filter(
     (node) =>
       ids.has(node.id) &&
       node.view === undefined &&
-      replicasOf(topology, node.id).some((replica) => replica.view !== undefined) &&
-      ownsSlots(node, topology),
+      replicasOf(topology, node.id).some(
+        ({ view, flags }) =>
+          view !== undefined &&
+          (ownsSlots(node, topology) ||
+            (hasTrait(versionFrom(view), 'elects-without-slots') &&
+              !flags.includes('nofailover') &&
+              targets.has(node.id))),
+      ),
   );
 }
 

@@ -1,5 +1,6 @@
 /** Finds cluster problems that make a change unsafe. Pure. */
 
+import { deadPredecessors } from '../cluster/broken-moves.ts';
 import { findProblems } from '../cluster/health.ts';
 import { seedsOf } from '../cluster/remedy.ts';
 import { type ClusterNode, mastersOf, nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
@@ -31,7 +32,11 @@ const none = (): boolean => false;
  */
 export function refuseNewMembers(topology: Topology, doing: string, leaving = ''): void {
   const there = (id: string): boolean => id !== leaving && holdsSlots(topology, id);
-  refuse(doing, obstacles(topology, { there, known: none, closed: every }));
+  // Slots stay open until this node is removed.
+  const isAwaited = topology.nodes.some((node) =>
+    deadPredecessors(topology, node).some(({ id }) => id === leaving),
+  );
+  refuse(doing, obstacles(topology, { there, known: none, closed: isAwaited ? none : every }));
 }
 
 /**
@@ -133,7 +138,12 @@ function isPartOf(topology: Topology, id: string, moves: readonly Move[]): boole
     moves.some(({ source, target }) => source.id === sourceId && target.id === targetId);
   return (
     node.migrating.every(({ nodeId }) => isMove(id, nodeId)) &&
-    node.importing.every(({ nodeId }) => isMove(nodeId, id))
+    // A source that restarts with old copies of moved keys imports their slots.
+    node.importing.every(
+      ({ slot, nodeId }) =>
+        isMove(nodeId, id) ||
+        (isMove(id, nodeId) && !nodeById(topology, nodeId)?.migrating.some((open) => open.slot === slot)),
+    )
   );
 }
 

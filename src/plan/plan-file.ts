@@ -51,6 +51,8 @@ function planSchema(): v.GenericSchema<unknown, Plan> {
     bigKeys: v.optional(v.picklist(bigKeysPolicies), defaultMoveOptions.bigKeys),
     keysPerSecond: v.optional(positive, () => undefined),
     engine: v.optional(v.picklist(engines), defaultMoveOptions.engine),
+    isTimeoutFixed: v.exactOptional(flag),
+    durable: v.exactOptional(flag),
     allowEviction: v.exactOptional(flag),
     ignoreLaggingReplicas: v.exactOptional(flag),
     replicaTimeoutMs: v.exactOptional(integer()),

@@ -29,6 +29,8 @@ export interface SafetyOptions {
   readonly replicaTimeoutMs?: number | undefined;
   /** The largest share of a busy master's time that trib takes, from 1 to 100. */
   readonly maxLoadPercent?: number | undefined;
+  /** When slots move, keep a copy of their keys until the target's replicas and files have them. */
+  readonly durable?: boolean | undefined;
 }
 
 export const defaultReplicaTimeoutMs = 30_000;
@@ -38,6 +40,8 @@ export const defaultMaxLoadPercent = 15;
 export interface MoveOptions extends SafetyOptions {
   /** Timeout of MIGRATE: the longest pause between two bytes exchanged by source and target. */
   readonly timeoutMs: number;
+  /** The operator has chosen `timeoutMs`, although it is the default. Otherwise trib shortens the default to fit the node timeout. */
+  readonly isTimeoutFixed?: boolean | undefined;
   /** Keys per MIGRATE; undefined: adapt the number to the measured time. */
   readonly pipeline: number | undefined;
   /** Overwrite keys that the target already has. */
@@ -75,8 +79,14 @@ export const defaultMoveOptions: MoveOptions = {
 };
 
 /** True if the operator has chosen an option that only MIGRATE supports. */
-export function needsMigrate({ replace, bigKeys, pipeline, keysPerSecond }: MoveOptions): boolean {
-  return replace || bigKeys !== 'alone' || pipeline !== undefined || keysPerSecond !== undefined;
+export function needsMigrate({ replace, bigKeys, pipeline, keysPerSecond, durable }: MoveOptions): boolean {
+  return (
+    durable === true ||
+    replace ||
+    bigKeys !== 'alone' ||
+    pipeline !== undefined ||
+    keysPerSecond !== undefined
+  );
 }
 
 /** Operations that change a cluster by a plan. */

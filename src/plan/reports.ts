@@ -1,5 +1,6 @@
 /** Defines what trib reports as data: the preflight and the account of a plan, the state of a sync, and differences. */
 import type { ValueDifference } from '../protocol/rdb/difference.ts';
+import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 
 export interface Preflight {
@@ -40,6 +41,9 @@ export interface Account {
   readonly onSource?: number;
   /** Escaped names of lost keys: those in flight when their target failed, or those of a sample. */
   readonly missing: readonly string[];
+  /** Present if a failure during a move has cost keys: how many are missing, and in which slots. */
+  readonly lost?: number;
+  readonly lostSlots?: readonly SlotRange[];
   /** Present if trib cannot tell whether keys were lost: the reason. */
   readonly doubt?: string;
   /** Present if the operation has not failed and trib has found no loss: says so, and why the counts differ. */

@@ -2,6 +2,8 @@
  * Records the members of each shard in a plan. After a failover the cluster lists a dead master without slots and
  * replicas: only this record still connects it with its successor. Pure.
  */
+
+import { isPromotedOver } from '../cluster/broken-moves.ts';
 import {
   type ClusterNode,
   inOrder,
@@ -64,10 +66,19 @@ export function ownsSlots(node: ClusterNode, topology: Topology): boolean {
 /** The present master of the node's shard: the node itself if it is a master or has no successor. */
 export function masterNow(node: NodeRef, topology: Topology, shards: readonly Shard[]): NodeRef {
   const found = nodeById(topology, node.id);
-  // An unreachable master keeps its slots until a replica wins the election.
-  if (found?.role === 'master' && (found.view !== undefined || ownsSlots(found, topology))) return node;
   const own = shards.map((shard) => idsOf(nodesOfShard(shard))).filter((ids) => ids.includes(node.id));
   const isMember = (id: string): boolean => id === node.id || own.some((ids) => ids.includes(id));
+  // A target that had no slots, or some that its replica had not heard of, stays a master beside its successor.
+  const promoted = topology.nodes.find(
+    (other) =>
+      found &&
+      isMember(other.id) &&
+      (isPromotedOver(other, found) ||
+        (other.id === found.masterId && other.role === 'master' && other.view)),
+  );
+  if (promoted !== undefined && (found?.view === undefined || found.slotCount === 0)) return refTo(promoted);
+  // An unreachable master keeps its slots until a replica wins the election.
+  if (found?.role === 'master' && (found.view !== undefined || ownsSlots(found, topology))) return node;
   // A master without slots follows the master that took its last one: that is not a failover.
   const leadsAnother = (id: string): boolean =>
     !isMember(id) && shards.some(({ master }) => master.id === id);

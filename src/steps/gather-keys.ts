@@ -8,6 +8,7 @@
 
 import type { Command } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { setSlots, setStable } from '../cluster/slot-protocol.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
 import type { TribError } from '../core/errors.ts';
 import type { GatherKeys } from '../plan/steps/gather-keys.ts';
@@ -23,7 +24,7 @@ import { differOnTwoNodes } from '../transfer/keys-differ.ts';
 import { SizeGuard } from '../transfer/migrate/size-guard.ts';
 import { SlotDrainer } from '../transfer/migrate/slot-drainer.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
-import { sendAll, setSlots, setStable } from '../transfer/slot-commands.ts';
+import { sendAll } from '../transfer/slot-commands.ts';
 import {
   allowMore,
   keysSkipped,
@@ -64,7 +65,7 @@ export async function gatherKeys(step: GatherKeys, context: StepContext): Promis
     const todo = chunk.filter((slot, index) => hides || (counts[index] ?? 0) > 0 || importing.has(slot));
     if (todo.length === 0) continue;
     did = true;
-    await openOnSource(source, step.target.id, todo, lines);
+    await openOnSource(source, step.target.id, todo, lines, ownerLine?.importing);
     const drained: number[] = [];
     const databases = await databasesOf(source);
     for (const slot of todo) {
@@ -83,9 +84,10 @@ export async function gatherKeys(step: GatherKeys, context: StepContext): Promis
   return did ? 'done' : 'already';
 }
 
-/** Slots of the step that the owner has and does not migrate: it accepts new keys only for those. */
+/** Slots of the step that the target imports, or has and does not migrate: it accepts new keys only for those. */
 function slotsToGather(step: GatherKeys, own: NodeLine, ownerLine: NodeLine | undefined): number[] {
   const owned = SlotSet.fromRanges(ownerLine?.slots ?? []);
+  for (const { slot } of ownerLine?.importing ?? []) owned.add(slot);
   const migrating = new Set(ownerLine?.migrating.map(({ slot }) => slot));
   const claimed = SlotSet.fromRanges(own.slots);
   return [...SlotSet.fromRanges(step.slots)].filter(
@@ -99,8 +101,10 @@ async function openOnSource(
   ownerId: string,
   slots: readonly number[],
   lines: readonly NodeLine[],
+  notOwnedYet: NodeLine['importing'] = [],
 ): Promise<void> {
   const known = SlotSet.fromRanges(lines.find(({ id }) => id === ownerId)?.slots ?? []);
+  for (const { slot } of notOwnedYet) known.add(slot);
   await sendAll(
     source,
     slots.flatMap((slot): Command[] => [

@@ -1,12 +1,13 @@
 /** Opens slots between two masters, and closes slots on one, with CLUSTER SETSLOT if still necessary. */
 import { openSlotsOf } from '../cluster/replica-slots.ts';
+import { setSlots, setStable } from '../cluster/slot-protocol.ts';
 import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { type CloseOnReplica, type CloseSlots, nameOfRef, type OpenSlots } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { OpenSlot } from '../protocol/text/nodes.ts';
 import { fetchOwnNode, isMaster } from '../survey/cluster-nodes.ts';
-import { sendAll, setSlots, setStable } from '../transfer/slot-commands.ts';
+import { sendAll } from '../transfer/slot-commands.ts';
 
 /** Skips slots that the source no longer owns. */
 export async function openSlotsBetween(

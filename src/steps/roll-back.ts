@@ -8,6 +8,7 @@
 
 import { type Command, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { isTaken, readStates, setSlots, setStable } from '../cluster/slot-protocol.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
 import { advice } from '../core/advice.ts';
 import { delay } from '../core/clock.ts';
@@ -21,7 +22,7 @@ import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../survey/cluster
 import { SizeGuard } from '../transfer/migrate/size-guard.ts';
 import { SlotDrainer } from '../transfer/migrate/slot-drainer.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
-import { refuseAny, sendAll, sendInOrder, setSlots, setStable } from '../transfer/slot-commands.ts';
+import { refuseAny, sendAll, sendInOrder } from '../transfer/slot-commands.ts';
 import { StuckSlot } from '../transfer/stuck-slot.ts';
 import { whyLeft } from './gather-keys.ts';
 
@@ -41,8 +42,13 @@ export async function rollBack(step: RollBack, context: StepContext): Promise<Ou
     });
   }
   const open = new SlotSet([...ofHolder.importing, ...ofOwner.migrating].map(({ slot }) => slot));
-  const taken = SlotSet.fromRanges(ofHolder.slots);
-  const slots = [...SlotSet.fromRanges(step.slots)].filter((slot) => open.has(slot) && !taken.has(slot));
+  const stateOf = readStates(
+    { source: step.target, target: step.source },
+    { source: [{ ...ofOwner, migrating: [] }], target: [{ ...ofHolder, importing: [] }] },
+  );
+  // "unclaimed": an earlier roll-back has ended while both imported the slot.
+  const mayReturn = (slot: number): boolean => !isTaken(stateOf(slot)) || stateOf(slot) === 'unclaimed';
+  const slots = [...SlotSet.fromRanges(step.slots)].filter((slot) => open.has(slot) && mayReturn(slot));
   if (slots.length === 0) return 'already';
   const seen = lines.find(({ id }) => id === step.target.id);
   const ends = { source: holder, stream: holder, target: owner, targetServes: true, sourceImports: true };

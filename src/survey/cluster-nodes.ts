@@ -1,5 +1,8 @@
 /** Queries CLUSTER NODES of one node. */
 import type { NodeClient, RequestOptions } from '../client/node-client.ts';
+import { peerOfLine } from '../client/peer.ts';
+import type { ClientPool } from '../client/pool.ts';
+import type { NodeRef } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';
 
@@ -24,6 +27,17 @@ export async function fetchOwnNode(client: NodeClient): Promise<NodeLine | undef
 
 export function isMaster(line: NodeLine | undefined): line is NodeLine {
   return line?.flags.includes('master') === true && !line.flags.includes('handshake');
+}
+
+/** The replicas of a master in these lines, at the addresses where trib reaches them. */
+export function replicasIn(
+  lines: readonly NodeLine[],
+  master: Pick<NodeRef, 'id'>,
+  pool: ClientPool,
+): NodeRef[] {
+  return lines
+    .filter(({ masterId, flags }) => masterId === master.id && !flags.includes('noaddr'))
+    .map((line) => ({ id: line.id, address: pool.addressOf(peerOfLine(line)), busPort: line.busPort }));
 }
 
 /** True if the lines assign all these slots to the node. */

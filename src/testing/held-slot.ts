@@ -1,4 +1,5 @@
 /** A slot that stays in the middle of its move until the test finishes or cancels it. */
+import { commandsOf, nextAction, nextState, type SlotState } from '../cluster/slot-protocol.ts';
 import { messageOf } from '../core/errors.ts';
 import { isNotMasterError } from '../protocol/text/server-replies.ts';
 import type { TestNode } from './node.ts';
@@ -21,16 +22,13 @@ export class HeldSlot {
 
   /** @internal */
   async open(moved: readonly string[]): Promise<void> {
-    await this.target.call('CLUSTER', 'SETSLOT', this.slot, 'IMPORTING', this.source.id);
-    await this.source.call('CLUSTER', 'SETSLOT', this.slot, 'MIGRATING', this.target.id);
+    await this.#advance('stable', 'open');
     if (moved.length > 0) await this.source.migrate(moved, this.target);
   }
 
   /** Moves the remaining keys and gives the slot to the target. */
   async finish(): Promise<void> {
-    await this.#moveAll(this.source, this.target);
-    for (const node of [this.target, this.source])
-      await node.call('CLUSTER', 'SETSLOT', this.slot, 'NODE', this.target.id);
+    await this.#advance('open', 'released');
     await this.#ended();
   }
 
@@ -68,6 +66,18 @@ export class HeldSlot {
       await holder.call('CLUSTER', 'SETSLOT', this.slot, 'STABLE');
     }
     await this.#ended();
+  }
+
+  /** Leaves out the actions that wait for replicas, which a test may have stopped. */
+  async #advance(from: SlotState, to: SlotState): Promise<void> {
+    for (let state = from; state !== to; state = nextState(state)) {
+      const action = nextAction(state);
+      if (action === 'drain') await this.#moveAll(this.source, this.target);
+      else if (action !== undefined && action !== 'replicate' && action !== 'announce') {
+        const { on, commands } = commandsOf(action, this, [this.slot]);
+        for (const command of commands) await this[on].call(...command);
+      }
+    }
   }
 
   async #moveAll(from: TestNode, to: TestNode): Promise<void> {

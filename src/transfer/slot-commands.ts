@@ -1,12 +1,11 @@
-/** Builds CLUSTER SETSLOT commands, and sends them so that all take effect. Callers determine their order. */
+/** Sends commands that change slots so that all take effect. cluster/slot-protocol.ts builds them, and has their order. */
 
-import { type Command, type Reply, ReplyError, refusal } from '../client/command.ts';
+import { type Command, isBarred, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { isWaitedFor } from '../client/waiting.ts';
 import { advice } from '../core/advice.ts';
 import { inChunks } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
-import type { MoveSlots } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import {
@@ -15,17 +14,6 @@ import {
   ownsSlotAlready,
   replicatesSetSlot,
 } from '../protocol/text/server-replies.ts';
-
-type State = 'IMPORTING' | 'MIGRATING' | 'NODE';
-
-export function setSlots(slots: readonly number[], state: State, nodeId: string): Command[] {
-  return slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, state, nodeId]);
-}
-
-/** Commands that close slots. */
-export function setStable(slots: readonly number[]): Command[] {
-  return slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, 'STABLE']);
-}
 
 /** Sends repeatable commands that must all succeed. Throws a TribError ("unsafe" if the node is a replica). */
 export async function sendAll(client: NodeClient, commands: readonly Command[]): Promise<void> {
@@ -50,34 +38,48 @@ export async function sendInOrder(client: NodeClient, commands: readonly Command
  * master beside its successor, and Redis 7.2 and newer crash on that. The pause holds back a request with this command.
  */
 const heldByPause = ['PUBLISH', '__trib__:slots', ''];
-const rights = new WeakMap<NodeClient, { readonly transacts: boolean; readonly guard: readonly Command[] }>();
+/** ADDSLOTS also works on a replica. This write of no keys is held back too, and makes a replica refuse the transaction. */
+export const onlyOnMaster = ['MIGRATE', '', 0, '', 0, 0, 'KEYS'];
+
+interface Rights {
+  readonly transacts: boolean;
+  readonly guards: readonly Command[];
+}
+
+const rights = new WeakMap<NodeClient, Rights>();
 
 /**
- * Executes the commands in one transaction, or `otherwise` without one if the node denies MULTI or EXEC. Both wait for
- * the end of a manual failover, unless PUBLISH is denied. Throws like sendAll.
+ * Executes the commands in one transaction with the `guard`, unless that is denied. If MULTI or EXEC is, sends `otherwise`
+ * without one. A client must always have the same guard. Throws like sendAll.
  */
 export async function sendAtomically(
   client: NodeClient,
   commands: readonly Command[],
   otherwise = commands,
+  guard: Command = heldByPause,
 ): Promise<void> {
-  let allowed = rights.get(client);
-  if (allowed === undefined) {
-    const replies = await client.pipeline([['MULTI'], ['EXEC'], heldByPause], { repeatable: true });
-    const [, transacts = true, publishes] = replies.map(
-      (reply) => !(reply instanceof ReplyError) || reply.isPassing,
-    );
-    allowed = { transacts, guard: publishes ? [heldByPause] : [] };
-    rights.set(client, allowed);
+  const { transacts, guards } = rights.get(client) ?? (await askRights(client, guard));
+  if (!transacts) {
+    await sendAll(client, guards);
+    return sendAll(client, otherwise);
   }
-  if (!allowed.transacts) return sendAll(client, [...allowed.guard, ...otherwise]);
-  const sent: readonly Command[] = [['MULTI'], ...commands, ...allowed.guard, ['EXEC']];
+  const sent: readonly Command[] = [['MULTI'], ...commands, ...guards, ['EXEC']];
   const replies = await client.pipeline(sent, { repeatable: true });
   refuseAny(client, sent, replies);
   const results = replies.at(-1);
   if (!Array.isArray(results))
     throw new TribError('failed', `${formatAddress(client.address)} did not execute a transaction.`);
   refuseAny(client, commands, results);
+}
+
+async function askRights(client: NodeClient, guard: Command): Promise<Rights> {
+  const [, ofExec, ofGuard = null] = await client.pipeline([['MULTI'], ['EXEC'], guard], {
+    repeatable: true,
+  });
+  const transacts = !(ofExec instanceof ReplyError) || ofExec.isPassing;
+  const found = { transacts, guards: isBarred(ofGuard) ? [] : [guard] };
+  rights.set(client, found);
+  return found;
 }
 
 /** How often to retry a SETSLOT that no replica of a Valkey 8 or newer server acknowledged within two seconds. */
@@ -142,14 +144,4 @@ export class SetSlotNotReplicated extends TribError {
       },
     );
   }
-}
-
-/** Makes the target take slots that no node claims, with a new config epoch. */
-export async function takeUnclaimed(
-  step: MoveSlots,
-  target: NodeClient,
-  slots: readonly number[],
-): Promise<void> {
-  await sendAll(target, setSlots(slots, 'IMPORTING', step.source.id));
-  await sendAll(target, setSlots(slots, 'NODE', step.target.id));
 }

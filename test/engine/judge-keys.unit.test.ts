@@ -3,7 +3,7 @@ import { lossChance, sampleSize } from '../../src/context/guards/spot-check.ts';
 import { seededRandom } from '../../src/core/random.ts';
 import { chanceOf, noShare } from '../../src/core/shares.ts';
 import { judgeKeys, type Observations, type TargetSample } from '../../src/engine/account/judge.ts';
-import { removalsBetween, unknownRemovals } from '../../src/engine/account/removals.ts';
+import { removalsBetween, unknownRemovals } from '../../src/survey/removals.ts';
 
 const of = (missing: number, asked = sampleSize) => ({ asked, missing });
 const busy = { counted: 50_000, isBound: false };

@@ -11,7 +11,6 @@ import { rangesOf } from '../../src/protocol/slots/slot-set.ts';
 import { moveSlots } from '../../src/steps/move-slots/run.ts';
 import { FakeCluster, type FakeNode, noFaults } from '../helpers/fakes/fake-cluster.ts';
 import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
-import { expectRejection } from '../helpers/programs/events-of.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
 simulated();
@@ -113,9 +112,11 @@ describe('moveSlots', () => {
       target.table.set(3, source.id);
       target.keysIn(3).clear();
     };
-    const moving = moveSlots(stepOf(range(0, 5)), running().context);
-    if (keys === 0) expect(await moving).toBe('done');
-    else await expectRejection(moving, 'failed', 'slots 3 are lost');
+    const { context } = running();
+    await moveSlots(stepOf(range(0, 5)), context);
+    expect(context.evidence.damage).toMatchObject(
+      keys === 0 ? [] : [{ keys, slots: [{ first: 3, last: 3 }] }],
+    );
     fake.gossip();
     for (const { table } of fake.nodes) expect(table.get(3)).toBe(target.id);
   });
@@ -341,7 +342,7 @@ describe('moveSlots', () => {
     for (const slot of range(0, 59)) fake.assign(slot, source, 3);
     const timeouts = new Set<number>();
     fake.onRequest = (_, words) => void (words[0] === 'MIGRATE' && timeouts.add(Number(words[5])));
-    const { context } = running({ timeoutMs, maxPauseMs: 60_000 });
+    const { context } = running({ timeoutMs, isTimeoutFixed: true, maxPauseMs: 60_000 });
     await moveSlots(stepOf(range(0, 59)), context);
     expectAllMoved(range(0, 59));
     expect(allowed).toEqual(expect.arrayContaining([...timeouts]));

@@ -1,6 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
+import { traitsOf } from '../../src/cluster/slot-protocol.ts';
 import { bulk } from '../../src/protocol/resp/encode.ts';
-import { untilTakenIsKnown } from '../../src/steps/move-slots/set-slot.ts';
+import { announceTaken } from '../../src/steps/move-slots/gossip.ts';
 import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -44,10 +45,12 @@ async function take(
     target: { id: targetId, address: target.address, busPort: 2 },
     slots: [{ first: 5, last: 5 }],
   };
-  await untilTakenIsKnown(
-    { step, target: pool.at(step.target), targetInfo: new Map([['redis_version', version]]) },
-    { slots: [5], isLast },
-    silent,
+  const targetReplicas = master === targetId ? [pool.at({ id: replicaId, address: replica.address })] : [];
+  const traits = traitsOf(new Map([['redis_version', version]]), true);
+  await announceTaken(
+    { step, target: pool.at(step.target), targetReplicas, traits, silent },
+    [5],
+    isLast,
     stepContext(pool),
   );
   return { asked, met: target.requests.some((request) => request.startsWith('CLUSTER MEET')) };
@@ -63,8 +66,10 @@ it('The source keeps a slot until the target’s replicas know the new owner and
 });
 
 it('A target meets a replica again that does not learn of its new slots', async () => {
-  const { met } = await take([targetLine('master', 3, '10-20')]);
+  const old = targetLine('master', 3, '10-20');
+  const { met } = await take([...Array(60).fill(old), targetLine('master', 9, '5 10-20')]);
   expect(met).toBe(true);
+  await expect(take([old])).rejects.toMatchObject({ code: 'timeout' });
 });
 
 it('A replica that does not answer is asked only once in a move', async () => {
@@ -80,5 +85,5 @@ it('Redis 6 meets other nodes after the last slot, unless they have been reset',
   expect(await take(views, other)).toMatchObject({ met: true });
   expect(await take([''], other)).toEqual({ asked: 1, met: false });
   expect(await take(views, { ...other, isLast: false })).toEqual({ asked: 0, met: false });
-  expect(await take(views, { ...other, version: '7.0.15' })).toEqual({ asked: 0, met: false });
+  expect(await take(views, { ...other, version: '7.0.15' })).toEqual({ asked: 2, met: false });
 });

@@ -5,7 +5,6 @@
 import { messageOf } from '../../src/core/errors.ts';
 import { seededRandom } from '../../src/core/random.ts';
 import { caseNamed, drawVariants, kinds, nameOf } from '../sim/moves/cases.ts';
-import { knownAs } from '../sim/moves/known-failures.ts';
 import { tryCase } from '../sim/moves/small-move.ts';
 
 const { stdout } = process;
@@ -21,23 +20,20 @@ async function replay(name: string, detail?: string): Promise<boolean> {
 
 async function enumerate(every: number, seed: number, pattern: RegExp): Promise<boolean> {
   const random = seededRandom(seed);
-  const totals: Record<string, number> = { seed, cases: 0, failed: 0 };
-  const count = (name: string): void => {
-    totals[name] = (totals[name] ?? 0) + 1;
-  };
+  const totals = { seed, cases: 0, failed: 0 };
   for (const kind of kinds.filter((one) => pattern.test(Object.values(one).join(', ')))) {
     for (let moment = 1 + random.below(every); ; moment += every) {
       const given = { ...kind, moment: String(moment), variants: drawVariants(kind, random) };
       const problems = await tryCase(given).catch((error) => [`error: ${messageOf(error)}`]);
       if (problems === undefined) break;
-      count('cases');
-      const titles = new Set(problems.map((problem) => knownAs(nameOf(given), problem) ?? 'failed'));
-      for (const title of titles) count(title);
-      if (titles.has('failed')) print(`${nameOf(given)}: ${problems.join('; ')}`);
+      totals.cases++;
+      if (problems.length === 0) continue;
+      totals.failed++;
+      print(`${nameOf(given)}: ${problems.join('; ')}`);
     }
   }
   print(JSON.stringify({ ...totals, seconds: Math.round(process.uptime()) }));
-  return totals['failed'] === 0 && totals['cases'] !== 0;
+  return totals.failed === 0 && totals.cases > 0;
 }
 
 const [first = '1', second, pattern = ''] = process.argv.slice(2);

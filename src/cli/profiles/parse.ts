@@ -1,8 +1,8 @@
 /** Parses the file of profiles (docs/command-line.md). Errors name the line, and never repeat a password. */
 import { join, resolve } from 'node:path';
 import { parseDuration } from '../../core/duration.ts';
+import { homeFolder } from '../../core/home-folders.ts';
 import { type Endpoint, parseEndpoints } from '../../protocol/text/addresses.ts';
-import { homeFolder } from '../home-folders.ts';
 import { kindOfSetting, proxyOf, type Settings, settingNames } from '../settings.ts';
 import { whyTlsIsWrong } from '../tls-flags.ts';
 import type { Field, YamlFile, YamlFormat } from '../yaml-file.ts';

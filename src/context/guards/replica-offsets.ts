@@ -17,12 +17,21 @@ interface Replica extends Peer {
   /** Its last INFO replication; undefined if it is unreachable. */
   info?: InfoFields | undefined;
   isAsked?: boolean;
+  /** False if it is barred from elections, or has failed. */
+  mayBeElected?: boolean;
 }
 
 export interface LiveReplica {
   readonly address: Address;
   /** -1 if it has no offset in the master's present stream. */
   readonly offset: number;
+  readonly mayBeElected: boolean;
+}
+
+/** The offset that every replica has which can be elected. If none can, an operator would promote the best one. */
+export function confirmedBy(replicas: readonly LiveReplica[]): number {
+  const offsets = replicas.flatMap(({ offset, mayBeElected }) => (mayBeElected && offset >= 0 ? offset : []));
+  return offsets.length > 0 ? Math.min(...offsets) : Math.max(...replicas.map(({ offset }) => offset));
 }
 
 export class ReplicaOffsets {
@@ -43,6 +52,11 @@ export class ReplicaOffsets {
         )
         .map((line) => [line.id, this.#replicas.get(line.id) ?? peerOfLine(line)]),
     );
+    for (const { id, flags } of lines) {
+      const replica = this.#replicas.get(id);
+      if (replica !== undefined)
+        replica.mayBeElected = !flags.includes('nofailover') && !flags.includes('fail');
+    }
   }
 
   /** Leaves out replicas that are down or never had the data of the master. `master`: its INFO replication. */
@@ -50,10 +64,10 @@ export class ReplicaOffsets {
     const replicas = [...this.#replicas.values()];
     const asked = replicas.filter(({ isAsked }) => isAsked !== true).map((replica) => this.#update(replica));
     if (asked.length > 0) await within(this.#pool.clock, replyTimeoutMs, Promise.all(asked));
-    return replicas.flatMap(({ address, info }) => {
+    return replicas.flatMap(({ address, info, mayBeElected = true }) => {
       const offsets = [acknowledgedBy(address, master), info && appliedBy(info, master)];
       const known = offsets.filter((offset) => offset !== undefined);
-      return known.length === 0 ? [] : [{ address, offset: Math.max(...known) }];
+      return known.length === 0 ? [] : [{ address, offset: Math.max(...known), mayBeElected }];
     });
   }
 

@@ -11,10 +11,12 @@ import type { LiveReplica } from './replica-offsets.ts';
 import type { SpotCheck } from './spot-check.ts';
 
 export class ReplicasBehind extends GaveUp {
-  constructor(target: Address, replicas: readonly LiveReplica[], waitedMs: number) {
+  /** `offset`: what they should have. */
+  constructor(target: Address, replicas: readonly LiveReplica[], offset: number, waitedMs: number) {
+    const behind = replicas.filter((replica) => replica.offset < offset);
     super(
       'timeout',
-      `No replica of ${formatAddress(target)} has caught up within ${Math.round(waitedMs / 100) / 10} s: ${namesOf(replicas)}.`,
+      `${behind.length < replicas.length ? 'Not every' : 'No'} replica of ${formatAddress(target)} has caught up within ${Math.round(waitedMs / 100) / 10} s: ${namesOf(behind)}.`,
       {
         hint: 'Writes that no replica has are lost if their master fails. Continue when a replica is in sync, or add --ignore-lagging-replicas.',
       },
@@ -35,9 +37,11 @@ export function keysEvicted(target: Address, keys: number, { limitBytes, policy 
 
 /** Keys are lost. Repeating the command or falling back to another engine would hide that. */
 export class KeysDropped extends TribError {
-  constructor(target: Address, message: string) {
+  constructor(target: Address, message: string, hint?: string) {
     super('failed', `*** ${message}`, {
-      hint: `See the log of ${formatAddress(target)} before you send it more keys. A backup may have the lost ones.`,
+      hint:
+        hint ??
+        `See the log of ${formatAddress(target)} before you send it more keys. A backup may have the lost ones.`,
     });
   }
 }

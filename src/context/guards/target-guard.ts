@@ -1,5 +1,5 @@
 /**
- * Guards a master while it receives keys. Holds keys back while too many are on none of its replicas, stops at the
+ * Guards a master while it receives keys. Holds keys back while its replicas lack too many, stops at the
  * first evictions and at keys that do not arrive, and remembers which keys a failover could lose.
  */
 
@@ -12,17 +12,18 @@ import { within } from '../../core/clock.ts';
 import type { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import type { Random } from '../../core/random.ts';
+import { Semaphore } from '../../core/semaphore.ts';
 import { defaultReplicaTimeoutMs, type SafetyOptions } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { parseNodes } from '../../protocol/text/nodes.ts';
 import { clusterNodes } from '../../survey/cluster-nodes.ts';
 import { note, type TribEvent } from '../events.ts';
-import { type LiveReplica, ReplicaOffsets } from './replica-offsets.ts';
+import { confirmedBy, type LiveReplica, ReplicaOffsets } from './replica-offsets.ts';
 import { SpotCheck } from './spot-check.ts';
 import { keysDropped, keysEvicted, outOfMemory, ReplicasBehind } from './stops.ts';
 
-/** Limits of what was sent, but is not confirmed by a check of the master and one of its replicas. */
+/** Limits of what was sent, but is not confirmed by a check of the master and its replicas. */
 const maxPendingKeys = 2000;
 const maxPendingBytes = 16_000_000;
 /** The limit near maxmemory, where each key may evict another. */
@@ -68,6 +69,10 @@ export class TargetGuard {
   readonly id: string;
   readonly address: Address;
   readonly spotCheck: SpotCheck;
+  /** Lets the master take slots from one source at a time. */
+  readonly taking = new Semaphore();
+  /** Lets it write one snapshot for trib at a time. */
+  readonly saving = new Semaphore();
   readonly #pool: ClientPool;
   readonly #options: GuardOptions;
   readonly #offsets: ReplicaOffsets;
@@ -79,6 +84,8 @@ export class TargetGuard {
   #memory: Memory = memoryOf(new Map());
   #replicas: readonly LiveReplica[] = [];
   #lagBytes = 0;
+  /** The offset of the replicas while they are behind, and since when they have it. */
+  #stall: { readonly offset: number; readonly sinceMs: number } | undefined;
   #isMaster = true;
   #checking: Promise<void> | undefined;
   #checkedMs = Number.NEGATIVE_INFINITY;
@@ -107,6 +114,16 @@ export class TargetGuard {
   /** At the last check. */
   get hasLiveReplica(): boolean {
     return this.#replicas.length > 0;
+  }
+
+  /** The replication offset of the master at the last check. */
+  get offset(): number {
+    return (this.#info && infoNumber(this.#info, 'master_repl_offset')) ?? 0;
+  }
+
+  /** For how long the replicas had been behind without progress at the last check. */
+  get stalledMs(): number {
+    return this.#stall === undefined ? 0 : this.#checkedMs - this.#stall.sinceMs;
   }
 
   get isCheckDue(): boolean {
@@ -167,11 +184,15 @@ export class TargetGuard {
     }
   }
 
-  /** Waits until a replica has all that the master has now. Throws a TribError. */
-  async settle(caller: Caller): Promise<void> {
+  /**
+   * Waits until the replicas have all that the master has now. Returns that offset, or undefined if it is no longer a master.
+   * Throws a TribError.
+   */
+  async settle(caller: Caller): Promise<number | undefined> {
     const mark: Pending = { database: 0, keys: [], isSent: true };
     this.#pending.push(mark);
     await this.#until(caller, () => !this.#isMaster || !this.#pending.includes(mark));
+    return mark.offset;
   }
 
   /** Queries the master and its replicas, unless that is under way. Throws a TribError. */
@@ -215,7 +236,12 @@ export class TargetGuard {
       behindSinceMs = isBehind ? (behindSinceMs ?? this.#nowMs) : undefined;
       const waitedMs = this.#nowMs - (behindSinceMs ?? this.#nowMs);
       if (waitedMs > replicaTimeoutMs || (signal.aborted && waitedMs > timeoutAfterInterruptMs))
-        this.#behind ??= new ReplicasBehind(this.address, this.#replicas, waitedMs);
+        this.#behind ??= new ReplicasBehind(
+          this.address,
+          this.#replicas,
+          this.#pending[0]?.offset ?? this.offset,
+          waitedMs,
+        );
       if (this.#behind !== undefined) throw this.#behind;
       if (waitedMs > reportAfterMs && !isReported) {
         isReported = true;
@@ -263,7 +289,7 @@ export class TargetGuard {
     for (const batch of sent) if (isNewStream || batch.offset === undefined) batch.offset = offset;
     const replicas = await this.#offsets.ask(info);
     const isAlone = replicas.length === 0;
-    const confirmed = isAlone ? offset : Math.max(...replicas.map((replica) => replica.offset));
+    const confirmed = isAlone ? offset : confirmedBy(replicas);
     if (isAlone && this.#replicas.length > 0) {
       this.#hasLostReplicas = true;
       // Its replica may have left to take its place.
@@ -273,6 +299,8 @@ export class TargetGuard {
     this.#info = info;
     this.#replicas = replicas;
     this.#lagBytes = offset - confirmed;
+    if (this.#stall?.offset !== confirmed)
+      this.#stall = confirmed < offset ? { offset: confirmed, sinceMs: this.#nowMs } : undefined;
     this.#pending = this.#pending.filter((batch) => batch.offset === undefined || batch.offset > confirmed);
   }
 }

@@ -47,6 +47,11 @@ export class Throttle {
     return (['several keys', 'single keys'] as const).find((traffic) => seen.includes(traffic)) ?? 'none';
   }
 
+  /** True if no application has used the master lately, whatever `maxLoad` is. */
+  isUnused(master: NodeClient): boolean {
+    return this.#masterOf(master).traffic === 'none';
+  }
+
   /** Takes the INFO of the preflight, so that even a light load is known before the first slot opens. */
   noteStatistics(client: NodeClient, statistics: InfoFields): void {
     const master = this.#masterOf(client);

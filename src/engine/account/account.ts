@@ -9,6 +9,7 @@ import { memoryOf } from '../../cluster/memory.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { TribEvent } from '../../context/events.ts';
+import type { Damage } from '../../context/evidence/records.ts';
 import type { Guards } from '../../context/guards/guards.ts';
 import { keysEvicted } from '../../context/guards/stops.ts';
 import type { KeyBatch } from '../../context/guards/target-guard.ts';
@@ -17,7 +18,9 @@ import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Account } from '../../plan/reports.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { areContinuous, callsBetween } from '../../survey/removals.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { type Facts, type Flow, isWritten } from '../preflight/facts.ts';
 import { mayEvict } from '../preflight/room.ts';
@@ -25,7 +28,6 @@ import type { Tally } from '../tally.ts';
 import { batchesAtRisk, doubtAbout, doubtAfterStop, findMissing } from './in-flight.ts';
 import { examineKeys } from './observe.ts';
 import { type Counts, Recount } from './recount.ts';
-import { areContinuous, callsBetween } from './removals.ts';
 import type { StayingKeys } from './staying-keys.ts';
 
 /** What a plan has recorded while it ran. */
@@ -33,6 +35,8 @@ export interface Records {
   readonly tally: Tally;
   readonly guards: Guards;
   readonly staying: StayingKeys;
+  /** What the evidence of moves has shown, also of those in earlier runs. */
+  readonly damage: readonly Damage[];
 }
 
 /** Yields the account if the plan carries keys. Returns the losses that the operator has not accepted. */
@@ -46,7 +50,12 @@ export async function* accountForKeys(
   const flows = facts.flows.filter(
     (flow) => isWritten(flow) || (flow.way === 'take-over' && tally.isComplete),
   );
-  if (flows.length === 0) return [];
+  if (flows.length === 0) {
+    const { losses, ...found } = lossesIn(records.damage, []);
+    if (records.damage.length > 0)
+      yield { type: 'accounted', sent: 0, found: null, evicted: 0, leftOnSource: null, ...found };
+    return [...losses];
+  }
   const recount = new Recount(facts, pool.withoutRetries());
   try {
     await Promise.all(guards.all.map(({ spotCheck }) => spotCheck.settle()));
@@ -77,7 +86,7 @@ function verdictOn({ sent, found }: Counts, { plan }: Facts): string {
     : 'No sign of a loss: the other keys were there before, or clients have added them.';
 }
 
-interface Evidence extends Records {
+interface Ended extends Records {
   readonly facts: Facts;
   readonly recount: Recount;
   readonly flows: readonly Flow[];
@@ -85,18 +94,46 @@ interface Evidence extends Records {
   readonly evicted: number;
 }
 
-type Losses = Pick<Account, 'missing' | 'doubt'> & { readonly losses: readonly TribError[] };
+type Losses = Pick<Account, 'missing' | 'doubt' | 'lost' | 'lostSlots'> & {
+  readonly losses: readonly TribError[];
+};
 
-async function findLosses(evidence: Evidence): Promise<Losses> {
-  const { flows, counts, tally, guards, staying, recount } = evidence;
-  const ofFailures = await lossesOfFailures(evidence);
+/** `missing`: the names of some lost keys. */
+function lossesIn(damage: readonly Damage[], missing: readonly string[]): Losses {
+  const certain = damage.filter(({ is }) => is !== 'doubt');
+  const doubt = damage.flatMap(({ is, message }) => (is === 'doubt' ? message : [])).join('\n');
+  const names = missing.length === 0 ? [] : ['These were in flight:', ...keyLines(missing)];
+  const losses = certain.map(
+    ({ message, hint }, index) =>
+      new TribError('failed', [message, ...(index === 0 ? names : [])].join('\n'), { hint }),
+  );
+  const lostSlots = SlotSet.fromRanges(certain.flatMap(({ slots }) => slots)).ranges();
+  return {
+    ...{ losses, missing: [], ...(doubt !== '' && { doubt }) },
+    ...(certain.length > 0 && { missing, lost: sumOf(certain, ({ keys }) => keys), lostSlots }),
+  };
+}
+
+async function findLosses(ended: Ended): Promise<Losses> {
+  const { flows, counts, tally, guards, staying, recount } = ended;
+  const failures = await findFailures(ended);
+  if (ended.damage.length > 0) return lossesIn(ended.damage, await missingAfter(failures, recount));
+  const isAudited = flows.every(({ step }) => step.kind === 'move-slots');
+  if (isAudited && failures.length > 0 && guards.all.every(({ loss }) => loss === undefined))
+    return { losses: [], missing: [] };
+  const ofFailures = await lossesOfFailures(failures, ended);
   if (ofFailures.losses.length > 0 || counts.sent === 0 || !flows.some(isWritten)) return ofFailures;
   const isAbsent = guards.all.every(({ spotCheck }) => spotCheck.present.length <= spotCheck.missing.length);
-  if (isAbsent && (await wentElsewhere(evidence)))
-    return { losses: [sentElsewhere(counts.sent)], missing: [] };
+  if (isAbsent && (await wentElsewhere(ended))) return { losses: [sentElsewhere(counts.sent)], missing: [] };
 
-  const ended = { flows: flows.filter(isWritten), counts, guards: guards.all, staying, tookMs: tally.tookMs };
-  const { verdict, missing } = await examineKeys(ended, recount);
+  const written = {
+    flows: flows.filter(isWritten),
+    counts,
+    guards: guards.all,
+    staying,
+    tookMs: tally.tookMs,
+  };
+  const { verdict, missing } = await examineKeys(written, recount);
   const dropped = guards.all.flatMap(({ loss }) => loss ?? []);
   if (dropped.length === 0 && verdict.is === 'complete') return ofFailures;
   if (dropped.length === 0 && verdict.is !== 'lost' && 'why' in verdict) {
@@ -112,12 +149,16 @@ async function findLosses(evidence: Evidence): Promise<Losses> {
   return { losses: [new TribError('failed', [...messages, ...names].join('\n'), { hint })], missing };
 }
 
-async function lossesOfFailures(evidence: Evidence): Promise<Losses> {
-  const { facts, flows, counts, evicted, tally, guards, recount } = evidence;
-  const failures = await findFailures(evidence);
+async function missingAfter(failures: readonly Failure[], recount: Recount): Promise<string[]> {
   const batches = failures.flatMap((failure) => failure.batches);
-  const missing =
-    batches.length === 0 ? [] : await findMissing(batches, await recount.topology(), recount.pool);
+  return batches.length === 0 ? [] : findMissing(batches, await recount.topology(), recount.pool);
+}
+
+/** For imports, restores and repairs, which have no evidence by slot. */
+async function lossesOfFailures(failures: readonly Failure[], ended: Ended): Promise<Losses> {
+  const { facts, flows, counts, evicted, tally, guards, recount } = ended;
+  const batches = failures.flatMap((failure) => failure.batches);
+  const missing = await missingAfter(failures, recount);
   const failed = failures.map(({ name }) => name).join(', ');
   const unnamed = counts.shortfall - evicted - missing.length;
   const losses: TribError[] = [];
@@ -181,7 +222,7 @@ interface Failure {
   readonly isGone: boolean;
 }
 
-async function findFailures({ flows, guards, recount }: Evidence): Promise<Failure[]> {
+async function findFailures({ flows, guards, recount }: Ended): Promise<Failure[]> {
   const failures = guards.all.map(async (guard): Promise<Failure[]> => {
     const name = formatAddress(guard.address);
     const now = await recount.infoAt(guard);
@@ -203,7 +244,7 @@ async function findFailures({ flows, guards, recount }: Evidence): Promise<Failu
 }
 
 /** True if the targets of an import have executed far fewer RESTORE commands than its source has sent. */
-async function wentElsewhere({ counts: { sent, shortfall }, flows, recount }: Evidence): Promise<boolean> {
+async function wentElsewhere({ counts: { sent, shortfall }, flows, recount }: Ended): Promise<boolean> {
   if (shortfall === 0 || !flows.every(({ way }) => way === 'import')) return false;
   let restored = 0;
   for (const { target } of flows) {
@@ -250,7 +291,7 @@ export function withLosses(failure: unknown, losses: readonly TribError[]): unkn
   const messages = [...stops.filter((stop) => !isRepeated(stop)), ...losses].map(({ message }) => message);
   // The step that stopped knew of no loss.
   const hints = new Set(
-    [...losses, ...stops].flatMap(
+    [...stops.filter((stop) => !isRepeated(stop)), ...losses, ...stops].flatMap(
       ({ hint }) => hint?.replaceAll(', and no key is lost', '').split('\n') ?? [],
     ),
   );

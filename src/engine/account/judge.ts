@@ -3,7 +3,7 @@
 import { lossChance } from '../../context/guards/spot-check.ts';
 import { counted } from '../../core/counted.ts';
 import { addShares, chanceOf, type Share } from '../../core/shares.ts';
-import type { Removals } from './removals.ts';
+import type { Removals } from '../../survey/removals.ts';
 
 /** Warn if the probability that the samples differ this much by chance is below this. */
 const doubtChance = 1e-3;

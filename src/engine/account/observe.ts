@@ -12,10 +12,10 @@ import { infoVolatileKeys } from '../../protocol/text/info.ts';
 import { keyName } from '../../steps/import-keys/migrator.ts';
 import { askPresence, type Presence, type SeenKey, unseen } from '../../survey/key-presence.ts';
 import { sampleSlots } from '../../survey/key-samples.ts';
+import { askInfo, askRemovals, type Removals, unknownRemovals } from '../../survey/removals.ts';
 import { type Flow, type Server, serversOf } from '../preflight/facts.ts';
 import { judgeKeys, type TargetSample, type Verdict } from './judge.ts';
-import { askInfo, type Counts, type Recount } from './recount.ts';
-import { askRemovals, type Removals, unknownRemovals } from './removals.ts';
+import type { Counts, Recount } from './recount.ts';
 import { countVanished, type StayingKeys } from './staying-keys.ts';
 
 /** The longest wait to see whether keys go on vanishing, and how much slower they may do so. */

@@ -12,15 +12,14 @@ import { masterNow, shardsIn } from '../../plan/shards.ts';
 import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type InfoFields, infoDatabases, infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
+import { type InfoFields, infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
+import { askInfo } from '../../survey/removals.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import { surveyNow } from '../../survey/survey.ts';
 import { poolOfSource } from '../../transfer/source.ts';
 import type { Facts, Flow, Server } from '../preflight/facts.ts';
 import type { Tally } from '../tally.ts';
-
-const replyTimeoutMs = 5000;
 
 export interface Counts extends Pick<Account, 'sent' | 'found' | 'leftOnSource' | 'onSource'> {
   /** How many keys the targets have fewer than were sent, summed by slot if slots moved. */
@@ -169,12 +168,6 @@ export class Recount {
     const successor = masterNow(master, await this.topology(), [...shardsIn(plan), { master, replicas }]);
     return successor.id === id ? undefined : successor;
   }
-}
-
-export function askInfo(client: NodeClient): Promise<InfoFields | undefined> {
-  return client
-    .callAllOrFail([['INFO'], ['INFO', 'commandstats']], { repeatable: true, timeoutMs: replyTimeoutMs })
-    .then((replies) => parseInfo(replies.join('\n')), ifFailed(undefined));
 }
 
 /** Null if one of them is unknown. */

@@ -37,7 +37,7 @@ export async function askServer(
   const questions = [['INFO'], ['INFO', 'commandstats'], ['ACL', 'LIST'], ['FUNCTION', 'LIST', 'WITHCODE']];
   const [[text, stats, users, functions], settings, secrets] = await Promise.all([
     client.pipeline(questions, { repeatable: true }),
-    askSettings(client, [...writeSettings, ...requestLimitSettings]),
+    askSettings(client, [...writeSettings, ...requestLimitSettings, 'save']),
     askSettings(client, ['requirepass', 'masterauth']),
   ]);
   // Without INFO, the server would seem to have no keys and no memory limit.

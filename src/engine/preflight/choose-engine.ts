@@ -22,7 +22,7 @@ export async function chooseDialect(
   pool: ClientPool,
 ): Promise<Facts['dialect']> {
   const moves = stepsOf(steps, 'move-slots');
-  if (moves.length === 0 || options.engine === 'migrate') return undefined;
+  if (moves.length === 0 || options.engine === 'migrate' || options.durable === true) return undefined;
   const masters = mastersOf(topology).filter(({ view }) => view !== undefined);
   const hasOpenSlots = masters.some(({ migrating, importing }) => migrating.length + importing.length > 0);
   if (options.engine === 'auto' && (needsMigrate(options) || hasOpenSlots)) return undefined;

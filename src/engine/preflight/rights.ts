@@ -8,6 +8,7 @@ import type { Right } from '../../plan/steps/step-kind.ts';
 import { replicatesSetSlot, versionOf } from '../../protocol/text/server-replies.ts';
 import { needsOfRules } from './compactions.ts';
 import { propagatedDeletions } from './deletions.ts';
+import { savesSnapshots } from './durability.ts';
 import type { Denial, Flow, Purpose } from './facts.ts';
 import { note, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
 
@@ -43,6 +44,19 @@ export function needsOf({ steps, options }: Plan, flows: readonly Flow[], topolo
     ...steps.flatMap((step) => kindOf(step).rights(step, topology)),
     ...flows.flatMap(needsOfEngines),
     ...flows.flatMap(needsOfRules),
+    ...(options.durable === true ? flows.flatMap(needsOfCopies) : []),
+  ];
+}
+
+function needsOfCopies({ step, source, target, sample }: Flow): Need[] {
+  if (step.kind !== 'move-slots' || source === undefined) return [];
+  return [
+    { node: source, commands: ['dump', 'pttl'], keys: sample },
+    {
+      node: target,
+      commands: ['dump', 'config|get', ...(savesSnapshots(target) ? ['bgsave'] : [])],
+      keys: sample,
+    },
   ];
 }
 

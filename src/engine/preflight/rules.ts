@@ -8,6 +8,7 @@ import { bestCopyRule } from './best-copy.ts';
 import { compactionsRule } from './compactions.ts';
 import { connectionsRule } from './connections.ts';
 import { copiesRule } from './copies.ts';
+import { durabilityRule } from './durability.ts';
 import type { Facts } from './facts.ts';
 import { indexesRule } from './indexes.ts';
 import { loginsRule } from './logins.ts';
@@ -39,6 +40,7 @@ const rules: readonly Rule[] = [
   usersRule,
   setupRule,
   replicasRule,
+  durabilityRule,
   masterauthRule,
   settingRule,
   loginsRule,

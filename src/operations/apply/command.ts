@@ -38,7 +38,12 @@ import { outputOf, withSlotsLeft } from './lines.ts';
 import { apply } from './run.ts';
 
 const planOnlyFlags = Object.keys({ ...sourceFlags, ...restartFlags });
-const topologyFlags = ['prune', 'plan', 'allow-few-masters', ...Object.keys(moveFlags)];
+const topologyFlags = [
+  'prune',
+  'plan',
+  'allow-few-masters',
+  ...Object.keys(moveFlags).filter((name) => name !== 'durable'),
+];
 
 export class Apply extends TribCommand {
   static override group = { name: 'nodes', position: 6 } as const;
@@ -85,7 +90,7 @@ export class Apply extends TribCommand {
         prune: flags.prune,
         serveAtOnce: true,
         allowFewMasters: flags['allow-few-masters'],
-        moveOptions: moveOptionsOf(flags),
+        moveOptions: moveOptionsOf(flags, given),
       });
     }
     const plan = parsePlan(text);

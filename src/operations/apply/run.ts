@@ -17,7 +17,9 @@ import { membersOf, withContext } from '../../engine/with-context.ts';
 import { nodesInPlan, remedyFor, whyStale } from '../../plan/assess.ts';
 import { followFailovers, successionsIn, withSuccessions } from '../../plan/follow-failovers.ts';
 import { describeBarred } from '../../plan/hold-followers.ts';
+import { mendingSteps } from '../../plan/mend-shards.ts';
 import type { Plan } from '../../plan/plan.ts';
+import { plainPlan } from '../../plan/plan.ts';
 import { relocate } from '../../plan/relocate.ts';
 import { kindOf, outsidersOf, stepsOf } from '../../plan/steps/kinds.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
@@ -39,9 +41,16 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
     const { plan: saved, seeds = [] } = options;
     await waitForNodes(seeds.length > 0 ? seeds : nodesInPlan(saved).map(({ address }) => address), context);
     const located = await relocated(saved, seeds, context.pool);
-    const found = await surveyFor(located, context);
+    let found = await surveyFor(located, context);
     const given = seeds.length > 0 ? relocate(located, found) : located;
     yield { type: 'surveyed', topology: found };
+    const mending = mendingSteps(given, found);
+    if (mending.length > 0) {
+      const repair = plainPlan('fix', found.seed, mending, { ...given.options, engine: 'migrate' });
+      const finished = yield* runPlan(repair, found, { ...context, savePlan: undefined, hasSequel: true });
+      if (finished.outcome !== 'done') return void (yield finished);
+      found = await surveyFor(given, context);
+    }
     const successions = given.operation === 'create' ? [] : successionsIn(given.steps, given, found);
     for (const succession of successions) yield successionNote(succession);
     const topology = withSuccessions(found, successions);

@@ -30,7 +30,7 @@ export class DelNode extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, words } = await this.read(DelNode);
+    const { flags, words, given } = await this.read(DelNode);
     const { cluster, rest } = await takeCluster(words, 1);
     const session = await this.session(flags, cluster);
     const nodeOf = nodeIn(rest, session, {
@@ -44,7 +44,7 @@ export class DelNode extends TribCommand {
       request: async (topology) => {
         const nodeId = await nodeOf(topology);
         if (session.dialect !== undefined) endIfRemoved(topology, nodeId);
-        return { nodeId, drain: flags.drain, options: moveOptionsOf(flags) };
+        return { nodeId, drain: flags.drain, options: moveOptionsOf(flags, given) };
       },
     });
   }

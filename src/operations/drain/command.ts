@@ -20,7 +20,7 @@ export class Drain extends TribCommand {
   static override flags = movePlanFlags;
 
   override async run(): Promise<void> {
-    const { flags, words } = await this.read(Drain);
+    const { flags, words, given } = await this.read(Drain);
     const { cluster, rest } = await takeCluster(words, 1);
     const session = await this.session(flags, cluster);
     const masterOf = nodeIn(rest, session, {
@@ -31,7 +31,10 @@ export class Drain extends TribCommand {
       none: 'No master has slots.',
     });
     await this.operate(session, { output, flags, question: 'Do you want to move these slots?' }, drain, {
-      request: async (topology) => ({ nodeId: await masterOf(topology), options: moveOptionsOf(flags) }),
+      request: async (topology) => ({
+        nodeId: await masterOf(topology),
+        options: moveOptionsOf(flags, given),
+      }),
     });
   }
 }

@@ -33,6 +33,7 @@ export class Fix extends TribCommand {
     'roll-back': boolean({
       summary:
         'Return half-moved slots to their owners with all keys; each is unavailable while its keys return.',
+      exclusive: ['durable'],
     }),
     ...movePlanFlags,
     replace: boolean({
@@ -42,7 +43,7 @@ export class Fix extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, words } = await this.read(Fix);
+    const { flags, words, given } = await this.read(Fix);
     const cluster = await clusterOf(words);
     const session = await this.session(flags, cluster);
     await this.operate(session, { output, flags, question: 'Do you want to apply these repairs?' }, fix, {
@@ -50,7 +51,7 @@ export class Fix extends TribCommand {
       withUnreachable: flags['fix-with-unreachable-masters'],
       rollBack: flags['roll-back'],
       includeMoving: flags['fix-moving-slots'],
-      moveOptions: moveOptionsOf(flags),
+      moveOptions: moveOptionsOf(flags, given),
       judge: session.dialect?.judge,
     });
   }

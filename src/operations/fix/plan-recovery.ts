@@ -1,5 +1,6 @@
 /** Plans the first part of a repair, which gives each shard a master with its data and reconnects the nodes. Pure. */
 
+import { orphanedTargets } from '../../cluster/broken-moves.ts';
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { describeState, isUp, peerConnectedTo, stateOf } from '../../cluster/node-state.ts';
@@ -9,6 +10,7 @@ import { isCutOff, mayHaveMoved } from '../../cluster/separation.ts';
 import { type ClusterNode, nameOfNode, namesOf, type Topology } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { promotionStep } from '../../plan/mend-shards.ts';
 import { type NodeRef, refTo, type Step } from '../../plan/plan.ts';
 import { replicateStep } from '../../plan/steps/replicate.ts';
 
@@ -83,6 +85,7 @@ export function recoverySteps(
   return [
     // Promote first: a replica that finds its empty master copies it.
     ...promotions,
+    ...orphanedTargets(topology).map(promotionStep),
     ...(reconnect === undefined ? [] : [meeting]),
     ...notices,
     ...adoptions,

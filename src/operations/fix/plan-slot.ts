@@ -19,6 +19,7 @@ import {
   type SlotFacts,
   unreadablePair,
 } from '../../cluster/slot-facts.ts';
+import { readStates, type SlotState } from '../../cluster/slot-protocol.ts';
 import { type ClusterNode, nodeById, ownersSeenBy, type Topology } from '../../cluster/topology.ts';
 import { getOrAdd } from '../../core/collections.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
@@ -58,6 +59,7 @@ export class Picture {
   readonly #topology: Topology;
   readonly #facts: SlotFacts;
   readonly #open = new Map<number, OpenState[]>();
+  readonly #states = new Map<string, (slot: number) => SlotState>();
   readonly #seen: ReadonlyMap<string, readonly (string | undefined)[]>;
 
   constructor(topology: Topology, facts: SlotFacts) {
@@ -76,6 +78,13 @@ export class Picture {
 
   openStates(slot: number): readonly OpenState[] {
     return this.#open.get(slot) ?? [];
+  }
+
+  stateOf(slot: number, source: ClusterNode, target: ClusterNode): SlotState {
+    const views = { source: source.view?.lines ?? [], target: target.view?.lines ?? [] };
+    return getOrAdd(this.#states, `${source.id} ${target.id}`, () => readStates({ source, target }, views))(
+      slot,
+    );
   }
 
   keysOn(slot: number, node: ClusterNode): number {
@@ -138,7 +147,7 @@ export function judge(picture: Picture, slot: number, taker: () => ClusterNode):
     owner,
     takes: claimant === undefined,
     target,
-    opens: target !== undefined && !isOpenBetween(picture, slot, owner, target),
+    opens: target !== undefined && picture.stateOf(slot, owner, target) !== 'open',
     drops,
     gathers,
     closes: picture
@@ -168,9 +177,33 @@ function otherEndOf(picture: Picture, slot: number, owner: ClusterNode): Cluster
     if (importing(named)?.otherId === owner.id || picture.keysOn(slot, named) > 0) return named;
   }
   const claims = picture.claimants[slot] ?? [];
+  // The replica that has replaced a dead target does not import the slot on Redis.
+  const isSuccessor = (node: ClusterNode): boolean =>
+    migrating !== undefined && named === undefined && node.view?.replication.former !== undefined;
+  // A former source that restarts with old copies imports the slot by itself. It was never sent a client.
+  const hasOldCopies = (node: ClusterNode): boolean =>
+    migrating === undefined &&
+    node.configEpoch < owner.configEpoch &&
+    owner.view?.replication.former === undefined &&
+    hasRestartedSince(node, owner);
   return picture
     .holders(slot)
-    .find((node) => node !== owner && (importing(node) !== undefined || claims.includes(node)));
+    .find(
+      (node) =>
+        node !== owner &&
+        ((importing(node) !== undefined && !hasOldCopies(node)) ||
+          claims.includes(node) ||
+          isSuccessor(node)),
+    );
+}
+
+/** Servers that were started together have uptimes within this time. */
+const sameStartSeconds = 5;
+
+/** Since Redis 7.0, a master that has loaded a snapshot names the replication stream that it continues. */
+function hasRestartedSince({ view }: ClusterNode, other: ClusterNode): boolean {
+  const laterSeconds = (other.view?.uptimeSeconds ?? 0) - (view?.uptimeSeconds ?? 0);
+  return laterSeconds > (view?.replication.former === undefined ? sameStartSeconds : 0);
 }
 
 /** Source and target of an unclaimed slot: the two masters with the most keys of it. */
@@ -187,14 +220,6 @@ function endsOfUnclaimed(
   const target = holders.find((holder) => imports.some(({ node }) => node === holder)) ?? first;
   const owner = target === first ? second : first;
   return picture.cannotMove(slot, owner, target) ? { owner: target, target: owner } : { owner, target };
-}
-
-function isOpenBetween(picture: Picture, slot: number, owner: ClusterNode, target: ClusterNode): boolean {
-  const states = picture.openStates(slot);
-  return (
-    states.some((open) => open.node === owner && open.state === 'migrating' && open.otherId === target.id) &&
-    states.some((open) => open.node === target && open.state === 'importing' && open.otherId === owner.id)
-  );
 }
 
 /**

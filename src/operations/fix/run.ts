@@ -4,23 +4,18 @@
  * are being moved.
  */
 
-import { ifFailed } from '../../client/command.ts';
-import type { ClientPool } from '../../client/pool.ts';
-import { isPropagating } from '../../cluster/disagreement.ts';
 import type { Finding } from '../../cluster/finding.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
 import type { Judge } from '../../cluster/judge.ts';
 import { isUp } from '../../cluster/node-state.ts';
-import { refusals } from '../../cluster/readiness.ts';
-import { planRecovery } from '../../cluster/recovery.ts';
-import { writeRefusalsOf, writeSettings } from '../../cluster/refused-writes.ts';
 import { describeRemedies, describeRemedy, type Remedy, seedsOf } from '../../cluster/remedy.ts';
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';
-import { type ClusterNode, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
-import { type Context, joinLimits, stillWaiting } from '../../context/context.ts';
-import { type Finished, note, type TribEvent, warning } from '../../context/events.ts';
+import type { Topology } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import { type Finished, note, type TribEvent } from '../../context/events.ts';
+import { leftEvidence } from '../../context/evidence/open.ts';
 import {
   type ExternalMigrations,
   findExternalMigrations,
@@ -28,23 +23,21 @@ import {
 } from '../../context/jobs/moves-by-others.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
-import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
-import { poll } from '../../core/poll.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { outageWaitMs } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions, type MoveOptions, type Plan, type Step } from '../../plan/plan.ts';
-import { slotsOfPlan, withoutSlots } from '../../plan/slots-of-plan.ts';
-import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { askSettings } from '../../survey/ask-settings.ts';
+import { withoutSlots } from '../../plan/slots-of-plan.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { survey } from '../../survey/survey.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
+import { fixingEvent, leftNote, lossNotes, refusalNotes, strayNote, unknownLossNotes } from './notes.ts';
 import { type FixRequest, planFix } from './plan.ts';
-import { recoverySteps } from './plan-recovery.ts';
 import { refuseEscalation } from './plan-scope.ts';
 import { askUnreadable } from './unreadable.ts';
+import { isRecovering, untilRecovered } from './wait-recovered.ts';
 
 export interface FixOptions
   extends SeededOptions,
@@ -97,11 +90,14 @@ class Repair {
       const plan = besideMoves(planFix(topology, facts, this.#request(diagnosis)), moving.slots);
       const steps = JSON.stringify(plan.steps);
       if (plan.steps.length === 0 || steps === before || round > maxRounds) {
+        if (leftEvidence(plan, topology, this.#context).length > 0)
+          yield* runPlan({ ...plan, steps: [] }, topology, this.#context);
         yield* this.#end(diagnosis, plan);
         return;
       }
       before = steps;
-      if (this.#approved === undefined) yield* lossNotes(topology);
+      if (this.#approved === undefined)
+        yield* [...lossNotes(topology), ...unknownLossNotes(plan, topology, this.#context)];
       else refuseEscalation(plan, this.#approved, topology);
       this.#approved ??= topology;
       const finished = yield* this.#carryOut(plan, diagnosis, round === 1);
@@ -182,7 +178,7 @@ class Repair {
       context.emit(event);
     };
     try {
-      return yield* runPlan(plan, topology, { ...context, emit });
+      return yield* runPlan(plan, topology, { ...context, emit, hasSequel: true });
     } catch (error) {
       if (!(error instanceof KeysDiffer)) throw error;
       for (const { slot, database, keys, nodes } of error.found) {
@@ -231,48 +227,6 @@ class Repair {
   }
 }
 
-/** True while shards lack their masters, or nodes their links. */
-function isRecovering(topology: Topology): boolean {
-  const recovery = planRecovery(topology);
-  return (
-    recovery.outages.some(({ decision }) => decision.action === 'wait') ||
-    recoverySteps(topology, recovery).length > 0
-  );
-}
-
-/** Waits for new masters and links, so that the next round sees only lasting problems. Throws a TribError ("timeout"). */
-async function untilRecovered(resurvey: () => Promise<Topology>, context: Context): Promise<void> {
-  const reason = await poll(async () => whyNotYet(await resurvey()), {
-    ...joinLimits(context),
-    until: (why) => why === undefined,
-    onWait: (why) => stillWaiting(context, why as string),
-  });
-  if (reason === undefined || context.signal.aborted) return;
-  throw new TribError('timeout', `The cluster has not recovered: ${reason}.`, {
-    hint: `To see why, use ${advice`trib check`}.`,
-  });
-}
-
-function whyNotYet(topology: Topology): string | undefined {
-  const nodes = topology.nodes.filter(isUp);
-  const { outages, ghosts, reconnect } = planRecovery(topology);
-  // The next round repairs these; until then nodes may refuse clients.
-  if (outages.length + ghosts.length > 0 || reconnect !== undefined) return undefined;
-  if (nodes.some(({ importing }) => importing.length > 0)) return undefined;
-  if (isPropagating(topology)) return 'the nodes disagree about the owners of slots';
-  if (slotsInDoubt(topology).size > 0) return undefined;
-  return refusals(nodes.flatMap(({ view }) => view ?? []))[0];
-}
-
-/** Names the shards that the repair gives up, in this round or a later one. */
-function lossNotes(topology: Topology): TribEvent[] {
-  return planRecovery(topology).outages.flatMap(({ decision, slots }): TribEvent[] => {
-    if (decision.action !== 'give-up') return [];
-    const message = `No node that answers has the data of ${nameOfNode(decision.master)}. This repair gives up the keys of slots ${formatRanges(slots.ranges(), ',')}.`;
-    return [warning(message)];
-  });
-}
-
 /**
  * Removes steps that moves by others prevent: replicas list moving slots as open slightly longer than their master,
  * and nodes agree about slots only after the move.
@@ -290,44 +244,4 @@ function besideMoves(plan: Plan, moving: SlotSet): Plan {
 function isOfMoves({ kind, slots }: Finding, moving: SlotSet): boolean {
   if (!['open-slots', 'open-on-replica', 'disagreement', 'multiple-owners'].includes(kind)) return false;
   return slots.length > 0 && [...SlotSet.fromRanges(slots)].every((slot) => moving.has(slot));
-}
-
-/** Describes the slots that the plan repairs. */
-function fixingEvent(topology: Topology, plan: Plan): TribEvent {
-  const touched = slotsOfPlan(plan);
-  const inSteps = (kind: 'take-slots' | 'drop-claim'): SlotSet =>
-    SlotSet.fromRanges(plan.steps.flatMap((step) => (step.kind === kind ? step.slots : [])));
-  const open = new SlotSet(topology.nodes.flatMap(openSlotsOf).filter((slot) => touched.has(slot)));
-  return {
-    type: 'fixing',
-    open: open.ranges(),
-    uncovered: inSteps('take-slots').ranges(),
-    claimed: inSteps('drop-claim').ranges(),
-  };
-}
-
-function strayNote(slots: readonly number[]): TribEvent {
-  const message = `Keys of slots ${formatRanges(rangesOf(slots), ',')} are on masters that do not own them. To move them to the owners, add --search-multiple-owners.`;
-  return warning(message);
-}
-
-function leftNote(slots: SlotSet): TribEvent {
-  const message = `Slots ${formatRanges(slots.ranges(), ',')} were not repaired, to avoid overwriting keys. Delete the wrong copies, or run ${advice`trib fix --replace`} to keep the values of the node that serves the slot.`;
-  return warning(message);
-}
-
-/** Warns of masters that refuse writes. A repair of slots does not change that, and must not look as if all were well. */
-async function refusalNotes(pool: ClientPool, topology: Topology): Promise<TribEvent[]> {
-  const seeds = seedsOf(topology);
-  const ask = async (master: ClusterNode): Promise<TribEvent[]> => {
-    const client = pool.at(master);
-    const [info, settings] = await Promise.all([client.info(), askSettings(client, writeSettings)]);
-    return writeRefusalsOf(info, settings ?? new Map(), master.address, seeds).map(({ reason }) =>
-      warning(`${nameOfNode(master)} refuses writes: ${reason}. See ${advice`trib check ${seeds}`}`),
-    );
-  };
-  const notes = slotHolders(topology)
-    .filter(isUp)
-    .map((master) => ask(master).catch(ifFailed([])));
-  return (await Promise.all(notes)).flat();
 }

@@ -17,7 +17,7 @@ import { endingEarlierSyncs } from './earlier-syncs.ts';
 import { output } from './lines.ts';
 import { type ImportOptions, importKeys } from './run.ts';
 
-const { engine: _, ...importMoveFlags } = moveFlags;
+const { engine: _, durable: __, ...importMoveFlags } = moveFlags;
 
 export class Import extends TribCommand {
   static override group = { name: 'data', position: 1 } as const;
@@ -71,7 +71,7 @@ export class Import extends TribCommand {
       session,
       `Importing data from ${formatAddress(source)} to cluster ${formatAddress(cluster.seeds[0] ?? source)}`,
     );
-    const moveOptions = moveOptionsOf({ ...flags, engine: defaultMoveOptions.engine });
+    const moveOptions = moveOptionsOf({ ...flags, engine: defaultMoveOptions.engine, durable: false });
     const setup = { output, flags, question: 'Do you want to import these keys?' };
     const request = { source, fromDb, moveOptions, fromMaster: flags['from-master'], copy: flags.copy };
     await this.operate(

@@ -6,7 +6,6 @@ import { boolean } from '@oclif/core/flags';
 import { BareCommand } from '../../cli/base-command.ts';
 import { connectionFlags } from '../../cli/connection.ts';
 import { outputFlags } from '../../cli/flags.ts';
-import { homeFolder } from '../../cli/home-folders.ts';
 import { changeProfiles, noSuchProfile, profileFile, readProfiles } from '../../cli/profiles/file.ts';
 import { faultOf, type Profile, whyNameIsWrong, withHome } from '../../cli/profiles/parse.ts';
 import { findProfile } from '../../cli/seeds.ts';
@@ -26,6 +25,7 @@ import { capital } from '../../cli/views/terminal/text.ts';
 import { refuseMore, wrongWords } from '../../cli/words.ts';
 import { commandLine } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { homeFolder } from '../../core/home-folders.ts';
 import { formatAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
 
 const { pass: _, askpass: __, ...settingFlags } = connectionFlags;

@@ -85,7 +85,7 @@ export class Rebalance extends TribCommand {
         weights: weightsIn(session.dialect ? [...weights, ...skipped(topology, weights)] : weights),
         thresholdPercent: flags.threshold,
         useEmptyMasters: flags['use-empty-masters'],
-        options: moveOptionsOf(flags),
+        options: moveOptionsOf(flags, given),
       }),
     });
   }

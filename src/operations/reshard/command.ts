@@ -62,7 +62,7 @@ export class Reshard extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, words, afterFrom } = await this.read(Reshard);
+    const { flags, words, afterFrom, given } = await this.read(Reshard);
     const stray = flags.from?.includes('all') ? undefined : afterFrom;
     const cluster = await clusterOf(words, { nodes: [...(flags.from ?? []), flags.to] }).catch((error) =>
       explainStray(error, stray),
@@ -76,9 +76,12 @@ export class Reshard extends TribCommand {
       request: async (topology, idOf) => {
         if (ranges !== undefined) {
           const targetId = flags.to ?? (await askForTarget(topology, asker));
-          return { ranges, targetId, options: moveOptionsOf(flags) };
+          return { ranges, targetId, options: moveOptionsOf(flags, given) };
         }
-        const request = await complete(topology, flags, asker, idOf);
+        const request = {
+          ...(await complete(topology, flags, asker, idOf)),
+          options: moveOptionsOf(flags, given),
+        };
         return session.dialect === undefined ? request : withoutIdleSources(request, topology, idOf);
       },
     });
@@ -91,17 +94,12 @@ async function complete(
   flags: Flags,
   asker: Asker,
   idOf: MasterIdOf,
-): Promise<ReshardRequest> {
+): Promise<Omit<ReshardRequest, 'options'>> {
   const slots = flags.slots ?? (await askForSlots(asker));
   const targetId = await idOf(flags.to ?? (await askForTarget(topology, asker)));
   const sourceIds =
     flags.from === undefined ? await askForSources(topology, targetId, asker, idOf) : sourcesOf(flags.from);
-  return {
-    slots,
-    targetId,
-    sourceIds,
-    options: moveOptionsOf(flags),
-  };
+  return { slots, targetId, sourceIds };
 }
 
 /** redis-cli skips the target among the sources, and succeeds if the others have no slots. */

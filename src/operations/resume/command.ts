@@ -14,6 +14,7 @@ import {
   guardFlags,
 } from '../../cli/flags.ts';
 import { Journal, type Unfinished } from '../../cli/journal.ts';
+import { moveFlags } from '../../cli/move-flags.ts';
 import { restartFlags } from '../../cli/restart-flags.ts';
 import { impliedCluster, noCluster, parseCluster } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
@@ -25,7 +26,9 @@ import type { RunningJob } from '../../context/jobs/messages.ts';
 import { advice, commandLine } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { nodesInPlan } from '../../plan/assess.ts';
 import { describeStep, type Plan } from '../../plan/plan.ts';
+import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { applyPlan, clustersOfPlan, refuseOtherDatabase } from '../apply/command.ts';
@@ -53,6 +56,7 @@ export class Resume extends TribCommand {
     '<%= config.bin %> resume 127.0.0.1:7000 --forget',
   ];
   static override flags = {
+    durable: moveFlags.durable,
     ...copySetupFlags,
     ...downtimeFlags,
     ...guardFlags,
@@ -92,9 +96,11 @@ export class Resume extends TribCommand {
       const jobs = await jobsBeside(found, seeds.length === 0 ? accessFor : async () => session);
       return forget(found, jobs, journal, session);
     }
-    const done = found.filter(isDone);
+    const isUncounted = ({ plan }: Candidate): boolean =>
+      countMovedSlots(plan) > 0 && journal.hasEvidenceOf(nodesInPlan(plan));
+    const done = found.filter((candidate) => isDone(candidate) && !isUncounted(candidate));
     for (const { file } of done) journal.remove(file);
-    const left = found.filter((candidate) => !isDone(candidate));
+    const left = found.filter((candidate) => !done.includes(candidate));
     const chosen = await choose(left, done, flags, session, seeds.length > 0);
     refuseOtherDatabase(chosen.plan, words);
     const isAsked = !(flags.yes || approvesAll(process.env));
@@ -113,7 +119,10 @@ function forget(
   journal: Journal,
   session: Session,
 ): void {
-  for (const { file } of found) journal.forget(file);
+  for (const { file, plan } of found) {
+    journal.forget(file);
+    journal.forgetEvidenceOf(nodesInPlan(plan));
+  }
   const deleted = found.map(({ plan }) => plan.operation);
   if (session.mode === 'human')
     session.write(`Deleted plans: ${deleted.join(', ')}. The cluster was not changed.\n`);
@@ -172,7 +181,7 @@ function severalPlans(found: readonly Candidate[]): TribError {
 function refuseSurprise(candidate: Candidate): void {
   const { file, plan, begunMs, left, hasChanged } = candidate;
   // Finishing half-moved slots is a repair, always expected.
-  if (left?.isHalfDone === true) return;
+  if (left?.isHalfDone === true || isDone(candidate)) return;
   const isOld = begunMs !== undefined && Date.now() - begunMs > maxAgeWithoutConfirmationMs;
   if (!isOld && !hasChanged) return;
   const why = hasChanged

@@ -160,6 +160,12 @@ export function formatRange({ first, last }: SlotRange): string {
   return first === last ? `${first}` : `${first}-${last}`;
 }
 
+/** "slot 7" or "slots 0-99,500" */
+export function nameSlots(slots: Iterable<number>): string {
+  const set = new SlotSet(slots);
+  return `${set.size === 1 ? 'slot' : 'slots'} ${formatRanges(set.ranges(), ',')}`;
+}
+
 export function formatRanges(ranges: readonly SlotRange[], separator = ' '): string {
   return ranges.map(formatRange).join(separator);
 }

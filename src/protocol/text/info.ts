@@ -21,6 +21,10 @@ export function infoNumber(fields: InfoFields, name: string): number | undefined
   return value !== undefined && /^-?\d+$/.test(value) ? Number(value) : undefined;
 }
 
+export function hasAppendOnlyFile(fields: InfoFields): boolean {
+  return fields.get('aof_enabled') === '1';
+}
+
 export interface DatabaseKeys {
   readonly database: number;
   readonly keys: number;

@@ -11,12 +11,16 @@ export interface ServerVersion {
 }
 
 type Trait =
+  /** A node broadcasts its slots at once when it raises its epoch (valkey cluster_legacy.c clusterBumpConfigEpochWithoutConsensus). */
+  | 'announces-epochs'
   /**
    * A node that takes ownership of a slot broadcasts it at once (cluster.c clusterCommand, clusterBroadcastPong). On
    * Redis 6.0, other nodes only learn it from its next PING, up to a second later.
    */
   | 'announces-taken-slots'
   | 'atomic-migration'
+  /** The replica of a master without slots stands for election (valkey cluster_legacy.c clusterHandleReplicaFailover). */
+  | 'elects-without-slots'
   /**
    * Since 7.2, a node that executed CLUSTER FORGET adds the forgotten node to every packet for 60 s, so that all other
    * nodes forget it too (cluster_legacy.c writePingExtensions). Observed on Redis 8.0, Valkey 8.1 and 9.1.
@@ -67,7 +71,7 @@ export type Bug =
   | 'crashes-with-no-touch'
   /** CLIENT TRACKING with BCAST crashes the server (redis#7387). */
   | 'crashes-with-tracking'
-  /** Redis 7.0 may return a slot to its former owner (cluster.c, owner_not_claiming_slot); see redis70-stale-claims.ts. */
+  /** A master may return a slot to its former owner (cluster.c, owner_not_claiming_slot; redis#12564). See stale-claims.ts. */
   | 'doubts-slot-owners'
   /**
    * The target of an atomic migration drops the writes that it refuses, as for min-replicas-to-write, and takes the slots
@@ -125,7 +129,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       since: [6, 2],
       rdb: 9,
       tested: true,
-      adds: ['pauses-writes'],
+      adds: ['announces-taken-slots', 'pauses-writes'],
       bugs: ['keeps-former-pause'],
       fixes: { 'hands-over-only-writes': 0, 'keeps-former-pause': 6 },
     },
@@ -133,7 +137,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       since: [7, 0],
       rdb: 10,
       tested: true,
-      adds: ['announces-taken-slots', 'info-sections'],
+      adds: ['info-sections'],
       bugs: ['crashes-at-expiry-in-open-slot', 'doubts-slot-owners', 'rewrite-drops-lines'],
       gains: { 'doubts-slot-owners': 13 },
       fixes: { 'rewrite-drops-lines': 1, 'crashes-at-expiry-in-open-slot': 5 },
@@ -144,7 +148,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       tested: true,
       adds: ['gossips-forgotten-nodes', 'no-touch'],
       bugs: ['crashes-with-blocked-consumers'],
-      fixes: { 'doubts-slot-owners': 0, 'crashes-with-blocked-consumers': 7 },
+      fixes: { 'doubts-slot-owners': 4, 'crashes-with-blocked-consumers': 7 },
     },
     { since: [7, 4], rdb: 12, tested: true },
     { since: [8, 0], rdb: 12, tested: true, adds: ['uses-extension-4'], bugs: ['crashes-with-no-touch'] },
@@ -175,14 +179,14 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
     {
       since: [8, 0],
       rdb: 11,
-      adds: ['replicates-setslot', 'takes-unclaimed-imports'],
+      adds: ['elects-without-slots', 'replicates-setslot', 'takes-unclaimed-imports'],
       fixes: { 'keeps-foreign-offset': 0 },
     },
     {
       since: [8, 1],
       rdb: 11,
       tested: true,
-      adds: ['uses-extension-4'],
+      adds: ['announces-epochs', 'uses-extension-4'],
       fixes: { 'crashes-with-no-touch': 4 },
     },
     {

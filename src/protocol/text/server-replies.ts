@@ -81,6 +81,9 @@ export const isOwnMaster = matching(/forget my master/i);
 /** SETSLOT on a replica. */
 export const isNotMasterError = matching(/SETSLOT only with masters/);
 
+/** BGSAVE or BGREWRITEAOF has not begun, because the server has forked already. */
+export const hasOtherChild = matching(/in progress|child process|scheduled/i);
+
 /** SETSLOT ... IMPORTING on the owner. */
 export const ownsSlotAlready = matching(/already the owner/);
 
@@ -217,6 +220,11 @@ export const cannotReachSource = matching(
 export function isPermanentRefusal(text: string): boolean {
   return cannotReachSource(text) || /\b(?:NOPERM|NOAUTH)\b/.test(text) || isUnknownCommand(text);
 }
+
+/** Valkey: the source has ended its pause before the target asked for the slots, and has kept them. */
+export const isLateHandOver = matching(
+  /Timed out before streaming completed|Unpaused before failover completed/,
+);
 
 /** The target took ownership after the source had started to accept writes again. */
 export const mayHaveLostWrites = matching(/lost writes/);

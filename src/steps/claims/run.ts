@@ -8,6 +8,7 @@
 
 import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import { setSlots } from '../../cluster/slot-protocol.ts';
 import { joinLimits, type Outcome, type StepContext } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
@@ -19,7 +20,7 @@ import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, fetchOwnNode, isMaster, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
-import { sendAll, setSlots } from '../../transfer/slot-commands.ts';
+import { sendAll } from '../../transfer/slot-commands.ts';
 
 /**
  * Takes the slots with an epoch that wins. The last slot is taken like an imported one, which makes the node

@@ -26,6 +26,7 @@ import { hasBug } from '../../protocol/text/releases.ts';
 import { isMasterAlready, isMasterAway, versionFrom } from '../../protocol/text/server-replies.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
+import { isMaster } from '../../survey/cluster-nodes.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';
@@ -109,7 +110,7 @@ export function isServing(view: Pick<NodeView, 'id' | 'lines'>): boolean {
 export function hasWon(view: Pick<NodeView, 'id' | 'lines'>, master: Pick<NodeRef, 'id'>): boolean {
   const own = view.lines.find(({ id }) => id === view.id);
   const former = view.lines.find(({ id }) => id === master.id);
-  if (own === undefined || !isServing(view)) return false;
+  if (!isMaster(own) || (!isServing(view) && former?.slots.length !== 0)) return false;
   return former === undefined || former.masterId === own.id || own.configEpoch > former.configEpoch;
 }
 

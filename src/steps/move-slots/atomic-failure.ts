@@ -3,7 +3,6 @@
  * whether MIGRATE can be used instead.
  */
 
-import { advice } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
@@ -15,10 +14,10 @@ import {
   disagreesAboutOwner,
   hidesCause,
   isAccessDenied,
+  isLateHandOver,
   isOutOfMemory,
   isWrongPassword,
   lacksPermission,
-  mayHaveLostWrites,
 } from '../../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import { databasesOf } from '../../survey/databases.ts';
@@ -33,8 +32,8 @@ interface Failure {
   readonly advice: string;
   /** True if the slots are closed, the source has all keys, and the cause does not affect MIGRATE. */
   readonly allowsMigrate: boolean;
-  /** Set if the cause passes. Valkey gives up at the first BUSY, or if gossip has not told an end the owner yet. */
-  readonly passesWith?: 'script' | 'gossip';
+  /** Set if the cause passes. Valkey gives up at the first BUSY, if gossip has not told an end the owner yet, and if the target stalls. */
+  readonly passesWith?: 'script' | 'gossip' | 'stall';
 }
 
 export class AtomicMigrationFailed extends TribError {
@@ -68,10 +67,6 @@ export function migrationFailure(
 }
 
 function judge(said: string, source = '', target = ''): Partial<Failure> {
-  if (mayHaveLostWrites(said)) {
-    const outcome = `To see the owner of the slots, use ${advice`trib check`}.`;
-    return { outcome, advice: `See the log of ${source}.`, allowsMigrate: false };
-  }
   if (isOutOfMemory(said))
     return { advice: `Increase maxmemory of ${target}, or move fewer slots.`, allowsMigrate: false };
   if (cannotReachSource(said))
@@ -88,6 +83,7 @@ function judge(said: string, source = '', target = ''): Partial<Failure> {
       advice: `${source} authenticates to ${target} with its primaryuser and primaryauth. ${remedy}.`,
     };
   }
+  if (isLateHandOver(said)) return { passesWith: 'stall' };
   return disagreesAboutOwner(said) ? { passesWith: 'gossip' } : {};
 }
 

@@ -7,13 +7,15 @@ import { type Command, ifFailed, ifThrown, NotNow, type Reply, ReplyError } from
 import type { NodeClient } from '../../client/node-client.ts';
 import { isWaitedFor } from '../../client/waiting.ts';
 import { type StepContext, uninterruptible, waitFor } from '../../context/context.ts';
+import { KeysDropped } from '../../context/guards/stops.ts';
 import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
-import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { nameSlots, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
-import { isPermanentRefusal, migrationLists } from '../../protocol/text/server-replies.ts';
+import { isPermanentRefusal, mayHaveLostWrites, migrationLists } from '../../protocol/text/server-replies.ts';
 import {
   isUnderWay,
   keysSent,
@@ -21,8 +23,10 @@ import {
   type SlotMigration,
 } from '../../protocol/text/slot-migrations.ts';
 import { fetchNodes, ownsAll } from '../../survey/cluster-nodes.ts';
+import { askInfo, askWrites } from '../../survey/removals.ts';
 import type { Dialect } from './atomic-dialects.ts';
 import {
+  AtomicMigrationFailed,
   askMishaps,
   explainFailure,
   type Mishaps,
@@ -31,8 +35,9 @@ import {
   refuseOtherDatabases,
   refuseOtherFormat,
 } from './atomic-failure.ts';
-import { cancelTask, overlaps, untilIdle } from './atomic-tasks.ts';
+import { cancelTask, clearEarlierTasks, overlaps, untilIdle } from './atomic-tasks.ts';
 import type { Ends } from './ends.ts';
+import { EndChanged } from './ends.ts';
 import { ImportErrors } from './import-errors.ts';
 
 const shortestPauseMs = 10;
@@ -41,6 +46,8 @@ const longestPauseMs = 100;
 const lateShare = 0.03;
 /** Redis retries a failed migration until it is cancelled; trib cancels it after this time. */
 const retryingMs = 30_000;
+/** A replica of the target that is behind, and receives nothing for this time, has stopped following. */
+const stalledMs = 1500;
 
 export class AtomicMover {
   readonly #dialect: Dialect;
@@ -55,7 +62,7 @@ export class AtomicMover {
   /** Set when the target cannot take all keys of the running migration, which is then cancelled. */
   #obstacle: TribError | undefined;
   /** Of the running migration. */
-  errors: ImportErrors;
+  #errors: ImportErrors;
 
   constructor(dialect: Dialect, ends: Ends, context: StepContext, totalKeys: number) {
     this.#dialect = dialect;
@@ -64,7 +71,7 @@ export class AtomicMover {
     this.#starter = ends[dialect.starter];
     this.#list = migrationLists[dialect.brand].command;
     this.#keys.total = totalKeys;
-    this.errors = new ImportErrors(ends);
+    this.#errors = new ImportErrors(ends);
   }
 
   /** Migrations in progress on the starting node. */
@@ -79,8 +86,9 @@ export class AtomicMover {
       this.#mishaps = await askMishaps(this.#ends);
     }
     await refuseOtherFormat(this.#ends, slots);
-    this.errors = new ImportErrors(this.#ends);
-    const obstacle = await this.errors.check(slots);
+    this.#obstacle = undefined;
+    this.#errors = new ImportErrors(this.#ends);
+    const obstacle = await this.#errors.check(slots);
     if (obstacle !== undefined) throw obstacle;
     if (this.#dialect.way === 'exclusive') await untilIdle(this.#ends, this.#context);
     // Not repeatable: the server would refuse the repetition because of the first command.
@@ -104,12 +112,53 @@ export class AtomicMover {
   async finish(started: SlotMigration, keys: number): Promise<boolean> {
     const ended = await this.#untilEnded(started, keys);
     this.#report(ended, ended.progress === 'done' ? keys : 0);
-    if (ended.progress !== 'done' && this.#obstacle !== undefined) throw this.#obstacle;
+    if (ended.progress !== 'done' && this.#obstacle !== undefined) {
+      if (this.#obstacle instanceof AtomicMigrationFailed) await this.#untilCleanedUp(started);
+      throw this.#obstacle;
+    }
     if (ended.progress === 'cancelled' && this.#context.signal.aborted) return false;
     if (ended.progress !== 'done') throw await this.#failure(ended);
     await this.#untilOwned(started.slots);
     this.#keys.moved += keys;
     return true;
+  }
+
+  /** After `finish`. Throws a KeysDropped if the target has taken the slots without all writes, or another TribError. */
+  async refuseLostWrites({ id, slots }: SlotMigration): Promise<void> {
+    await this.#errors.refuseDroppedWrites(slots);
+    if (this.#dialect.starter === 'source') return;
+    // The source of Redis ends its pause after 10 s. The target still takes the slots then, and calls that a success.
+    const [list] = await this.#ends.source.pipeline([this.#list], { repeatable: true, waitMs: 0 });
+    const task = parseMigrations('redis', Array.isArray(list) ? list : []).find((one) => one.id === id);
+    if (
+      task !== undefined &&
+      task.progress !== 'done' &&
+      !isUnderWay(task) &&
+      (await this.#hasServedWrites(slots))
+    )
+      throw this.#lateHandOver(slots);
+  }
+
+  /** False if the statistics of the source show no write since the move began. */
+  async #hasServedWrites(slots: readonly SlotRange[]): Promise<boolean> {
+    const { source } = this.#ends;
+    const [leg] = this.#context.evidence.unsettled(SlotSet.fromRanges(slots)).keys();
+    const info = await askInfo(source);
+    return info === undefined || (await askWrites(source, leg?.source.counters ?? {}, info)).writes > 0;
+  }
+
+  #lateHandOver(slots: readonly SlotRange[]): KeysDropped {
+    const { source, target } = this.#ends.step;
+    return new KeysDropped(
+      target.address,
+      `Writes to ${nameSlots(SlotSet.fromRanges(slots))} may be lost: ${nameOfRef(target)} stalled at the hand-over, and took the slots after ${nameOfRef(source)} had accepted writes again.`,
+      `The log of ${nameOfRef(source)} shows when its pause ended. Only its append only file, if it has one, has the writes from then until the hand-over.`,
+    );
+  }
+
+  async #untilCleanedUp({ slots }: SlotMigration): Promise<void> {
+    await this.untilTargetIsClean(SlotSet.fromRanges(slots));
+    await clearEarlierTasks(this.#ends, this.#context);
   }
 
   /** Waits until the target has deleted the data of failed migrations: before that it refuses to open slots. */
@@ -204,7 +253,15 @@ export class AtomicMover {
     const guard = keys > 0 ? guards.of(this.#ends.target) : undefined;
     // A target that is busy must not delay the cancel after Ctrl-C.
     if (guard?.isCheckDue === true) await within(clock, limitMs, guard.check().catch(ifFailed(undefined)));
-    this.#obstacle ??= guard?.overflow ?? (await this.errors.check(slots));
+    this.#obstacle ??= guard?.overflow ?? (await this.#errors.check(slots));
+    // The target would take the slots with keys that only it has.
+    if ((guard?.stalledMs ?? 0) > stalledMs)
+      this.#obstacle ??= migrationFailure(
+        this.#ends,
+        slots,
+        'a replica of the target has stopped following it',
+        { passesWith: 'stall' },
+      );
   }
 
   /** `sent`: number of this migration's keys on the target. */
@@ -229,6 +286,7 @@ export class AtomicMover {
   async #failure(ended: SlotMigration): Promise<TribError> {
     const { source, target } = this.#ends;
     const said = ended.message === '' ? ended.state : ended.message;
+    if (mayHaveLostWrites(said)) return this.#afterLateHandOver(ended);
     // The target has ended the migration, but the source keeps its task.
     if (this.#dialect.starter === 'target') await cancelTask(source, ended.id);
     if (ended.progress === 'cancelled') {
@@ -240,6 +298,18 @@ export class AtomicMover {
     const [reply, mishaps] = await Promise.all([this.#listAt(target), askMishaps(this.#ends)]);
     const other = parseMigrations(this.#dialect.brand, reply).find(({ id }) => id === ended.id);
     return explainFailure(this.#ends, ended, other, this.#mishaps, mishaps);
+  }
+
+  /** Valkey's source has let the target take the slots, and has ended its pause before it saw that happen. */
+  async #afterLateHandOver({ slots }: SlotMigration): Promise<TribError> {
+    await this.untilTargetIsClean(SlotSet.fromRanges(slots));
+    if (!(await this.#isOwned(slots)))
+      return migrationFailure(this.#ends, slots, 'the target has stalled at the hand-over', {
+        passesWith: 'stall',
+      });
+    await this.#untilOwned(slots);
+    if (await this.#hasServedWrites(slots)) return this.#lateHandOver(slots);
+    return new EndChanged(`${nameOfRef(this.#ends.step.target)} has stalled at the hand-over.`);
   }
 
   /** True if the target reports that it owns the slots. */

@@ -1,6 +1,6 @@
 /**
- * Prepares source and target of a move: connects to them, checks that every master knows both (otherwise the move
- * would fail halfway), and determines how far each slot has moved.
+ * Prepares source and target of a move: connects to them, and checks that every master knows both. Otherwise the move
+ * would fail halfway.
  */
 
 import { ConnectionLost, NotNow } from '../../client/command.ts';
@@ -8,22 +8,31 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import { OtherServer } from '../../client/proof.ts';
 import { isFailing } from '../../cluster/merge.ts';
+import {
+  commandsOf,
+  readStates,
+  type SlotState,
+  type Traits,
+  traitsOf,
+  type Views,
+} from '../../cluster/slot-protocol.ts';
 import { joinLimits, type StepContext } from '../../context/context.ts';
 import { Conflict } from '../../context/jobs/conflict.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import type { MoveSlots, Shard } from '../../plan/plan.ts';
+import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
-import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
+import { fetchNodes, isMaster, ownLineOf, replicasIn } from '../../survey/cluster-nodes.ts';
 import { databasesOf, lackingDatabases } from '../../survey/databases.ts';
 import { targetForSource } from '../../transfer/migrate/target-for-source.ts';
 import { readsFormatOf } from '../../transfer/readable/format.ts';
-import { takeUnclaimed } from '../../transfer/slot-commands.ts';
+import { sendAll } from '../../transfer/slot-commands.ts';
 
 /**
  * Source and target. Their connections belong to this move alone, so that closing them aborts commands that wait for
@@ -38,7 +47,7 @@ export interface Ends {
   readonly target: NodeClient;
   /** Second connection to the source, for MIGRATE, so that queries need not wait for it. */
   readonly stream: NodeClient;
-  /** INFO server of each end. */
+  /** INFO of each end when the attempt began. */
   readonly sourceInfo: InfoFields;
   readonly targetInfo: InfoFields;
   readonly sourceReplicas: readonly NodeClient[];
@@ -47,39 +56,37 @@ export interface Ends {
   readonly others: readonly NodeClient[];
   /** Address of the target as seen from the source. */
   readonly targetForSource: Address;
+  readonly traits: Traits;
+  /** The target has replicas but no slots. Redis would not elect them. */
+  readonly needsFirstSlot: boolean;
+  /** IDs of nodes that have not answered in time, and are not waited for again. */
+  readonly silent: Set<string>;
 }
 
-/** Slots of the step by what is left to do. */
-export interface Stages {
-  /** Owned by the source, open or not. */
-  readonly toMove: readonly number[];
-  /** Owned by the target, but not closed on the source. */
-  readonly toClose: readonly number[];
-  /** Slots to move that are open on one node only, or towards a former end. */
-  readonly halfOpen: readonly number[];
-  /** Those of them for which the source redirects no client to the target. */
-  readonly hidden: readonly number[];
-  /**
-   * Slots to move that the target imports without seeing the source as their owner. Gossip does not change importing
-   * slots.
-   */
-  readonly seenElsewhere: readonly number[];
-  /** True if any slot is open, or taken but not closed. */
-  readonly hasOpen: boolean;
-}
+/** A master has restarted, or its slots have changed by themselves. The move goes on with a new attempt. */
+export class EndChanged extends ConnectionLost {}
 
 type Connected = Pick<Ends, 'step' | 'source' | 'target' | 'stream'>;
 
 export interface Prepared {
   readonly ends: Ends;
-  readonly stages: Stages;
+  readonly views: Views;
   /** Both ends with their present replicas. */
-  readonly shards: readonly Shard[];
+  readonly shards: readonly [source: Shard, target: Shard];
 }
 
-interface Views {
-  readonly source: readonly NodeLine[];
-  readonly target: readonly NodeLine[];
+export async function fetchViews(ends: Pick<Ends, 'source' | 'target'>): Promise<Views> {
+  const [source, target] = await Promise.all([fetchNodes(ends.source), fetchNodes(ends.target)]);
+  return { source, target };
+}
+
+/** Clients connect again by themselves, but what the move knows of a master ends with its process. Costs no request. */
+export async function refuseRestarted(ends: Ends): Promise<void> {
+  for (const end of ['source', 'target'] as const) {
+    const runId = await ends[end].runId();
+    if (runId && runId !== (ends[`${end}Info`].get('run_id') ?? runId))
+      throw new EndChanged(`${formatAddress(ends[end].address)} has restarted.`);
+  }
 }
 
 export function closeEnds({ source, target, stream }: Connected): void {
@@ -118,26 +125,24 @@ async function prepare(own: Connected, context: StepContext): Promise<Prepared> 
     views.source
       .filter((line) => line.masterId === master.id && line.port !== 0 && !isFailing(line))
       .map((line) => context.pool.at(peerOfLine(line)));
+  const targetReplicas = replicasOf(step.target);
   const ends: Ends = {
     ...own,
     ...infos,
     lost: new AbortController(),
     others,
     sourceReplicas: replicasOf(step.source),
-    targetReplicas: replicasOf(step.target),
+    targetReplicas,
     targetForSource: await targetForSource(source, target, seen),
+    traits: traitsOf(infos.targetInfo, targetReplicas.length > 0),
+    needsFirstSlot: targetReplicas.length > 0 && ownLineOf(views.target)?.slots.length === 0,
+    silent: new Set(),
   };
-  const shards = [step.source, step.target].map((master) => ({
+  const shardOf = (master: NodeRef): Shard => ({
     master,
-    replicas: views.source
-      .filter(({ masterId, flags }) => masterId === master.id && !flags.includes('noaddr'))
-      .map((line) => ({
-        id: line.id,
-        address: context.pool.addressOf(peerOfLine(line)),
-        busPort: line.busPort,
-      })),
-  }));
-  return { ends, stages: stagesOf(step, views), shards };
+    replicas: replicasIn(views.source, master, context.pool),
+  });
+  return { ends, views, shards: [shardOf(step.source), shardOf(step.target)] };
 }
 
 /** `obstacle`: why slots cannot move yet. Lets the target take the slots that its former master has left unclaimed. */
@@ -145,14 +150,14 @@ async function surveyEnds({ step, source, target }: Connected, { pool }: StepCon
   const [ofSource, ofTarget, sourceInfo, targetInfo] = await Promise.all([
     fetchNodes(source),
     fetchNodes(target),
-    source.info('server'),
-    target.info('server'),
+    source.info(),
+    target.info(),
   ]);
   const others = otherMasters(step, ofSource).map((node) => pool.at(node));
   const found = { views: { source: ofSource, target: ofTarget }, infos: { sourceInfo, targetInfo }, others };
   const unclaimed = unclaimedSlots(step, found.views);
   if (unclaimed.length > 0) {
-    await takeUnclaimed(step, target, unclaimed);
+    await sendAll(target, commandsOf('reclaim', step, unclaimed).commands);
     return {
       ...found,
       obstacle: `${formatAddress(target.address)} did not serve all slots of its former master`,
@@ -178,16 +183,13 @@ async function whyOtherNotReady(step: MoveSlots, other: NodeClient): Promise<str
   }
 }
 
-/**
- * Slots that the source has given to a target that then failed, and that the promoted replica does not claim: it had
- * received an outdated packet of the source after the slots were taken. The replica has their keys.
- */
-function unclaimedSlots({ target, slots, formerIds = [] }: MoveSlots, views: Views): number[] {
-  const failed = views.source.filter(({ id, flags }) => formerIds.includes(id) && flags.includes('fail'));
-  const given = SlotSet.fromRanges(failed.flatMap((line) => line.slots));
-  if (given.size === 0) return [];
-  const claimed = SlotSet.fromRanges(views.target.find(({ id }) => id === target.id)?.slots ?? []);
-  return [...SlotSet.fromRanges(slots)].filter((slot) => given.has(slot) && !claimed.has(slot));
+/** Slots that the source has given to the target, or to a master that this has replaced, and that no node claims. */
+function unclaimedSlots(step: MoveSlots, views: Views): number[] {
+  if (!isMaster(ownLineOf(views.target))) return [];
+  const stateOf = readStates(step, views);
+  const takers = views.source.filter(({ id }) => id === step.target.id || step.formerIds?.includes(id));
+  const given = SlotSet.fromRanges(takers.flatMap(({ slots }) => slots)).within(step.slots);
+  return [...given].filter((slot) => stateOf(slot) === 'unclaimed');
 }
 
 /** All other masters, except failing ones that have no slots or were replaced: they redirect no clients. */
@@ -217,23 +219,11 @@ function whyNotReady(step: MoveSlots, address: Address, lines: readonly NodeLine
 }
 
 /** Throws a TribError ("unsafe") if a slot belongs to neither end, or is open towards a third node. */
-function stagesOf({ source, target, slots, formerIds = [] }: MoveSlots, views: Views): Stages {
-  const ofSource = views.source.find(({ id }) => id === source.id);
-  const ofTarget = views.target.find(({ id }) => id === target.id);
-  const sourceOwns = SlotSet.fromRanges(ofSource?.slots ?? []);
-  const targetOwns = SlotSet.fromRanges(ofTarget?.slots ?? []);
-  const migrating = new Map(ofSource?.migrating.map(({ slot, nodeId }) => [slot, nodeId]));
-  const importing = new Map(ofTarget?.importing.map(({ slot, nodeId }) => [slot, nodeId]));
-  const isForeign = (end: string | undefined, own: string): boolean =>
-    end !== undefined && end !== own && !formerIds.includes(end);
-  const seenAtSource = SlotSet.fromRanges(views.target.find(({ id }) => id === source.id)?.slots ?? []);
-  const all = [...SlotSet.fromRanges(slots)];
-  const foreign = all.filter(
-    (slot) =>
-      isForeign(migrating.get(slot), target.id) ||
-      isForeign(importing.get(slot), source.id) ||
-      !(sourceOwns.has(slot) || targetOwns.has(slot)),
-  );
+export function unfinishedSlots(step: MoveSlots, views: Views): Map<number, SlotState> {
+  const { source, target } = step;
+  const stateOf = readStates(step, views);
+  const all = [...SlotSet.fromRanges(step.slots)];
+  const foreign = all.filter((slot) => ['foreign', 'unclaimed'].includes(stateOf(slot)));
   if (foreign.length > 0) {
     const names = `${formatAddress(source.address)} nor ${formatAddress(target.address)}`;
     throw new Conflict(
@@ -241,15 +231,7 @@ function stagesOf({ source, target, slots, formerIds = [] }: MoveSlots, views: V
       { hint: 'The cluster has changed since the plan was made. Make a new plan.' },
     );
   }
-  const toMove = all.filter((slot) => !targetOwns.has(slot));
-  const toClose = all.filter((slot) => targetOwns.has(slot) && (sourceOwns.has(slot) || migrating.has(slot)));
-  const open = toMove.filter((slot) => migrating.has(slot) || importing.has(slot));
-  const halfOpen = open.filter(
-    (slot) => migrating.get(slot) !== target.id || importing.get(slot) !== source.id,
-  );
-  const seenElsewhere = toMove.filter((slot) => importing.has(slot) && !seenAtSource.has(slot));
-  const hidden = open.filter((slot) => !migrating.has(slot));
-  return { toMove, toClose, halfOpen, hidden, seenElsewhere, hasOpen: toClose.length + open.length > 0 };
+  return new Map(all.filter((slot) => stateOf(slot) !== 'released').map((slot) => [slot, stateOf(slot)]));
 }
 
 /** Throws a TribError ("unsafe") if the target cannot take keys. The preflight lets empty slots pass, and an end may have failed over since. */

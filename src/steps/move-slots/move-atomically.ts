@@ -6,26 +6,30 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
+import type { SlotState } from '../../cluster/slot-protocol.ts';
 import type { StepContext } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
-import { sumOf } from '../../core/collections.ts';
+import { allEnded } from '../../core/all-ended.ts';
+import { minBy, sumOf } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
-import { retry } from '../../core/poll.ts';
-import type { MoveSlots } from '../../plan/plan.ts';
+import { type Attempt, retry } from '../../core/poll.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoKeyCount, infoNumber } from '../../protocol/text/info.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
+import { replicateSlots } from './actions.ts';
 import { type Dialect, dialects } from './atomic-dialects.ts';
 import { AtomicMigrationFailed } from './atomic-failure.ts';
 import { AtomicMover } from './atomic-mover.ts';
 import { withSpotCheck } from './atomic-sample.ts';
 import { overlaps } from './atomic-tasks.ts';
-import type { Ends, Stages } from './ends.ts';
-import { countSlots } from './move-stages.ts';
+import { countAndRecord, slotMoved } from './count.ts';
+import type { Ends } from './ends.ts';
+import { refuseRestarted } from './ends.ts';
+import { announceTaken } from './gossip.ts';
 
 /**
  * Data per migration. During a migration the source buffers new writes up to its client-output-buffer-limit, and a
@@ -45,7 +49,7 @@ const gossipMs = 5000;
 const gossipPauseMs = 50;
 
 /** Undefined: use MIGRATE. Throws a TribError ("unsafe") if only MIGRATE could finish the slots, and must not. */
-export function dialectFor({ hasOpen }: Stages, { atomic }: StepContext): Dialect | undefined {
+export function dialectFor(hasOpen: boolean, { atomic }: StepContext): Dialect | undefined {
   if (atomic === undefined || (hasOpen && atomic.mayFallBack)) return undefined;
   if (hasOpen) {
     throw new TribError('unsafe', 'Some of the slots are partly moved with MIGRATE.', {
@@ -56,30 +60,40 @@ export function dialectFor({ hasOpen }: Stages, { atomic }: StepContext): Dialec
 }
 
 /**
- * Returns the rest of the step after an interruption. Throws an AtomicMigrationFailed or another TribError; slots
+ * Returns the slots that an interruption has left. Throws an AtomicMigrationFailed or another TribError; slots
  * without a "slot-moved" event stay with the source.
  */
 export async function moveAtomically(
   dialect: Dialect,
   ends: Ends,
-  slots: readonly number[],
+  states: ReadonlyMap<number, SlotState>,
   context: StepContext,
-): Promise<'done' | MoveSlots> {
+): Promise<number[]> {
   const { source, target } = ends;
   const throttle = context.pace?.throttle;
-  const [keys] = await Promise.all([countSlots(ends, slots, context), throttle?.measure([source, target])]);
+  const [{ leg, counts: keys }] = await Promise.all([
+    countAndRecord(ends, 'atomic', states, context),
+    throttle?.measure([source, target]),
+  ]);
   const mover = new AtomicMover(dialect, ends, context, sumOf(keys.values()));
-  const left = new SlotSet(slots);
+  const left = new SlotSet(states.keys());
+  const isFirst = (): boolean => ends.needsFirstSlot && left.size === states.size;
   const finish = async (migration: SlotMigration): Promise<void> => {
     const moving = [...SlotSet.fromRanges(migration.slots)].filter((slot) => left.has(slot));
     const isMoved = await mover.finish(migration, sumOf(moving.map((slot) => keys.get(slot) ?? 0)));
     if (!isMoved) return;
+    const toAll = isFirst();
     for (const slot of moving) {
       left.delete(slot);
-      const ofSlot = { slot, source: source.address, target: target.address, keys: keys.get(slot) ?? 0 };
-      context.emit({ type: 'slot-moved', ...ofSlot });
+      context.emit(slotMoved(ends.step, slot, keys.get(slot) ?? 0));
     }
-    await mover.errors.refuseDroppedWrites(migration.slots);
+    await mover.refuseLostWrites(migration);
+    // The servers wait for no replica, so these two actions come after the source has let go.
+    const hasKeys = moving.some((slot) => keys.has(slot));
+    await allEnded([
+      announceTaken(ends, moving, toAll, context),
+      ...(hasKeys ? [replicateSlots(ends, moving, context)] : []),
+    ]);
   };
 
   for (const migration of await mover.underWay()) {
@@ -102,10 +116,19 @@ export async function moveAtomically(
     while (await context.pace?.untilContinued(context.signal));
     if (context.signal.aborted) break;
     const leftToOthers = 1 - (throttle?.shareOn([source, target]) ?? 1);
-    const portion = firstPortion(left, bytesOf, Math.min(bytesAtOnce, busyBytes / leftToOthers), maxRanges);
+    const next = isFirst() ? [minBy(left, bytesOf) as number] : left;
+    const portion = firstPortion(next, bytesOf, Math.min(bytesAtOnce, busyBytes / leftToOthers), maxRanges);
+    const fromOffset = guard?.offset;
+    context.evidence.record(
+      leg,
+      portion
+        .filter((slot) => keys.has(slot))
+        .map((slot) => ({ slot, keys: keys.get(slot) ?? 0, fromOffset })),
+    );
     const run = (): Promise<void> =>
       withSpotCheck(ends, new Map(portion.map((slot) => [slot, keys.get(slot) ?? 0])), context, () =>
-        whenBothAreReady(context, async () => {
+        whenBothAreReady(context, async ({ count }) => {
+          if (count > 1) await replicateSlots(ends, [], context);
           if (!context.signal.aborted) await finish(await mover.start(rangesOf(portion)));
         }),
       );
@@ -114,10 +137,11 @@ export async function moveAtomically(
     const migrate = (): Promise<void> => throttle?.duringMigration([source, target], weight, run) ?? run();
     await (guard?.send({ database: 0, keys: undefined }, caller, migrate) ?? migrate());
     await guard?.settle(caller);
+    await refuseRestarted(ends);
     const stop = guard?.overflow ?? guard?.loss;
     if (stop !== undefined) throw stop;
   }
-  return left.size === 0 ? 'done' : { ...ends.step, slots: left.ranges() };
+  return [...left];
 }
 
 /**
@@ -159,12 +183,12 @@ function firstPortion(
 }
 
 /** The client cannot resend a migration: the servers accept it, and report its failure later. */
-function whenBothAreReady(context: StepContext, migrate: () => Promise<void>): Promise<void> {
+function whenBothAreReady(context: StepContext, migrate: (attempt: Attempt) => Promise<void>): Promise<void> {
   return retry(migrate, {
     clock: context.clock,
     isTemporary: (error): error is AtomicMigrationFailed =>
       error instanceof AtomicMigrationFailed && error.failure.allowsMigrate && 'passesWith' in error.failure,
-    timeoutMs: ({ failure }) => (failure.passesWith === 'script' ? context.joinTimeoutMs : gossipMs),
+    timeoutMs: ({ failure }) => (failure.passesWith === 'gossip' ? gossipMs : context.joinTimeoutMs),
     triesAfterTimeout: true,
     pauseMs: gossipPauseMs,
   });

@@ -1,4 +1,4 @@
-/** Builds the errors for keys that were not moved and for keys that a server bug destroyed. */
+/** Builds the errors for keys that were not moved. */
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -59,17 +59,6 @@ export function keysRefused(ends: Ends, found: readonly SlotKeys[]): TribError {
     ].join('\n'),
     {
       hint: 'None of its slots were moved. Increase --max-pause, use --big-keys alone to send each such key alone, or use --big-keys skip to leave them.',
-    },
-  );
-}
-
-export function keysLost(ends: Ends, slots: readonly number[]): TribError {
-  const [source, target] = [ends.source, ends.target].map(({ address }) => formatAddress(address));
-  return new TribError(
-    'failed',
-    `*** Keys of slots ${formatRanges(rangesOf(slots), ',')} are lost: a late packet of ${source} took them back from ${target}.`,
-    {
-      hint: `This is a bug of Redis 7.0 that occurs when slots return to a node soon after another tool moved them. ${target} owns the slots again. Restore their keys from a replica's snapshot or a backup.`,
     },
   );
 }

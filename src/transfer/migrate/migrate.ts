@@ -74,6 +74,11 @@ export function replyTimeoutMs(timeoutMs: number): number {
 /** "gone": the source no longer has any of the keys. "busy": the target already has some of them. */
 export type Verdict = 'moved' | 'gone' | 'busy';
 
+/** The source has lost its connection to the target, or has given up waiting. The target may still get the keys. */
+export function isBroken(reply: Reply | undefined): boolean {
+  return reply instanceof ReplyError && reply.code === 'IOERR';
+}
+
 export const transferPauseMs = growing(20, 1000);
 
 /**

@@ -8,6 +8,7 @@
 import { type Command, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
+import { delay } from '../../core/clock.ts';
 import { sumOf } from '../../core/collections.ts';
 import { nextTurn } from '../../core/real-time.ts';
 import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
@@ -16,28 +17,29 @@ import { presenceCommands, presenceIn, unseen } from '../../survey/key-presence.
 import { askSizes } from '../../survey/key-samples.ts';
 import { migrateWithRules } from '../series/migrate-rules.ts';
 import { BatchSize } from './batch-size.ts';
-import { type MigrateEnds, type MigrateWay, migrateCommand, replyTimeoutMs } from './migrate.ts';
+import { isBroken, type MigrateEnds, type MigrateWay, migrateCommand, replyTimeoutMs } from './migrate.ts';
 import { refuseOversized } from './oversized.ts';
 import type { SizeGuard } from './size-guard.ts';
+import { MigrateTimeouts } from './timeouts.ts';
 
 /** The longest request while trib gives way. Shorter ones would cost more time for each key. */
 const busyPauseMs = 3;
+/** Two runs of the cluster's cron. */
+const afterBreakMs = 200;
 
 interface SenderEnds extends MigrateEnds {
   readonly lost?: AbortController | undefined;
   /** True while the keys are not to wait for a rest. */
   readonly hurries?: () => boolean;
+  /** No other request is to be queued on the source beside this one. */
+  readonly sendsAlone?: boolean;
 }
-
-/**
- * A source waits for a target that hangs once for each queued MIGRATE. So the commands of one request share the timeout,
- * and each gets at least the default node timeout: after that, the target counts as failed anyway.
- */
-const leastSharedTimeoutMs = 15_000;
 
 interface Beside {
   readonly prior: readonly Command[];
   readonly next: readonly Command[];
+  /** The time that a large key needs. */
+  readonly neededMs?: number | undefined;
 }
 
 interface Turn {
@@ -54,6 +56,7 @@ export class Sender {
   readonly #guard: SizeGuard;
   readonly #size: BatchSize;
   readonly #minKeys: number;
+  readonly #timeouts: MigrateTimeouts;
   /** The time that the next request may take. */
   #pauseMs = 0;
   #lastReplyMs = 0;
@@ -61,8 +64,9 @@ export class Sender {
   #breaks = 0;
   #turn: Turn | undefined;
 
-  /** `minKeys`: minimum number of keys per command, unless the operator chose a number. */
-  constructor(guard: SizeGuard, context: StepContext, minKeys = 1) {
+  /** `minKeys`: minimum number of keys per command, unless the operator chose a number. `nodeTimeoutMs`: for a source in the cluster. */
+  constructor(guard: SizeGuard, context: StepContext, minKeys: number, nodeTimeoutMs?: number) {
+    this.#timeouts = new MigrateTimeouts(context.moveOptions, nodeTimeoutMs);
     this.#guard = guard;
     this.#context = context;
     this.#minKeys = minKeys;
@@ -78,9 +82,9 @@ export class Sender {
 
   /** True if one request may have MIGRATE commands with these numbers of keys. */
   fitTogether(counts: readonly number[]): boolean {
-    const { moveOptions, pace } = this.#context;
+    const { pace } = this.#context;
     return (
-      counts.length * leastSharedTimeoutMs <= moveOptions.timeoutMs &&
+      counts.length <= this.#timeouts.maxCommands &&
       sumOf(counts) <= (pace?.portionKeys ?? Number.POSITIVE_INFINITY) &&
       this.#size.fitTogether(counts)
     );
@@ -94,7 +98,7 @@ export class Sender {
     ends: SenderEnds,
     way: Omit<MigrateWay, 'timeoutMs'>,
     batches: readonly (readonly Buffer[])[],
-    { next = [], prior = [] }: Partial<Beside> = {},
+    { next = [], prior = [], neededMs = 0 }: Partial<Beside> = {},
   ): Promise<Reply[]> {
     const { source, target, lost } = ends;
     const { guards, emit, signal, crashes } = this.#context;
@@ -102,7 +106,12 @@ export class Sender {
     for (const end of [source, target]) await crashes.before(end);
     const keys = ([] as Buffer[]).concat(...batches);
     const batch = { database: way.database ?? 0, keys };
-    const migrate = (): Promise<Reply[]> => this.#transmit(ends, way, batches, { next, prior });
+    const isAlone = ends.sendsAlone === true || this.#breaks > 0;
+    const migrate = (): Promise<Reply[]> =>
+      this.#timeouts.run(batches.length, isAlone, neededMs, async (timeoutMs) => {
+        if (this.#breaks > 0) await this.#untilTargetAnswers(target);
+        return this.#transmit(ends, { ...way, timeoutMs }, batches, { next, prior });
+      });
     const transmit = (): Promise<Reply[]> => migrateWithRules({ ...ends, ...batch }, this.#context, migrate);
     const password = way.credentials?.password ?? '';
     const replies = await guards.of(target).send(batch, { emit, signal, lost }, transmit);
@@ -112,9 +121,7 @@ export class Sender {
     if (isWrongPassword(failure) && (await way.credentials?.renew?.(password)))
       for (const index of batches.keys())
         if (replies[index] instanceof ReplyError) replies[index] = new ReplyError(passwordRenewed);
-    // One broken connection has many possible causes.
-    this.#breaks = failure.startsWith('IOERR') ? this.#breaks + 1 : 0;
-    // The caller sends a batch that has failed again, alone.
+    // One broken connection has many possible causes. The caller sends a batch that has failed again, alone.
     if (batches.length === 1 && (this.#breaks > 2 || isBulkTooLong(failure))) {
       const sizes = await askSizes(source, keys, true);
       await refuseOversized(
@@ -138,9 +145,15 @@ export class Sender {
     await pace?.throttle.giveWay(target, stop);
   }
 
+  /** Another MIGRATE to a target that hangs would only block the source again. It gets time for the cluster bus in any case. */
+  async #untilTargetAnswers(target: NodeClient): Promise<void> {
+    await target.pipeline([['PING']], { repeatable: true });
+    await delay(this.#context.clock, afterBreakMs);
+  }
+
   async #transmit(
     { source, target, sourceImports = false }: SenderEnds,
-    way: Omit<MigrateWay, 'timeoutMs'>,
+    way: MigrateWay,
     batches: readonly (readonly Buffer[])[],
     { next, prior }: Beside,
   ): Promise<Reply[]> {
@@ -151,8 +164,7 @@ export class Sender {
     const questions = samples.map((sample) => presenceCommands(sample, sourceImports));
     const asked = questions.flat();
     if (asked.length > 0) for (const end of [source, target]) pace?.throttle.noteOwn(end, ['PTTL']);
-    const shared = { ...way, timeoutMs: Math.floor(moveOptions.timeoutMs / batches.length) };
-    const commands = [...prior, ...asked, ...batches.map((keys) => migrateCommand(shared, keys)), ...next];
+    const commands = [...prior, ...asked, ...batches.map((keys) => migrateCommand(way, keys)), ...next];
     const sentMs = clock.monotonicMs();
     const replies = await source.pipeline(commands, { timeoutMs: replyTimeoutMs(moveOptions.timeoutMs) });
     const nowMs = clock.monotonicMs();
@@ -160,6 +172,7 @@ export class Sender {
     const found = samples.map((sample, index) =>
       presenceIn(sample, replies.splice(0, questions[index]?.length), sentMs, nowMs),
     );
+    this.#breaks = replies.slice(0, batches.length).some(isBroken) ? this.#breaks + 1 : 0;
     spotCheck.isDenied ||= found.some(({ isDenied }) => isDenied);
     spotCheck.expect(
       found.flatMap(({ present }, index) => (replies[index] instanceof ReplyError ? [] : present)),

@@ -35,6 +35,8 @@ const largeKeyFactor = 4;
 export interface Portion {
   readonly now: readonly Buffer[];
   readonly stays: StayingKey | undefined;
+  /** How long the target may take to restore them, if their sizes are known. */
+  readonly neededMs?: number;
 }
 
 export interface StayingKey {
@@ -54,6 +56,7 @@ export interface GuardedSource {
 }
 
 export class SizeGuard {
+  readonly nodeTimeoutMs: number;
   readonly #stream: NodeClient;
   /** Contains the longest pause, which may change. */
   readonly #limits: Pick<MoveOptions, 'maxPauseMs'>;
@@ -71,6 +74,7 @@ export class SizeGuard {
     dataBytes: number,
     usesScript: boolean,
   ) {
+    this.nodeTimeoutMs = nodeTimeoutMs;
     this.#stream = stream;
     this.#imports = sourceImports;
     this.#limits = pace ?? moveOptions;
@@ -128,7 +132,11 @@ export class SizeGuard {
 
   /** Records that a MIGRATE of `keys` keys took the source `tookMs`. */
   learn(keys: number, tookMs: number): void {
-    if (keys > 1 && tookMs > this.#limits.maxPauseMs * largeKeyFactor) this.#asks = true;
+    if (keys > 1 && tookMs > this.#limits.maxPauseMs * largeKeyFactor) this.askSizes();
+  }
+
+  askSizes(): void {
+    this.#asks = true;
   }
 
   /** The first keys, as many as one MIGRATE should take, up to one that must stay. */
@@ -145,7 +153,7 @@ export class SizeGuard {
       now.push(key);
       sum += bytes;
     }
-    return { now, stays: undefined };
+    return { now, stays: undefined, neededMs: (largeKeyFactor * sum) / bytesPerMs };
   }
 
   /** Keys that are too large for the allowed pause. */

@@ -17,7 +17,15 @@ import type { SlotKeys } from '../keys-differ.ts';
 import { commandsOfReading } from '../read-copies.ts';
 import { type StuckKey, StuckSlot } from '../stuck-slot.ts';
 import { compareCopies } from './compare-copies.ts';
-import { cannotSend, judgeMigrate, transferPauseMs, transferTimeoutMs, type Verdict } from './migrate.ts';
+import { Leftovers } from './leftovers.ts';
+import {
+  cannotSend,
+  isBroken,
+  judgeMigrate,
+  transferPauseMs,
+  transferTimeoutMs,
+  type Verdict,
+} from './migrate.ts';
 import { Sender } from './sender.ts';
 import type { SizeGuard } from './size-guard.ts';
 
@@ -36,6 +44,27 @@ export interface DrainEnds {
    * deleted on the source, which imports the slot.
    */
   readonly targetServes?: boolean;
+  readonly escrow?: KeyEscrow | undefined;
+  /** Slots of which the target had no key when the move began. */
+  readonly isNewToTarget?: (slot: number) => boolean;
+}
+
+/** The outcome of a request, by batch. */
+export interface SentBatches {
+  /** The replies to MIGRATE. */
+  readonly replies: readonly Reply[];
+  /** Some of the keys that the slot has left. `stayed`: those of the batch among them. */
+  readonly listed: readonly Reply[];
+  readonly stayed: readonly (readonly Buffer[])[];
+  readonly prior: readonly Reply[];
+}
+
+/** Keeps a copy of the batches that `migrate` sends. That pipelines `prior` right before them. */
+export interface KeyEscrow {
+  during(
+    batches: readonly SlotKeys[],
+    migrate: (prior: readonly Command[]) => Promise<SentBatches>,
+  ): Promise<SentBatches>;
 }
 
 /** How far the keys of one slot and database have moved. */
@@ -61,6 +90,7 @@ export class SlotDrainer {
   readonly #context: StepContext;
   readonly #guard: SizeGuard;
   readonly #sender: Sender;
+  readonly #leftovers = new Leftovers();
   /** True while keys are not to wait. */
   #hurries = (): boolean => false;
 
@@ -68,7 +98,7 @@ export class SlotDrainer {
     this.#ends = ends;
     this.#guard = guard;
     this.#context = context;
-    this.#sender = new Sender(guard, context);
+    this.#sender = new Sender(guard, context, 1, guard.nodeTimeoutMs);
   }
 
   /** Number of keys for the next MIGRATE. */
@@ -91,18 +121,12 @@ export class SlotDrainer {
     };
   }
 
-  /**
-   * Waits now for whatever would hold back `keys` keys, so that they can `hurry` once their slots are open. The rate
-   * limit still spreads keys that would take it more than a second. Throws a TribError.
-   */
-  async restBefore(keys: number, hurryMs: number): Promise<void> {
-    const { pace, signal, guards } = this.#context;
-    const fitsRate = keys <= (pace?.limits.keysPerSecond ?? keys);
+  /** Gives way to other clients now, so that keys can `hurry` once their slots are open. Throws a TribError. */
+  async restBefore(hurryMs: number): Promise<void> {
     await this.#sender.giveWay(this.#ends);
-    await pace?.pass(fitsRate ? keys : 0, signal);
-    const guard = guards.of(this.#ends.target);
+    const guard = this.#context.guards.of(this.#ends.target);
     if (guard.isCheckDue) await guard.check();
-    this.hurry(fitsRate ? hurryMs : 0);
+    this.hurry(hurryMs);
   }
 
   /** True if `drainSmall` may take these slots together. */
@@ -131,11 +155,12 @@ export class SlotDrainer {
     const send = async ({ count }: Attempt): Promise<void> => {
       // After a failure and its pause, `drain` finds out what is left of each slot.
       if (count > 1) return;
-      const batches = slots.map(({ keys }) => keys);
-      const all = ([] as Buffer[]).concat(...batches);
-      if ((await this.#guard.fit(all)).now.length < all.length) return;
+      const batches = slots.map((small) => ({ ...small, database: 0 }));
+      const all = ([] as Buffer[]).concat(...slots.map(({ keys }) => keys));
+      const { now, neededMs } = await this.#guard.fit(all);
+      if (now.length < all.length) return;
       await pace?.pass(all.length, signal, this.#hurries);
-      const replies = await this.#send(0, batches, moveOptions.replace);
+      const { replies } = await this.#send(batches, moveOptions.replace, { neededMs });
       const refused: [SmallSlot, ReplyError][] = [];
       for (const [index, small] of slots.entries()) {
         const reply = replies[index] ?? null;
@@ -170,6 +195,8 @@ export class SlotDrainer {
       staying.push(...progress.staying.values());
     }
     if (staying.length > 0) throw new StuckSlot(slot, staying);
+    if (this.#ends.targetServes !== true)
+      await this.#leftovers.warnOfDeleted(slot, this.#ends.target, this.#context);
     return moved;
   }
 
@@ -206,15 +233,16 @@ export class SlotDrainer {
     const { moveOptions, pace, signal, emit } = this.#context;
     const { slot, database, staying } = progress;
     const replace = moveOptions.replace && this.#ends.targetServes !== true;
-    const { now, stays } = await this.#guard.fit(keys.slice(0, this.batchKeys), database);
+    const { now, stays, neededMs } = await this.#guard.fit(keys.slice(0, this.batchKeys), database);
     if (stays !== undefined) staying.set(stays.key.latin1Slice(), { ...stays, database });
     if (now.length === 0) return undefined;
     // After an interruption, open slots are finished without a rate limit.
     if (await pace?.pass(now.length, signal, this.#hurries)) renew();
-    // Listing the remaining keys in the same pipeline saves a round trip.
-    const listing = this.listKeys(slot, staying.size);
-    const [reply = null, next = null] = await this.#send(database, [now], replace, [listing]);
-    const verdict = this.#judge(reply);
+    const { replies, listed } = await this.#send([{ slot, database, keys: now }], replace, {
+      neededMs,
+      staying: staying.size,
+    });
+    const verdict = this.#judge(replies[0] ?? null);
     const differing = verdict === 'busy' ? await this.#settleCopies({ slot, database, keys: now }) : [];
     for (const key of differing) staying.set(key.latin1Slice(), { key, database, why: 'differs' });
     const gone = now.length - differing.length;
@@ -223,7 +251,7 @@ export class SlotDrainer {
       emit({ type: 'keys-moved', slot, keys: gone });
     }
     renew();
-    return verdict === 'busy' ? undefined : this.#keysOf(next);
+    return verdict === 'busy' ? undefined : this.#keysOf(listed[0] ?? null);
   }
 
   async #list(slot: number, database: number, staying: number): Promise<readonly Buffer[]> {
@@ -232,13 +260,14 @@ export class SlotDrainer {
     return this.#keysOf(reply);
   }
 
-  #send(
-    database: number,
-    batches: readonly (readonly Buffer[])[],
+  /** The batches are of one database. `staying`: how many other keys of the slot cannot move. */
+  async #send(
+    batches: readonly SlotKeys[],
     replace: boolean,
-    next: readonly Command[] = [],
-  ): Promise<Reply[]> {
-    const { stream, target, targetForSource, lost, targetServes } = this.#ends;
+    { neededMs, staying = 0 }: { neededMs?: number | undefined; staying?: number } = {},
+  ): Promise<SentBatches> {
+    const { source, stream, target, targetForSource, lost, targetServes, escrow } = this.#ends;
+    const database = batches[0]?.database ?? 0;
     const credentials = target.acceptedCredentials;
     const way = { target: targetForSource, credentials, database, replace };
     const ends = {
@@ -247,8 +276,28 @@ export class SlotDrainer {
       lost,
       sourceImports: targetServes,
       hurries: this.#hurries,
+      sendsAlone: (this.#context.pace?.throttle.trafficOn([source, target]) ?? 'none') !== 'none',
     };
-    return this.#sender.send(ends, way, batches, { next });
+    const migrate = async (prior: readonly Command[] = []): Promise<SentBatches> => {
+      // Listing the remaining keys in the same request saves a round trip, and shows which have stayed after a failure.
+      const next = batches.map(({ slot, keys }) =>
+        listKeys(slot, Math.max(keys.length, this.batchKeys) + staying),
+      );
+      const all = await this.#sender.send(
+        ends,
+        way,
+        batches.map(({ keys }) => keys),
+        { next, prior, neededMs },
+      );
+      const [replies, listed] = [all.splice(0, batches.length), all.splice(0, batches.length)];
+      const stayed = batches.map((batch, index) =>
+        this.#leftovers.afterMigrate(batch, replies[index], listed[index]),
+      );
+      // A large key that the sample has missed needs a longer timeout.
+      if (replies.some(isBroken)) this.#guard.askSizes();
+      return { replies, listed, stayed, prior: all };
+    };
+    return escrow?.during(batches, migrate) ?? migrate();
   }
 
   /** Throws NotNow for temporary errors, a TribError for others. */
@@ -270,10 +319,14 @@ export class SlotDrainer {
       batch.keys,
       this.#context.clock,
     );
-    const { equal, missing } = compared;
+    const { missing } = compared;
+    // Clients use the source's copy as long as there is one, so a copy that a broken MIGRATE has left is only older.
+    const isOutdated = (key: Buffer): boolean =>
+      this.#ends.isNewToTarget?.(batch.slot) === true && this.#leftovers.has(batch, key);
+    const equal = [...compared.equal, ...compared.differing.filter(isOutdated)];
     // Where the target serves, --replace keeps its values.
     const keepsTarget = targetServes && this.#context.moveOptions.replace;
-    const differing = keepsTarget ? [] : compared.differing;
+    const differing = keepsTarget ? [] : compared.differing.filter((key) => !isOutdated(key));
     if (targetServes)
       await deleteImported(ends.source, keepsTarget ? [...equal, ...compared.differing] : equal);
     else await this.#sendAgain({ ...batch, keys: equal }, true);
@@ -283,7 +336,7 @@ export class SlotDrainer {
 
   async #sendAgain(batch: SlotKeys, replace: boolean): Promise<void> {
     if (batch.keys.length === 0) return;
-    const [reply = null] = await this.#send(batch.database, [batch.keys], replace);
+    const [reply = null] = (await this.#send([batch], replace)).replies;
     // Busy again only if a client writes there at present; then the next round compares again.
     if (this.#judge(reply) === 'busy') throw new NotNow(messageOf(reply));
   }
@@ -313,7 +366,7 @@ export class SlotDrainer {
 }
 
 /** Deletes keys of a slot that the node imports. */
-async function deleteImported(node: NodeClient, keys: readonly Buffer[]): Promise<void> {
+export async function deleteImported(node: NodeClient, keys: readonly Buffer[]): Promise<void> {
   const commands = keys.flatMap((key): Command[] => [['ASKING'], ['DEL', key]]);
   if (commands.length > 0) await node.callAllOrFail(commands, { repeatable: true });
 }

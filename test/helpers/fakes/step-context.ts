@@ -4,6 +4,7 @@ import { onTestFinished } from 'vitest';
 import { type ClientOptions, defaultClientOptions } from '../../../src/client/node-client.ts';
 import { ClientPool } from '../../../src/client/pool.ts';
 import type { StepContext } from '../../../src/context/context.ts';
+import { Evidence } from '../../../src/context/evidence/evidence.ts';
 import { CrashWatch } from '../../../src/context/guards/crash-watch.ts';
 import { Guards } from '../../../src/context/guards/guards.ts';
 import { Job } from '../../../src/context/jobs/job.ts';
@@ -40,7 +41,8 @@ export function stepContext(pool: ClientPool, given: Partial<StepContext> = {}):
     moveOptions: defaultMoveOptions,
     joinTimeoutMs: 2000,
     guards,
-    failovers: { watch: () => () => {}, followFailure: async (step) => step },
+    evidence: new Evidence(),
+    failovers: { protect() {}, watch: () => () => {}, followFailure: async (step) => step },
     restarts: { topology: { seed: { host: '', port: 0 }, nodes: [] }, vet: async () => [] },
     ...given,
   };

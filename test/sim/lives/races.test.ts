@@ -54,19 +54,18 @@ async function freeze(node: TestNode, ms: number): Promise<void> {
 
 it('A move names a key that the source deleted because a frozen target acknowledged it after its failover', async () => {
   const { target, move } = await start();
-  const { code, text } = await runUnder(move, /\nMIGRATE\r/, () => freeze(target, 6000));
-  expect(text).toMatch(/in flight when \S+ failed are missing.*\n.*\bb\b/);
+  const { code, text } = await runUnder([...move, '--timeout=60000'], /\nMIGRATE\r/, () =>
+    freeze(target, 6000),
+  );
+  expect(text).toMatch(/1 key was lost in slot 3300.*\n.*in flight.*\n.*\bb\b/);
   expect(code).toBe(1);
 });
 
-it('A move on Valkey 9 warns of the file of its dead target, and names slots that the successor drops', async () => {
-  const { live, target, move } = await start('valkey-9.1');
+it('A move ends its MIGRATE to a frozen target before the failover, and keeps the key', async () => {
+  const { live, target, move } = await start();
   const heir = live.nodes[await replicaOf(live, 1)] as TestNode;
-  await heir.call('CONFIG', 'SET', 'replica-read-only', 'no');
-  const { code, text } = await runUnder(move, /\nNODE\r/, () =>
-    target.kill().then(() => heir.call('FLUSHDB')),
-  );
-  expect([code, text]).toEqual([1, expect.stringMatching(/Before you start .*keys of slots 3300 are lost/s)]);
+  const { code } = await runUnder(move, /\nMIGRATE\r/, () => freeze(target, 6000));
+  expect([code, await heir.call('GET', 'b')]).toEqual([0, 'value']);
 });
 
 it('A move does not vouch for a lost key that a client has created anew', async () => {
@@ -75,12 +74,14 @@ it('A move does not vouch for a lost key that a client has created anew', async 
   before(
     live,
     live.nodes.indexOf(successor),
-    'CLUSTER SETSLOT 3300 NODE',
-    () => void successor.call('APPEND', 'b', '!'),
+    'CLUSTER SETSLOT 3300 IMPORTING',
+    () => void successor.send([['ASKING'], ['APPEND', 'b', '!']]),
   );
-  const { code, text } = await runUnder(move, /\nMIGRATE\r/, () => freeze(target, 6000));
+  const { code, text } = await runUnder([...move, '--timeout=60000'], /\nMIGRATE\r/, () =>
+    freeze(target, 6000),
+  );
   expect([code, await successor.call('GET', 'b')]).toEqual([0, '!']);
-  expect(text).toMatch(/cannot tell whether keys were lost.* 1 key in flight.*: b$/m);
+  expect(text).toMatch(/cannot tell whether keys were lost in slot 3300/);
 });
 
 it('A move that stops names the keys that no replica of its target has', async () => {
@@ -88,8 +89,10 @@ it('A move that stops names the keys that no replica of its target has', async (
   await live.call(0, 'SET', 'b', 'value');
   const replica = live.nodes[await replicaOf(live, 1)] as TestNode;
   const move = ['reshard', live.seed, '--range', '3300-3301', '--to', live.idOf(1)];
-  const { code, text } = await runUnder(move, /\nMIGRATE\r/, () => freeze(replica, 12_000));
-  expect([code, text]).toEqual([1, expect.stringMatching(/no replica of \S+ has confirmed 1 key .*: b$/m)]);
+  const { code, text } = await runUnder([...move, '--replica-timeout=3000'], /\nMIGRATE\r/, () =>
+    freeze(replica, 12_000),
+  );
+  expect([code, text]).toEqual([6, expect.stringMatching(/no replica of \S+ has confirmed 1 key .*: b$/m)]);
 });
 
 it('A move warns that the successor of its source has served a slot without the keys that had moved', async () => {
@@ -97,7 +100,7 @@ it('A move warns that the successor of its source has served a slot without the 
   const { code, text } = await runUnder(move, /\nMIGRATE\r.*\nCOUNTKEYSINSLOT\r/s, () => source.kill());
   expect([code, text]).toEqual([
     0,
-    expect.stringContaining('served slots 3300 without the keys that had moved'),
+    expect.stringContaining('served slot 3300 without the keys that had moved'),
   ]);
 });
 

@@ -10,7 +10,16 @@ const nodesWithTrib = ['trib and target', 'trib and source', 'trib then target']
  * "new target": it has no slots. "lag": its replica receives nothing from the moment on, and the failure comes a little
  * later. "early": the failure comes before the request is executed, not before its reply arrives. "writes": beside an application.
  */
-const variants = ['new target', 'lag', 'early', 'writes', 'aof', 'two databases', 'no journal'] as const;
+const variants = [
+  'new target',
+  'lag',
+  'early',
+  'writes',
+  'aof',
+  'two databases',
+  'no journal',
+  'durable',
+] as const;
 
 export type Variant = (typeof variants)[number];
 
@@ -47,6 +56,7 @@ export function drawVariants({ family, engine, victim }: Kind, random: Random): 
   const applies: Partial<Record<Variant, boolean>> = {
     'two databases': family === 'valkey-9.1' && engine === 'migrate',
     'no journal': victim.startsWith('trib'),
+    durable: engine === 'migrate',
   };
   return variants.filter((variant) => random.below(3) === 0 && applies[variant] !== false);
 }

@@ -1,18 +1,40 @@
 import { expect, it } from 'vitest';
 import { caseNamed } from './cases.ts';
-import { knownAs, knownFailures } from './known-failures.ts';
 import { tryCase } from './small-move.ts';
 
 it.each([
-  'redis-7.0, migrate, trib, stays dead, NODE 2, writes',
-  'redis-7.0, migrate, target, restarts late, IMPORTING 1',
-  'valkey-8.1, migrate, replica of target, restarts late, MIGRATE 2, writes',
-  'valkey-9.1, migrate, trib, stays dead, MIGRATE 2, writes, two databases, no journal',
-])('A move survives: %s', async (name) => {
+  ['trib is killed', 'redis-7.0, migrate, trib, stays dead, NODE 2, writes'],
+  [
+    'the journal is lost',
+    'valkey-9.1, migrate, trib, stays dead, MIGRATE 2, writes, two databases, no journal',
+  ],
+  ['the target fails over', 'redis-7.0, migrate, target, restarts late, IMPORTING 1'],
+  ['a replica fails', 'valkey-8.1, migrate, replica of target, restarts late, MIGRATE 2, writes'],
+  ['the target restarts before an election', 'redis-7.0, migrate, target, restarts at once, NODE 2'],
+  [
+    'a Valkey target returns with open slots',
+    'valkey-8.1, migrate, target, loses power, MIGRATE 2, early, writes',
+  ],
+  [
+    'Valkey 9 promotes while slots close',
+    'valkey-9.1, migrate, trib and target, stays dead, ADDSLOTS 1, aof',
+  ],
+  ['a target without slots dies', 'redis-7.0, migrate, trib and target, stays dead, MIGRATE 1, new target'],
+  ['a target without slots restarts', 'redis-7.0, migrate, target, restarts at once, MIGRATE 1, new target'],
+  [
+    'keys are lost at an atomic hand-over',
+    'valkey-9.1, atomic, trib and target, stays dead, MIGRATESLOTS 1, lag',
+  ],
+  ['the target freezes', 'redis-7.0, migrate, target, freezes, MIGRATE 2, early, writes'],
+  ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
+  [
+    'only copies have the keys',
+    'redis-7.0, migrate, trib and target, stays dead, MIGRATE 1, lag, writes, durable',
+  ],
+  [
+    'the target returns with an old snapshot',
+    'valkey-8.1, migrate, trib and target, restarts at once, NODE 1, durable',
+  ],
+])('A move ends truthfully if %s', async (_, name) => {
   expect(await tryCase(caseNamed(name)), `npm run test:long -- moves '${name}'`).toEqual([]);
-});
-
-it.each(Object.entries(knownFailures))('A known failure still occurs: %s', async (title, { example }) => {
-  const problems = await tryCase(caseNamed(example));
-  expect(problems?.map((problem) => knownAs(example, problem) ?? problem)).toContain(title);
 });

@@ -80,6 +80,9 @@ class SmallMove {
     if (move.code !== 0)
       exits.push(...(await repair(this.#stage, [hasJournal ? 'resume' : 'fix', this.#seed])));
     exits.push(...(await followCheck(this.#stage, this.#seed)));
+    // Valkey's slots have stayed open until the dead target was removed.
+    if (hasJournal && /cannot end while the former target/.test(exits[1]?.stderr ?? ''))
+      exits.push(...(await repair(this.#stage, ['resume', this.#seed])));
     // Claims may still be on their way.
     await world.sleep(nodeTimeoutMs);
     await application.stop();
@@ -87,6 +90,10 @@ class SmallMove {
     if (illness !== undefined) return [`not recovered: ${illness}`];
     if (this.#failure !== undefined) application.excuse(this.#failure.hasLost);
     const isUnavoidable = (key: string): boolean =>
+      // Copies do not help if they are gone, or if a client has created the key anew before they were put back.
+      (!this.#has('durable') ||
+        !hasJournal ||
+        harms.some((harm) => harm.key === key && harm.kind === 'outdated')) &&
       this.#failure?.node === this.#target &&
       this.#failure.hadToLose(key, !this.#case.victim.startsWith('trib'));
     const harms = await application.findHarm();
@@ -106,7 +113,12 @@ class SmallMove {
     const { world, cluster, application } = this.#stage;
     const { engine, moment } = this.#case;
     const args = ['--range', `${first}-${last}`, '--to', this.#target.address, '--engine', engine, '--yes'];
-    const trib = startTrib(world, ['reshard', this.#seed, ...args]);
+    const trib = startTrib(world, [
+      'reshard',
+      this.#seed,
+      ...args,
+      ...(this.#has('durable') ? ['--durable'] : []),
+    ]);
     const [count, word] = moment.split(' ').reverse();
     let [left, hasBegun] = [Number(count), false];
     let striking: Promise<void> | undefined;

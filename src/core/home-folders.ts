@@ -1,7 +1,7 @@
 /** Finds the folders of the user, by the XDG Base Directory Specification. */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { unlessSystemError } from '../core/expected-errors.ts';
+import { unlessSystemError } from './expected-errors.ts';
 
 const defaults = { XDG_STATE_HOME: '.local/state', XDG_CONFIG_HOME: '.config' };
 

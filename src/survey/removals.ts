@@ -1,7 +1,8 @@
 /** Bounds, by the statistics of a server, how many of its keys can have gone for a legitimate reason. */
-import { ifFailed } from '../../client/command.ts';
-import type { NodeClient } from '../../client/node-client.ts';
-import { commandStats, type InfoFields, infoNumber } from '../../protocol/text/info.ts';
+import { ifFailed } from '../client/command.ts';
+import type { NodeClient } from '../client/node-client.ts';
+import { sumOf } from '../core/collections.ts';
+import { commandStats, type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
 
 export interface Removals {
   /** Keys that have expired or were evicted, and one for each call of a command that can remove a key. */
@@ -12,18 +13,32 @@ export interface Removals {
 
 export const unknownRemovals: Removals = { counted: 0, isBound: false };
 
-/** Commands of trib, of replicas and of monitoring, and writes that only add. */
-const keepKeys = new Set(
-  [
-    'acl asking auth client cluster command config dbsize exec function hello info memory migrate multi ping psync',
-    'pttl publish pubsub randomkey replconf restore restore-asking scan select subscribe wait exists get',
+const wordsOf = (...lines: string[]): string[] => lines.join(' ').split(' ');
+/** Commands of trib, of replicas and of monitoring. */
+const harmless = wordsOf(
+  'acl asking auth client cluster command config dbsize exec function hello info memory migrate multi ping psync',
+  'pttl publish pubsub randomkey replconf restore restore-asking scan select subscribe wait exists get',
+);
+/** These, and writes that only add. */
+const keepKeys = new Set([
+  ...harmless,
+  ...wordsOf(
     'append decr decrby hincrby hmset hset hsetnx incr incrby lpush mset msetnx pfadd psetex rpush sadd set setbit',
     'setex setnx xadd zadd zincrby',
-  ].flatMap((line) => line.split(' ')),
-);
+  ),
+]);
 /** The commands of modules have a dot in their names. */
 const removeSeveral = /^(?:del|unlink|flushall|flushdb|sflush|swapdb|trimslots|debug|.*\..*)$/;
 const counters = ['expired_keys', 'expired_subkeys', 'expired_fields', 'evicted_keys'];
+
+/** INFO with the statistics of commands. Undefined if the node does not answer in time. */
+export function askInfo(client: NodeClient, timeoutMs = 5000): Promise<InfoFields | undefined> {
+  return client
+    .callAllOrFail(fullInfo, { repeatable: true, timeoutMs })
+    .then((replies) => parseInfo(replies.join('\n')), ifFailed(undefined));
+}
+
+export const fullInfo = [['INFO'], ['INFO', 'commandstats']];
 
 /** Between two replies to INFO with its statistics of commands. */
 export async function askRemovals(
@@ -32,17 +47,66 @@ export async function askRemovals(
   after: InfoFields,
 ): Promise<Removals> {
   const names = [...callsBetween(before, after).keys()].filter((name) => !keepKeys.has(name));
+  return removalsBetween(before, after, await askReading(client, names));
+}
+
+/** Those of the commands that change no key. */
+async function askReading(client: NodeClient, names: readonly string[]): Promise<string[]> {
   const reply =
     names.length === 0
       ? []
       : await client.call(['COMMAND', 'INFO', ...names], { repeatable: true }).catch(ifFailed([]));
   // The commands inside a script or a transaction are counted by their own names.
-  const reading = names.filter((name, index) => {
+  return names.filter((name, index) => {
     const description = Array.isArray(reply) ? reply[index] : undefined;
     const flags = Array.isArray(description) ? description[2] : undefined;
     return Array.isArray(flags) && name !== 'debug' && !flags.map(String).includes('write');
   });
-  return removalsBetween(before, after, reading);
+}
+
+export type Counters = Readonly<Record<string, number>>;
+
+/** What `askWrites` needs of an earlier INFO. Includes redirected requests, which another master has executed. Pure. */
+export function countersOf(info: InfoFields): Counters {
+  const all = Object.fromEntries(counters.map((name) => [name, infoNumber(info, name) ?? 0]));
+  all['expired_keys'] = (all['expired_keys'] ?? 0) + (infoNumber(info, 'rdb_last_load_keys_expired') ?? 0);
+  for (const [fullName, { calls, rejected }] of commandStats(info)) {
+    const [name = ''] = fullName.split('|');
+    if (!harmless.includes(name)) all[name] = (all[name] ?? 0) + calls + rejected;
+  }
+  return all;
+}
+
+/**
+ * How many requests since `before` were writes, and how many of these and of the expiries can have removed a key. Infinite
+ * after a flush or CONFIG RESETSTAT. `ignored`: commands that do not count.
+ */
+export async function askWrites(
+  client: NodeClient,
+  before: Counters,
+  info: InfoFields,
+  ignored: readonly string[] = [],
+): Promise<{ readonly writes: number; readonly removals: number }> {
+  const now = countersOf(info);
+  const growthOf = (name: string): number => {
+    const growth = (now[name] ?? 0) - (before[name] ?? 0);
+    return growth < 0 || (growth > 0 && name.includes('flush')) ? Number.POSITIVE_INFINITY : growth;
+  };
+  const grown = Object.keys({ ...before, ...now }).filter(
+    (name) => growthOf(name) > 0 && !ignored.includes(name),
+  );
+  const commands = grown.filter((name) => !counters.includes(name));
+  const reading = await askReading(client, commands);
+  return {
+    writes: sumOf(
+      commands.filter((name) => !reading.includes(name)),
+      growthOf,
+    ),
+    removals: sumOf(
+      grown.filter((name) => !reading.includes(name) && !keepKeys.has(name)),
+      growthOf,
+    ),
+  };
 }
 
 /** `reading`: further commands that remove no key. Pure. */

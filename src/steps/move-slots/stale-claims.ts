@@ -1,5 +1,6 @@
 /**
- * Works around stale `owner_not_claiming_slot` bits in Redis 7.0.13 and later 7.0 releases (set-slot.ts explains how they arise). If the target
+ * Works around stale `owner_not_claiming_slot` bits in Redis 7.0.13 to 7.2.3. If SETSLOT tells a node of a slot's new
+ * owner before gossip does, it takes that owner's next outdated packet for a sign that the slot is unclaimed, and sets one. If the target
  * has such a bit for a slot of the source, it returns the slot with the source's next packet after taking it, and
  * deletes its keys. An earlier move of the slot to the source left the bit there. It stays until a packet of the
  * source contains news, and cannot be queried.
@@ -14,13 +15,13 @@
  * clients there with ASK; its epoch must be lower then. If trib is killed in between, the source's next packet
  * corrects the target.
  *
- * Source: cluster.c clusterProcessPacket, clusterUpdateSlotsConfigWith. Since 7.2 the bits are cleared when a slot
+ * Source: cluster.c clusterProcessPacket, clusterUpdateSlotsConfigWith. Since 7.2.4 the bits are cleared when a slot
  * changes its owner.
  */
 
-import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
 import { isFailing } from '../../cluster/merge.ts';
+import { setSlots, setStable } from '../../cluster/slot-protocol.ts';
 import type { StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
@@ -30,8 +31,9 @@ import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
-import { sendAll, sendAtomically, setSlots, setStable } from '../../transfer/slot-commands.ts';
+import { sendAll, sendAtomically } from '../../transfer/slot-commands.ts';
 import type { Ends } from './ends.ts';
+import { requestPackets } from './gossip.ts';
 
 /** A packet follows within a tenth of a second after CLUSTER MEET; repeat the command in case one was lost. */
 const askAgainMs = 250;
@@ -124,7 +126,7 @@ export async function clearStaleBits(
   const hasReturned = async ({ elapsedMs }: Attempt): Promise<boolean> => {
     if (elapsedMs >= nextRequestMs) {
       nextRequestMs = elapsedMs + askAgainMs;
-      await Promise.all(senders.map((sender) => requestPacket(sender, step.target.id)));
+      await Promise.all(senders.map((sender) => requestPackets(sender, [step.target.id])));
     }
     const sourceSeen = (await fetchNodes(target)).find(({ id }) => id === step.source.id);
     return SlotSet.fromRanges(sourceSeen?.slots ?? []).has(slot);
@@ -136,14 +138,5 @@ export async function clearStaleBits(
   const [from, to] = [source, target].map(({ address }) => formatAddress(address));
   throw new TribError('unsafe', `${to} receives nothing from ${from} on the cluster bus.`, {
     hint: 'Slots cannot be moved safely. Open the bus ports between the two nodes.',
-  });
-}
-
-/** Makes a node send a packet to another one that it knows. If MEET is denied, wait for its regular PING. */
-async function requestPacket(sender: NodeClient, receiverId: string): Promise<void> {
-  const receiver = (await fetchNodes(sender)).find(({ id }) => id === receiverId);
-  if (receiver === undefined) return;
-  await sender.pipeline([['CLUSTER', 'MEET', receiver.ip, receiver.port, receiver.busPort]], {
-    repeatable: true,
   });
 }

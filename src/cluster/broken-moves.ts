@@ -1,0 +1,89 @@
+/** Finds the shards that a failure during a move has left in a state which the servers do not resolve themselves. Pure. */
+import { hasTrait } from '../protocol/text/releases.ts';
+import { versionFrom } from '../protocol/text/server-replies.ts';
+import { rankCopies } from './copies.ts';
+import { type Finding, finding } from './finding.ts';
+import { isUp, stateOf } from './node-state.ts';
+import { type ClusterNode, mastersOf, nameOfNode, replicasOf, type Topology } from './topology.ts';
+
+/** The master of a shard before a failure, and the replica that replaces it. */
+export interface Replacement {
+  readonly former: ClusterNode;
+  readonly successor: ClusterNode;
+}
+
+/** The slots that masters are migrating to the node. */
+export function slotsTowards(topology: Topology, { id }: ClusterNode): number[] {
+  return mastersOf(topology).flatMap(({ migrating }) =>
+    migrating.flatMap(({ slot, nodeId }) => (nodeId === id ? slot : [])),
+  );
+}
+
+function deadWithoutSlots(topology: Topology): ClusterNode[] {
+  return mastersOf(topology).filter((node) => node.slotCount === 0 && stateOf(topology, node) === 'down');
+}
+
+/** Targets that died before they had a slot. Redis elects no replica for them, although that may have moved keys. */
+export function orphanedTargets(
+  topology: Topology,
+  isTarget = (node: ClusterNode): boolean => slotsTowards(topology, node).length > 0,
+): Replacement[] {
+  return deadWithoutSlots(topology)
+    .filter(isTarget)
+    .flatMap((former) => {
+      const [successor] = rankCopies(replicasOf(topology, former.id).filter(isUp));
+      return successor === undefined ? [] : { former, successor };
+    });
+}
+
+/** True if `node` can have replaced `former` in a failover. */
+export function isPromotedOver(node: ClusterNode, former: ClusterNode): boolean {
+  return (
+    node.role === 'master' &&
+    node.view?.replication.former !== undefined &&
+    node.configEpoch > former.configEpoch
+  );
+}
+
+/**
+ * Targets that have returned as masters beside their promoted replicas. A master follows its successor only when it loses its
+ * last slot to it, which it does not if it had none, or took some that the replica had not heard of.
+ */
+export function splitShards(topology: Topology, wereOneShard: (pair: Replacement) => boolean): Replacement[] {
+  const masters = mastersOf(topology).filter(isUp);
+  const promoted = masters.filter(({ view }) => view?.replication.former !== undefined);
+  return masters.flatMap((former) => {
+    const successor = promoted.find(
+      (node) => isPromotedOver(node, former) && wereOneShard({ former, successor: node }),
+    );
+    return successor === undefined ? [] : { former, successor };
+  });
+}
+
+/** Without a journal: both continue the same replication stream, and the one that has restarted is the target of a move. */
+export function looksSplit(topology: Topology, { former, successor }: Replacement): boolean {
+  return (
+    former.view?.replication.former?.id === successor.view?.replication.former?.id &&
+    (former.view?.uptimeSeconds ?? 0) < (successor.view?.uptimeSeconds ?? 0) &&
+    replicasOf(topology, former.id).length === 0 &&
+    successor.migrating.length === 0 &&
+    slotsTowards(topology, former).length >= Math.max(1, former.slotCount)
+  );
+}
+
+export function describeSplit({ former, successor }: Replacement): string {
+  return `A shard has split: ${nameOfNode(former)} failed during a move, and has returned as a master beside its promoted replica ${nameOfNode(successor)}.`;
+}
+
+export function findSplitShards(topology: Topology): Finding[] {
+  return splitShards(topology, (pair) => looksSplit(topology, pair)).map((pair) =>
+    finding('split-shard', 'warning', describeSplit(pair), [pair.former, pair.successor], pair.former.slots),
+  );
+}
+
+/** Dead masters that may still import the slots which this node imports. See `takesUnclaimed` in slot-protocol.ts. */
+export function deadPredecessors(topology: Topology, node: ClusterNode | undefined): ClusterNode[] {
+  if (node?.view === undefined || node.importing.length === 0) return [];
+  if (!hasTrait(versionFrom(node.view), 'takes-unclaimed-imports')) return [];
+  return deadWithoutSlots(topology).filter((former) => isPromotedOver(node, former));
+}

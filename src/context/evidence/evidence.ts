@@ -1,0 +1,169 @@
+/** Keeps what is known about moved slots from before any failure: in memory, and in the journal for a later run. */
+import { renameSync } from 'node:fs';
+import { groupBy } from '../../core/collections.ts';
+import { TribError } from '../../core/errors.ts';
+import { expectSystemError, unlessSystemError } from '../../core/expected-errors.ts';
+import { reasonOf } from '../../core/file-errors.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { EvidenceFolder, LeftEvidence } from './folder.ts';
+import { RecordFile } from './record-file.ts';
+import type { Damage, EvidenceRecord, Leg, SlotEvidence } from './records.ts';
+
+export interface Entry extends SlotEvidence {
+  readonly leg: Leg;
+}
+
+interface Storage {
+  readonly folder: EvidenceFolder;
+  readonly path: string;
+  /** Gets the error if the file cannot be written. The move goes on without it, unless this throws. */
+  onFailure(error: TribError): void;
+}
+
+export class Evidence {
+  readonly folder: EvidenceFolder | undefined;
+  /** The legs whose keys are in the files of their target. */
+  readonly saved = new Set<Leg>();
+  readonly #storage: Storage | undefined;
+  readonly #file: RecordFile<EvidenceRecord> | undefined;
+  readonly #legs = new Map<string, Leg>();
+  /** Of the legs that this run has begun. */
+  readonly #ownIds = new Set<string>();
+  readonly #entries = new Map<number, Entry>();
+  #damage: Damage[] = [];
+  #isWritable = true;
+  #leftPaths: string[] = [];
+
+  constructor(storage?: Storage) {
+    this.#storage = storage;
+    this.folder = storage?.folder;
+    this.#file = storage && new RecordFile(storage.path);
+  }
+
+  /** Not reported yet. */
+  get damage(): readonly Damage[] {
+    return this.#damage;
+  }
+
+  /** Also those whose slots are settled. */
+  get legs(): Leg[] {
+    return [...this.#legs.values()];
+  }
+
+  get(slot: number): Entry | undefined {
+    return this.#entries.get(slot);
+  }
+
+  /** The slots that are not settled, by their leg. Default: all. */
+  unsettled(slots: Iterable<number> = this.#entries.keys()): Map<Leg, Entry[]> {
+    return groupBy(
+      [...slots].flatMap((slot) => this.#entries.get(slot) ?? []),
+      ({ leg }) => leg,
+    );
+  }
+
+  isOwn({ id }: Leg): boolean {
+    return this.#ownIds.has(id);
+  }
+
+  /** Continues the evidence of runs that have ended. */
+  async takeOver(left: readonly LeftEvidence[]): Promise<void> {
+    if (left.length === 0) return;
+    this.#leftPaths = left.map(({ path }) => path);
+    for (const record of left.flatMap(({ records }) => records)) this.#add(record);
+    await this.sync();
+    if (this.#isWritable) this.folder?.remove(this.#leftPaths);
+  }
+
+  record(leg: Leg, slots: readonly SlotEvidence[]): void {
+    if (slots.length === 0) return;
+    if (!this.#legs.has(leg.id)) {
+      this.#ownIds.add(leg.id);
+      this.#add({ type: 'leg', leg });
+    }
+    const plain = slots.map(({ slot, keys, fromOffset, toOffset }) => ({ slot, keys, fromOffset, toOffset }));
+    this.#add({ type: 'slots', legId: leg.id, slots: plain });
+  }
+
+  /** Records that the target had all keys of these slots at the offset. */
+  recordArrival(slots: readonly number[], toOffset: number): void {
+    for (const [leg, entries] of this.unsettled(slots))
+      this.record(
+        leg,
+        entries.map((entry) => ({ ...entry, toOffset })),
+      );
+  }
+
+  settle(entries: readonly SlotEvidence[]): void {
+    if (entries.length > 0)
+      this.#add({ type: 'settled', slots: new SlotSet(entries.map(({ slot }) => slot)).ranges() });
+  }
+
+  addDamage(damage: Damage): void {
+    this.#add({ type: 'damage', damage });
+  }
+
+  /** Afterwards the records outlast a power failure of this machine. */
+  async sync(): Promise<void> {
+    if (this.#isWritable) await this.#file?.sync().catch((error: unknown) => this.#fail(error));
+  }
+
+  /** Deletes the files, unless a later run needs them. `isReported`: the operator is told of the damage. */
+  close(isReported: boolean): void {
+    const [file, folder] = [this.#file, this.folder];
+    if (file === undefined || folder === undefined || this.#legs.size === 0) return;
+    if (isReported) unlessSystemError(() => file.append({ type: 'reported' }));
+    file.close();
+    if (this.#entries.size > 0 || (!isReported && this.#damage.length > 0))
+      unlessSystemError(() => renameSync(file.path, folder.pathAfterEnd(file.path)));
+    else
+      folder.remove([
+        ...folder.copiesFor(this.legs.map(({ target }) => target)),
+        ...this.#leftPaths,
+        file.path,
+      ]);
+  }
+
+  #add(record: EvidenceRecord): void {
+    this.#apply(record);
+    try {
+      if (this.#isWritable) this.#file?.append(record);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #apply(record: EvidenceRecord): void {
+    switch (record.type) {
+      case 'leg':
+        this.#legs.set(record.leg.id, record.leg);
+        break;
+      case 'slots': {
+        const leg = this.#legs.get(record.legId);
+        if (leg !== undefined) for (const one of record.slots) this.#entries.set(one.slot, { ...one, leg });
+        break;
+      }
+      case 'settled':
+        for (const slot of SlotSet.fromRanges(record.slots)) this.#entries.delete(slot);
+        break;
+      case 'damage':
+        this.#damage.push(record.damage);
+        break;
+      case 'reported':
+        this.#damage = [];
+    }
+  }
+
+  #fail(error: unknown): void {
+    expectSystemError(error);
+    this.#isWritable = false;
+    this.#storage?.onFailure(cannotWrite(this.#storage.folder, error));
+  }
+}
+
+export function cannotWrite({ dir }: EvidenceFolder, cause: unknown): TribError {
+  return new TribError('failed', `Cannot write to ${dir}: ${reasonOf(cause)}.`, {
+    hint: 'No key has moved without its copy. Make room there, or make it writable.',
+    cause,
+  });
+}

@@ -1,0 +1,87 @@
+/** Words what a repair does, what it leaves, and what it cannot know. */
+import { ifFailed } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { isUp } from '../../cluster/node-state.ts';
+import { openSlotsIn } from '../../cluster/open-slots.ts';
+import { planRecovery } from '../../cluster/recovery.ts';
+import { writeRefusalsOf, writeSettings } from '../../cluster/refused-writes.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
+import { openSlotsOf } from '../../cluster/replica-slots.ts';
+import {
+  type ClusterNode,
+  nameOfNode,
+  nodeById,
+  slotHolders,
+  type Topology,
+} from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import { type TribEvent, warning } from '../../context/events.ts';
+import { leftEvidence } from '../../context/evidence/open.ts';
+import { advice } from '../../core/advice.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
+import { formatRanges, nameSlots, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
+
+/** Names the shards that the repair gives up, in this round or a later one. */
+export function lossNotes(topology: Topology): TribEvent[] {
+  return planRecovery(topology).outages.flatMap(({ decision, slots }): TribEvent[] => {
+    if (decision.action !== 'give-up') return [];
+    const message = `No node that answers has the data of ${nameOfNode(decision.master)}. This repair gives up the keys of slots ${formatRanges(slots.ranges(), ',')}.`;
+    return [warning(message)];
+  });
+}
+
+/** Describes the slots that the plan repairs. */
+export function fixingEvent(topology: Topology, plan: Plan): TribEvent {
+  const touched = slotsOfPlan(plan);
+  const inSteps = (kind: 'take-slots' | 'drop-claim'): SlotSet =>
+    SlotSet.fromRanges(plan.steps.flatMap((step) => (step.kind === kind ? step.slots : [])));
+  const open = new SlotSet(topology.nodes.flatMap(openSlotsOf).filter((slot) => touched.has(slot)));
+  return {
+    type: 'fixing',
+    open: open.ranges(),
+    uncovered: inSteps('take-slots').ranges(),
+    claimed: inSteps('drop-claim').ranges(),
+  };
+}
+
+export function strayNote(slots: readonly number[]): TribEvent {
+  const message = `Keys of slots ${formatRanges(rangesOf(slots), ',')} are on masters that do not own them. To move them to the owners, add --search-multiple-owners.`;
+  return warning(message);
+}
+
+export function leftNote(slots: SlotSet): TribEvent {
+  const message = `Slots ${formatRanges(slots.ranges(), ',')} were not repaired, to avoid overwriting keys. Delete the wrong copies, or run ${advice`trib fix --replace`} to keep the values of the node that serves the slot.`;
+  return warning(message);
+}
+
+/** Warns of masters that refuse writes. A repair of slots does not change that, and must not look as if all were well. */
+export async function refusalNotes(pool: ClientPool, topology: Topology): Promise<TribEvent[]> {
+  const seeds = seedsOf(topology);
+  const ask = async (master: ClusterNode): Promise<TribEvent[]> => {
+    const client = pool.at(master);
+    const [info, settings] = await Promise.all([client.info(), askSettings(client, writeSettings)]);
+    return writeRefusalsOf(info, settings ?? new Map(), master.address, seeds).map(({ reason }) =>
+      warning(`${nameOfNode(master)} refuses writes: ${reason}. See ${advice`trib check ${seeds}`}`),
+    );
+  };
+  const notes = slotHolders(topology)
+    .filter(isUp)
+    .map((master) => ask(master).catch(ifFailed([])));
+  return (await Promise.all(notes)).flat();
+}
+
+/** For open slots whose target may have failed, unless this machine has the evidence of their move. */
+export function unknownLossNotes(plan: Plan, topology: Topology, context: Context): TribEvent[] {
+  const slots = openSlotsIn(topology).flatMap(({ targetId, ends, slots }) => {
+    const view = nodeById(topology, targetId)?.view;
+    return ends === 'source' || view === undefined || view.replication.former !== undefined ? slots : [];
+  });
+  if (slots.length === 0 || leftEvidence(plan, topology, context).length > 0) return [];
+  return [
+    warning(
+      `trib cannot tell whether keys were lost in ${nameSlots(slots)}, or in slots that moved before them: a master may have failed during the move, and this machine has no journal of it. If a client has deleted a key there meanwhile, it can be back.`,
+    ),
+  ];
+}

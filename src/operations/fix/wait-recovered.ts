@@ -1,0 +1,45 @@
+/** Waits between the rounds of a repair until new masters and links are in place. */
+import { isPropagating } from '../../cluster/disagreement.ts';
+import { isUp } from '../../cluster/node-state.ts';
+import { refusals } from '../../cluster/readiness.ts';
+import { planRecovery } from '../../cluster/recovery.ts';
+import { slotsInDoubt } from '../../cluster/slot-facts.ts';
+import type { Topology } from '../../cluster/topology.ts';
+import { type Context, joinLimits, stillWaiting } from '../../context/context.ts';
+import { advice } from '../../core/advice.ts';
+import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
+import { recoverySteps } from './plan-recovery.ts';
+
+/** True while shards lack their masters, or nodes their links. */
+export function isRecovering(topology: Topology): boolean {
+  const recovery = planRecovery(topology);
+  return (
+    recovery.outages.some(({ decision }) => decision.action === 'wait') ||
+    recoverySteps(topology, recovery).length > 0
+  );
+}
+
+/** Waits for new masters and links, so that the next round sees only lasting problems. Throws a TribError ("timeout"). */
+export async function untilRecovered(resurvey: () => Promise<Topology>, context: Context): Promise<void> {
+  const reason = await poll(async () => whyNotYet(await resurvey()), {
+    ...joinLimits(context),
+    until: (why) => why === undefined,
+    onWait: (why) => stillWaiting(context, why as string),
+  });
+  if (reason === undefined || context.signal.aborted) return;
+  throw new TribError('timeout', `The cluster has not recovered: ${reason}.`, {
+    hint: `To see why, use ${advice`trib check`}.`,
+  });
+}
+
+function whyNotYet(topology: Topology): string | undefined {
+  const nodes = topology.nodes.filter(isUp);
+  const { outages, ghosts, reconnect } = planRecovery(topology);
+  // The next round repairs these; until then nodes may refuse clients.
+  if (outages.length + ghosts.length > 0 || reconnect !== undefined) return undefined;
+  if (nodes.some(({ importing }) => importing.length > 0)) return undefined;
+  if (isPropagating(topology)) return 'the nodes disagree about the owners of slots';
+  if (slotsInDoubt(topology).size > 0) return undefined;
+  return refusals(nodes.flatMap(({ view }) => view ?? []))[0];
+}

@@ -1,0 +1,165 @@
+/**
+ * Compares moved slots with the evidence from before a failure. Puts back the keys of which trib has copies, records what is
+ * lost, and begins new evidence with the present masters.
+ */
+
+import { ifFailed } from '../../client/command.ts';
+import { isTaken, readStates, type SlotState, type Views } from '../../cluster/slot-protocol.ts';
+import type { Context, StepContext } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
+import type { Entry } from '../../context/evidence/evidence.ts';
+import type { Activity } from '../../context/evidence/judge.ts';
+import { isAtRisk, judgeCounts, keptOffset, type Recounted } from '../../context/evidence/judge.ts';
+import type { Leg } from '../../context/evidence/records.ts';
+import { within } from '../../core/clock.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { fetchNodes } from '../../survey/cluster-nodes.ts';
+import { askInfo, askWrites, fullInfo } from '../../survey/removals.ts';
+import { countKeysBySlot } from '../../survey/slot-keys.ts';
+import { copyFilesNow, describeDamage } from './damage.ts';
+import type { Masters } from './leg.ts';
+import { beginLeg } from './leg.ts';
+import { afterSourceFailure } from './old-copies.ts';
+import { putBack } from './put-back.ts';
+
+/** An atomic migration arrives as ordinary commands. These would count as removals. */
+const ofAtomicImports = ['pexpireat', 'hpexpireat', 'hsetex', 'xgroup', 'xsetid', 'xclaim'];
+/** A former master that hangs must not delay the move. */
+const formerWithinMs = 500;
+
+export type Auditing = Context & Pick<StepContext, 'evidence'>;
+
+interface Present {
+  readonly sourceInfo: InfoFields | undefined;
+  readonly targetInfo: InfoFields;
+  readonly views: Views;
+}
+
+/** Does nothing for slots that this run has moved without a failure, unless `cause` names another. Throws a TribError. */
+export async function auditSlots(
+  masters: Masters,
+  slots: Iterable<number>,
+  context: Auditing,
+  cause?: string,
+): Promise<void> {
+  const legs = context.evidence.unsettled(slots);
+  if (legs.size === 0) return;
+  const { source, target } = masters;
+  const [sourceInfo, replies, ofSource, ofTarget] = await Promise.all([
+    askInfo(source),
+    target.callAllOrFail(fullInfo, { repeatable: true }),
+    fetchNodes(source, { repeatable: true, waitMs: 0 }).catch(ifFailed([])),
+    fetchNodes(target),
+  ]);
+  const present = {
+    sourceInfo,
+    targetInfo: parseInfo(replies.join('\n')),
+    views: { source: ofSource, target: ofTarget },
+  };
+  for (const [leg, entries] of legs) {
+    const isUnchanged =
+      sourceInfo?.get('run_id') === leg.source.runId && isSameMaster(leg, present.targetInfo);
+    if (!isUnchanged || !context.evidence.isOwn(leg) || cause !== undefined)
+      await auditLeg(leg, entries, masters, present, context, cause);
+  }
+}
+
+/** True if the target of the leg has been a master ever since. */
+export function isSameMaster(leg: Leg, info: InfoFields | undefined): boolean {
+  return (
+    info?.get('run_id') === leg.target.runId &&
+    info.get('role') !== 'slave' &&
+    keptOffset(leg, info) === Number.POSITIVE_INFINITY
+  );
+}
+
+async function auditLeg(
+  leg: Leg,
+  entries: readonly Entry[],
+  masters: Masters,
+  present: Present,
+  context: Auditing,
+  cause?: string,
+): Promise<void> {
+  const { evidence, pool, clock, emit } = context;
+  const formerIds = [leg.source.id, leg.target.id, ...(masters.step.formerIds ?? [])];
+  const stateOf = readStates({ ...masters.step, formerIds }, present.views);
+  const wasSent = ({ slot, fromOffset }: Entry): boolean =>
+    stateOf(slot) === 'stable'
+      ? leg.engine !== 'atomic' && fromOffset !== undefined
+      : stateOf(slot) !== 'foreign';
+  // Servers can hide the keys of slots that they neither own nor import. These slots wait for the move to continue.
+  const isCountable = ({ slot }: Entry): boolean => !['half-open', 'unclaimed'].includes(stateOf(slot));
+  const sent = entries.filter((entry) => wasSent(entry) && isCountable(entry));
+  evidence.settle(entries.filter((entry) => !wasSent(entry)));
+  if (sent.length === 0) return;
+
+  const next = await beginLeg(masters, leg.engine, context);
+  const former =
+    leg.target.id === masters.target.id
+      ? undefined
+      : await within(clock, formerWithinMs, askInfo(pool.at(leg.target)));
+  const kept = keptOffset(leg, present.targetInfo, former);
+  let atRisk = new SlotSet(sent.flatMap((entry) => (isAtRisk(entry, kept) ? entry.slot : [])));
+  if (leg.engine === 'durable' && atRisk.size > 0)
+    atRisk = await putBack(
+      { leg, kept, slots: atRisk, stateOf, activity: await askActivity(leg, masters) },
+      masters,
+      context,
+    );
+  const recounted = await recount(sent, masters, stateOf, atRisk);
+  // The statistics must be newer than the counts.
+  const activity = await askActivity(leg, masters);
+  const verdict = judgeCounts(recounted, kept, activity);
+  if (verdict !== undefined) {
+    const damage = describeDamage(verdict, leg, next, cause);
+    evidence.addDamage(damage);
+    if (damage.is !== 'doubt') emit(warning(copyFilesNow(leg)));
+  }
+  if (present.sourceInfo !== undefined && next.source.runId !== leg.source.runId && verdict === undefined)
+    await afterSourceFailure(masters, recounted, stateOf, context);
+
+  const toOffset = infoNumber(await masters.target.info('replication'), 'master_repl_offset');
+  const renewed = recounted.map(({ slot, keys, onSource, onTarget }) => ({
+    ...{ slot, keys: Math.min(keys, onSource + onTarget), fromOffset: 0 },
+    toOffset: isTaken(stateOf(slot)) ? toOffset : undefined,
+  }));
+  evidence.record(next, renewed);
+}
+
+async function recount(
+  entries: readonly Entry[],
+  { source, target }: Masters,
+  stateOf: (slot: number) => SlotState,
+  atRisk: SlotSet,
+): Promise<Recounted[]> {
+  const slots = entries.map(({ slot }) => slot);
+  const owned = slots.filter((slot) => !isTaken(stateOf(slot)));
+  // In this order, a MIGRATE that is still queued cannot hide keys from both counts.
+  const onSource = owned.length === 0 ? undefined : await countKeysBySlot(source, owned);
+  const onTarget = await countKeysBySlot(target, slots);
+  return entries.map((entry) => ({
+    ...entry,
+    onSource: onSource?.get(entry.slot) ?? 0,
+    onTarget: onTarget.get(entry.slot) ?? 0,
+    isAtRisk: atRisk.has(entry.slot),
+  }));
+}
+
+/** The statistics of a replica include the writes of its master. Those of a target that has restarted begin at 0. */
+async function askActivity(leg: Leg, { source, target }: Masters): Promise<Activity> {
+  const [sourceInfo, targetInfo] = await Promise.all([askInfo(source), askInfo(target)]);
+  if (sourceInfo?.get('run_id') !== leg.source.runId || targetInfo === undefined)
+    return { removals: Number.POSITIVE_INFINITY, hasWrites: true };
+  const before = [leg.target, ...leg.targetReplicas].find(({ runId }) => runId === targetInfo.get('run_id'));
+  const isAtomic = leg.engine === 'atomic';
+  const [here, there] = await Promise.all([
+    askWrites(source, leg.source.counters, sourceInfo),
+    askWrites(target, before?.counters ?? {}, targetInfo, isAtomic ? ofAtomicImports : []),
+  ]);
+  return {
+    removals: here.removals + there.removals,
+    hasWrites: here.writes + (isAtomic ? 0 : there.writes) > 0,
+  };
+}

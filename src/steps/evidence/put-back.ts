@@ -1,0 +1,176 @@
+/**
+ * Restores the keys that a failed target has lost from the copies of --durable. Overwrites nothing.
+ *
+ * A key that is missing may also have arrived, and been deleted by a client. But a failure loses only the end of the target's
+ * writes. So a batch that began beyond the offset which the present master has kept is lost, and all keys before the last one
+ * that it has unchanged have arrived.
+ */
+
+import { type Command, isTemporary, type Reply, ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { isTaken, type SlotState } from '../../cluster/slot-protocol.ts';
+import type { Context, StepContext } from '../../context/context.ts';
+import { note, warning } from '../../context/events.ts';
+import type { Activity } from '../../context/evidence/judge.ts';
+import type { Leg } from '../../context/evidence/records.ts';
+import { counted } from '../../core/counted.ts';
+import { retry } from '../../core/poll.ts';
+import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
+import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { isBusyKeyError, isRedirection } from '../../protocol/text/server-replies.ts';
+import { refuseAny } from '../../transfer/slot-commands.ts';
+import { type BatchCopy, readBatches } from './copies.ts';
+import type { Masters } from './leg.ts';
+
+interface Failure {
+  readonly leg: Leg;
+  /** See `keptOffset`. */
+  readonly kept: number | undefined;
+  /** Those that may lack keys. */
+  readonly slots: SlotSet;
+  readonly stateOf: (slot: number) => SlotState;
+  readonly activity: Activity;
+}
+
+type Whereabouts = 'on the source' | 'unchanged' | 'changed' | 'missing';
+
+/** Returns the slots in which a client may have created a lost key anew. Throws a TribError. */
+export async function putBack(
+  failure: Failure,
+  masters: Masters,
+  context: Context & Pick<StepContext, 'evidence'>,
+): Promise<SlotSet> {
+  const { evidence, emit } = context;
+  const paths = evidence.folder?.copiesFor(evidence.legs.map(({ target }) => target)) ?? [];
+  const restorer = new Restorer(failure, masters, context);
+  await restorer.findLastArrival(readBatches(paths, failure.slots));
+  for await (const batch of readBatches(paths, failure.slots)) await restorer.restore(batch);
+  const { restored, unsure, rewritten } = restorer;
+  if (restored > 0)
+    emit(
+      note(
+        `Put back ${counted(restored, 'key')} that ${formatAddress(masters.target.address)} lacked after the failure.`,
+      ),
+    );
+  if (unsure.size > 0)
+    emit(
+      warning(
+        `Some of them are in ${nameSlots(unsure)}, which clients have used. If one was deleted around the time of the failure, it is back.`,
+      ),
+    );
+  return rewritten;
+}
+
+class Restorer {
+  restored = 0;
+  /** Slots with a restored key that may have been deleted instead of lost. */
+  readonly unsure = new SlotSet();
+  readonly rewritten = new SlotSet();
+  readonly #failure: Failure;
+  readonly #masters: Masters;
+  readonly #context: Context;
+  /** How many of the next keys are known to have arrived. */
+  #arrived = 0;
+
+  constructor(failure: Failure, masters: Masters, context: Context) {
+    this.#failure = failure;
+    this.#masters = masters;
+    this.#context = context;
+  }
+
+  async findLastArrival(batches: ReturnType<typeof readBatches>): Promise<void> {
+    const { removals, hasWrites } = this.#failure.activity;
+    if (removals === 0 && !hasWrites) return;
+    let before = 0;
+    for await (const batch of batches) {
+      if (this.#isBeyondKept(batch)) return;
+      const last = (await this.#find(batch)).lastIndexOf('unchanged');
+      if (last >= 0) this.#arrived = before + last + 1;
+      before += batch.keys.length;
+    }
+  }
+
+  async restore(batch: BatchCopy & { readonly isSent: boolean }): Promise<void> {
+    const { slot, database, keys } = batch;
+    const mayBeDeleted = this.#failure.activity.removals > 0;
+    const arrived = Math.min(this.#arrived, keys.length);
+    this.#arrived -= arrived;
+    if (mayBeDeleted && arrived === keys.length) return;
+    const found = await this.#find(batch);
+    if (found.includes('changed', arrived)) this.rewritten.add(slot);
+    const nowMs = this.#context.clock.nowMs();
+    const commands = keys
+      .filter((_, index) => found[index] === 'missing' && (index >= arrived || !mayBeDeleted))
+      .filter(([, , expireAtMs]) => expireAtMs === 0 || expireAtMs > nowMs)
+      .map(([key, payload, expireAtMs]) => [
+        'RESTORE-ASKING',
+        bytesOf(key),
+        expireAtMs && expireAtMs - nowMs,
+        bytesOf(payload),
+      ]);
+    if (commands.length === 0) return;
+    // A repair may have closed the slot, and left it with the source.
+    const owner = this.#masters[this.#failure.stateOf(slot) === 'stable' ? 'source' : 'target'];
+    const replies = await this.#send(owner.in(database), commands, isBusyKeyError);
+    const refused = replies.filter((reply) => reply instanceof ReplyError).length;
+    if (refused > 0) this.rewritten.add(slot);
+    this.restored += commands.length - refused;
+    if (mayBeDeleted && !(batch.isSent && this.#isBeyondKept(batch) && !this.#isServed(slot)))
+      this.unsure.add(slot);
+  }
+
+  /** True if clients may have reached the slot on the present target, where a deletion of a lost key leaves no trace. */
+  #isServed(slot: number): boolean {
+    return this.#failure.stateOf(slot) !== 'importing';
+  }
+
+  #isBeyondKept({ replicationId, fromOffset }: BatchCopy): boolean {
+    const { leg, kept } = this.#failure;
+    return replicationId === leg.replicationId && kept !== undefined && fromOffset >= kept;
+  }
+
+  async #find({ slot, database, keys }: BatchCopy): Promise<Whereabouts[]> {
+    const { source, target } = this.#masters;
+    const state = this.#failure.stateOf(slot);
+    const names = keys.map(([key]) => bytesOf(key));
+    const [times, payloads] = await Promise.all([
+      this.#send(source.in(database), isTaken(state) ? [] : names.map((key) => ['PTTL', key]), isRedirection),
+      this.#send(
+        target.in(database),
+        state === 'stable' ? [] : names.flatMap((key) => [['ASKING'], ['DUMP', key]]),
+      ),
+    ]);
+    return keys.map(([, copy], index) => {
+      const [time, payload] = [times[index], payloads[2 * index + 1]];
+      if (typeof time === 'number' && time !== -2) return 'on the source';
+      if (!Buffer.isBuffer(payload)) return 'missing';
+      const withoutFooter = (dump: Buffer): Buffer => dump.subarray(0, -DUMP_FOOTER_BYTES);
+      return withoutFooter(payload).equals(withoutFooter(bytesOf(copy))) ? 'unchanged' : 'changed';
+    });
+  }
+
+  /** Waits while the cluster is down, as right after a restart. Throws for an error reply that is not expected. */
+  async #send(
+    client: NodeClient,
+    commands: readonly Command[],
+    isExpected = (_: string) => false,
+  ): Promise<Reply[]> {
+    const { clock, joinTimeoutMs } = this.#context;
+    const send = async (): Promise<Reply[]> => {
+      const replies = await client.pipeline(commands, { repeatable: true });
+      refuseAny(
+        client,
+        commands,
+        replies.map((reply) => (reply instanceof ReplyError && isExpected(reply.message) ? null : reply)),
+      );
+      return replies;
+    };
+    if (commands.length === 0) return [];
+    return retry(send, { clock, timeoutMs: joinTimeoutMs, isTemporary });
+  }
+}
+
+function bytesOf(base64: string): Buffer {
+  return Buffer.from(base64, 'base64');
+}

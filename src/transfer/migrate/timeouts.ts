@@ -1,0 +1,61 @@
+/**
+ * Chooses the timeout of MIGRATE. A source waits for a target that hangs once for each queued command, and serves neither
+ * clients nor the cluster bus meanwhile. If that took the node timeout, the source would count as failed too, and the
+ * remaining masters might be too few to replace the target. So the queued commands share a part of the node timeout.
+ */
+
+import { Semaphore } from '../../core/semaphore.ts';
+import { defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
+
+const shareOfNodeTimeout = 1 / 2;
+/** Idle masters get a queue of commands, each with at least this timeout. */
+const shortestMs = 300;
+const maxInRequest = 4;
+const maxRequests = 3;
+/** With a timeout that the operator has chosen, each command of a request gets at least the default node timeout. */
+const shortestFixedMs = 15_000;
+
+export class MigrateTimeouts {
+  /** How many commands one request may have. */
+  readonly maxCommands: number;
+  readonly #limitMs: number;
+  /** Undefined if the timeout is fixed. */
+  readonly #budgetMs: number | undefined;
+  readonly #maxQueued: number;
+  readonly #queue: Semaphore;
+
+  /** `nodeTimeoutMs`: undefined for a source outside the cluster. */
+  constructor({ timeoutMs, isTimeoutFixed }: MoveOptions, nodeTimeoutMs: number | undefined) {
+    const isFixed =
+      isTimeoutFixed === true || timeoutMs !== defaultMoveOptions.timeoutMs || nodeTimeoutMs === undefined;
+    this.#limitMs = timeoutMs;
+    this.#budgetMs = isFixed ? undefined : nodeTimeoutMs * shareOfNodeTimeout;
+    this.#maxQueued = Math.max(
+      1,
+      Math.min(maxInRequest * maxRequests, Math.floor((this.#budgetMs ?? 0) / shortestMs)),
+    );
+    this.maxCommands = Math.floor(isFixed ? timeoutMs / shortestFixedMs : this.#maxQueued / maxRequests);
+    this.#queue = new Semaphore(this.#maxQueued);
+  }
+
+  /**
+   * Calls `send` with the timeout for each of its commands, when they may be queued. `isAlone`: it gets the whole time, because
+   * a timeout leaves keys on both masters, which only clients can turn into a problem. `neededMs`: for a large key.
+   */
+  run<T>(
+    commands: number,
+    isAlone: boolean,
+    neededMs: number,
+    send: (timeoutMs: number) => Promise<T>,
+  ): Promise<T> {
+    const budgetMs = this.#budgetMs;
+    if (budgetMs === undefined)
+      return this.#queue.run(() => send(Math.floor(this.#limitMs / commands)), isAlone ? this.#maxQueued : 0);
+    const places = isAlone || neededMs > budgetMs / this.#maxQueued ? this.#maxQueued : commands;
+    const timeoutMs = Math.min(
+      this.#limitMs,
+      Math.max(neededMs, (budgetMs * places) / this.#maxQueued / commands),
+    );
+    return this.#queue.run(() => send(Math.ceil(timeoutMs)), places);
+  }
+}
