@@ -1,4 +1,6 @@
 /** Plays an application with valkey-benchmark, and measures what it keeps while a job runs on its server. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { run } from '../test/helpers/programs/run.ts';
@@ -90,4 +92,16 @@ export function besideText({ requestsPerSecond, p99Ms, keysPerSecond }: Beside, 
 
 export function aloneText({ requestsPerSecond, p99Ms }: Served): string {
   return `alone ${Math.round(requestsPerSecond / 1000)}k requests/s, p99 ${p99Ms.toFixed(1)} ms`;
+}
+
+/** Sends `command` 5,000 times a second. The result ends that, and returns the 99th percentile of the waits in ms. */
+export async function startSteadyLoad(port: number, command: string): Promise<() => Promise<number>> {
+  const child = spawn(process.execPath, ['bench/steady-load.mjs', String(port), command], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  await once(child.stdout, 'data');
+  return async () => {
+    child.stdin.end();
+    return Number(String((await once(child.stdout, 'data'))[0]));
+  };
 }

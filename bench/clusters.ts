@@ -99,15 +99,3 @@ export async function expectFilled(
   if (right !== wanted || stored !== wanted)
     throw new Error(`${right} of ${wanted} keys are right, and the masters have ${stored}`);
 }
-
-/** Time that the servers have spent in MIGRATE. */
-export async function migrateMs({ nodes }: Servers): Promise<number> {
-  let microseconds = 0;
-  for (const { port } of nodes) {
-    const connection = await RawConnection.open(port);
-    const stats = await connection.text('INFO', 'commandstats');
-    connection.close();
-    microseconds += Number(/^cmdstat_migrate:calls=\d+,usec=(\d+)/m.exec(stats)?.[1] ?? 0);
-  }
-  return microseconds / 1000;
-}

@@ -1,17 +1,21 @@
 // Delays every request to servers on this machine, to simulate the round trip of a network. Arguments: the delay in
-// ms, then the ports of the servers. Prints the ports of the proxies in the same order. Exits when standard input
-// ends.
+// ms between servers, that of other clients, then the ports of the servers. Prints the ports of the proxies in the same
+// order. Exits when standard input ends.
 import { connect, createServer } from 'node:net';
 
-const [delayMs, ...ports] = process.argv.slice(2).map(Number);
+const [nodesMs, toolMs, ...ports] = process.argv.slice(2).map(Number);
 
 const listening = ports.map(
   (port) =>
     new Promise((resolve) => {
       const server = createServer({ noDelay: true }, (client) => {
         const upstream = connect({ host: '127.0.0.1', port, noDelay: true });
+        let delayMs;
         // Timers with the same delay fire in the order in which they were set, so bytes stay in order.
-        client.on('data', (bytes) => setTimeout(() => upstream.write(bytes), delayMs));
+        client.on('data', (bytes) => {
+          delayMs ??= bytes.includes('RESTORE-ASKING') ? nodesMs : toolMs;
+          setTimeout(() => upstream.write(bytes), delayMs);
+        });
         client.on('close', () => setTimeout(() => upstream.destroy(), delayMs));
         upstream.pipe(client);
         for (const [socket, other] of [

@@ -3,14 +3,16 @@
  * in the table below. `npm run bench -- compare REV` compares it with an earlier revision instead.
  */
 
-import { atomicRows } from './atomic.ts';
+import { atomicRows, largeAtomicRow } from './atomic.ts';
 import { clientPauseRows } from './client-pause.ts';
 import { compareWith, parts } from './compare.ts';
 import { dataRows } from './data.ts';
+import { durableRows } from './durable.ts';
 import { failoverRows } from './failover.ts';
 import { keysRows } from './keys.ts';
 import { largeClusterRows } from './large-cluster.ts';
 import { printHead, printRows, type Row } from './measure.ts';
+import { networkRows } from './network.ts';
 import { nodeSpeed } from './node-speed.ts';
 import { openSlotRows } from './open-slots.ts';
 import { rdbRows } from './rdb.ts';
@@ -18,17 +20,20 @@ import { rebalanceRows } from './rebalance.ts';
 import { redis8Rows } from './redis8.ts';
 import { replicationRows } from './replication.ts';
 import { reshardRows } from './reshard.ts';
+import { scaleOutRow } from './scale-out.ts';
 import { sentinelRows } from './sentinel.ts';
 import { shareRows } from './share.ts';
 import { atomicShareRows, copyShareRows } from './share-others.ts';
-import { slowNetworkRows } from './slow-network.ts';
 import { createRow, startRows } from './start.ts';
 import { syncRows } from './sync.ts';
 import { testingRows } from './testing.ts';
 import { thousandNodeRows } from './thousand-nodes.ts';
 
 const groups: Readonly<Record<string, () => Promise<Row[]>>> = {
+  network: networkRows,
   reshard: reshardRows,
+  durable: durableRows,
+  scale: async () => [await largeAtomicRow(), await scaleOutRow()],
   pause: clientPauseRows,
   share: shareRows,
   'open-slots': openSlotRows,
@@ -40,7 +45,6 @@ const groups: Readonly<Record<string, () => Promise<Row[]>>> = {
   start: async () => [...(await startRows()), await createRow()],
   large: largeClusterRows,
   thousand: thousandNodeRows,
-  slow: slowNetworkRows,
   data: dataRows,
   sync: syncRows,
   keys: keysRows,

@@ -1,5 +1,7 @@
 /** Measures the duration of commands, and prints the table of results. */
 import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { groupBy } from '../src/core/collections.ts';
 
 export interface Row {
@@ -47,6 +49,20 @@ export function timeCommand(program: string, args: readonly string[]): number {
   return tookMs;
 }
 
+/** Like `timeCommand` for Node.js, with the resources that it has used. `dir`: a temporary folder. */
+export function timeWithUsage(
+  dir: string,
+  args: readonly string[],
+): { tookMs: number; used: NodeJS.ResourceUsage } {
+  const [probe, usage] = [join(dir, 'probe.cjs'), join(dir, 'usage')];
+  writeFileSync(
+    probe,
+    `process.on('exit', () => require('fs').writeFileSync(${JSON.stringify(usage)}, JSON.stringify(process.resourceUsage())))`,
+  );
+  const tookMs = timeCommand(process.execPath, ['--require', probe, ...args]);
+  return { tookMs, used: JSON.parse(readFileSync(usage, 'utf8')) };
+}
+
 /**
  * Returns the median duration of each command. Alternates between them, so that a slow phase of the machine affects
  * all.
@@ -74,19 +90,6 @@ export function fasterRow(name: string, oursMs: number, peerMs: number, goal: nu
     figure: `${ratio.toFixed(2)} x`,
     goal: `>= ${goal} x`,
     met: ratio >= goal,
-  };
-}
-
-/** Compares a reshard with the time that the source spends in MIGRATE, which no tool can avoid. */
-export function migrateRow(name: string, oursMs: number, migrateMs: number): Row {
-  const ratio = oursMs / migrateMs;
-  return {
-    name: `${name}; time that the source spends in MIGRATE`,
-    ours: milliseconds(oursMs),
-    peer: milliseconds(migrateMs),
-    figure: `${ratio.toFixed(2)} x`,
-    goal: '<= 1.25 x',
-    met: ratio <= 1.25,
   };
 }
 

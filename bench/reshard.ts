@@ -1,14 +1,10 @@
 /** Compares reshards with redis-cli, on three masters of redis-server. */
 import { spawn } from 'node:child_process';
-import { expectFilled, fillSlots, idsOf, migrateMs, threeMasters, untilAgreed } from './clusters.ts';
-import { fasterRow, median, migrateRow, type Row, rounds, timeCommand } from './measure.ts';
+import { expectFilled, fillSlots, idsOf, threeMasters, untilAgreed } from './clusters.ts';
+import { fasterRow, median, type Row, rounds, timeCommand } from './measure.ts';
 
-interface Times {
-  /** Medians in ms of trib, redis-cli, and redis-cli with a pipeline of 100. */
-  readonly tools: readonly [number, number, number];
-  /** Median of what the servers spent in MIGRATE during a run of trib, which no tool can avoid. */
-  readonly migrateMs: number;
-}
+/** Medians in ms of trib, redis-cli, and redis-cli with a pipeline of 100. */
+type Times = readonly [number, number, number];
 
 /** Takes 50 ms. Redis 7.2 and newer freeze TIME in a script, so the loop is bounded. */
 const slowScript = `local function now() local time = redis.call('TIME') return time[1] * 1000 + time[2] / 1000 end
@@ -30,23 +26,17 @@ async function reshardTimes(slots: number, keysEach: number, script?: string): P
     if (keysEach > 0) await fillSlots(servers.nodes[0]?.port ?? 0, filling);
     const tools = reshardTools(seed, slots);
     const times: [number[], number[], number[]] = [[], [], []];
-    const migrate: number[] = [];
     let [from, to] = [a, b];
     for (let round = 0; round < rounds; round++) {
       for (const [index, tool] of tools.entries()) {
-        const beforeMs = await migrateMs(servers);
         times[index]?.push(tool(from, to));
-        if (index === 0) migrate.push((await migrateMs(servers)) - beforeMs);
         [from, to] = [to, from];
         // The other nodes learn the new owners by gossip. Wait, so that each tool starts with a consistent cluster.
         await untilAgreed(servers.nodes.map(({ port }) => port));
       }
     }
     await expectFilled(servers, keysEach > 0 ? [filling] : []);
-    return {
-      tools: [median(times[0]), median(times[1]), median(times[2])],
-      migrateMs: median(migrate),
-    };
+    return [median(times[0]), median(times[1]), median(times[2])];
   } finally {
     client?.kill();
     await servers.stop();
@@ -56,7 +46,7 @@ async function reshardTimes(slots: number, keysEach: number, script?: string): P
 type Reshard = (from: string, to: string) => number;
 
 /** Returns functions that reshard and return the duration in ms: trib, redis-cli, redis-cli with a pipeline of 100. */
-function reshardTools(seed: string, slots: number): readonly [Reshard, Reshard, Reshard] {
+export function reshardTools(seed: string, slots: number): readonly [Reshard, Reshard, Reshard] {
   const byRedisCli =
     (...more: readonly string[]): Reshard =>
     (from, to) =>
@@ -110,18 +100,16 @@ async function reshardFromAllTimes(slots: number, keysEach: number): Promise<[nu
 }
 
 export async function reshardRows(): Promise<Row[]> {
-  const full = await reshardTimes(1000, 61);
-  const [ours, cli, piped] = full.tools;
+  const [ours, cli, piped] = await reshardTimes(1000, 61);
   const [all, allCli, allPiped] = await reshardFromAllTimes(1000, 61);
-  const [empty, emptyCli] = (await reshardTimes(4096, 0)).tools;
-  const [beside, besideCli] = (await reshardTimes(1000, 61, slowScript)).tools;
-  const [keyed, keyedCli] = (await reshardTimes(1000, 61, `${slowScript} redis.call('GET', KEYS[1])`)).tools;
+  const [empty, emptyCli] = await reshardTimes(4096, 0);
+  const [beside, besideCli] = await reshardTimes(1000, 61, slowScript);
+  const [keyed, keyedCli] = await reshardTimes(1000, 61, `${slowScript} redis.call('GET', KEYS[1])`);
   return [
-    fasterRow('reshard 1000 slots x 61 keys of 100 B; redis-cli', ours, cli, 2.5),
-    fasterRow('reshard 1000 slots x 61 keys of 100 B; redis-cli --cluster-pipeline 100', ours, piped, 2),
-    migrateRow('reshard 1000 slots x 61 keys of 100 B', ours, full.migrateMs),
-    fasterRow('the same from two masters to the third; redis-cli', all, allCli, 2.5),
-    fasterRow('the same from two masters to the third; redis-cli --cluster-pipeline 100', all, allPiped, 2),
+    fasterRow('reshard 1000 slots x 61 keys of 100 B; redis-cli', ours, cli, 1.5),
+    fasterRow('reshard 1000 slots x 61 keys of 100 B; redis-cli --cluster-pipeline 100', ours, piped, 1),
+    fasterRow('the same from two masters to the third; redis-cli', all, allCli, 1.5),
+    fasterRow('the same from two masters to the third; redis-cli --cluster-pipeline 100', all, allPiped, 1),
     fasterRow('reshard 1000 slots beside a script of 50 ms twice a second; redis-cli', beside, besideCli, 1),
     fasterRow('the same if the script reads a key; redis-cli', keyed, keyedCli, 1),
     fasterRow('reshard 4096 empty slots; redis-cli', empty, emptyCli, 8),

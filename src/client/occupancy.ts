@@ -6,11 +6,19 @@
 export class Occupancy {
   /** The part of a wait that counts. The rest is spent behind the commands of other clients, or on the network. */
   weight = 1;
-  /** Without the weight. */
-  waitedMs = 0;
-  totalMs = 0;
+  #waitedMs = 0;
+  #totalMs = 0;
   #roundTripMs = Number.POSITIVE_INFINITY;
   #countedMs = Number.NEGATIVE_INFINITY;
+
+  /** Without the weight. */
+  get waitedMs(): number {
+    return this.#waitedMs;
+  }
+
+  get totalMs(): number {
+    return this.#totalMs;
+  }
 
   /** The time of the fastest request so far; 0 before the first. */
   get roundTripMs(): number {
@@ -26,13 +34,13 @@ export class Occupancy {
   /** Records work that has just ended, such as a MIGRATE of another node. Time that is counted already is left out. */
   addWork(fromMs: number, toMs: number): void {
     const ms = Math.max(0, toMs - Math.max(fromMs, this.#countedMs));
-    this.waitedMs += ms;
-    this.totalMs += ms * this.weight;
+    this.#waitedMs += ms;
+    this.#totalMs += ms * this.weight;
     this.#countedMs = toMs;
   }
 
   /** Records work that a node does for trib without a request, such as an atomic migration. */
   addMs(ms: number): void {
-    this.totalMs += ms;
+    this.#totalMs += ms;
   }
 }

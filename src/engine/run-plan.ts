@@ -118,7 +118,7 @@ async function* runApproved(
     await evidence.takeOver(left);
 
     const staying = await sampleStayingKeys(present, context.pool);
-    context.pace?.start(plan.options);
+    context.pace?.start(plan.options, countMovedSlots(plan) > 0);
     const restarts = restartsOf(plan, present.topology, inspector);
     const atomic = atomicOf(present);
     const rulesInTransit = present.flows.some((flow) => flow.compactions) ? new RulesInTransit() : undefined;

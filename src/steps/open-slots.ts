@@ -72,6 +72,6 @@ export async function closeOnReplica(
   return 'done';
 }
 
-export function slotsOpenTo(open: readonly OpenSlot[], otherId: string): Set<number> {
+function slotsOpenTo(open: readonly OpenSlot[], otherId: string): Set<number> {
   return new Set(open.filter(({ nodeId }) => nodeId === otherId).map(({ slot }) => slot));
 }

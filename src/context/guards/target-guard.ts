@@ -126,6 +126,11 @@ export class TargetGuard {
     return this.#stall === undefined ? 0 : this.#checkedMs - this.#stall.sinceMs;
   }
 
+  /** True after a pause, in which anything may have changed. The round trips between two batches are no pause. */
+  isOutdatedAt(atMs = this.#nowMs): boolean {
+    return this.#checkedMs < atMs - 2 * (checkEveryMs + this.#pool.at(this).occupancy.roundTripMs);
+  }
+
   get isCheckDue(): boolean {
     return this.#nowMs - this.#checkedMs > checkEveryMs || this.#keysSinceCheck >= this.#maxPendingKeys / 2;
   }
@@ -162,8 +167,7 @@ export class TargetGuard {
     const pending: Pending = { database: batch.database, keys: batch.keys, isSent: false };
     const startMs = this.#nowMs;
     await this.#until(caller, () => {
-      // Anything may have changed during a pause.
-      if (this.#checkedMs < startMs - 2 * checkEveryMs) return false;
+      if (this.isOutdatedAt(startMs)) return false;
       const stop = this.overflow ?? this.loss;
       if (stop !== undefined) throw stop;
       if (!this.#hasRoomFor(count)) return false;

@@ -6,10 +6,15 @@
 /** Less client load is ignored: about 50 simple commands a second. */
 const idleClientLoad = 0.0005;
 /**
- * From here a master is busy: about 4000 simple commands a second. That is far from saturation, but a client that waits
- * for each reply cannot show how much more it would send if trib left it the time.
+ * The client load from which trib takes only `maxLoad`. A client that waits for each reply cannot show how much more it would
+ * send if trib left it the time, so both are far from saturation.
  */
-const busyClientLoad = 0.04;
+export const busyLoads = {
+  /** About 4000 simple commands a second. */
+  strict: 0.04,
+  /** For moves without --max-load, which use the time that a master has to spare. */
+  ofMoves: 0.25,
+};
 /** A master whose slow commands take less than this has time to spare for them and for trib. */
 const busySlowLoad = 0.3;
 /** A load that was there for half of this period outlasts a short gap. A shorter burst counts only while it lasts. */
@@ -89,12 +94,12 @@ export function weightOf({ waitedMs, executedMs }: Control): number {
  * 1 on an idle master, `maxLoad` on a busy one. Between them the share falls steeply at first: a small clientLoad may be
  * that of a client which trib is starving, and then it grows with each step.
  */
-export function shareOf({ clientLoads }: Control, maxLoad: number): number {
+export function shareOf({ clientLoads }: Control, maxLoad: number, busyLoad = busyLoads.strict): number {
   const loads = clientLoads.map((sample) => sample.clientLoad);
   const median = loads.toSorted((a, b) => a - b)[loads.length >> 1];
   const clientLoad = Math.max(median ?? 0, loads.at(-1) ?? 0);
   if (clientLoad < idleClientLoad) return 1;
-  return clientLoad >= busyClientLoad ? maxLoad : 1 - Math.sqrt(clientLoad / busyClientLoad) * (1 - maxLoad);
+  return clientLoad >= busyLoad ? maxLoad : 1 - Math.sqrt(clientLoad / busyLoad) * (1 - maxLoad);
 }
 
 export interface Decision {
@@ -105,6 +110,7 @@ export interface Decision {
 
 export interface Limits {
   readonly maxLoad: number;
+  readonly busyLoad?: number;
   /** So that a job makes progress even after a request that hung. */
   readonly longestRestMs: number;
 }
@@ -114,9 +120,9 @@ export function decide(
   before: Control,
   nowMs: number,
   ownMs: number,
-  { maxLoad, longestRestMs }: Limits,
+  { maxLoad, busyLoad, longestRestMs }: Limits,
 ): Decision {
-  const share = shareOf(before, maxLoad);
+  const share = shareOf(before, maxLoad, busyLoad);
   const usedMs = ownMs - before.ownMs;
   const beganMs = Number.isFinite(before.sentMs) ? Math.min(before.sentMs, nowMs - usedMs) : nowMs - usedMs;
   const owedMs = Math.max(before.paidMs, beganMs - creditMs) + usedMs / share;

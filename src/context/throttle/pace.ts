@@ -24,6 +24,8 @@ export class Pace {
   readonly #clock: Clock;
   #limits: PaceLimits;
   #started = false;
+  #movesSlots = false;
+  #isLoadChosen = false;
   /** Monotonic time at which the rate limit permits the next keys. */
   #paidMs = Number.NEGATIVE_INFINITY;
   /** Called once when the limits change. */
@@ -40,12 +42,21 @@ export class Pace {
       maxPauseMs,
       maxLoadPercent: defaultMaxLoadPercent,
     };
-    this.throttle = new Throttle(clock, () => this.#limits.maxLoadPercent / 100);
+    this.throttle = new Throttle(
+      clock,
+      () => this.#limits.maxLoadPercent / 100,
+      () => this.#movesSlots && !this.#isLoadChosen,
+    );
   }
 
   /** Sets the limits of the first plan. Later plans of the same operation keep the limits that the operator set. */
-  start(options: Pick<MoveOptions, 'keysPerSecond' | 'maxPauseMs' | 'maxLoadPercent'>): void {
+  start(
+    options: Pick<MoveOptions, 'keysPerSecond' | 'maxPauseMs' | 'maxLoadPercent'>,
+    movesSlots = false,
+  ): void {
+    this.#movesSlots = movesSlots;
     if (this.#started) return;
+    this.#isLoadChosen = options.maxLoadPercent !== undefined;
     const { keysPerSecond = null, maxPauseMs, maxLoadPercent = defaultMaxLoadPercent } = options;
     this.#started = true;
     this.#limits = { ...this.#limits, keysPerSecond, maxPauseMs, maxLoadPercent };
@@ -71,6 +82,7 @@ export class Pace {
   change(change: Partial<PaceLimits>): void {
     const before = this.#limits;
     this.#limits = { ...before, ...change };
+    this.#isLoadChosen ||= change.maxLoadPercent !== undefined;
     if (isDeepStrictEqual(this.#limits, before)) return;
     // Keys sent at the old rate must not delay those at the new one.
     if (this.#limits.keysPerSecond !== before.keysPerSecond) this.#paidMs = Number.NEGATIVE_INFINITY;

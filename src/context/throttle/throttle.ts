@@ -6,6 +6,7 @@ import { getOrAdd } from '../../core/collections.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { Traffic } from './client-load.ts';
+import { busyLoads } from './controller.ts';
 import { type Stop, WatchedMaster, type Watcher } from './watched-master.ts';
 
 const longestRestMs = 2000;
@@ -22,8 +23,9 @@ export class Throttle {
   onChange: () => void = () => {};
 
   /** `maxLoad`: the largest share of a busy master's time, from 0 to 1. */
-  constructor(clock: Clock, maxLoad: () => number) {
-    this.#watcher = { clock, maxLoad, onSample: () => this.#report() };
+  constructor(clock: Clock, maxLoad: () => number, usesSpareTime = (): boolean => false) {
+    const busyLoad = (): number => (usesSpareTime() ? busyLoads.ofMoves : busyLoads.strict);
+    this.#watcher = { clock, maxLoad, busyLoad, onSample: () => this.#report() };
   }
 
   /** The masters on which trib takes less time than it could. */

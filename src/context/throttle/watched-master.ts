@@ -36,6 +36,8 @@ export interface Watcher {
   readonly clock: Clock;
   /** The largest share of a busy master's time, from 0 to 1. */
   maxLoad(): number;
+  /** The client load from which a master is busy. */
+  busyLoad(): number;
   onSample(): void;
 }
 
@@ -73,7 +75,7 @@ export class WatchedMaster {
 
   /** The share of its time that trib takes. */
   get share(): number {
-    return shareOf(this.#control, this.#watcher.maxLoad());
+    return shareOf(this.#control, this.#watcher.maxLoad(), this.#watcher.busyLoad());
   }
 
   get isInUse(): boolean {
@@ -162,7 +164,7 @@ export class WatchedMaster {
     const nowMs = this.#nowMs;
     this.#usedMs = nowMs;
     if (nowMs >= this.#nextSampleMs) void this.#takeSample();
-    const limits = { maxLoad: this.#watcher.maxLoad(), longestRestMs };
+    const limits = { maxLoad: this.#watcher.maxLoad(), busyLoad: this.#watcher.busyLoad(), longestRestMs };
     const { control, restMs } = decide(this.#control, nowMs, this.client.occupancy.totalMs, limits);
     this.#control = control;
     return restMs;

@@ -6,6 +6,7 @@ import { Throttle } from '../../context/throttle/throttle.ts';
 import { delay } from '../../core/clock.ts';
 import { minBy, sumOf } from '../../core/collections.ts';
 import { defaultMaxLoadPercent } from '../../plan/plan.ts';
+import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import { type Facts, isWritten, type Server, serversOf } from './facts.ts';
 
@@ -35,7 +36,11 @@ export async function slowdownNotes({ plan, flows }: Facts, { pool, clock }: Con
   );
   if (suspects.length === 0) return [];
   // That rate includes the commands of an earlier trib, so measure. The plan's own throttle starts later.
-  const throttle = new Throttle(clock, () => maxLoad);
+  const throttle = new Throttle(
+    clock,
+    () => maxLoad,
+    () => plan.options.maxLoadPercent === undefined && countMovedSlots(plan) > 0,
+  );
   const masters = suspects.map((server) => pool.at(server));
   await throttle.lookAt(masters);
   await delay(clock, measureMs);

@@ -23,7 +23,14 @@ import {
 } from './actions.ts';
 import { type Ends, refuseRestarted } from './ends.ts';
 import { announceTaken, learnsOwner } from './gossip.ts';
-import { isIdle, maxUnreleased, nextOfStream, nextRound, slotsInBatch } from './open-limits.ts';
+import {
+  isIdle,
+  maxUnreleased,
+  nextOfStream,
+  nextRound,
+  roundsOverlap,
+  slotsInBatch,
+} from './open-limits.ts';
 
 export interface MovingSlot {
   readonly slot: number;
@@ -161,15 +168,13 @@ export class Driver {
 
   /** How many of the waiting slots the action takes now. */
   #batchSize(action: Action, waiting: readonly MovingSlot[]): number {
-    const { drain, replicate, take } = this.#stages;
+    const { drain } = this.#stages;
     switch (action) {
       case 'import':
         return this.#context.signal.aborted ? 0 : this.#nextToBegin(waiting);
       case 'open':
         if (this.#isIdle) return waiting.length;
-        return drain.isEmpty && replicate.isEmpty && take.isEmpty
-          ? nextRound(waiting, this.#parts.ends, this.#context)
-          : 0;
+        return this.#isRoundOver ? nextRound(waiting, this.#parts.ends, this.#context) : 0;
       case 'drain':
         return Math.max(1, this.#smallOnes(waiting).length);
       case 'replicate': {
@@ -180,6 +185,15 @@ export class Driver {
       default:
         return waiting.length;
     }
+  }
+
+  /** True if the next round may open. */
+  get #isRoundOver(): boolean {
+    const { drain, replicate, take } = this.#stages;
+    if (!drain.isEmpty) return false;
+    if (!this.#mayTake || !roundsOverlap(this.#parts.ends, this.#context))
+      return replicate.isEmpty && take.isEmpty;
+    return replicate.waiting.length + take.waiting.length === 0;
   }
 
   #nextToBegin(waiting: readonly MovingSlot[]): number {

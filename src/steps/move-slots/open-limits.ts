@@ -37,6 +37,7 @@ const rounds: Readonly<Record<Exclude<Traffic, 'none'>, Size>> = {
 };
 /** Where commands fail on open slots, at most one in this many slots of a move is open at a time. */
 const slotsForEachOpen = 250;
+const distantMs = 5;
 /** A replica that hangs must not delay the move. */
 const replicasWithinMs = 200;
 
@@ -74,6 +75,14 @@ export function nextRound(waiting: Counted, ends: Ends, context: StepContext): n
     traffic === 'several keys' ? Math.floor(countSlots(ends.step.slots) / slotsForEachOpen) : slots;
   const limit = { slots: Math.min(slots, harmless), keys: Math.min(keys, context.pace?.portionKeys ?? keys) };
   return Math.max(1, fitting(waiting, limit));
+}
+
+/**
+ * True if a round may open while the last one closes. Its MIGRATE can delay that closing, which matters only where commands
+ * fail on open slots, and only if it is not small beside the round trips.
+ */
+export function roundsOverlap(ends: Ends, context: StepContext): boolean {
+  return trafficOn(ends, context) !== 'several keys' || ends.source.occupancy.roundTripMs > distantMs;
 }
 
 function fitting(waiting: Counted, limit: Size): number {

@@ -147,7 +147,7 @@ async function warnOfHiddenKeys(
   if (hidden.length > 0) emit(servedWithoutKeys(source.address, hidden));
 }
 
-export function servedWithoutKeys(source: Address, slots: readonly number[]): TribEvent {
+function servedWithoutKeys(source: Address, slots: readonly number[]): TribEvent {
   return warning(
     `${formatAddress(source)} has served ${nameSlots(slots)} without the keys that had moved. If a client has deleted such a key meanwhile, it is back.`,
   );

@@ -19,6 +19,8 @@ const decay = 0.9;
 const minSpread = 0.05;
 /** Weight of the latest MIGRATE in the mean of all. */
 const latestWeight = 0.25;
+/** A single batch that exceeds the pause by more had large values. */
+const hiccupFactor = 4;
 
 export class BatchSize {
   readonly #fixed: number | undefined;
@@ -38,11 +40,11 @@ export class BatchSize {
   }
 
   /** True if MIGRATE commands with these numbers of keys probably fit into one pause together. */
-  fitTogether(counts: readonly number[]): boolean {
+  fitTogether(counts: readonly number[], pauseMs = this.#maxPauseMs()): boolean {
     if (this.#usual === undefined) return false;
     const { keys, commandMs } = this.#usual;
     // Fewer keys may take just as long, since the round trip to the target stays.
-    return sumOf(counts, (count) => commandMs * Math.max(1, count / keys)) <= this.#maxPauseMs();
+    return sumOf(counts, (count) => commandMs * Math.max(1, count / keys)) <= pauseMs;
   }
 
   /**
@@ -58,6 +60,13 @@ export class BatchSize {
     if (this.#fixed !== undefined || keys === 0) return;
     const former = this.#former ?? { keys, tookMs };
     this.#former = { keys, tookMs };
+    // One slow batch among quick ones has met a hiccup of the host or the network, which fewer keys would not avoid.
+    const [pauseMs, times] = [this.#maxPauseMs(), [tookMs, former.tookMs]];
+    const isHiccup =
+      Math.min(...times) <= pauseMs &&
+      Math.max(...times) > pauseMs &&
+      Math.max(...times) < hiccupFactor * pauseMs;
+    if (isHiccup && tookMs === commandMs && keys <= former.keys * 1.5) return;
     this.#judge((keys + former.keys) / 2, (tookMs + former.tookMs) / 2, keys >= this.keys);
   }
 

@@ -22,7 +22,7 @@ import { refuseOversized } from './oversized.ts';
 import type { SizeGuard } from './size-guard.ts';
 import { MigrateTimeouts } from './timeouts.ts';
 
-/** The longest request while trib gives way. Shorter ones would cost more time for each key. */
+/** The longest request while trib gives way, without the network. Shorter ones would cost more time for each key. */
 const busyPauseMs = 3;
 /** Two runs of the cluster's cron. */
 const afterBreakMs = 200;
@@ -59,7 +59,11 @@ export class Sender {
   readonly #timeouts: MigrateTimeouts;
   /** The time that the next request may take. */
   #pauseMs = 0;
+  /** The same for a request with several MIGRATE commands, which saves only round trips of trib. */
+  #togetherMs = 0;
   #lastReplyMs = 0;
+  /** How long the last request has kept the source busy. */
+  #blockedMs = 0;
   /** Consecutive MIGRATE commands whose connection to the target broke. */
   #breaks = 0;
   #turn: Turn | undefined;
@@ -86,7 +90,7 @@ export class Sender {
     return (
       counts.length <= this.#timeouts.maxCommands &&
       sumOf(counts) <= (pace?.portionKeys ?? Number.POSITIVE_INFINITY) &&
-      this.#size.fitTogether(counts)
+      this.#size.fitTogether(counts, this.#togetherMs)
     );
   }
 
@@ -110,6 +114,7 @@ export class Sender {
     const migrate = (): Promise<Reply[]> =>
       this.#timeouts.run(batches.length, isAlone, neededMs, async (timeoutMs) => {
         if (this.#breaks > 0) await this.#untilTargetAnswers(target);
+        if (ends.sendsAlone === true) await this.#letClientsCatchUp(ends);
         return this.#transmit(ends, { ...way, timeoutMs }, batches, { next, prior });
       });
     const transmit = (): Promise<Reply[]> => migrateWithRules({ ...ends, ...batch }, this.#context, migrate);
@@ -143,6 +148,19 @@ export class Sender {
     };
     await pace?.throttle.giveWay(source, stop);
     await pace?.throttle.giveWay(target, stop);
+  }
+
+  /**
+   * Between MIGRATE commands that follow each other at once, a client gets only one request through, and its backlog grows
+   * with each. Where commands fail on open slots, it matters more that these close soon.
+   */
+  async #letClientsCatchUp({ source, target }: SenderEnds): Promise<void> {
+    const { pace, clock } = this.#context;
+    if (pace?.throttle.trafficOn([source, target]) !== 'single keys' || pace.throttle.shareOn([source]) === 1)
+      return;
+    const freeMs = clock.monotonicMs() - this.#lastReplyMs + source.occupancy.roundTripMs;
+    const restMs = Math.round(Math.min(this.#blockedMs, busyPauseMs) - freeMs);
+    if (restMs > 0) await delay(clock, restMs);
   }
 
   /** Another MIGRATE to a target that hangs would only block the source again. It gets time for the cluster bus in any case. */
@@ -180,18 +198,23 @@ export class Sender {
     );
     const arrivedMs = Math.min(nowMs, sentMs + source.occupancy.roundTripMs);
     target.occupancy.addWork(arrivedMs, nowMs);
-    this.#pauseMs = this.#pauseFor(source, target);
+    this.#blockedMs = nowMs - arrivedMs;
+    this.#choosePauses(source, target);
     this.#measure(batches, arrivedMs, nowMs, source.occupancy.weight);
     return replies;
   }
 
-  #pauseFor(source: NodeClient, target: NodeClient): number {
+  #choosePauses(source: NodeClient, target: NodeClient): void {
     const { pace, moveOptions } = this.#context;
     const { maxPauseMs } = pace ?? moveOptions;
-    if (pace !== undefined && pace.throttle.shareOn([source, target]) < 1)
-      return Math.min(maxPauseMs, busyPauseMs);
-    // With shorter commands, a distant source would mostly wait for trib.
-    return Math.max(maxPauseMs, source.occupancy.roundTripMs);
+    const { roundTripMs } = source.occupancy;
+    if (pace !== undefined && pace.throttle.shareOn([source, target]) < 1) {
+      this.#pauseMs = Math.min(maxPauseMs, busyPauseMs + 2 * roundTripMs);
+      this.#togetherMs = Math.min(maxPauseMs, Math.max(busyPauseMs, roundTripMs));
+    } else {
+      // With shorter commands, a distant source would mostly wait for trib.
+      this.#pauseMs = this.#togetherMs = Math.max(maxPauseMs, roundTripMs);
+    }
   }
 
   #measure(batches: readonly (readonly Buffer[])[], arrivedMs: number, nowMs: number, weight: number): void {

@@ -125,7 +125,7 @@ export class SlotDrainer {
   async restBefore(hurryMs: number): Promise<void> {
     await this.#sender.giveWay(this.#ends);
     const guard = this.#context.guards.of(this.#ends.target);
-    if (guard.isCheckDue) await guard.check();
+    if (guard.isOutdatedAt()) await guard.check();
     this.hurry(hurryMs);
   }
 
