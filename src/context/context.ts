@@ -6,6 +6,7 @@ import { TribError } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import type { Random } from '../core/random.ts';
 import type { MoveOptions, Plan, Shard, Step } from '../plan/plan.ts';
+import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import type { TribEvent } from './events.ts';
 import type { Evidence } from './evidence/evidence.ts';
@@ -67,8 +68,8 @@ export interface Atomic {
 export interface Failovers {
   /** Calls `onReplaced` when a replica of `shards` has replaced a master of the step. The result stops watching. */
   watch(step: Step, shards: readonly Shard[], onReplaced: () => void): () => void;
-  /** Until the plan ends, has a replica elected at once if this run of the master ends. */
-  protect(shard: Shard, runId: string): void;
+  /** Until the plan ends, has a replica elected at once if this run of the master ends. It is to take `slots`. */
+  protect(shard: Shard, runId: string, slots: SlotSet): void;
   /**
    * After a failure, waits for an election, and returns the step with the present masters: the same object if they
    * have not changed, undefined if nothing is left to do. Never throws.

@@ -15,6 +15,7 @@ import { reunionSteps, splitShardsOf } from '../plan/mend-shards.ts';
 import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../plan/plan.ts';
 import { nodesOfShard, shardsIn } from '../plan/shards.ts';
 import { mastersIn } from '../plan/steps/kinds.ts';
+import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { survey } from '../survey/survey.ts';
@@ -40,8 +41,8 @@ export class MasterTracker implements Failovers {
     this.#restarts = new RestartWatch({ pool: this.#pool, clock: pool.clock, emit });
   }
 
-  protect(shard: Shard, runId: string): void {
-    this.#restarts.add(shard, runId);
+  protect(shard: Shard, runId: string, slots: SlotSet): void {
+    this.#restarts.add(shard, runId, slots);
   }
 
   /** The cluster once no election is expected for the masters of the step. Throws a TribError. */

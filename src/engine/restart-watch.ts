@@ -8,7 +8,7 @@ import { peerOfLine } from '../client/peer.ts';
 import { commandsOf } from '../cluster/slot-protocol.ts';
 import type { Context } from '../context/context.ts';
 import { note } from '../context/events.ts';
-import { minBy } from '../core/collections.ts';
+import { getOrAdd, minBy } from '../core/collections.ts';
 import { poll } from '../core/poll.ts';
 import { type NodeRef, nameOfRef, type Shard } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
@@ -25,6 +25,8 @@ const freshSeconds = 5;
 interface Watched {
   readonly shard: Shard;
   readonly runId: string;
+  /** Those that it is to take. */
+  readonly slots: SlotSet;
   look?: Promise<void> | undefined;
 }
 
@@ -38,9 +40,9 @@ export class RestartWatch {
     this.#context = context;
   }
 
-  add(shard: Shard, runId: string): void {
-    if (shard.replicas.length === 0 || this.#watched.has(runId)) return;
-    this.#watched.set(runId, { shard, runId });
+  add(shard: Shard, runId: string, slots: SlotSet): void {
+    if (shard.replicas.length === 0) return;
+    getOrAdd(this.#watched, runId, () => ({ shard, runId, slots: new SlotSet() })).slots.addAll(slots);
     if (this.#timer === undefined) this.#schedule();
   }
 
@@ -67,14 +69,14 @@ export class RestartWatch {
     });
   }
 
-  async #lookAt({ shard, runId }: Watched): Promise<void> {
+  async #lookAt({ shard, runId, slots }: Watched): Promise<void> {
     const master = this.#context.pool.at(shard.master);
     const answer = await master.pipeline([['PING']], answering).catch(asFailure);
     const hasEnded = Array.isArray(answer) ? ((await master.runId()) || runId) !== runId : isRefused(answer);
     if (!hasEnded) return;
     const asked = shard.replicas.map((replica) => this.#candidate(replica, shard.master).catch(ifFailed([])));
     const best = minBy((await Promise.all(asked)).flat(), ({ offset }) => -offset);
-    if (best !== undefined) await this.#elect(best.replica, shard.master, best.way);
+    if (best !== undefined) await this.#elect(best.replica, shard.master, best.way, slots);
     // A refusal may come from a proxy, while the master lives on.
     if (best !== undefined || Array.isArray(answer)) this.#watched.delete(runId);
   }
@@ -99,7 +101,7 @@ export class RestartWatch {
       : [];
   }
 
-  async #elect(replica: NodeRef, master: NodeRef, way: string): Promise<void> {
+  async #elect(replica: NodeRef, master: NodeRef, way: string, planned: SlotSet): Promise<void> {
     const { pool, clock, emit } = this.#context;
     const client = pool.at(replica);
     await client.callOrFail(['CLUSTER', 'FAILOVER', way], answering);
@@ -118,7 +120,7 @@ export class RestartWatch {
     const voters = lines.filter(({ slots }) => slots.length > 0).map((line) => pool.at(peerOfLine(line)));
     const views = await Promise.all(voters.map((voter) => fetchNodes(voter, answering).catch(ifFailed([]))));
     const claimed = views.flat().flatMap(({ id, slots }) => (id === master.id ? slots : []));
-    const missed = [...SlotSet.fromRanges(own.slots).complement().within(claimed)];
+    const missed = [...SlotSet.fromRanges(own.slots).complement().within(claimed).within(planned.ranges())];
     if (missed.length > 0)
       await client.callAllOrFail(commandsOf('reclaim', { source: master, target: replica }, missed).commands);
   }

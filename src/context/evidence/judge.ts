@@ -5,7 +5,7 @@ import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import type { Damage, Leg, SlotEvidence } from './records.ts';
 
 /** One call can remove several keys, so a few more missing keys than calls prove nothing. */
-const keysPerRemoval = 4;
+export const keysPerRemoval = 4;
 
 /**
  * The offset up to which the present master has the writes of a leg's target: infinite if it has all, and undefined if no
@@ -57,13 +57,33 @@ export interface Verdict extends Pick<Damage, 'is' | 'keys' | 'slots'> {
   readonly isExact: boolean;
 }
 
+/**
+ * For the slots that a source still owned when it restarted. Its statistics are gone, so a few missing keys may have been
+ * deleted. Undefined if none is missing.
+ */
+export function judgeRestartedSource(slots: readonly Recounted[]): Verdict | undefined {
+  const short = slots.filter((slot) => lackOf(slot) > 0);
+  const keys = sumOf(short, lackOf);
+  if (keys === 0) return undefined;
+  const isMost = keys * 2 > sumOf(slots, (slot) => slot.keys);
+  return {
+    is: isMost ? 'lost' : 'doubt',
+    keys,
+    slots: new SlotSet(short.map(({ slot }) => slot)).ranges(),
+    isExact: false,
+  };
+}
+
+function lackOf({ keys, onSource, onTarget }: Recounted): number {
+  return Math.max(0, keys - onSource - onTarget);
+}
+
 /** Undefined if no key is lost. */
 export function judgeCounts(
   slots: readonly Recounted[],
   kept: number | undefined,
   { removals, hasWrites }: Activity,
 ): Verdict | undefined {
-  const lackOf = ({ keys, onSource, onTarget }: Recounted): number => Math.max(0, keys - onSource - onTarget);
   // If nothing else removes keys, the counts also show losses that the offsets do not.
   const short = slots.filter((slot) => lackOf(slot) > 0 && (slot.isAtRisk || removals === 0));
   // New keys can make up for lost ones.

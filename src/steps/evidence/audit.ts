@@ -9,7 +9,13 @@ import type { Context, StepContext } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import type { Entry } from '../../context/evidence/evidence.ts';
 import type { Activity } from '../../context/evidence/judge.ts';
-import { isAtRisk, judgeCounts, keptOffset, type Recounted } from '../../context/evidence/judge.ts';
+import {
+  isAtRisk,
+  judgeCounts,
+  judgeRestartedSource,
+  keptOffset,
+  type Recounted,
+} from '../../context/evidence/judge.ts';
 import type { Leg } from '../../context/evidence/records.ts';
 import { within } from '../../core/clock.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -17,7 +23,7 @@ import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import { askInfo, askWrites, fullInfo } from '../../survey/removals.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
-import { copyFilesNow, describeDamage } from './damage.ts';
+import { copyFilesNow, describeDamage, describeRestartedSource } from './damage.ts';
 import type { Masters } from './leg.ts';
 import { beginLeg } from './leg.ts';
 import { afterSourceFailure } from './old-copies.ts';
@@ -92,6 +98,19 @@ async function auditLeg(
   // Servers can hide the keys of slots that they neither own nor import. These slots wait for the move to continue.
   const isCountable = ({ slot }: Entry): boolean => !['half-open', 'unclaimed'].includes(stateOf(slot));
   const sent = entries.filter((entry) => wasSent(entry) && isCountable(entry));
+  const hasRestarted =
+    masters.source.id === leg.source.id &&
+    (present.sourceInfo?.get('run_id') ?? leg.source.runId) !== leg.source.runId;
+  if (hasRestarted) {
+    // If the target has failed too, the slots that were open are judged below.
+    const isTargetIntact = isSameMaster(leg, present.targetInfo);
+    const owned = entries.filter(
+      ({ slot }) =>
+        stateOf(slot) === 'stable' || (isTargetIntact && ['importing', 'open'].includes(stateOf(slot))),
+    );
+    const ofSource = judgeRestartedSource(await recount(owned, masters, stateOf, new SlotSet()));
+    if (ofSource !== undefined) evidence.addDamage(describeRestartedSource(ofSource, leg));
+  }
   evidence.settle(entries.filter((entry) => !wasSent(entry)));
   if (sent.length === 0) return;
 

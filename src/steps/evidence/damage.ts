@@ -34,6 +34,17 @@ export function describeDamage(
   return { is, keys, slots, message: messages[is], hint: hint.join('\n') };
 }
 
+export function describeRestartedSource({ is, keys, slots }: Verdict, { source, target }: Leg): Damage {
+  const where = nameSlots(SlotSet.fromRanges(slots));
+  const name = nameOfRef(source);
+  const message =
+    is === 'lost'
+      ? `*** About ${counted(keys, 'key was', 'keys were')} lost in ${where}: the source ${name} restarted without them, before they had moved. Its other slots can lack keys too.`
+      : `trib cannot tell whether keys were lost in ${where}: the source ${name} has restarted with ${counted(keys, 'key')} fewer. It had not saved them, or clients had deleted them.`;
+  const hint = `A copy may still be in your backups, or on a replica of ${name} until it synchronizes again. This brings back only these slots: ${advice`trib restore FILE ${nameOfRef(target)} --range ${formatRanges(slots, ',')}`}`;
+  return { is, keys, slots, message, hint };
+}
+
 /** For slots whose target has neither returned nor a successor. */
 export function describeGone({ target }: Leg, sent: readonly SlotEvidence[]): Damage {
   const slots = new SlotSet(sent.map(({ slot }) => slot));

@@ -12,6 +12,7 @@ import { isTaken, type SlotState } from '../../cluster/slot-protocol.ts';
 import type { Context, StepContext } from '../../context/context.ts';
 import { note, warning } from '../../context/events.ts';
 import type { Activity } from '../../context/evidence/judge.ts';
+import { keysPerRemoval } from '../../context/evidence/judge.ts';
 import type { Leg } from '../../context/evidence/records.ts';
 import { counted } from '../../core/counted.ts';
 import { retry } from '../../core/poll.ts';
@@ -32,6 +33,9 @@ interface Failure {
   readonly stateOf: (slot: number) => SlotState;
   readonly activity: Activity;
 }
+
+/** A longer gap counts as the beginning of the loss. If that is wrong, deleted keys return, with a warning. */
+const maxDeletedInRow = 8;
 
 type Whereabouts = 'on the source' | 'unchanged' | 'changed' | 'missing';
 
@@ -82,12 +86,17 @@ class Restorer {
   async findLastArrival(batches: ReturnType<typeof readBatches>): Promise<void> {
     const { removals, hasWrites } = this.#failure.activity;
     if (removals === 0 && !hasWrites) return;
-    let before = 0;
+    let [before, missing, inRow] = [0, 0, 0];
     for await (const batch of batches) {
       if (this.#isBeyondKept(batch)) return;
-      const last = (await this.#find(batch)).lastIndexOf('unchanged');
-      if (last >= 0) this.#arrived = before + last + 1;
-      before += batch.keys.length;
+      for (const found of await this.#find(batch)) {
+        before++;
+        if (found === 'missing') missing++;
+        inRow = found === 'missing' ? inRow + 1 : 0;
+        // Clients cannot have deleted all of these. A later key is there by chance, as if written anew with the same value.
+        if (missing > removals * keysPerRemoval || inRow > maxDeletedInRow) return;
+        if (found === 'unchanged') this.#arrived = before;
+      }
     }
   }
 

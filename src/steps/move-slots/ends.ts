@@ -84,8 +84,9 @@ export async function fetchViews(ends: Pick<Ends, 'source' | 'target'>): Promise
 export async function refuseRestarted(ends: Ends): Promise<void> {
   for (const end of ['source', 'target'] as const) {
     const runId = await ends[end].runId();
-    if (runId && runId !== (ends[`${end}Info`].get('run_id') ?? runId))
-      throw new EndChanged(`${formatAddress(ends[end].address)} has restarted.`);
+    if (!runId || runId === (ends[`${end}Info`].get('run_id') ?? runId)) continue;
+    ends.lost.abort();
+    throw new EndChanged(`${formatAddress(ends[end].address)} has restarted.`);
   }
 }
 

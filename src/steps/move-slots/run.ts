@@ -98,7 +98,11 @@ async function moveBetween(
     const states = unfinishedSlots(step, views);
     for (const slot of states.keys()) unreported.set(slot, unreported.get(slot) ?? 0);
     if (!hasAppendOnlyFile(ends.targetInfo))
-      context.failovers.protect(shards[1], ends.targetInfo.get('run_id') ?? '');
+      context.failovers.protect(
+        shards[1],
+        ends.targetInfo.get('run_id') ?? '',
+        SlotSet.fromRanges(step.slots),
+      );
     const outcome = states.size === 0 ? 'already' : 'done';
     const held = await recover(ends, views, states, context);
     const left = states.size === 0 ? [] : await moveStates(ends, states, held.length > 0, context);

@@ -58,7 +58,9 @@ export async function moveWithMigrate(
     if (slots.some(({ keys }) => keys > 0)) await refuseKeys(ends, slots, guard, context);
     escrow = isDurable ? new Escrow(ends, leg, context) : undefined;
     const isNewToTarget = (slot: number): boolean => !onTarget.has(slot);
-    const drainer = new SlotDrainer({ ...ends, escrow, isNewToTarget }, guard, context);
+    // A key on a target that has restarted would pass for proof that all earlier ones have survived.
+    const verify = (): Promise<void> => refuseRestarted(ends);
+    const drainer = new SlotDrainer({ ...ends, verify, escrow, isNewToTarget }, guard, context);
     await moveInOrder(slots, { ends, leg, drainer, ready }, context);
     await escrow?.finish();
     return slots.flatMap(({ slot, state }) => (state === 'released' ? [] : slot));

@@ -33,6 +33,8 @@ interface SenderEnds extends MigrateEnds {
   readonly hurries?: () => boolean;
   /** No other request is to be queued on the source beside this one. */
   readonly sendsAlone?: boolean;
+  /** Runs after all waits, right before the request. */
+  readonly verify?: (() => Promise<void>) | undefined;
 }
 
 interface Beside {
@@ -115,6 +117,7 @@ export class Sender {
       this.#timeouts.run(batches.length, isAlone, neededMs, async (timeoutMs) => {
         if (this.#breaks > 0) await this.#untilTargetAnswers(target);
         if (ends.sendsAlone === true) await this.#letClientsCatchUp(ends);
+        await ends.verify?.();
         return this.#transmit(ends, { ...way, timeoutMs }, batches, { next, prior });
       });
     const transmit = (): Promise<Reply[]> => migrateWithRules({ ...ends, ...batch }, this.#context, migrate);

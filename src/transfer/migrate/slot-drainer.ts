@@ -44,6 +44,8 @@ export interface DrainEnds {
    * deleted on the source, which imports the slot.
    */
   readonly targetServes?: boolean;
+  /** Throws a TribError, and aborts `lost`, if no more keys may be sent. */
+  readonly verify?: () => Promise<void>;
   readonly escrow?: KeyEscrow | undefined;
   /** Slots of which the target had no key when the move began. */
   readonly isNewToTarget?: (slot: number) => boolean;
@@ -276,6 +278,7 @@ export class SlotDrainer {
       lost,
       sourceImports: targetServes,
       hurries: this.#hurries,
+      verify: this.#ends.verify,
       sendsAlone: (this.#context.pace?.throttle.trafficOn([source, target]) ?? 'none') !== 'none',
     };
     const migrate = async (prior: readonly Command[] = []): Promise<SentBatches> => {
