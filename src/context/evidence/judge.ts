@@ -58,6 +58,22 @@ export interface Verdict extends Pick<Damage, 'is' | 'keys' | 'slots'> {
 }
 
 /**
+ * Every copy has been looked for, so missing keys were deleted, unless they are too many for that. `rewritten`: the slots in
+ * which clients have written a key before its copy could be put back.
+ */
+export function judgeAfterPutBack(
+  slots: readonly Recounted[],
+  rewritten: SlotSet,
+  activity: Activity,
+): Verdict | undefined {
+  const verdict = judgeCounts(slots, undefined, activity);
+  if (verdict?.is === 'lost') return verdict;
+  return activity.hasWrites && rewritten.size > 0
+    ? { is: 'doubt', keys: 0, slots: rewritten.ranges(), isExact: false }
+    : undefined;
+}
+
+/**
  * For the slots that a source still owned when it restarted. Its statistics are gone, so a few missing keys may have been
  * deleted. Undefined if none is missing.
  */

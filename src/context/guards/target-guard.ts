@@ -78,7 +78,7 @@ export class TargetGuard {
   readonly #offsets: ReplicaOffsets;
   #pending: Pending[] = [];
   /** Batches that hold no others back, but that a successor of the master may lack. */
-  readonly #unconfirmed: Pending[] = [];
+  #unconfirmed: Pending[] = [];
   /** The state at the last check at which the node was a master. */
   #info: InfoFields | undefined;
   #memory: Memory = memoryOf(new Map());
@@ -196,6 +196,9 @@ export class TargetGuard {
     const mark: Pending = { database: 0, keys: [], isSent: true };
     this.#pending.push(mark);
     await this.#until(caller, () => !this.#isMaster || !this.#pending.includes(mark));
+    // The master answers, so no source is waiting for it any more.
+    if (this.#isMaster && this.hasLiveReplica)
+      this.#unconfirmed = this.#unconfirmed.filter(({ isSent }) => isSent);
     return mark.offset;
   }
 

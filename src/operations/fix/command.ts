@@ -33,7 +33,6 @@ export class Fix extends TribCommand {
     'roll-back': boolean({
       summary:
         'Return half-moved slots to their owners with all keys; each is unavailable while its keys return.',
-      exclusive: ['durable'],
     }),
     ...movePlanFlags,
     replace: boolean({

@@ -23,6 +23,7 @@ import {
 } from '../../context/jobs/moves-by-others.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
+import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { outageWaitMs } from '../../engine/settle.ts';
@@ -82,6 +83,12 @@ class Repair {
   }
 
   async *run(): AsyncGenerator<TribEvent, void> {
+    const { rollBack, durable, moveOptions } = this.#context;
+    if (rollBack && (durable || moveOptions?.durable))
+      throw new TribError(
+        'usage',
+        'A roll-back keeps no copies: leave out --durable, or finish the move without --roll-back.',
+      );
     let before = '';
     for (let round = 1; ; round++) {
       const diagnosis = await this.#diagnose();

@@ -11,6 +11,7 @@ import type { Entry } from '../../context/evidence/evidence.ts';
 import type { Activity } from '../../context/evidence/judge.ts';
 import {
   isAtRisk,
+  judgeAfterPutBack,
   judgeCounts,
   judgeRestartedSource,
   keptOffset,
@@ -120,17 +121,21 @@ async function auditLeg(
       ? undefined
       : await within(clock, formerWithinMs, askInfo(pool.at(leg.target)));
   const kept = keptOffset(leg, present.targetInfo, former);
-  let atRisk = new SlotSet(sent.flatMap((entry) => (isAtRisk(entry, kept) ? entry.slot : [])));
-  if (leg.engine === 'durable' && atRisk.size > 0)
-    atRisk = await putBack(
-      { leg, kept, slots: atRisk, stateOf, activity: await askActivity(leg, masters) },
-      masters,
-      context,
-    );
+  const atRisk = new SlotSet(sent.flatMap((entry) => (isAtRisk(entry, kept) ? entry.slot : [])));
+  const rewritten =
+    leg.engine === 'durable' && atRisk.size > 0
+      ? await putBack(
+          { leg, kept, slots: atRisk, stateOf, activity: await askActivity(leg, masters) },
+          masters,
+          context,
+        )
+      : undefined;
   const recounted = await recount(sent, masters, stateOf, atRisk);
   // The statistics must be newer than the counts.
   const activity = await askActivity(leg, masters);
-  const verdict = judgeCounts(recounted, kept, activity);
+  const verdict = rewritten
+    ? judgeAfterPutBack(recounted, rewritten, activity)
+    : judgeCounts(recounted, kept, activity);
   if (verdict !== undefined) {
     const damage = describeDamage(verdict, leg, next, cause);
     evidence.addDamage(damage);

@@ -1,4 +1,6 @@
 /** Builds the errors for keys that were not moved. */
+
+import type { Leg } from '../../context/evidence/records.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -22,12 +24,12 @@ import type { Ends } from './ends.ts';
 const chooseCopies =
   'Delete the wrong copies, or move the slots again with --replace to keep the values of the source.';
 const afterFailover =
-  'After a failover, clients may have created these keys anew on the source, while the target has their earlier contents. --replace would destroy those: merge the two copies of each key, and delete one.';
+  'After a failover or a restart, the source may have old copies of these keys, or clients may have created them anew there. --replace would destroy the contents on the target: merge the two copies of each key, and delete one.';
 
 /** The error for slots that stay open. Differing keys are reported before others. */
-export function whyStuck(ends: Ends, stuck: readonly StuckSlot[]): TribError {
+export function whyStuck(ends: Ends, stuck: readonly StuckSlot[], legs: readonly Leg[]): TribError {
   const [differing, large] = [stuckBecause(stuck, 'differs'), stuckBecause(stuck, 'too large')];
-  if (differing.length > 0) return keysDiffer(ends, differing);
+  if (differing.length > 0) return keysDiffer(ends, differing, legs);
   const { source, step } = ends;
   if (large.length > 0)
     return keysTooLarge(source.address, large, `${stayOpen(large)} ${raiseTimeout}, then move again.`);
@@ -39,13 +41,22 @@ export function whyStuck(ends: Ends, stuck: readonly StuckSlot[]): TribError {
   );
 }
 
-function keysDiffer({ step, source, target }: Ends, stuck: readonly SlotKeys[]): KeysDiffer {
+function keysDiffer(
+  { step, source, sourceInfo, target }: Ends,
+  stuck: readonly SlotKeys[],
+  legs: readonly Leg[],
+): KeysDiffer {
+  const hasRestarted = legs.some(
+    (leg) =>
+      leg.source.id === source.id && leg.source.runId !== (sourceInfo.get('run_id') ?? leg.source.runId),
+  );
+  const mayReplace = step.formerIds === undefined && !hasRestarted;
   return differOnTwoNodes(
     source.address,
     target.address,
     stuck.map((keys) => ({ ...keys, nodes: [source.address, target.address] })),
-    `${stayOpen(stuck)} ${step.formerIds === undefined ? chooseCopies : afterFailover}`,
-    step.formerIds === undefined,
+    `${stayOpen(stuck)} ${mayReplace ? chooseCopies : afterFailover}`,
+    mayReplace,
   );
 }
 

@@ -123,7 +123,7 @@ async function moveInOrder(
   if (last !== undefined)
     await drive([last], 'last', released.length > 0 ? uninterruptible(context) : context);
   await verifyReleased(ends, released, context);
-  if (stuck.length > 0) throw whyStuck(ends, stuck);
+  if (stuck.length > 0) throw whyStuck(ends, stuck, context.evidence.legs);
 }
 
 /** A late packet can take a slot back from the target, which deletes its keys. And the source may have one open again. */

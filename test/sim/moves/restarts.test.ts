@@ -1,0 +1,108 @@
+/** Masters that return with old files while no replica replaces them, and the copies of --durable. */
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { slotTags } from '../../helpers/data/slot-tags.ts';
+import { Cluster } from '../servers/cluster.ts';
+import type { Server } from '../servers/server.ts';
+import { startTrib } from '../world/trib.ts';
+import { simulated } from '../world/vitest.ts';
+import { currentWorld, type World } from '../world/world.ts';
+
+simulated();
+
+const keyOf = (slot: number, index: number): string => `{${slotTags()[slot]}}${index}`;
+
+/** Slots 0 to 3 have 20 keys each, and move in 8 batches. */
+async function start() {
+  const world = currentWorld() as World;
+  const cluster = await Cluster.start(world, {
+    count: 6,
+    version: 'redis-7.0',
+    nodeTimeoutMs: 5000,
+    hasAof: false,
+    databases: 1,
+  });
+  onTestFinished(async () => {
+    await cluster[Symbol.asyncDispose]();
+    for (const name of readdirSync(world.dir)) rmSync(join(world.dir, name), { recursive: true });
+  });
+  await cluster.form();
+  const [source, target, third] = cluster.all as [Server, Server, Server];
+  for (let index = 0; index < 80; index++) await source.call('SET', keyOf(index % 4, index), index);
+  await cluster.save();
+  const move = async (flags: string[], batch = 0, fault = async (): Promise<unknown> => undefined) => {
+    const args = ['--range=0-3', '--to', target.address, '--pipeline=10', '--rate=100', '--yes', ...flags];
+    const { owner, exited } = startTrib(world, ['reshard', third.address, ...args]);
+    let [sent, striking] = [0, Promise.resolve<unknown>(undefined)];
+    const unwatch = world.network.watch((to, packet) => {
+      if (to.peer?.owner === owner && packet.includes('\nMIGRATE\r') && ++sent === batch) striking = fault();
+    });
+    const { code, stdout, stderr } = await exited.finally(unwatch);
+    await striking;
+    return { code, text: stdout + stderr };
+  };
+  return { cluster, source, target, move, journal: join(world.dir, 'state', 'trib') };
+}
+
+it.each([
+  [[], 1, /\d+ keys were lost in slots .*restarted.*trib restore FILE \S+ --range/s],
+  [['--durable'], 0, /Put back \d+ keys/],
+])(
+  'A target whose replica is barred restarts beside a deletion, with the flags %j',
+  async (flags, exitCode, said) => {
+    const { cluster, source, target, move } = await start();
+    await cluster.replicasOf(target)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+    const { code, text } = await move(flags, 4, () =>
+      Promise.all([source.call('UNLINK', 'b'), target.crash().then(() => target.boot())]),
+    );
+    expect([code, text, target.role]).toEqual([exitCode, expect.stringMatching(said), 'master']);
+    expect((await target.call('DBSIZE')) === 80).toBe(code === 0);
+  },
+);
+
+it('A move reports a source that returns without its keys', async () => {
+  const { source, move } = await start();
+  const { code, text } = await move([], 2, () =>
+    source
+      .crash()
+      .then(() => source.boot())
+      .then(() => source.call('FLUSHALL')),
+  );
+  expect([code, text]).toEqual([
+    1,
+    expect.stringMatching(/keys were lost in .*: the source \S+ restarted without them/),
+  ]);
+});
+
+it('The copies are private, and deleted at the end', async () => {
+  const { move, journal } = await start();
+  const folder = join(journal, 'moves');
+  let modes: number[] = [];
+  const { code } = await move(['--durable'], 4, async () => {
+    modes = readdirSync(folder).map((name) => statSync(join(folder, name)).mode & 0o777);
+  });
+  expect([code, modes, existsSync(folder)]).toEqual([0, [0o600, 0o600], false]);
+});
+
+it('No key moves if its copy cannot be written', async () => {
+  const { source, move, journal } = await start();
+  mkdirSync(journal, { recursive: true });
+  writeFileSync(join(journal, 'moves'), '');
+  const { code, text } = await move(['--durable']);
+  expect([code, text, await source.call('DBSIZE')]).toEqual([
+    1,
+    expect.stringContaining('Cannot write to'),
+    80,
+  ]);
+});
+
+it('A target with neither a replica nor persistence is refused', async () => {
+  const { cluster, target, move } = await start();
+  await target.call('CONFIG', 'SET', 'save', '');
+  await cluster.replicasOf(target)[0]?.crash();
+  expect(await move(['--durable'])).toEqual({
+    code: 5,
+    text: expect.stringContaining('neither a running replica nor persistence'),
+  });
+});
