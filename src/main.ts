@@ -10,7 +10,7 @@ import type { Dialect } from './cli/dialects/dialect.ts';
 import { isRedisCli, type Translation, translateRedisCli } from './cli/dialects/redis-cli.ts';
 import { translateRedisTrib } from './cli/dialects/redis-trib.ts';
 import { secretsOf } from './cli/environment.ts';
-import { commandFirst, meantCommands } from './cli/habits.ts';
+import { commandFirst, meantCommands, phraseHint } from './cli/habits.ts';
 import { surviveHangup } from './cli/interrupts.ts';
 import { commandOptions } from './cli/oclif-config.ts';
 import { failureOf, reportFailure } from './cli/report-error.ts';
@@ -69,7 +69,7 @@ async function runCommand(
   const isHelp = name === 'help' || name === '--help' || (name === '-h' && words.length <= 2);
   if (isHelp || words.includes('--help')) return help(words, root);
   const load = Object.hasOwn(commands, name) ? commands[name as keyof typeof commands] : undefined;
-  if (load === undefined) throw unknownCommand(name);
+  if (load === undefined) throw unknownCommand(name, rest[0]);
   const Found: Command.Class = await load();
   Found.id = name;
   BareCommand.dialect = dialect;
@@ -97,11 +97,13 @@ async function help(words: readonly string[], root: string): Promise<void> {
   if (!(await showHelp(name, root, words[0] === 'help'))) throw unknownCommand(name ?? '');
 }
 
-function unknownCommand(name: string): TribError {
+function unknownCommand(name: string, next?: string): TribError {
   const meant = meantCommands(name, Object.keys(commands)).map((one) => advice`trib ${one}`);
+  const question =
+    phraseHint(name, next) ?? (meant.length === 0 ? undefined : `Did you mean ${meant.join(' or ')}?`);
   // The value of a flag may be a password.
   const message = name.startsWith('-') ? 'Missing COMMAND.' : `Unknown command "${name}".`;
   return new TribError('usage', message, {
-    hint: `${meant.length === 0 ? '' : `Did you mean ${meant.join(' or ')}?\n`}See: ${advice`trib --help`}`,
+    hint: `${question === undefined ? '' : `${question}\n`}See: ${advice`trib --help`}`,
   });
 }

@@ -20,7 +20,7 @@ import { failureOf, reportFailure } from './report-error.ts';
 import type { Setup } from './runner.ts';
 import { clusterOf, type NamedCluster, noCluster } from './seeds.ts';
 import { modeOfWords, processSession, type Session, writeCluster } from './session.ts';
-import { asksForHelp, translateUsageError } from './usage-error.ts';
+import { asksForHelp, refuseSwitchValues, translateUsageError } from './usage-error.ts';
 import { writeWarning } from './views/marks.ts';
 
 type SessionFlags = FlagsOf<typeof outputFlags> & ConnectionFlags;
@@ -38,6 +38,7 @@ export abstract class BareCommand extends Command {
     command: Input<Own, Base, object>,
     argv?: string[],
   ) {
+    refuseSwitchValues(argv ?? this.argv, this.ctor);
     // oclif would not see an inherited `strict`.
     const { strict, baseFlags } = command;
     const { flags, raw } = await this.parse({ ...command, strict, baseFlags } as typeof command, argv);
@@ -86,7 +87,11 @@ export abstract class BareCommand extends Command {
       return;
     }
     const secrets = [...givenPasswords, ...secretsOf(process.env)];
-    const failure = failureOf(translateUsageError(error, this.id ?? '', this.ctor), secrets, this.#sides);
+    const failure = failureOf(
+      translateUsageError(error, this.id ?? '', this.ctor, this.argv),
+      secrets,
+      this.#sides,
+    );
     await reportFailure(failure, modeOfWords(this.argv), this.dialect);
   }
 }

@@ -42,7 +42,8 @@ export function nodeIn(
   session: Session,
   { missing, usage, question, fits = () => true, none }: NodeArgument,
 ): (topology: Topology) => Promise<string> {
-  const given = words.length === 0 && session.canAsk ? undefined : onlyWord(words, missing, usage);
+  const given =
+    words.length === 0 && session.canAsk ? undefined : onlyWord(words, missing, usage, session.cluster);
   return async (topology) => {
     if (given !== undefined) return given;
     const choices = nodeChoices(topology, fits);

@@ -5,6 +5,7 @@ import type { InferredFlags } from '@oclif/core/interfaces';
 import { formatDuration, parseDuration } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
 import { defaultMaxLoadPercent } from '../plan/plan.ts';
+import { withoutSeparators } from './habits.ts';
 
 /** The values of a set of flags. oclif's type has --json whether the set has it or not. */
 export type FlagsOf<Flags> = Pick<InferredFlags<Flags>, keyof Flags & keyof InferredFlags<Flags>>;
@@ -20,7 +21,10 @@ export function parseWholeNumber(
 ): number {
   const value = Number(input);
   if (/^\s*\d+\s*$/.test(input) && value >= min && value <= max) return value;
-  throw new TribError('usage', `--${name} takes a whole number from ${min} to ${max}, not "${input}".`);
+  const plain = Number(withoutSeparators(input));
+  throw new TribError('usage', `--${name} takes a whole number from ${min} to ${max}, not "${input}".`, {
+    hint: plain >= min && plain <= max ? `Write the number without separators: ${plain}` : undefined,
+  });
 }
 
 /** A number within bounds, with decimals or without. Throws a TribError ("usage"). */

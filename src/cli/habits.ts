@@ -1,5 +1,6 @@
 /** Knows what people type from the habits of other tools, and what they mean by it. Pure. */
-import { suggestionFor } from '../core/suggest.ts';
+import { distance } from 'fastest-levenshtein';
+import { advice } from '../core/advice.ts';
 
 function inverted(table: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
   return new Map(
@@ -11,7 +12,7 @@ const commandSynonyms = inverted({
   'add-node': 'add join meet',
   backup: 'dump save snapshot',
   call: 'exec run',
-  check: 'health doctor',
+  check: 'health doctor describe inspect',
   create: 'init',
   'del-node': 'remove-node delete-node rm-node forget',
   down: 'stop',
@@ -23,7 +24,7 @@ const commandSynonyms = inverted({
   nodes: 'list ls',
   profile: 'profiles context',
   rebalance: 'balance',
-  reshard: 'move move-slots migrate',
+  reshard: 'move move-slots',
   restart: 'upgrade',
   resume: 'continue',
   sync: 'copy',
@@ -34,15 +35,17 @@ const commandSynonyms = inverted({
 const flagSynonyms = inverted({
   '--cacert': '--ca --ca-cert --ca-file',
   '--database': '--db',
+  '--dry-run': '--simulate --noop --what-if',
   '--exclude': '--except --keep',
   '--from': '--source --src',
-  '--match': '--pattern --include --prefix',
+  '--match': '--pattern --include',
   '--pass': '--password --auth',
   '--quiet': '--silent',
   '--slots': '--count',
   '--tls': '--ssl',
   '--to': '--target --dest --destination',
   '--user': '--username',
+  '--yes': '--assume-yes --auto-approve --no-confirm',
 });
 
 const addressFlags = [
@@ -54,14 +57,70 @@ const addressFlags = [
   '--port',
   '--url',
   '--address',
-  '--node',
   '--seed',
   '--cluster',
 ];
 
-export function meantCommands(word: string, known: readonly string[]): string[] {
+/** Commands in two words, in either order, as gh and kubectl have them. Nouns are in the singular. */
+const phrases = inverted({
+  'add-node': 'node:add node:join node:meet',
+  backup: 'backup:create',
+  check: 'node:check node:status node:health cluster:check cluster:status cluster:describe',
+  create: 'cluster:create cluster:init',
+  'del-node': 'node:remove node:rm node:delete node:del node:forget',
+  'delete-keys': 'key:remove key:rm key:delete key:del',
+  drain: 'node:drain',
+  failover: 'node:failover node:promote',
+  keys: 'key:list key:ls key:scan',
+  locate: 'key:locate key:find',
+  nodes: 'node:list node:ls node:get node:show node:info node:describe',
+  'profile add': 'profile:add profile:create',
+  'profile list': 'profile:list profile:ls',
+  'profile remove': 'profile:remove profile:rm profile:delete profile:del',
+  'profile show': 'profile:show profile:get profile:view',
+  rebalance: 'slot:rebalance slot:balance',
+  'replace-node': 'node:replace',
+  reshard: 'slot:move slot:migrate slot:reshard',
+  restore: 'backup:restore',
+  slots: 'slot:list slot:ls slot:get slot:show',
+  'call HOST:PORT config get NAME': 'config:get config:show config:list',
+  'call HOST:PORT config rewrite': 'config:rewrite',
+  'call HOST:PORT config resetstat': 'config:resetstat',
+  'call HOST:PORT acl list': 'acl:list acl:ls acl:show acl:user',
+  'call HOST:PORT acl getuser NAME': 'acl:getuser acl:get',
+  'call HOST:PORT acl setuser NAME RULE': 'acl:setuser',
+  'call HOST:PORT acl deluser NAME': 'acl:deluser',
+});
+
+/** A question that names the command for two words such as "node list", if there is one. */
+export function phraseHint(first: string, second = ''): string | undefined {
+  const [one, other] = [first, second].map((word) => word.toLowerCase().replace(/(?<!u)s$/, ''));
+  const meant = phrases.get(`${one}:${other}`) ?? phrases.get(`${other}:${one}`);
+  if (meant === undefined || meant === `${first} ${second}`) return undefined;
+  return `Did you mean ${advice`trib ${meant.split(' ')}`}?`;
+}
+
+export function meantCommands(typed: string, known: readonly string[]): string[] {
+  const word = typed.toLowerCase();
   if (['del', 'delete', 'remove', 'rm'].includes(word)) return ['del-node', 'delete-keys'];
-  return [commandSynonyms.get(word) ?? suggestionFor(word, known) ?? []].flat();
+  if (word === 'migrate') return ['reshard', 'sync'];
+  if (word === 'set') return [];
+  return [commandSynonyms.get(word) ?? misspelled(word, known) ?? abbreviated(word, known) ?? []].flat();
+}
+
+/** Allows one slip, or two in a long name. More would turn "replica" into "replace", and "force" into "forget". */
+function misspelled(word: string, known: readonly string[]): string | undefined {
+  const letters = (text: string): string => [...text].sort().join('');
+  const allowsTwo = (name: string): boolean => name.length > 8 || letters(name) === letters(word);
+  if (word.length < 3) return known.find((name) => name === word);
+  return known
+    .filter((name) => distance(word, name) <= (allowsTwo(name) ? 2 : 1))
+    .sort((a, b) => distance(word, a) - distance(word, b))[0];
+}
+
+function abbreviated(word: string, known: readonly string[]): string | undefined {
+  const [name, other] = known.filter((one) => word.length > 2 && one.startsWith(word));
+  return other === undefined ? name : undefined;
 }
 
 /** A sentence for an argument that is no address, if it looks like a flag without its dashes, or like keys. */
@@ -73,33 +132,92 @@ export function argumentHint(word: string, known: readonly string[]): string | u
   return `To choose keys, put ${filters.join(' or ')} before each name or pattern.`;
 }
 
-/** Sentences for unknown flags. `known`: the flags of the command, with their dashes. */
-export function flagHints(unknown: readonly string[], known: readonly string[]): string[] {
-  const connects = known.includes('--proxy');
-  const isAddress = (flag: string): boolean => connects && addressFlags.includes(flag);
-  const meant = unknown.flatMap((flag) => {
-    if (isAddress(flag) || (connects && flag === '--profile')) return [];
-    const synonym = flagSynonyms.get(flag) ?? flag.replace(/^--cluster-/, '--');
-    // --no-replace resembles --replace, but means the opposite.
-    const alike = known.filter((name) => name.replace('--no-', '--') !== flag.replace('--no-', '--'));
-    return known.includes(synonym) ? synonym : (suggestionFor(flag, alike) ?? []);
-  });
+export interface CommandForm {
+  /** With their dashes. */
+  readonly flags: readonly string[];
+  /** As in the help, without "trib". */
+  readonly usage: string;
+}
+
+/** Sentences for unknown flags. */
+export function flagHints(unknown: readonly string[], command: CommandForm): string[] {
+  const meant = unknown.flatMap((flag) =>
+    otherForm(flag, command) === undefined ? (meantFlag(flag, command.flags) ?? []) : [],
+  );
   return [
     ...(meant.length === 0 ? [] : [`Did you mean ${meant.join(', ')}?`]),
-    ...(unknown.some(isAddress) ? ['Give the address as an argument, without a flag: HOST:PORT.'] : []),
-    ...(connects && unknown.includes('--profile')
-      ? ['Give the profile in place of the address: @NAME.']
-      : []),
+    ...new Set(unknown.flatMap((flag) => otherForm(flag, command) ?? [])),
   ];
 }
 
-/** Moves flags from before the command behind it, as in `trib --tls check`. `valued`: the flags that take a value. */
+/** Flags of other tools for what trib takes as an argument, by its name in the usage. */
+const argumentFlags: readonly (readonly [argument: RegExp, flags: RegExp])[] = [
+  [/ (FILE)/, /^(-f|--file|--filename|--config)$/],
+  [/ (DIR)/, /^(-f|--file|--dir|--path)$/],
+  [/PORT (NODE|OLD_NODE|REPLICA)/, /^--(node|node-id|id|replica)$/],
+];
+
+/** A sentence for a flag of other tools that has no counterpart with the same value. */
+function otherForm(flag: string, { flags, usage }: CommandForm): string | undefined {
+  for (const [argument, pattern] of argumentFlags) {
+    const name = pattern.test(flag) && argument.exec(usage)?.[1];
+    if (name) return `Give ${name} as an argument, without ${flag}: trib ${usage}`;
+  }
+  if (/^(-o(json|yaml|wide)?|--output|--format)$/.test(flag) && flags.includes('--json'))
+    return `For output as JSON, use --json.\nUsage: trib ${usage}`;
+  if (flag === '--prefix' && flags.includes('--match')) return "For a prefix, use --match 'PREFIX*'.";
+  if (['-f', '--force'].includes(flag) && flags.includes('--yes') && !flags.includes('--force'))
+    return '--yes skips the confirmation. A refusal names the flag that overrides it, if there is one.';
+  if (!flags.includes('--proxy')) return undefined;
+  if (addressFlags.includes(flag)) return 'Give the address as an argument, without a flag: HOST:PORT.';
+  if (flag === '--node')
+    return 'This command works on the whole cluster. Give any of its nodes as an argument: HOST:PORT.';
+  return ['--profile', '--context'].includes(flag)
+    ? 'Give the profile in place of the address: @NAME.'
+    : undefined;
+}
+
+/** Their beginnings mean something else: --all is not --allow-eviction, and --replace is not --replace-target. */
+const neverAbbreviated = /^(allow-|ignore-|skip-|replace-|replica-|start-|copy-|fix-|no-|forget)/;
+
+function meantFlag(flag: string, known: readonly string[]): string | undefined {
+  const synonym = flagSynonyms.get(flag) ?? flag.replace(/^--cluster-/, '--');
+  if (known.includes(synonym)) return synonym;
+  const word = flag.replace(/^-+/, '').toLowerCase();
+  // --no-tls and --no-ttl, or --keys and --key, are not slips for each other.
+  if (['no-tls', 'keys'].includes(word)) return undefined;
+  const names = known.map((name) => name.slice(2));
+  const meant =
+    misspelled(word, names) ??
+    abbreviated(
+      word,
+      names.filter((name) => !neverAbbreviated.test(name)),
+    );
+  return meant && `--${meant}`;
+}
+
+/** "1000" for "1,000", "1.000" or "1_000". Undefined for other text. */
+export function withoutSeparators(text: string): string | undefined {
+  return /^[1-9]\d{0,2}([,._' ]\d{3})+$/.test(text) ? text.replace(/\D/g, '') : undefined;
+}
+
+/**
+ * Moves flags from before the command behind it, as in `trib --tls check`, and drops "cluster" before the command.
+ * `valued`: the flags that take a value.
+ */
 export function commandFirst(
   words: readonly string[],
   commands: readonly string[],
   valued: ReadonlySet<string>,
 ): readonly string[] {
-  if (!words[0]?.startsWith('-')) return words;
-  const at = words.findIndex((word, index) => commands.includes(word) && !valued.has(words[index - 1] ?? ''));
-  return at < 0 ? words : [...words.slice(at, at + 1), ...words.toSpliced(at, 1)];
+  const [first = '', ...rest] = words;
+  if (first === 'cluster') return rest.length === 0 ? ['--help'] : commandFirst(rest, commands, valued);
+  if (first === 'help' && rest[0] === 'cluster') return [first, ...rest.slice(1)];
+  if (!first.startsWith('-')) return words;
+  const at = words.findIndex(
+    (word, index) => (word === 'cluster' || commands.includes(word)) && !valued.has(words[index - 1] ?? ''),
+  );
+  return at < 0
+    ? words
+    : commandFirst([...words.slice(at, at + 1), ...words.toSpliced(at, 1)], commands, valued);
 }

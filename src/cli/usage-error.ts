@@ -8,7 +8,7 @@ import type { Command } from '@oclif/core/command';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { NotAnAddress } from '../protocol/text/addresses.ts';
-import { argumentHint, flagHints } from './habits.ts';
+import { argumentHint, flagHints, phraseHint } from './habits.ts';
 
 /** True if oclif has refused -h, unless a host follows it as in redis-cli: a script must not take the help for a success. */
 export function asksForHelp(error: unknown, argv: readonly string[]): boolean {
@@ -29,8 +29,48 @@ export function unlessWrong<Result>(parse: () => Result): Result | undefined {
   }
 }
 
+/**
+ * Throws a TribError ("usage") for a value after a flag that takes none. oclif would read --yes=false as --yes and an
+ * argument.
+ */
+export function refuseSwitchValues(argv: readonly string[], { baseFlags, flags }: Command.Class): void {
+  const all = Object.entries({ ...baseFlags, ...flags });
+  const flagOf = (word: string) =>
+    all.find(
+      ([name, { char, aliases = [] }]) =>
+        word === `-${char}` || [name, `no-${name}`, ...aliases].some((one) => word === `--${one}`),
+    )?.[1];
+  for (const [at, word] of argv.entries()) {
+    if (word === '--') return;
+    const [name = '', value] = word.split('=');
+    const flag = value === undefined ? undefined : flagOf(name);
+    if (flag?.type !== 'boolean' || flagOf(argv[at - 1] ?? '')?.type === 'option') continue;
+    const off = flag.allowNo && !name.startsWith('--no-') ? `write --no-${name.slice(2)}` : 'leave it out';
+    throw new TribError('usage', `${name} takes no value.`, {
+      hint: `To turn it on, write ${name} alone. To turn it off, ${off}.`,
+    });
+  }
+}
+
 /** Returns other errors unchanged. */
-export function translateUsageError(error: unknown, commandId: string, command: Command.Class): unknown {
+export function translateUsageError(
+  error: unknown,
+  commandId: string,
+  command: Command.Class,
+  [first]: readonly string[],
+): unknown {
+  const translated = reworded(error, commandId, command);
+  const hint = phraseHint(commandId, first);
+  const isAboutFirst =
+    translated instanceof TribError &&
+    translated.code === 'usage' &&
+    translated.message.includes(`"${first}"`);
+  return hint !== undefined && isAboutFirst
+    ? new TribError('usage', translated.message, { hint })
+    : translated;
+}
+
+function reworded(error: unknown, commandId: string, command: Command.Class): unknown {
   const known = flagsOf(command);
   const hint = `See: ${advice`trib ${commandId} --help`}`;
   // oclif wraps the errors of flag parsers in its own text.
@@ -43,8 +83,15 @@ export function translateUsageError(error: unknown, commandId: string, command: 
   if ('flags' in error && Array.isArray(error.flags)) {
     const names = error.flags.map((flag) => String(flag).replace(/=.*$/s, ''));
     return new TribError('usage', `Unknown ${names.length === 1 ? 'flag' : 'flags'}: ${names.join(', ')}`, {
-      hint: [...flagHints(names, known), hint].join('\n'),
+      hint: [...flagHints(names, { flags: known, usage: String(command.usage ?? commandId) }), hint].join(
+        '\n',
+      ),
     });
+  }
+  if (error.message.startsWith('Unexpected argument') && known.includes('--dir')) {
+    const other = commandId === 'status' ? `For any other cluster: ${advice`trib check HOST:PORT`}` : hint;
+    const message = `trib ${commandId} takes no arguments: it works on a cluster on this machine, whose folder --dir names.`;
+    return new TribError('usage', message, { hint: other });
   }
   return new TribError('usage', withoutFrame(error.message), { hint });
 }
@@ -60,6 +107,12 @@ function withoutFrame(message: string): string {
   const text = stripVTControlCharacters(message)
     .replace(/^Parsing --\S+\s+/, '')
     .replace(/\s*See more help with --help$/, '')
+    .replace(
+      /^Expected (?!--)(.*) to be one of: (.*)/,
+      (_, word: string, choices: string) =>
+        // A URL may hold a password.
+        `The first argument must be one of ${choices}${word.includes('@') ? '' : `, not "${word}"`}.`,
+    )
     .trim();
   const [, aboutFlags] = /^The following errors? occurred:\s+(.*)$/s.exec(text) ?? [];
   return aboutFlags === undefined ? text : aboutFlags.split(/\n\s*/).map(aboutTwoFlags).join('\n');

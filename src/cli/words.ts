@@ -2,14 +2,20 @@
 
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
-import { isProfileName } from './seeds.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { isProfileName, type NamedCluster } from './seeds.ts';
 import type { Session } from './session.ts';
 import { writeWarning } from './views/marks.ts';
 
-/** Returns the only argument. `usage` is that of the help, without "trib". Throws a TribError ("usage"). */
-export function onlyWord(words: readonly string[], missing: string, usage: string): string {
+/** Returns the only argument after the cluster. `usage` is that of the help, without "trib". Throws a TribError ("usage"). */
+export function onlyWord(
+  words: readonly string[],
+  missing: string,
+  usage: string,
+  cluster: NamedCluster,
+): string {
   const [word, ...others] = words;
-  if (word === undefined) throw wrongWords(missing, usage);
+  if (word === undefined) throw wrongWords(missing, usage, cluster);
   refuseMore(others, usage);
   return word;
 }
@@ -26,8 +32,18 @@ export function refuseFlags(names: readonly string[], given: ReadonlySet<string>
   if (name !== undefined) throw new TribError('usage', `--${name} only works with ${subject}.`);
 }
 
-export function wrongWords(message: string, usage: string): TribError {
-  return new TribError('usage', message, { hint: `Usage: trib ${usage}` });
+/** With `cluster`, the error says what was taken for it: that argument may have been meant as the missing one. */
+export function wrongWords(message: string, usage: string, cluster?: NamedCluster): TribError {
+  const lines = [...(cluster === undefined ? [] : howUnderstood(cluster)), `Usage: trib ${usage}`];
+  return new TribError('usage', message, { hint: lines.join('\n') });
+}
+
+function howUnderstood({ seeds, profile, origin }: NamedCluster): string[] {
+  if (profile !== undefined || origin !== undefined) return [];
+  const instead = process.env['TRIB_CLUSTER'] ? ', in place of TRIB_CLUSTER' : '';
+  return [
+    `${seeds.map(formatAddress).join(',')} was taken as the address of the cluster${instead}. If you meant it as the next argument, put the cluster before it.`,
+  ];
 }
 
 const severalValues = 'To give several, separate them with commas: --from A,B';

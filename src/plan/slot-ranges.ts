@@ -5,6 +5,11 @@ import { formatRange, isSlot, type SlotRange, SlotSet } from '../protocol/slots/
 
 /** Parses "100-200,5000". Throws a TribError ("usage"). */
 export function parseRanges(text: string): SlotRange[] {
+  if (/(?<!\d)[1-9]\d?,0\d\d(?!\d)/.test(text))
+    throw new TribError(
+      'usage',
+      `A comma separates slots, so write the numbers of "${text}" without thousands separators.`,
+    );
   return text.split(',').map((word) => {
     const [, first, last = first] = /^\s*(\d+)(?:-(\d+))?\s*$/.exec(word) ?? [];
     const range = { first: Number(first), last: Number(last) };

@@ -80,7 +80,11 @@ async function nodesIn(
   const { endpoint: newNode, rest } = takeEndpoint(words);
   if (rest.length === 0) {
     const cluster = await impliedCluster({ nodes: [master] });
-    if (cluster === undefined) throw wrongWords('Missing EXISTING_HOST:PORT.', AddNode.usage);
+    if (cluster === undefined)
+      throw wrongWords(
+        `Missing EXISTING_HOST:PORT. ${formatAddress(newNode)} was taken as the new node.`,
+        AddNode.usage,
+      );
     return { newNode, cluster };
   }
   const { cluster, rest: more } = await takeCluster(rest, 0);

@@ -26,7 +26,7 @@ export class Backup extends TribCommand {
     const { cluster, rest } = await takeCluster(words, /^\d+$/.test(words[0] ?? '') ? 0 : 1);
     const [dir, ...others] = rest;
     if (dir === undefined || dir === '' || others.length > 0)
-      throw wrongWords('Expected one DIR for the backup.', Backup.usage);
+      throw wrongWords('Expected one DIR for the backup.', Backup.usage, cluster);
     const session = await this.session(flags, cluster);
     await this.operate(session, { output }, backup, { dir, partial: flags.partial });
   }

@@ -8,6 +8,7 @@ import { redact } from '../../cli/report-error.ts';
 import { takeCluster } from '../../cli/seeds.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import { wrongWords } from '../../cli/words.ts';
+import { TribError } from '../../core/errors.ts';
 import { call } from './run.ts';
 
 /** Flags that belong to trib even after the address. */
@@ -67,6 +68,11 @@ export class Call extends TribCommand {
     const { flags } = await this.read(Call, own);
     const { cluster, rest: command } = await takeCluster(words, 1);
     if (command.length === 0) throw wrongWords('Missing COMMAND.', Call.usage);
+    if (!this.argv.includes('--') && command.some((word) => /^--dry-run(=|$)/.test(word))) {
+      throw new TribError('usage', 'trib call has no dry run: the nodes would run the command.', {
+        hint: 'To send --dry-run as an argument, put "--" before the command.',
+      });
+    }
     const session = await this.session(flags, cluster);
     if (session.mode === 'human' && !session.isTerminal && !session.isQuiet) {
       const shown = redact(withoutPasswords(command).map(withoutPassFlag).join(' '), [

@@ -40,7 +40,7 @@ export class Locate extends TribCommand {
       implied === undefined
         ? await takeCluster(words, 1, { onlyReads: true })
         : { cluster: implied, rest: words };
-    if (keys.length === 0) throw wrongWords('Missing KEY, the key to locate.', Locate.usage);
+    if (keys.length === 0) throw wrongWords('Missing KEY, the key to locate.', Locate.usage, cluster);
     const session = await this.session(flags, cluster);
     const request = { keys: keys.map(unescapeKey), database: flags.database };
     const locations: KeyLocation[] = [];

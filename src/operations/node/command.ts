@@ -1,5 +1,8 @@
 /** `trib node`: runs a Redis Cluster node. All arguments belong to the node, as with redis-server. */
+import { existsSync } from 'node:fs';
 import { Command } from '@oclif/core/command';
+import { phraseHint } from '../../cli/habits.ts';
+import { TribError } from '../../core/errors.ts';
 
 export class Node extends Command {
   static group = { name: 'local', position: 4 } as const;
@@ -17,6 +20,14 @@ export class Node extends Command {
   override async run(): Promise<void> {
     // The node parses its own arguments.
     this.parsed = true;
+    const [file = ''] = this.argv;
+    const hint = phraseHint('node', file);
+    if (hint !== undefined && !existsSync(file))
+      throw new TribError(
+        'usage',
+        `trib node starts a server, and there is no configuration file "${file}".`,
+        { hint },
+      );
     const { main } = await import('../../node/main.ts');
     await main(this.argv);
   }

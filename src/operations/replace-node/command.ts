@@ -31,7 +31,7 @@ export class ReplaceNode extends TribCommand {
     const { cluster, rest } = await takeCluster(words, 2);
     const [old, ...newWords] = rest;
     if (old === undefined || newWords.length === 0) {
-      throw wrongWords('Expected OLD_NODE and NEW_HOST:PORT.', ReplaceNode.usage);
+      throw wrongWords('Expected OLD_NODE and NEW_HOST:PORT.', ReplaceNode.usage, cluster);
     }
     const { endpoint: newNode, rest: more } = takeEndpoint(newWords);
     refuseMore(more, ReplaceNode.usage);

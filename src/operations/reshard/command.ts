@@ -5,9 +5,11 @@ import { Asker } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { nodeChoices } from '../../cli/choose-node.ts';
 import { type FlagsOf, parseWholeNumber } from '../../cli/flags.ts';
+import { withoutSeparators } from '../../cli/habits.ts';
 import { moveOptionsOf, movePlanFlags } from '../../cli/move-flags.ts';
 import { NothingToDo } from '../../cli/runner.ts';
 import { clusterOf } from '../../cli/seeds.ts';
+import { unlessWrong } from '../../cli/usage-error.ts';
 import { explainStray, warnOfStray } from '../../cli/words.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
@@ -22,10 +24,11 @@ type Flags = FlagsOf<typeof Reshard.flags>;
 
 const slotCount = custom<number>({
   parse: async (input) => {
-    if (!/^\d+[-,][\d,-]+$/.test(input))
+    const isList = /[-,]/.test(input) && unlessWrong(() => parseRanges(input)) !== undefined;
+    if (!isList || Number(withoutSeparators(input)) <= SLOT_COUNT)
       return parseWholeNumber(input, { name: 'slots', min: 1, max: SLOT_COUNT });
     throw new TribError('usage', `--slots takes a number of slots, not "${input}".`, {
-      hint: `To move exactly these slots, use --range ${input} in place of --slots and --from.`,
+      hint: `To move the slots with these numbers, use --range ${input} in place of --slots and --from.`,
     });
   },
 });

@@ -27,7 +27,9 @@ export class SetTimeout extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(SetTimeout);
     const { cluster, rest } = await takeCluster(words, 1);
-    const timeoutMs = timeoutOf(onlyWord(rest, 'Missing MS, the timeout in milliseconds.', SetTimeout.usage));
+    const timeoutMs = timeoutOf(
+      onlyWord(rest, 'Missing MS, the timeout in milliseconds.', SetTimeout.usage, cluster),
+    );
     await this.operate(await this.session(flags, cluster), { output, flags }, setTimeoutOfNodes, {
       timeoutMs,
     });

@@ -2,10 +2,10 @@
 
 import { accessSync, constants, statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import { boolean, integer, string } from '@oclif/core/flags';
+import { boolean, string } from '@oclif/core/flags';
 import { BareCommand } from '../../cli/base-command.ts';
 import { passwordFlags } from '../../cli/connection.ts';
-import { type FlagsOf, inGroup, milliseconds, outputFlags } from '../../cli/flags.ts';
+import { type FlagsOf, inGroup, milliseconds, outputFlags, wholeNumber } from '../../cli/flags.ts';
 import { TribError } from '../../core/errors.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import type { TlsChoice } from '../../local/tls.ts';
@@ -37,19 +37,26 @@ export class Up extends BareCommand {
     '<%= config.bin %> <%= command.id %> --sentinel',
   ];
   static override flags = {
-    masters: integer({ summary: 'Number of masters.', default: 3, min: 3, helpValue: 'N' }),
+    masters: wholeNumber({ summary: 'Number of masters.', default: 3, min: 3, max: 16_384, helpValue: 'N' }),
     sentinel: boolean({
       summary: 'Start one master with replicas and Sentinels instead of a cluster.',
       exclusive: ['masters'],
     }),
-    sentinels: integer({
+    sentinels: wholeNumber({
       summary: 'Number of Sentinels; 3 by default. Their ports are 20000 above the others.',
       min: 1,
+      max: 1000,
       helpValue: 'N',
       dependsOn: ['sentinel'],
     }),
-    replicas: integer({ summary: 'Number of replicas for each master.', default: 1, min: 0, helpValue: 'N' }),
-    port: integer({
+    replicas: wholeNumber({
+      summary: 'Number of replicas for each master.',
+      default: 1,
+      min: 0,
+      max: 1000,
+      helpValue: 'N',
+    }),
+    port: wholeNumber({
       summary: 'Port of the first node; the others follow. 0: use free ports.',
       default: 7000,
       min: 0,
