@@ -79,14 +79,19 @@ async function runCommand(
 /** Returns the arguments for trib, or none after printing the help. */
 async function ofRedisCli(words: readonly string[]): Promise<Translation> {
   const translation = translateRedisCli(words);
-  const { argv, inputAt } = translation;
+  const { argv, inputAt, dialect } = translation;
+  if (dialect?.addressOrder !== undefined)
+    (await import('node:dns')).setDefaultResultOrder(dialect.addressOrder);
   if (argv.length === 0) {
     const { clusterHelp } = await import('./cli/dialects/help.ts');
     process.stdout.write(clusterHelp());
   }
-  if (inputAt === undefined) return translation;
-  const input = Buffer.concat((await process.stdin.toArray()).map((chunk) => Buffer.from(chunk)));
-  return { ...translation, argv: argv.with(inputAt, input.toString()) };
+  if (inputAt === undefined || dialect === undefined) return translation;
+  const bytes = Buffer.concat((await process.stdin.toArray()).map((chunk) => Buffer.from(chunk)));
+  return {
+    argv: argv.with(inputAt, bytes.toString()),
+    dialect: { ...dialect, input: { at: inputAt - argv.length, bytes } },
+  };
 }
 
 /** `trib help COMMAND` has more than `trib COMMAND --help`. */

@@ -4,11 +4,14 @@ import { TribError } from '../core/errors.ts';
 import { nextInputLine } from './input-lines.ts';
 import { inquire } from './inquire.ts';
 
+/** Without bold type, whose end would stand inside the "password: " that expect scripts wait for. */
+const theme = { style: { message: (text: string) => text } };
+
 /** `flag` is the flag that requested the prompt. Throws a TribError ("usage") if no password is given. */
 export async function askPassword(question: string, flag: string): Promise<string> {
   // Prompts on standard error, since standard output may be redirected.
   const password = process.stdin.isTTY
-    ? String(await inquire({ type: 'password', message: question, mask: '*' }, process.stderr))
+    ? String(await inquire({ type: 'password', message: question, mask: '*', theme }, process.stderr))
     : await nextInputLine();
   if (password !== undefined && password !== '') return password.replace(/\r$/, '');
   throw new TribError('usage', `${flag} got no password from the terminal or a pipe.`);

@@ -1,5 +1,5 @@
 /**
- * Asks the operator: with inquirer on a terminal, otherwise from the lines of a pipe, as scripts for redis-trib and
+ * Asks the operator: with inquirer's prompts on a terminal, otherwise line by line, as scripts for redis-trib and
  * redis-cli answer. A missing answer is a usage error.
  */
 
@@ -21,13 +21,14 @@ export class Asker {
     this.#session = session;
   }
 
-  get onTerminal(): boolean {
-    return this.#session.canAsk;
+  /** False in the place of redis-cli: expect scripts wait for its questions, and answer with a line. */
+  get hasPrompts(): boolean {
+    return this.#session.canAsk && this.#session.dialect === undefined;
   }
 
   /** True only for "yes". */
   async confirm(question: string, onPipe = question.replace(/\?$/, ' (yes/no)? ')): Promise<boolean> {
-    if (!this.onTerminal) return (await this.line(onPipe, '--yes')) === 'yes';
+    if (!this.hasPrompts) return (await this.line(onPipe, '--yes')) === 'yes';
     const answer = await inquire({ type: 'confirm', message: printable(question), default: false });
     return answer === true;
   }
@@ -48,19 +49,39 @@ export class Asker {
     return Array.isArray(answer) ? answer.map(String) : [];
   }
 
-  /** Reads the answer from the pipe. Throws a TribError ("usage") that names the flag if there is none. */
+  /** Reads a line as the answer. Throws a TribError ("usage") that names the flag if there is none. */
   async line(question: string, flag: string): Promise<string> {
     if (this.#session.mode === 'human') this.#session.write(question);
     // The JSON on standard output has no place for it, and whoever types must see it.
     else if (process.stdin.isTTY) this.#session.writeError(question);
     const line = await nextInputLine();
-    if (this.#session.mode === 'human') this.#session.write('\n');
+    const isEchoed = this.#session.canAsk && line !== undefined;
+    if (this.#session.mode === 'human' && !isEchoed) this.#session.write('\n');
+    if (line === undefined && this.#session.canAsk)
+      throw new TribError('interrupted', 'Nothing was changed.');
     if (line === undefined) {
       throw new TribError('usage', `Missing ${flag}.`, {
         hint: 'Add the flag, run the command on a terminal, or pipe the answer to it.',
       });
     }
     return line.trim();
+  }
+
+  /** Like `line`. If `parse` throws a usage error, a terminal shows it and asks again. */
+  async parsedLine<Value>(
+    question: string,
+    flag: string,
+    parse: (line: string) => Value | Promise<Value>,
+  ): Promise<Value> {
+    for (;;) {
+      const line = await this.line(question, flag);
+      try {
+        return await parse(line);
+      } catch (error) {
+        if (!this.#session.canAsk || !(error instanceof TribError) || error.code !== 'usage') throw error;
+        this.#session.write(`${this.#session.dialect?.refusalFor(error.message)?.text ?? error.message}\n`);
+      }
+    }
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Reads standard input line by line if it is not a terminal. All prompts share it, so one pipe can contain a password
+ * Reads standard input line by line. All prompts share it, so one pipe can contain a password
  * and the answers after it. Nothing is read before the first prompt.
  */
 import { getOrAdd } from '../core/collections.ts';
@@ -9,7 +9,19 @@ const linesByInput = new WeakMap<NodeJS.ReadableStream, AsyncGenerator<string, u
 /** Returns undefined at the end of the input. */
 export async function nextInputLine(): Promise<string | undefined> {
   const { stdin } = process;
+  if (stdin.isTTY) return typedLine(stdin);
   return (await getOrAdd(linesByInput, stdin, () => linesOf(stdin)).next()).value;
+}
+
+/** A terminal delivers one line at a time. Release it afterwards: the keys that pace a move are read from it too. */
+function typedLine(terminal: NodeJS.ReadStream): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const end = (chunk?: Buffer): void => {
+      terminal.off('data', end).off('end', end).pause();
+      resolve(chunk?.toString().replace(/\n$/, ''));
+    };
+    terminal.on('data', end).on('end', end).resume();
+  });
 }
 
 async function* linesOf(input: NodeJS.ReadableStream): AsyncGenerator<string, undefined> {

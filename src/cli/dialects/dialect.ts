@@ -4,6 +4,12 @@ import type { Judge } from '../../cluster/judge.ts';
 export interface Dialect {
   /** Gives findings the severity that they have for the other program. */
   readonly judge: Judge;
+  /** -d: separates the elements of a reply. */
+  readonly delimiter?: string | undefined;
+  /** -4 and -6: which address of a host name is used, and so sent in CLUSTER MEET. */
+  readonly addressOrder?: 'ipv4first' | 'ipv6first' | undefined;
+  /** -x and -X: the bytes of the argument from standard input, which need not be text. `at` counts from the end, as -1. */
+  readonly input?: { readonly at: number; readonly bytes: Buffer };
   /** The other program's words for a failure with this message, if it has any. */
   refusalFor(message: string): Refusal | undefined;
 }

@@ -17,7 +17,7 @@ const toggle = (flag?: string): Option => ({ valued: false, flag });
 const valued = (flag?: string): Option => ({ valued: true, flag });
 const count = (flag: string, max = Number.MAX_SAFE_INTEGER): Option => ({ valued: true, flag, max });
 
-/** Options of every command, except -h, -p, -u, -x and -X, which are not simple flags. */
+/** Options of every command, except -h, -p, -u, -d, -4, -6, -x and -X, which are not simple flags. */
 export const commonOptions: Readonly<Record<string, Option>> = {
   '-a': valued('pass'),
   '--pass': valued('pass'),
@@ -50,12 +50,9 @@ export const commonOptions: Readonly<Record<string, Option>> = {
   '-e': toggle(),
   '-2': toggle(),
   '-3': toggle(),
-  '-4': toggle(),
-  '-6': toggle(),
   '-n': valued(),
   '-r': valued(),
   '-i': valued(),
-  '-d': valued(),
   '-D': valued(),
   '--show-pushes': valued(),
   // trib names its connections itself.

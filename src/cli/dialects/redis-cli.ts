@@ -36,9 +36,9 @@ export function isRedisCli(words: readonly string[]): boolean {
     if (word === '--cluster') return true;
     if (!word.startsWith('-')) return false;
     const option = optionOf(word);
-    if (addressOptions.includes(word) || option?.valued === true) at++;
+    if (valuedOptions.includes(word) || option?.valued === true) at++;
     else if (word === weightOption) at += weightsBehind(words, at);
-    else if (word !== '-x' && option === undefined) return false;
+    else if (!['-x', '-4', '-6'].includes(word) && option === undefined) return false;
   }
   return false;
 }
@@ -51,7 +51,7 @@ export function translateRedisCli(words: readonly string[]): Translation {
 const hint = 'See: trib --cluster help';
 
 /** Options with a value that do not map to a flag. */
-const addressOptions = ['-h', '-p', '-u', '-X'];
+const valuedOptions = ['-d', '-h', '-p', '-u', '-X'];
 
 class Reader {
   readonly #words: readonly string[];
@@ -66,6 +66,8 @@ class Reader {
   #host = '127.0.0.1';
   #port: string | undefined;
   #wantsHelp = false;
+  #delimiter: string | undefined;
+  #addressOrder: Dialect['addressOrder'];
   /** -x reads the last argument from standard input, -X TAG the argument equal to TAG. */
   #input: 'last' | { readonly tag: string } | undefined;
 
@@ -93,6 +95,8 @@ class Reader {
     const argv = [...head, ...tail];
     const dialect: Dialect = {
       judge: judgeBySlots,
+      delimiter: this.#delimiter,
+      addressOrder: this.#addressOrder,
       refusalFor: (message) => refusalOfRedisCli(name, args.words, message),
     };
     if (args.inputAt === undefined) return { argv, dialect };
@@ -105,16 +109,15 @@ class Reader {
     else if (word === '--help' || (word === '-h' && this.#isLast())) this.#wantsHelp = true;
     else if (word === '-x') this.#input = 'last';
     else if (word === '-X') this.#input = { tag: this.#value(word) };
+    else if (word === '-d') this.#delimiter = this.#value(word);
+    else if (word === '-4') this.#addressOrder = 'ipv4first';
+    else if (word === '-6') this.#addressOrder = 'ipv6first';
     else if (word === '-h') this.#host = this.#value(word);
     else if (word === '-p') this.#port = this.#value(word);
     else if (word === '-u') this.#takeUrl(parseEndpoint(this.#value(word)));
     else if (word === weightOption) this.#takeWeights();
-    else if (option !== undefined) {
-      const value = option.valued ? this.#value(word) : true;
-      const clusterName = clusterNameOf(word);
-      if (clusterName !== undefined) this.#clusterFlags.set(clusterName, value);
-      else if (option.flag !== undefined) this.#flags.set(option.flag, value);
-    } else if (!word.startsWith('-') && this.#name !== undefined && this.#args.length === 0) {
+    else if (option !== undefined) this.#takeOption(word, option);
+    else if (!word.startsWith('-') && this.#name !== undefined && this.#args.length === 0) {
       this.#at--;
       this.#args = this.#bareWords();
     } else throw this.#unexpected(word);
@@ -130,6 +133,13 @@ class Reader {
     }
     const message = 'Write all arguments of a --cluster command together, before its options.';
     return new TribError('usage', message, { hint });
+  }
+
+  #takeOption(word: string, option: Option): void {
+    const value = option.valued ? this.#value(word) : true;
+    const clusterName = clusterNameOf(word);
+    if (clusterName !== undefined) this.#clusterFlags.set(clusterName, value);
+    else if (option.flag !== undefined) this.#flags.set(option.flag, value);
   }
 
   #takeCommand(): void {

@@ -18,8 +18,10 @@ import { capital } from './terminal/text.ts';
 const maxDots = 100;
 
 /** Like `redis-cli --raw`: one line for each array element. */
-function rawText(reply: unknown): string {
-  return Array.isArray(reply) ? reply.map(rawText).join('\n') : String(reply ?? '');
+function rawText(reply: unknown, delimiter = '\n'): string {
+  return Array.isArray(reply)
+    ? reply.map((item) => rawText(item, delimiter)).join(delimiter)
+    : String(reply ?? '');
 }
 
 export class PipeView implements View {
@@ -135,7 +137,10 @@ export class PipeView implements View {
 
   #replied({ node, ok, reply }: TribEvent & { type: 'replied' }, own: readonly string[] | undefined): void {
     this.#replies[ok ? 'ok' : 'failed']++;
-    if (own === undefined) this.#session.writeData(`${formatAddress(node)}: ${rawText(reply)}\n`);
+    if (own === undefined)
+      this.#session.writeData(
+        `${formatAddress(node)}: ${rawText(reply, this.#session.dialect?.delimiter)}\n`,
+      );
     else this.#print(...own);
   }
 

@@ -88,7 +88,9 @@ export class Call extends TribCommand {
       writeWarning(text, session);
     }
     const only = (['masters', 'replicas', 'sentinels'] as const).find((name) => flags[name]) ?? 'all';
-    const request = { command, only, master: flags.master, timeoutMs: flags.timeout } as const;
+    const input = session.dialect?.input;
+    const sent = command.map((word, at) => (at - command.length === input?.at ? input.bytes : word));
+    const request = { command: sent, only, master: flags.master, timeoutMs: flags.timeout } as const;
     await this.operate(session, { output: { isAllResult: true } }, call, request);
   }
 }

@@ -91,7 +91,7 @@ export class Create extends TribCommand {
     if (twice !== undefined) throw new TribError('usage', `${twice} was given more than once.`);
     if (session.dialect !== undefined)
       options.allowFewMasters ||= await acceptsFewMasters(nodes.length, flags, asker);
-    const asks = asker.onTerminal && session.dialect === undefined && !flags.yes && !approvesAll(process.env);
+    const asks = asker.hasPrompts && !flags.yes && !approvesAll(process.env);
     const replicas = flags.replicas ?? (asks ? await askForReplicas(nodes.length, asker) : 0);
     await runner.run(create({ ...options, nodes, replicas }));
   }
@@ -111,7 +111,7 @@ async function acceptsFewMasters(nodeCount: number, flags: Flags, asker: Asker):
   const masters = masterCount(nodeCount, flags.replicas ?? 0);
   if (masters === 0 || masters >= fewestMasters) return false;
   if (flags.yes || approvesAll(process.env)) return true;
-  const question = `Automatic failover needs at least ${fewestMasters} masters, got ${masters}. Are you sure?`;
+  const question = `Valkey cluster requires at least ${fewestMasters} primary nodes for automatic failover. Are you sure?`;
   // The pipe has no answer.
   return asker.confirm(question, asRedisCli(question)).catch(ifThrown(TribError, false));
 }
@@ -129,7 +129,7 @@ async function askForReplicas(nodeCount: number, asker: Asker): Promise<number> 
 }
 
 async function askForNodes(asker: Asker): Promise<Endpoint[]> {
-  if (!asker.onTerminal) {
+  if (!asker.hasPrompts) {
     throw new TribError('usage', 'Missing HOST:PORT. A cluster needs at least three nodes.');
   }
   const problemWith = (text: string): string | undefined => {

@@ -78,7 +78,7 @@ export class Reshard extends TribCommand {
     await this.operate(session, { output, flags, question }, reshard, {
       request: async (topology, idOf) => {
         if (ranges !== undefined) {
-          const targetId = flags.to ?? (await askForTarget(topology, asker));
+          const targetId = flags.to ?? (await askForTarget(topology, asker, idOf));
           return { ranges, targetId, options: moveOptionsOf(flags, given) };
         }
         const request = {
@@ -99,7 +99,7 @@ async function complete(
   idOf: MasterIdOf,
 ): Promise<Omit<ReshardRequest, 'options'>> {
   const slots = flags.slots ?? (await askForSlots(asker));
-  const targetId = await idOf(flags.to ?? (await askForTarget(topology, asker)));
+  const targetId = await idOf(flags.to ?? (await askForTarget(topology, asker, idOf)));
   const sourceIds =
     flags.from === undefined ? await askForSources(topology, targetId, asker, idOf) : sourcesOf(flags.from);
   return { slots, targetId, sourceIds };
@@ -133,22 +133,21 @@ async function askForSlots(asker: Asker): Promise<number> {
     /^\d+$/.test(text) && Number(text) >= 1 && Number(text) <= SLOT_COUNT
       ? undefined
       : `Enter a number from 1 to ${SLOT_COUNT}.`;
-  if (asker.onTerminal) return Number(await asker.text(question.trim(), problemWith));
-  const line = await asker.line(question, '--slots');
-  if (problemWith(line) !== undefined) {
+  if (asker.hasPrompts) return Number(await asker.text(question.trim(), problemWith));
+  return asker.parsedLine(question, '--slots', (line) => {
+    if (problemWith(line) === undefined) return Number(line);
     throw new TribError('usage', `The number of slots must be from 1 to ${SLOT_COUNT}, not "${line}".`);
-  }
-  return Number(line);
+  });
 }
 
-async function askForTarget(topology: Topology, asker: Asker): Promise<string> {
+async function askForTarget(topology: Topology, asker: Asker, idOf: MasterIdOf): Promise<string> {
   const question = 'What is the receiving node ID? ';
-  return asker.onTerminal
+  return asker.hasPrompts
     ? await asker.one(
         'Which master receives the slots?',
         nodeChoices(topology, ({ role }) => role === 'master'),
       )
-    : await asker.line(question, '--to');
+    : await asker.parsedLine(question, '--to', idOf);
 }
 
 async function askForSources(
@@ -157,7 +156,7 @@ async function askForSources(
   asker: Asker,
   idOf: MasterIdOf,
 ): Promise<string[] | 'all'> {
-  if (asker.onTerminal) {
+  if (asker.hasPrompts) {
     const others = nodeChoices(
       topology,
       ({ id, role, slotCount }) => role === 'master' && id !== targetId && slotCount > 0,
@@ -173,9 +172,11 @@ async function askForSources(
   ].join('\n');
   for (;;) {
     const question = `${words.length === 0 ? introduction : ''}Source node #${words.length + 1}: `;
-    const word = await asker.line(question, '--from');
+    const word = await asker.parsedLine(question, '--from', (line) =>
+      ['done', 'all'].includes(line) ? line : idOf(line),
+    );
     if (word === 'done') return words;
     if (word === 'all') return 'all';
-    words.push(await idOf(word));
+    words.push(word);
   }
 }

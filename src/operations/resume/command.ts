@@ -150,7 +150,7 @@ async function choose(
   // A deletion may have been stopped because its pattern was wrong.
   const hasDeletion = left.some(({ plan }) => plan.operation === 'delete-keys');
   if (isNamed && !hasDeletion && (flags.yes || approvesAll(process.env))) return first;
-  if (!asker.onTerminal || flags.yes) throw severalPlans(left);
+  if (!asker.hasPrompts || flags.yes) throw severalPlans(left);
   const choices = left.map((candidate) => ({ name: describe(candidate), value: candidate.file }));
   const file = await asker.one('Which plan do you want to finish?', choices);
   return left.find((candidate) => candidate.file === file) ?? first;

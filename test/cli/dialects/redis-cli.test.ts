@@ -121,6 +121,14 @@ describe('command lines of redis-cli', () => {
     expect(translated(line)).toContain(expected);
   });
 
+  it.each([
+    ['-4', 'ipv4first'],
+    ['-6', 'ipv6first'],
+  ])('%s chooses among the addresses of a host name', (option, addressOrder) => {
+    const words = wordsOf(`${option} --cluster create a:1`);
+    expect([isRedisCli(words), translateRedisCli(words).dialect]).toMatchObject([true, { addressOrder }]);
+  });
+
   it('-x and -X read an argument from standard input', () => {
     expect(translateRedisCli(wordsOf('-x --cluster call a:1 set k'))).toMatchObject({
       argv: ['call', 'a:1', '--', 'set', 'k', ''],

@@ -1,0 +1,59 @@
+/** Drives `trib --cluster` from a shell on a terminal, as an expect script for redis-cli does. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { openTerminal, type Terminal } from '../../helpers/programs/terminal.ts';
+import { type LiveCluster, startAlone } from '../../helpers/servers/clusters.ts';
+
+let live: LiveCluster;
+let terminal: Terminal;
+beforeAll(async () => {
+  live = await startAlone(3, { engine: 'bundled', nodeTimeoutMs: 1000 });
+  terminal = await openTerminal({ columns: 160 });
+});
+afterAll(async () => {
+  await terminal.close();
+  await live.stop();
+});
+
+async function converse(line: string, ...turns: [question: string, answer: string][]): Promise<number> {
+  await terminal.start(line);
+  for (const [question, answer] of turns) {
+    await terminal.see(question);
+    await terminal.press(...(answer.startsWith('C-') ? [answer] : [answer, 'Enter']));
+  }
+  await terminal.ended();
+  return terminal.exitCode();
+}
+
+it.each([
+  ['no', 1],
+  ['C-c', 130],
+  ['C-d', 130],
+  ['yes', 0],
+])('create asks as redis-cli does, and takes %s', async (answer, code) => {
+  const question = "Can I set the above configuration? (type 'yes' to accept):";
+  expect(await converse(`trib --cluster create ${live.addresses.join(' ')}`, [question, answer])).toBe(code);
+});
+
+it('reshard asks as redis-cli does, and again after a wrong answer', async () => {
+  const code = await converse(
+    `trib --cluster reshard ${live.seed}`,
+    ['How many slots do you want to move (from 1 to 16384)?', '10'],
+    ['What is the receiving node ID?', 'nobody'],
+    ['is not known or not a master, please retry.', live.idOf(0)],
+    ['Source node #1:', live.idOf(1)],
+    ['Source node #2:', 'done'],
+    ['Do you want to proceed with the proposed reshard plan (yes/no)?', 'yes'],
+  );
+  expect(code).toBe(0);
+});
+
+it('-d separates the elements of a reply', async () => {
+  expect(await terminal.run(`trib -d = --cluster call ${live.seed} config get appendonly | cat`)).toContain(
+    'appendonly=no',
+  );
+});
+
+it('-x passes bytes that are not text', async () => {
+  await terminal.run(`printf '\\377\\000\\376' | trib -x --cluster call ${live.seed} set b`);
+  expect(await live.call(0, 'GET', 'b')).toEqual(Buffer.from([255, 0, 254]));
+});
