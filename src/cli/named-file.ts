@@ -1,11 +1,11 @@
-/** Reads a plan or a topology file, or standard input for "-", in the encodings that editors use. */
+/** Reads a plan or a YAML file, or standard input for "-", in the encodings that editors use. */
 import { createReadStream } from 'node:fs';
 import { TribError } from '../core/errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
 import { beginsAsPlan } from '../plan/plan-file.ts';
 
 /** Enough for 1000 nodes with long names. The YAML parser needs hundreds of times as much memory. */
-const MAX_TOPOLOGY_KB = 512;
+const MAX_YAML_KB = 512;
 /** Enough for several steps for each slot. */
 const MAX_PLAN_MB = 64;
 
@@ -18,7 +18,10 @@ export function nameOfFile(file: string): string {
 }
 
 /** Invalid bytes become U+FFFD. Throws a TribError ("usage"). */
-export async function readNamedFile(file: string, { mayBePlan = false } = {}): Promise<string> {
+export async function readNamedFile(
+  file: string,
+  { mayBePlan = false, kind = 'a topology file' } = {},
+): Promise<string> {
   if (isStandardInput(file) && process.stdin.isTTY === true) {
     throw new TribError(
       'usage',
@@ -29,7 +32,7 @@ export async function readNamedFile(file: string, { mayBePlan = false } = {}): P
     );
   }
   try {
-    return decode(await readWithinLimit(file, mayBePlan));
+    return decode(await readWithinLimit(file, mayBePlan, kind));
   } catch (error) {
     if (error instanceof TribError) throw error;
     throw new TribError('usage', `Cannot read ${nameOfFile(file)}: ${reasonOf(error)}.`);
@@ -37,7 +40,7 @@ export async function readNamedFile(file: string, { mayBePlan = false } = {}): P
 }
 
 /** Stops at the limit: a pipe or a device has no size, and may have no end. */
-async function readWithinLimit(file: string, mayBePlan: boolean): Promise<Buffer> {
+async function readWithinLimit(file: string, mayBePlan: boolean, kind: string): Promise<Buffer> {
   const tooLarge = (limit: string): TribError =>
     new TribError('usage', `Cannot use ${nameOfFile(file)}: ${limit}.`);
   const chunks: Buffer[] = [];
@@ -46,12 +49,10 @@ async function readWithinLimit(file: string, mayBePlan: boolean): Promise<Buffer
   for await (const chunk of isStandardInput(file) ? process.stdin : createReadStream(file)) {
     chunks.push(chunk);
     size += chunk.length;
-    if (size <= MAX_TOPOLOGY_KB * 1024) continue;
+    if (size <= MAX_YAML_KB * 1024) continue;
     isPlan ||= mayBePlan && beginsAsPlan(decode(Buffer.concat(chunks)));
     if (!isPlan)
-      throw tooLarge(
-        `${mayBePlan ? 'it is not a plan, and ' : ''}a topology file has at most ${MAX_TOPOLOGY_KB} KB`,
-      );
+      throw tooLarge(`${mayBePlan ? 'it is not a plan, and ' : ''}${kind} has at most ${MAX_YAML_KB} KB`);
     if (size > MAX_PLAN_MB * 1024 * 1024) throw tooLarge(`a plan has at most ${MAX_PLAN_MB} MB`);
   }
   return Buffer.concat(chunks);

@@ -1,8 +1,16 @@
 /** Reads YAML as people save it. Errors name the line. */
-import type { Document, LineCounter, Node, YAMLError } from 'yaml';
+import type { Document, LineCounter, Node } from 'yaml';
 import { TribError } from '../core/errors.ts';
+import { reasonOfYaml } from './yaml-errors.ts';
 
 type Yaml = typeof import('yaml');
+
+/** The parser recurses into each level. */
+const maxDepth = 32;
+/** The parser compares each name of a mapping with all others. */
+const maxEntries = 5000;
+/** Merges of merges can double the work with each line. */
+const maxMerges = 100;
 
 export interface Field {
   readonly name: string;
@@ -17,6 +25,8 @@ export interface Fields {
 }
 
 export interface YamlFormat {
+  /** Such as "a topology file". */
+  readonly kind: string;
   /** The names of all fields, to recognise a missing space after them. */
   readonly fields: readonly string[];
   /** Says where the format is described. */
@@ -33,7 +43,13 @@ export async function readYaml<Result>(
   // The parser ignores lone carriage returns, which end lines in YAML. No-break spaces look like spaces in an editor.
   const text = saved.replace(/\r\n?/g, '\n').replaceAll('\u00a0', ' ');
   // Half a megabyte of code that most commands do not need.
-  const file = new YamlFile(await import('yaml'), text, name, format.hint);
+  const yaml = await import('yaml');
+  const limit = exceededLimit(yaml, text);
+  if (limit !== undefined)
+    throw new TribError('usage', `Cannot use ${name}: ${format.kind} has at most ${limit}.`, {
+      hint: format.hint,
+    });
+  const file = new YamlFile(yaml, text, name, format);
   try {
     const [error] = [...file.document.errors, ...file.document.warnings];
     if (error !== undefined) throw file.wrong(error.pos[0], reasonOfYaml(error, lineAt(text, error.pos[0])));
@@ -47,6 +63,19 @@ export async function readYaml<Result>(
   }
 }
 
+/** Reads token by token, and so stops before the text has cost much time or stack. */
+function exceededLimit({ Lexer, Parser }: Yaml, text: string): string | undefined {
+  const parser = new Parser();
+  for (const token of new Lexer().lex(text)) {
+    Array.from(parser.next(token));
+    const open = parser.stack.filter((one) => 'items' in one);
+    if (open.length > maxDepth) return `${maxDepth} levels of nesting`;
+    if (open.some(({ items }) => items.length > maxEntries))
+      return `${maxEntries} entries in a list or mapping`;
+  }
+  return undefined;
+}
+
 function lineAt(text: string, at: number): string {
   return text.slice(text.lastIndexOf('\n', at - 1) + 1).split('\n')[0] ?? '';
 }
@@ -56,18 +85,25 @@ export class YamlFile {
   readonly document: Document;
   readonly #lines: LineCounter;
   readonly #name: string;
-  readonly #hint: string;
+  readonly #format: YamlFormat;
+  /** What each alias refers to. The parser would search the whole document for each. */
+  readonly #aliased = new Map<unknown, unknown>();
 
-  constructor(yaml: Yaml, text: string, name: string, hint: string) {
+  constructor(yaml: Yaml, text: string, name: string, format: YamlFormat) {
     this.yaml = yaml;
     this.#lines = new yaml.LineCounter();
     this.document = yaml.parseDocument(text, { lineCounter: this.#lines, prettyErrors: false });
     this.#name = name;
-    this.#hint = hint;
+    this.#format = format;
+    const anchors = new Map<string, Node>();
+    yaml.visit(this.document, {
+      Alias: (_, alias) => void this.#aliased.set(alias, anchors.get(alias.source)),
+      Value: (_, node) => void (node.anchor && anchors.set(node.anchor, node)),
+    });
   }
 
   /** "cluster.yaml, line 7: ... ." */
-  wrong(at: number, what: string, hint = this.#hint): TribError {
+  wrong(at: number, what: string, hint = this.#format.hint): TribError {
     return new TribError('usage', `${this.#name}, line ${this.#lines.linePos(at).line}: ${what}.`, { hint });
   }
 
@@ -109,6 +145,16 @@ export class YamlFile {
 
   /** `known`: the names that are allowed; undefined: any. */
   fields(value: unknown, known: readonly string[] | undefined, what: string, near = 0): Fields {
+    return this.#fields(value, known, what, near, { count: 0 });
+  }
+
+  #fields(
+    value: unknown,
+    known: readonly string[] | undefined,
+    what: string,
+    near: number,
+    merges: { count: number },
+  ): Fields {
     const map = this.resolved(value);
     if (!this.yaml.isMap(map))
       throw this.wrong(this.startOf(map, near), `${what} must be a mapping of fields`);
@@ -121,7 +167,13 @@ export class YamlFile {
       if (name === '<<') {
         const from = this.resolved(held);
         const maps = this.yaml.isSeq(from) ? from.items : [from];
-        merged.push(...maps.map((item) => this.fields(item, known, 'a merged value', keyAt)));
+        merges.count += maps.length;
+        if (merges.count > maxMerges)
+          throw this.wrong(
+            keyAt,
+            `${this.#format.kind} has at most ${maxMerges} merges (<<) into one mapping, and none into itself`,
+          );
+        merged.push(...maps.map((item) => this.#fields(item, known, 'a merged value', keyAt, merges)));
         continue;
       }
       if (known?.includes(name) === false)
@@ -135,31 +187,10 @@ export class YamlFile {
   }
 
   resolved(value: unknown): unknown {
-    return this.yaml.isAlias(value) ? value.resolve(this.document) : value;
+    return this.yaml.isAlias(value) ? this.#aliased.get(value) : value;
   }
 
   startOf(node: unknown, otherwise: number): number {
     return this.yaml.isNode(node) ? ((node as Node).range?.[0] ?? otherwise) : otherwise;
   }
-}
-
-const reasons: { readonly [Code in YAMLError['code']]?: string } = {
-  TAB_AS_INDENT: 'a tab is used for indentation, and YAML allows only spaces',
-  BAD_INDENT: 'this line is indented differently from the lines around it',
-  MULTIPLE_DOCS: 'a second document begins here (---), and the file must have only one',
-  DUPLICATE_KEY: 'this field is set twice',
-  BAD_ALIAS: 'this name (*) refers to nothing above it (&)',
-  BLOCK_AS_IMPLICIT_KEY: 'two fields are on one line',
-  MULTILINE_IMPLICIT_KEY: 'a colon is missing after the name of a field',
-  BAD_DQ_ESCAPE: 'unknown escape sequence in double quotes; use single quotes',
-  MISSING_CHAR: 'a quote, a bracket or a comma is missing',
-  UNEXPECTED_TOKEN: 'unexpected character; check quotes and brackets',
-};
-
-/** A clause without a full stop. `line` is the text of the line that has the error. */
-function reasonOfYaml({ code, message }: YAMLError, line: string): string {
-  if (/^\s*(?:```|~~~)/.test(line)) return 'this line is Markdown (```), not YAML; delete it';
-  if (code === 'BAD_SCALAR_START')
-    return `a value cannot begin with ${line.includes('@') ? '@' : 'this character'}; put it in quotes`;
-  return reasons[code] ?? (message.split('\n')[0] ?? message).replace(/\.$/, '');
 }

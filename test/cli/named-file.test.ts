@@ -1,4 +1,4 @@
-import { truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { readNamedFile } from '../../src/cli/named-file.ts';
@@ -64,5 +64,34 @@ describe('files on the command line', () => {
   it('have escaped control characters in errors', async () => {
     const { stderr } = await trib(['check', '\u001b[31mred:1 x']);
     expect(stderr).toContain('"\\x1b[31mred:1"');
+  });
+});
+
+describe.each([
+  ['a topology file', 'nodes'],
+  ['a file of profiles', 'profiles'],
+])('%s names its limit', (kind, field) => {
+  const lines = (count: number, line: (at: number) => string): string =>
+    Array.from({ length: count }, (_, at) => line(at)).join('\n');
+
+  it.each([
+    ['brackets', `${field}: ${'['.repeat(200_000)}`, '32 levels'],
+    ['dashes', `${field}:\n${'- '.repeat(100_000)}a`, '32 levels'],
+    ['indentation', lines(900, (at) => `${' '.repeat(at)}${field}:`), '32 levels'],
+    ['names', `${field}:\n${lines(40_000, (at) => ` a${at}: 1`)}`, '5000 entries'],
+    ['bytes', `${field}:`.padEnd(600_000), '512 KB'],
+    ['a merge into itself', `&a { <<: *a, ${field}: }`, '100 merges'],
+    [
+      'merges that double',
+      `<<:\n- &a0 {}\n${lines(50, (at) => `- &a${at + 1} { <<: [*a${at}, *a${at}] }`)}`,
+      '100 merges',
+    ],
+  ])('for %s', async (_, content, limit) => {
+    const dir = tempDir();
+    const file = join(dir, 'trib', 'profiles.yaml');
+    mkdirSync(join(dir, 'trib'));
+    writeFileSync(file, content);
+    const words = field === 'nodes' ? ['diff', file] : ['profile', 'list'];
+    expectFailure(await trib(words, { env: { XDG_CONFIG_HOME: dir } }), 2, `${kind} has at most ${limit}`);
   });
 });

@@ -26,7 +26,7 @@ async function load<Result>(interpret: (file: YamlFile, path: string) => Result)
   const name = profileFile();
   const exists = existsSync(name);
   const path = exists ? realpathSync(name) : name;
-  const text = exists ? await readNamedFile(name) : '';
+  const text = exists ? await readNamedFile(name, { kind: profileFormat.kind }) : '';
   return readYaml(text, name, profileFormat, (file) => interpret(file, path));
 }
 

@@ -27,6 +27,7 @@ export async function parseTopologyFile(text: string, name: string): Promise<Lay
   if (text.length > quicklyParsedLength && !/\bnodes["']?\s*:/.test(text))
     throw new TribError('usage', `${name} is not a topology file: "nodes" is missing.`);
   const format = {
+    kind: 'a topology file',
     fields: [...topFields, ...nodeFields],
     hint: 'docs/topology-file.md describes the format.',
   };
