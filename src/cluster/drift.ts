@@ -52,15 +52,16 @@ export function describeValues<Node>(
 }
 
 interface Configured {
-  readonly view: Pick<NodeView, 'settings'> | undefined;
+  readonly view: Pick<NodeView, 'settings' | 'users'> | undefined;
 }
 
 /** True if the master would refuse the masterauth of the replica. A separate masteruser may have another password. */
 export function lacksPasswordOf(replica: Configured, master: Configured): boolean {
   const [own, password] = [replica.view?.settings, master.view?.settings?.get('requirepass')];
-  return (
-    own !== undefined && Boolean(password) && !own.get('masteruser') && own.get('masterauth') !== password
-  );
+  if (own === undefined || !password || own.get('masteruser')) return false;
+  // ACL SETUSER changes the passwords of the default user, and leaves requirepass as it was.
+  const accepted = master.view?.users?.get('default') ?? [password];
+  return !accepted.includes(own.get('masterauth') || 'nopass');
 }
 
 function differing(name: string, nodes: readonly ClusterNode[], seeds: string): Finding[] {
@@ -80,7 +81,8 @@ function differingPasswords(nodes: readonly ClusterNode[], seeds: string): Findi
     inspect('Set it everywhere; trib asks for the password', commandLine`trib config set ${seeds} ${name}`);
   const found: Finding[] = [];
   const passwords = grouped(nodes, ({ view }) => view?.settings?.get('requirepass'));
-  if (passwords.size > 1 && !shareDefaultPassword(nodes.map(({ view }) => view?.users))) {
+  const areDifferent = passwords.size > 1 && !shareDefaultPassword(nodes.map(({ view }) => view?.users));
+  if (areDifferent) {
     const [first = []] = passwords.values();
     const others = nodes.filter((node) => !first.includes(node));
     const message = `Setting requirepass of ${namesOf(others)} is not that of ${namesOf(first)}.`;
@@ -90,7 +92,7 @@ function differingPasswords(nodes: readonly ClusterNode[], seeds: string): Findi
   if (cannotFollow.length > 0) {
     const message = `Setting masterauth of ${namesOf(cannotFollow)} is not the password of the nodes: they cannot replicate from a new master after a failover.`;
     // masterauth follows requirepass, and no single one suits different passwords.
-    found.push(drift(message, cannotFollow, set(passwords.size > 1 ? 'requirepass' : 'masterauth')));
+    found.push(drift(message, cannotFollow, set(areDifferent ? 'requirepass' : 'masterauth')));
   }
   return found;
 }

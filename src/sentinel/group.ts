@@ -2,6 +2,7 @@
  * Models a group: Sentinels, the masters that they watch, and the replicas. An immutable snapshot of what each of them
  * reported. If Sentinels disagree about a master, the highest config epoch decides, as it does among them.
  */
+import type { Users } from '../cluster/acl-users.ts';
 import type { Pause } from '../cluster/topology.ts';
 import { minBy } from '../core/collections.ts';
 import { type Address, byAddress, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
@@ -81,6 +82,8 @@ export interface ServerView {
   readonly brand: 'redis' | 'valkey';
   /** Undefined if CONFIG is denied. Passwords are replaced by numbers. */
   readonly settings: ReadonlyMap<string, string> | undefined;
+  /** Undefined if ACL LIST is denied. Hashes are replaced by numbers. */
+  readonly users?: Users | undefined;
   /** The INFO of a master, in a check. */
   readonly info?: InfoFields | undefined;
   /** Present if a check has found that it holds writes. */

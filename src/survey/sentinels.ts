@@ -36,7 +36,7 @@ import {
 import { asAnnounced } from '../sentinel/switch.ts';
 import { type FoundServer, findServer, notTogether } from './addresses.ts';
 import { replicationIn } from './ask-node.ts';
-import { maskedSettingsOf, settingsQuestions } from './settings.ts';
+import { maskedSettingsOf, settingsQuestions, usersOf, usersQuestion } from './settings.ts';
 import { surveyTimeoutMs } from './survey.ts';
 
 const sentinelQuestions: readonly Command[] = [
@@ -309,7 +309,7 @@ async function askView(
   check?: (server: InfoFields) => void,
 ): Promise<ServerView> {
   const { address } = client;
-  const replies = await client.pipeline([...serverQuestions, ['PING'], ...settingsQuestions], {
+  const replies = await client.pipeline([...serverQuestions, ['PING'], ...settingsQuestions, usersQuestion], {
     repeatable: true,
     timeoutMs,
   });
@@ -336,7 +336,8 @@ async function askView(
     keyCount: infoKeyCount(info),
     version: versionText(info),
     brand: versionOf(info).brand,
-    settings: maskedSettingsOf(replies.slice(serverQuestions.length + 1)),
+    settings: maskedSettingsOf(replies.slice(serverQuestions.length + 1, -1)),
+    users: usersOf(replies.at(-1)),
   };
 }
 

@@ -11,9 +11,10 @@ import { failoverSettings } from '../cluster/eligibility.ts';
 import { writeSettings } from '../cluster/refused-writes.ts';
 import { canonicalValue } from '../protocol/text/directives.ts';
 import { configGets, settingsOf } from './ask-settings.ts';
+import { passwordRule } from './setups.ts';
 
 const plainNames: readonly string[] = [...comparedSettings, ...writeSettings, ...failoverSettings];
-/** All passwords seen; the index is the number. */
+/** The hashes of all passwords seen; the index is the number. */
 const secrets: string[] = [];
 
 const names = [...plainNames, ...secretSettings];
@@ -30,15 +31,18 @@ export const fewerSettingsQuestions: readonly Command[] = names.flatMap((_, at) 
 export function maskedSettingsOf(replies: readonly Reply[]): ReadonlyMap<string, string> | undefined {
   const settings = settingsOf(replies, 'latin1');
   for (const [name, value] of settings ?? [])
-    settings?.set(name, plainNames.includes(name) ? canonicalValue(name, value) : numberOf(value));
+    settings?.set(name, plainNames.includes(name) ? canonicalValue(name, value) : maskedSecret(value));
   return settings;
 }
 
-/** An empty value stays "": no password is set. */
-function numberOf(secret: string): string {
-  if (secret === '') return '';
-  const known = secrets.indexOf(secret);
-  return `secret ${known < 0 ? secrets.push(secret) - 1 : known}`;
+/** An empty value stays "": no password is set. Any other equals the masked ACL rule for the same password. */
+function maskedSecret(secret: string): string {
+  return secret === '' ? '' : masked(passwordRule(Buffer.from(secret, 'latin1')));
+}
+
+function masked(hash: string): string {
+  const known = secrets.indexOf(hash);
+  return `#secret-${known < 0 ? secrets.push(hash) - 1 : known}`;
 }
 
 export const usersQuestion: Command = ['ACL', 'LIST'];
@@ -46,6 +50,5 @@ export const usersQuestion: Command = ['ACL', 'LIST'];
 /** Undefined if ACL LIST is denied. Hashes of passwords are replaced by numbers too. */
 export function usersOf(reply: Reply | undefined): Users | undefined {
   if (!Array.isArray(reply)) return undefined;
-  const masked = (hash: string): string => `#${numberOf(hash).replace(' ', '-')}`;
   return parseUsers(reply.map((line) => String(line).replace(/#[0-9a-f]{64}/g, masked)));
 }

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { findProblems } from '../../src/cluster/health.ts';
+import { maskedSettingsOf, usersOf } from '../../src/survey/settings.ts';
+import { passwordRule } from '../../src/survey/setups.ts';
 import { threeMasters, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
 /** Findings for three masters with these settings, without the one about missing replicas. */
@@ -52,4 +54,18 @@ it('Different versions cause a note', () => {
         'Nodes run different versions: 7.0.15 on 127.0.0.1:7001, 127.0.0.1:7002; 7.2.4 on 127.0.0.1:7003.',
     }),
   );
+});
+
+it.each([
+  ['nëw', 0],
+  ['old', 1],
+])('After ACL SETUSER has replaced the password, masterauth %s causes %i warnings', (masterauth, count) => {
+  const settings = maskedSettingsOf([
+    ['requirepass', 'old', 'masterauth', masterauth].map((word) => Buffer.from(word)),
+  ]);
+  const users = usersOf([Buffer.from(`user default on ${passwordRule('nëw')} ~* +@all`)]);
+  const views = threeMasters.map(({ number }) => viewOf(number, threeMasters, { settings, users }));
+  expect(
+    findProblems(topologyOf(views)).filter(({ message }) => message.includes('masterauth')),
+  ).toHaveLength(count);
 });
