@@ -113,6 +113,8 @@ export class Checkpoint {
   /** The runs since that one, the latest first. */
   readonly since: readonly EarlierRun[];
   readonly cutovers: readonly Cutover[];
+  /** A cutover has sent applications to the target, and no later one has brought them back to the source. */
+  readonly isTargetInUse: boolean;
   /** A cutover from this source or its address was killed when the source may have been locked already. */
   readonly hasKilledCutover: boolean;
   /** The last sync in the other direction: an earlier one may have been a rehearsal. `isCopied`: all its keys have arrived. */
@@ -166,6 +168,15 @@ export class Checkpoint {
       isCopied: last.cutover === 'done' || last.left.copy.length === 0,
       isCutOver: last.cutover === 'done',
     };
+    const isReversed = (saved: Saved): boolean =>
+      relation(saved) === 'same' &&
+      opposites.some(
+        (back) =>
+          back.cutover === 'done' &&
+          (back.startedMs ?? 0) > (saved.startedMs ?? Number.POSITIVE_INFINITY) &&
+          (!new Scope(back).hasPatterns || new Scope(back).isSameAs(saved)),
+      );
+    this.isTargetInUse = ofTarget.some((saved) => saved.cutover === 'done' && !isReversed(saved));
     this.cutovers = ofTarget
       .filter(({ cutover }) => cutover === 'done')
       .map((saved) => ({

@@ -104,7 +104,7 @@ function objectionTo(keys: KeyCounts, isContinued: boolean, checkpoint: Checkpoi
   // A source that has replaced the deleted keys by new ones, as a queue does, was not flushed.
   if (deleted * 2 <= onTarget || (isContinued && onSource * 2 > onTarget)) return undefined;
   const most = `${deleted} of the ${counted(onTarget, 'key')} of the target would be deleted`;
-  if (isContinued ? checkpoint.found?.cutover === 'done' : checkpoint.cutovers.length > 0)
+  if (isContinued ? checkpoint.found?.cutover === 'done' : checkpoint.isTargetInUse)
     return `Applications were cut over to this target, and ${most}.`;
   // A sync that only continues follows its source, also through FLUSHALL.
   if (isContinued || onSource > onTarget * nearlyEmpty) return undefined;

@@ -162,6 +162,16 @@ it('goes back after a cutover in phases', async () => {
   expect(await scene.sync(back)).toMatchObject({ deleted: 1 });
 });
 
+it.each([true, false])('migrates again after the way back (replaceTarget: %s)', async (replaceTarget) => {
+  await using scene = await filled();
+  await scene.sync({ until: 'cutover' });
+  await scene.release();
+  await scene.sync({ seeds: scene.source.addresses, source: scene.target.addresses, until: 'cutover' });
+  for await (const _ of releaseSource({ source: scene.target.addresses, stateDir: scene.dir }));
+  for (let index = 0; index < 15; index++) await scene.from.run(`DEL key:${index}; SET new:${index} 1`);
+  expect(await scene.sync({ replaceTarget, until: 'cutover' })).toMatchObject({ deleted: 15 });
+});
+
 it('does not take a flush of the new side back to the old one', async () => {
   await using scene = await filled();
   await scene.sync({ until: 'cutover' });
