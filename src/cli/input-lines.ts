@@ -2,7 +2,9 @@
  * Reads standard input line by line. All prompts share it, so one pipe can contain a password
  * and the answers after it. Nothing is read before the first prompt.
  */
+
 import { getOrAdd } from '../core/collections.ts';
+import { writeError } from './standard-streams.ts';
 
 const linesByInput = new WeakMap<NodeJS.ReadableStream, AsyncGenerator<string, undefined>>();
 
@@ -15,11 +17,15 @@ export async function nextInputLine(): Promise<string | undefined> {
 
 /** A terminal delivers one line at a time. Release it afterwards: the keys that pace a move are read from it too. */
 function typedLine(terminal: NodeJS.ReadStream): Promise<string | undefined> {
+  // After Ctrl-C, the shell's prompt would follow the question.
+  const endLine = (): void => writeError('\n');
   return new Promise((resolve) => {
     const end = (chunk?: Buffer): void => {
+      process.off('exit', endLine);
       terminal.off('data', end).off('end', end).pause();
       resolve(chunk?.toString().replace(/\n$/, ''));
     };
+    process.on('exit', endLine);
     terminal.on('data', end).on('end', end).resume();
   });
 }

@@ -165,14 +165,7 @@ export class YamlFile {
       const name = this.yaml.isScalar(key) ? (key.source ?? String(key.value)) : '';
       const keyAt = this.startOf(key, at);
       if (name === '<<') {
-        const from = this.resolved(held);
-        const maps = this.yaml.isSeq(from) ? from.items : [from];
-        merges.count += maps.length;
-        if (merges.count > maxMerges)
-          throw this.wrong(
-            keyAt,
-            `${this.#format.kind} has at most ${maxMerges} merges (<<) into one mapping, and none into itself`,
-          );
+        const maps = this.#mergedMaps(held, keyAt, merges);
         merged.push(...maps.map((item) => this.#fields(item, known, 'a merged value', keyAt, merges)));
         continue;
       }
@@ -184,6 +177,18 @@ export class YamlFile {
     for (const fields of merged)
       for (const [name, field] of fields.values) if (!values.has(name)) values.set(name, field);
     return { at, values };
+  }
+
+  #mergedMaps(held: unknown, at: number, merges: { count: number }): unknown[] {
+    const from = this.resolved(held);
+    const maps = this.yaml.isSeq(from) ? from.items : [from];
+    merges.count += maps.length;
+    if (merges.count > maxMerges)
+      throw this.wrong(
+        at,
+        `${this.#format.kind} has at most ${maxMerges} merges (<<) into one mapping, and none into itself`,
+      );
+    return maps;
   }
 
   resolved(value: unknown): unknown {

@@ -64,7 +64,7 @@ it.each([
     ['requirepass', 'old', 'masterauth', masterauth].map((word) => Buffer.from(word)),
   ]);
   const users = usersOf([Buffer.from(`user default on ${passwordRule('nëw')} ~* +@all`)]);
-  const views = threeMasters.map(({ number }) => viewOf(number, threeMasters, { settings, users }));
+  const views = threeMasters.map(({ number }) => ({ ...viewOf(number, threeMasters), settings, users }));
   expect(
     findProblems(topologyOf(views)).filter(({ message }) => message.includes('masterauth')),
   ).toHaveLength(count);
