@@ -6,6 +6,7 @@ import type { SeededOptions } from './context/options.ts';
 import { membersOf } from './engine/with-context.ts';
 import { aclDiff as runAclDiff, aclSync as runAclSync } from './operations/acl/run.ts';
 import { addNode as runAddNode } from './operations/add-node/run.ts';
+import { type ApplyOptions, apply as runApply } from './operations/apply/run.ts';
 import { backup as runBackup } from './operations/backup/run.ts';
 import { call as runCall } from './operations/call/run.ts';
 import { check as runCheck, surveyCluster as runSurveyCluster } from './operations/check/run.ts';
@@ -30,12 +31,13 @@ import { verify as runVerify } from './operations/verify/run.ts';
 import { wait as runWait } from './operations/wait/run.ts';
 import { type Address, chosenDatabase, type Endpoint, parseEndpoints } from './protocol/text/addresses.ts';
 
+type Seeds = string | readonly (Address | string)[];
 type Operation<Options> = (options: Options) => AsyncGenerator<TribEvent, void>;
 
 /** The options take precedence over the password and scheme of a URL. */
 function withSeeds<Options extends SeededOptions>(
   operation: Operation<Options>,
-): Operation<Omit<Options, 'seeds'> & { readonly seeds: string | readonly (Address | string)[] }> {
+): Operation<Omit<Options, 'seeds'> & { readonly seeds: Seeds }> {
   return async function* (options) {
     const given = [options.seeds]
       .flat()
@@ -58,6 +60,16 @@ function inDatabaseOfUrl<Options extends { readonly seeds: unknown; readonly dat
     const words = [options.seeds].flat().filter((seed) => typeof seed === 'string');
     yield* operation({ ...membersOf(options), database: chosenDatabase(words, options.database) });
   };
+}
+
+/** Without `seeds`, the plan has the addresses. */
+export async function* apply(
+  options: Omit<ApplyOptions, 'seeds'> & { readonly seeds?: Seeds | undefined },
+): AsyncGenerator<TribEvent, void> {
+  yield* withSeeds<ApplyOptions & SeededOptions>(runApply)({
+    ...membersOf(options),
+    seeds: options.seeds ?? [],
+  });
 }
 
 export const aclDiff = withSeeds(runAclDiff);

@@ -3,6 +3,7 @@
  * terminal.
  */
 
+import { systemClock } from '../core/clock.ts';
 import { escapeJsonControls } from '../core/escape.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { Access } from './connection.ts';
@@ -14,6 +15,8 @@ export type OutputMode = 'human' | 'json' | 'events';
 
 export interface Session extends Access {
   readonly mode: OutputMode;
+  /** On the monotonic clock. */
+  readonly startMs: number;
   /** Only warnings, errors and the result are shown. */
   readonly isQuiet: boolean;
   /** The output goes to a terminal. */
@@ -55,6 +58,7 @@ export function processSession(
   const isTerminal = hasTerminal && stdout.columns !== 0;
   return {
     mode,
+    startMs: systemClock.monotonicMs(),
     isQuiet,
     isTerminal,
     canAsk: hasTerminal && stdin.isTTY === true,

@@ -264,6 +264,7 @@ export interface Finished {
     | 'export'
     | 'keys'
     | 'locate'
+    | 'survey'
     | 'wait'
     | 'backup'
     | 'verify';

@@ -175,7 +175,7 @@ async function effectOf(command: Command.Class, words: readonly string[]): Promi
   }
   // Two runs differ in their signals and timers.
   const plain = (key: string, value: unknown): unknown => {
-    if (key === 'signal' || key === 'pace' || key === 'insisted') return undefined;
+    if (['signal', 'pace', 'insisted', 'startMs'].includes(key)) return undefined;
     return typeof value === 'function' || value instanceof Map ? inspect(value) : value;
   };
   return record.length === 0 ? undefined : JSON.stringify(record, plain);

@@ -75,6 +75,7 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
       slots: covered.size,
       keys: files.reduce((sum, { keys }) => sum + keys, 0),
     });
+    if (options.dryRun) return yield { ...finished('planned', []), ok: true };
     const folder = await BackupFolder.prepare(options.dir, clock);
     const stop = new AbortController();
     const signal = anySignal(stop.signal, interruption);

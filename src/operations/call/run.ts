@@ -45,6 +45,8 @@ type Replied = TribEvent & { readonly type: 'replied' };
 export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
   return withContext(withoutWaiting(options), async function* ({ pool, clock, emit, elapsedMs }) {
     const wanted = await nodesToCall(pool, options);
+    if (options.dryRun)
+      return yield { ...finishedWithoutMoves('call', true, elapsedMs()), outcome: 'planned' };
     const replies = new Map<number, Replied>();
     let shown = 0;
     let inOrder = true;

@@ -5,7 +5,6 @@ import { eventLine } from '../../cli/views/data.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import { describeMigration, migrationsIn } from '../../cluster/migrations.ts';
 import { inOrder, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
-import { TribError } from '../../core/errors.ts';
 import type { Group } from '../../sentinel/group.ts';
 import { IsSentinel } from '../../survey/ask-node.ts';
 import { surveyCluster } from './run.ts';
@@ -23,17 +22,22 @@ export interface Report extends Shown<Topology> {
 
 export async function showReport(report: Report, session: Session): Promise<void> {
   for await (const event of surveyCluster(session.connection)) {
-    const show = async <Subject>({ text, data }: Shown<Subject>, subject: Subject): Promise<void> => {
-      if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
-      else if (session.mode === 'json') writeJson(session, data(subject));
-      else session.write(await text(subject, session));
-    };
-    if (event.type === 'surveyed') await show(report, { ...event.topology, nodes: inOrder(event.topology) });
-    else if (event.type !== 'group-surveyed')
-      throw new TribError('failed', 'The cluster could not be queried.');
-    else if (report.group === undefined) throw new IsSentinel(event.group.seed);
-    else await show(report.group, event.group);
+    if (event.type === 'group-surveyed' && report.group === undefined) throw new IsSentinel(event.group.seed);
+    if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
+    else if (event.type === 'surveyed')
+      await show(report, { ...event.topology, nodes: inOrder(event.topology) }, session);
+    else if (event.type === 'group-surveyed' && report.group !== undefined)
+      await show(report.group, event.group, session);
   }
+}
+
+async function show<Subject>(
+  { text, data }: Shown<Subject>,
+  subject: Subject,
+  session: Session,
+): Promise<void> {
+  if (session.mode === 'json') writeJson(session, data(subject));
+  else session.write(await text(subject, session));
 }
 
 /** For output that does not show the state of nodes. */

@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
 import { BareCommand } from '../../cli/base-command.ts';
 import { outputFlags } from '../../cli/flags.ts';
+import { writeResult } from '../../cli/views/result.ts';
 import { TribError } from '../../core/errors.ts';
 import { down } from '../../local/down.ts';
 import { defaultDir } from '../../local/state.ts';
@@ -37,7 +38,10 @@ export class Down extends BareCommand {
     }
     if (session.mode !== 'human') {
       const result = ended ?? { stopped: 0, nodes: 0, kept: false, unchanged: true };
-      session.write(`${JSON.stringify({ ok: true, dir, ...result })}\n`);
+      const document = { ok: true, dir, ...result };
+      // Scripts read this document as one line.
+      if (session.mode === 'json') session.write(`${JSON.stringify(document)}\n`);
+      else writeResult(session, 'down', document);
       return;
     }
     session.write(downText(dir, ended));

@@ -4,8 +4,7 @@ import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { type FlagsOf, milliseconds, percent, wholeNumber } from '../../cli/flags.ts';
 import { clusterOf } from '../../cli/seeds.ts';
-import { writeJson } from '../../cli/session.ts';
-import { EVENTS_VERSION } from '../../context/events.ts';
+import { writeResult } from '../../cli/views/result.ts';
 import { describeJob } from '../../context/jobs/job-text.ts';
 import {
   longestPauseMs,
@@ -62,8 +61,7 @@ export class Pace extends TribCommand {
         hint: `Set the pace when you start a job: ${advice`trib reshard --rate N --max-pause MS`}. Jobs whose ACL user has no access to Pub/Sub channels are not found.`,
       });
     }
-    if (session.mode === 'json') writeJson(session, { ok: true, jobs });
-    else if (session.mode === 'events') writeJson(session, { v: EVENTS_VERSION, type: 'jobs', jobs });
+    if (session.mode !== 'human') writeResult(session, 'pace', { ok: true, jobs }, 'jobs');
     else if (jobs.length === 0) session.write('No trib is changing this cluster.\n');
     else session.write(jobs.flatMap(linesOf).join(''));
   }

@@ -9,7 +9,7 @@ import { outputFlags } from '../../cli/flags.ts';
 import { changeProfiles, noSuchProfile, profileFile, readProfiles } from '../../cli/profiles/file.ts';
 import { faultOf, type Profile, whyNameIsWrong, withHome } from '../../cli/profiles/parse.ts';
 import { findProfile } from '../../cli/seeds.ts';
-import { type Session, writeJson } from '../../cli/session.ts';
+import type { Session } from '../../cli/session.ts';
 import {
   kindOfSetting,
   proxyOf,
@@ -20,6 +20,7 @@ import {
 } from '../../cli/settings.ts';
 import { tlsOf } from '../../cli/tls-flags.ts';
 import { marked, writeWarning } from '../../cli/views/marks.ts';
+import { writeResult } from '../../cli/views/result.ts';
 import { tableLines } from '../../cli/views/table.ts';
 import { capital } from '../../cli/views/terminal/text.ts';
 import { refuseMore, wrongWords } from '../../cli/words.ts';
@@ -120,7 +121,7 @@ async function add(profile: Profile, replace: boolean, session: Session): Promis
     else document.contents = document.createNode({ profiles: { [name]: fields } });
   });
   if (session.mode !== 'human')
-    return writeJson(session, { ok: true, file: profileFile(), name, ...fieldsOf(profile) });
+    return writeResult(session, 'profile', { ok: true, file: profileFile(), name, ...fieldsOf(profile) });
   session.write(`${marked('done', `Saved @${name} in ${profileFile()}`, session)}\n`);
   if (!session.isQuiet) session.write(`To try it: ${commandLine`trib check @${name}`}\n`);
 }
@@ -132,7 +133,7 @@ async function remove(name: string, session: Session): Promise<void> {
     if (!document.deleteIn(['profiles', name]) && !document.deleteIn(['profiles', Number(name)]))
       throw new TribError('failed', `Cannot remove @${name}. Edit ${profileFile()} instead.`);
   });
-  if (session.mode !== 'human') writeJson(session, { ok: true, file: profileFile(), name });
+  if (session.mode !== 'human') writeResult(session, 'profile', { ok: true, file: profileFile(), name });
   else session.write(`${marked('done', `Removed @${name}. Its cluster was not changed.`, session)}\n`);
 }
 
@@ -146,7 +147,7 @@ function list(profiles: readonly Profile[], session: Session): void {
   ]);
   if (session.mode !== 'human') {
     const all = profiles.map((profile) => ({ name: profile.name, ...fieldsOf(profile) }));
-    writeJson(session, { ok: true, file: profileFile(), profiles: all });
+    writeResult(session, 'profile', { ok: true, file: profileFile(), profiles: all });
   } else if (session.isQuiet) session.write(rows.map(([name]) => `${name}\n`).join(''));
   else if (rows.length === 0)
     session.write(`There are no profiles. To add one: ${commandLine`trib profile add NAME HOST:PORT`}\n`);
@@ -155,7 +156,7 @@ function list(profiles: readonly Profile[], session: Session): void {
 
 function show(profile: Profile, session: Session): void {
   const fields = { name: profile.name, ...fieldsOf(profile) };
-  if (session.mode !== 'human') writeJson(session, { ok: true, ...fields });
+  if (session.mode !== 'human') writeResult(session, 'profile', { ok: true, ...fields });
   else
     session.write(
       Object.entries(fields)

@@ -20,6 +20,7 @@ import { impliedCluster, noCluster, parseCluster } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
+import { writeResult } from '../../cli/views/result.ts';
 import { capital } from '../../cli/views/terminal/text.ts';
 import { roughly } from '../../context/jobs/job-text.ts';
 import type { RunningJob } from '../../context/jobs/messages.ts';
@@ -126,6 +127,7 @@ function forget(
   const deleted = found.map(({ plan }) => plan.operation);
   if (session.mode === 'human')
     session.write(`Deleted plans: ${deleted.join(', ')}. The cluster was not changed.\n`);
+  else if (session.mode === 'events') writeResult(session, 'resume', { deleted });
   else session.write(`${JSON.stringify({ ok: true, deleted })}\n`);
   for (const { barred } of found) if (barred !== undefined) writeWarning(barred, session);
   for (const { operation, host, pid } of jobs) {

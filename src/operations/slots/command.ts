@@ -3,11 +3,10 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { seconds } from '../../cli/flags.ts';
-import { writeJson } from '../../cli/session.ts';
 import { clusterData } from '../../cli/views/data.ts';
+import { writeResult } from '../../cli/views/result.ts';
 import { slotMapLines } from '../../cli/views/slot-map.ts';
 import { mastersOf, slotOwners, type Topology } from '../../cluster/topology.ts';
-import { EVENTS_VERSION } from '../../context/events.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
 import { lines, migrationLines, type Report, showReport, warnOfSilentMasters } from '../check/report.ts';
 import { heatData, heatLines } from './heat-map.ts';
@@ -50,8 +49,7 @@ export class Slots extends TribCommand {
     if (session.isTerminal) session.writeError(`Measuring the load of each slot for ${measure} s...\n`);
     const heat = await slotHeat(session.connection, measure * 1000);
     if (session.mode === 'human') session.write(lines(heatLines(heat, session.paint)));
-    else if (session.mode === 'json') writeJson(session, heatData(heat));
-    else writeJson(session, { v: EVENTS_VERSION, type: 'load-measured', ...heatData(heat) });
+    else writeResult(session, 'survey', heatData(heat), 'load-measured');
   }
 }
 

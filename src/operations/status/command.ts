@@ -7,7 +7,7 @@ import { BareCommand } from '../../cli/base-command.ts';
 import { passwordFlags } from '../../cli/connection.ts';
 import { outputFlags } from '../../cli/flags.ts';
 import { settingsOfLocal } from '../../cli/profiles/local.ts';
-import { writeJson } from '../../cli/session.ts';
+import { writeResult } from '../../cli/views/result.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { defaultDir } from '../../local/state.ts';
 import { status } from '../../local/status.ts';
@@ -40,7 +40,7 @@ export class Status extends BareCommand {
       ...(checked.checkedGroup && { checkedGroup: withAccess(checked.checkedGroup, sides) }),
     };
     if (session.mode === 'human') session.write(await statusText(dir, found, session));
-    else writeJson(session, statusData(dir, found));
+    else writeResult(session, 'status', statusData(dir, found));
     process.exitCode = found.ok ? exitCodes.ok : exitCodes.failed;
   }
 }

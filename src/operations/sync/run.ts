@@ -68,6 +68,8 @@ async function* runWithResultLast(
 /** Lets the source of a cutover accept writes again. Ends with a "finished" event. Throws a TribError. */
 export function releaseSource(options: ReleaseOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
+    if (options.dryRun)
+      return yield { ...finishedWithoutMoves('sync', true, context.elapsedMs()), outcome: 'planned' };
     const { nodes, failures, names } = await releaseNodes(options, context);
     try {
       releaseCutovers(options, names);

@@ -3,8 +3,9 @@
 import { once } from 'node:events';
 import { resolve } from 'node:path';
 import { onSignals, type SignalName, signalCodes } from '../../cli/interrupts.ts';
-import { type Session, writeJson } from '../../cli/session.ts';
+import type { Session } from '../../cli/session.ts';
 import type { Output } from '../../cli/views/output.ts';
+import { writeResult } from '../../cli/views/result.ts';
 import { viewFor } from '../../cli/views/view.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { commandLine } from '../../core/advice.ts';
@@ -58,7 +59,7 @@ export async function startAndShow(session: Session, flags: UpSettings): Promise
     const { cluster, topology, group } = made;
     const summary = { dir, cluster, topology, group, tookMs, down: stop };
     if (session.mode === 'human') session.write(await upText(summary, session));
-    if (session.mode === 'json') writeJson(session, { ok: true, ...localClusterData(dir, made.cluster) });
+    else writeResult(session, 'up', { ok: true, ...localClusterData(dir, made.cluster) });
     if (made.detach) for (const node of made.processes) node.release();
     else await runUntilSignal(session, dir, made.processes, signal);
   } catch (error) {

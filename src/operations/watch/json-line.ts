@@ -1,4 +1,5 @@
 /** Formats the state of a watch as one JSON object. docs/watching.md lists the fields. */
+import { eventHead } from '../../cli/views/data.ts';
 import { groupData } from '../../cli/views/group/data.ts';
 import { nodeById } from '../../cluster/topology.ts';
 import { EVENTS_VERSION } from '../../context/events.ts';
@@ -51,7 +52,7 @@ function groupParts(group: Group): Record<string, unknown> {
 
 /** One line of --events. */
 export function eventLine(event: LoggedEvent): string {
-  return JSON.stringify({ v: EVENTS_VERSION, ...eventData(event) });
+  return JSON.stringify({ ...eventHead(), ...eventData(event) });
 }
 
 function eventData({ kind, unixMs, message, nodes }: LoggedEvent): Record<string, unknown> {

@@ -1,0 +1,191 @@
+/** Holds every exported operation to what docs/library.md promises for all of them. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, vi } from 'vitest';
+import * as trib from '../../src/index.ts';
+import { parseTopologyFile } from '../../src/operations/topology/file.ts';
+import { parseAddress } from '../../src/protocol/text/addresses.ts';
+import type { Scene } from '../e2e/networks/commands.ts';
+import { withScene } from '../e2e/networks/plain-scene.ts';
+import { eventsOf } from '../helpers/programs/events-of.ts';
+import { textsOf } from '../helpers/servers/clusters.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
+
+type Common = trib.OperationOptions & { readonly seeds: string };
+type Start = (common: Common) => AsyncIterable<trib.TribEvent>;
+type Table = Record<string, (scene: Scene) => Start | Promise<Start>>;
+
+const options = trib.defaultMoveOptions;
+const at = (scene: Scene, index: number) => parseAddress(scene.addressOf(index));
+const sourceOf = ({ source }: Scene) => ({ host: '127.0.0.1', port: source.port });
+const layoutOf = (scene: Scene, replicas: number, ...indexes: number[]) =>
+  parseTopologyFile(JSON.stringify({ replicas, nodes: indexes.map(scene.addressOf) }), 'layout');
+const reshard =
+  ({ live }: Scene): Start =>
+  (common) =>
+    trib.reshard({
+      ...common,
+      request: () => ({ slots: 2, sourceIds: 'all', targetId: live.idOf(0), options }),
+    });
+
+async function backupOf({ seeds, live }: Scene): Promise<string> {
+  const dir = join(live.dir, 'backup');
+  await eventsOf(trib.backup({ seeds, dir }));
+  return dir;
+}
+
+const withoutPlan: Table = {
+  aclDiff: () => trib.aclDiff,
+  backup:
+    ({ live }) =>
+    (common) =>
+      trib.backup({ ...common, dir: join(live.dir, 'backup') }),
+  call: () => (common) => trib.call({ ...common, command: ['PING'], only: 'all' }),
+  check: () => trib.check,
+  configDiff: () => trib.configDiff,
+  async diff(scene) {
+    const layout = await layoutOf(scene, 1, 0, 1, 2, 3, 4, 5);
+    return (common) => trib.diff({ ...common, layout });
+  },
+  exportLayout: () => trib.exportLayout,
+  keys: () => trib.keys,
+  locate: () => (common) => trib.locate({ ...common, keys: ['a'] }),
+  look: () => trib.look,
+  releaseSource: (scene) => (common) => trib.releaseSource({ ...common, source: [sourceOf(scene)] }),
+  surveyCluster: () => trib.surveyCluster,
+  async verify(scene) {
+    const dir = await backupOf(scene);
+    return (common) => trib.verify({ ...common, source: { dir } });
+  },
+  wait: () => (common) => trib.wait({ ...common, for: ['replicas'], timeoutMs: 5000 }),
+};
+
+const withPlan: Table = {
+  async aclSync({ live }) {
+    await live.call(0, 'ACL', 'SETUSER', 'app', 'on', '>secret');
+    return (common) => trib.aclSync({ ...common, from: live.idOf(0) });
+  },
+  addNode: (scene) => (common) =>
+    trib.addNode({
+      ...common,
+      newNode: at(scene, 6),
+      request: () => ({ as: 'master', masterId: undefined }),
+    }),
+  async apply(scene) {
+    const events = await eventsOf(reshard(scene)({ seeds: scene.seeds, dryRun: true }));
+    const plan = events.find((event) => event.type === 'planned')?.plan as trib.Plan;
+    return (common) => trib.apply({ ...common, plan });
+  },
+  async applyLayout(scene) {
+    const layout = await layoutOf(scene, 2, 0, 1, 2, 3, 4, 5, 6, 7, 8);
+    return (common) => trib.applyLayout({ ...common, layout });
+  },
+  configSet: () => (common) => trib.configSet({ ...common, name: 'hz', value: '20' }),
+  create: (scene) => (common) =>
+    trib.create({ ...common, nodes: [6, 7, 8].map((index) => at(scene, index)), replicas: 0 }),
+  async createFrom(scene) {
+    const layout = await layoutOf(scene, 0, 6, 7, 8);
+    return (common) => trib.createFrom({ ...common, layout });
+  },
+  deleteKeys: () => (common) => trib.deleteKeys({ ...common, match: '*1*' }),
+  delNode: (scene) => (common) =>
+    trib.delNode({ ...common, request: () => ({ nodeId: scene.addressOf(4), drain: false, options }) }),
+  drain: (scene) => (common) =>
+    trib.drain({ ...common, request: () => ({ nodeId: scene.addressOf(1), options }) }),
+  failover: (scene) => (common) =>
+    trib.failover({ ...common, request: () => ({ replicaId: scene.addressOf(4), way: 'force' }) }),
+  async fix({ live }) {
+    await live.call(0, 'CLUSTER', 'SETSLOT', 0, 'MIGRATING', live.idOf(1));
+    return trib.fix;
+  },
+  async importKeys(scene) {
+    await scene.source.client.call('SET', 'new', '1');
+    return (common) => trib.importKeys({ ...common, source: sourceOf(scene) });
+  },
+  rebalance: (scene) => (common) => {
+    const weights = new Map([[scene.addressOf(0), 1.1]]);
+    return trib.rebalance({
+      ...common,
+      request: () => ({ by: 'slots', weights, thresholdPercent: 1, useEmptyMasters: false, options }),
+    });
+  },
+  replaceNode: (scene) => (common) =>
+    trib.replaceNode({ ...common, newNode: at(scene, 6), oldId: () => scene.addressOf(4) }),
+  reshard,
+  restart: () => (common) => trib.restart({ ...common, restartNode: () => expect.unreachable() }),
+  async restore(scene) {
+    const dir = await backupOf(scene);
+    return (common) => trib.restore({ ...common, dir });
+  },
+  setTimeoutOfNodes: () => (common) => trib.setTimeoutOfNodes({ ...common, timeoutMs: 4000 }),
+  async sync(scene) {
+    await scene.source.client.call('SET', 'new', '1');
+    return (common) => trib.sync({ ...common, source: [sourceOf(scene)], match: 'new', until: 'caught-up' });
+  },
+};
+
+it('every export is in the manual, and every operation in a table of this file', () => {
+  const page = readFileSync(join(import.meta.dirname, '../../docs/library.md'), 'utf8');
+  expect(Object.keys(trib).filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
+  const functions = Object.entries(trib).filter(
+    ([name, value]) => typeof value === 'function' && /^[a-z]/.test(name),
+  );
+  const others = functions.map(([name]) => name).filter((name) => !(name in withPlan || name in withoutPlan));
+  expect(others.sort()).toEqual(['parsePlan', 'serialisePlan', 'startNode']);
+});
+
+describe('an operation', () => {
+  const succeeded = { type: 'finished', outcome: 'done', ok: true };
+
+  it.each(Object.entries(withoutPlan))('ends with "finished": %s', (_, prepare) =>
+    withScene(async (scene) => {
+      const start = await prepare(scene);
+      expect((await eventsOf(start({ seeds: scene.seeds }))).at(-1)).toMatchObject(succeeded);
+    }),
+  );
+
+  it.each(Object.entries(withPlan))('obeys dryRun, approve, signal and savePlan: %s', (name, prepare) =>
+    withScene(async (scene) => {
+      const start = await prepare(scene);
+      const endOf = async (common: trib.OperationOptions) =>
+        (await eventsOf(start({ seeds: scene.seeds, ...common }))).at(-1);
+      const state = () =>
+        Promise.all([
+          scene.live.fingerprint(0, 6),
+          textsOf(scene.live, 'DBSIZE'),
+          textsOf(scene.live, 'CONFIG', 'GET', '*'),
+        ]);
+      const before = await state();
+      expect(await endOf({ dryRun: true })).toMatchObject({ outcome: 'planned' });
+      expect(await endOf({ approve: async () => false })).toMatchObject({ outcome: 'declined', ok: false });
+      const stopped = await endOf({ signal: AbortSignal.abort() }).catch(({ code }) => ({ outcome: code }));
+      expect(stopped).toMatchObject({ outcome: 'interrupted' });
+      expect(await state()).toEqual(before);
+      // restart.test.ts has nodes that can be restarted.
+      if (name === 'restart') return;
+      const savePlan = vi.fn(async () => undefined);
+      expect(await endOf({ savePlan })).toMatchObject(succeeded);
+      expect(savePlan).toHaveBeenCalledTimes(name === 'sync' ? 0 : 1);
+    }),
+  );
+
+  it.each(['backup', 'releaseSource'])('%s stops in a dry run', (name) =>
+    withScene(async (scene) => {
+      const start = (await withoutPlan[name]?.(scene)) as Start;
+      expect((await eventsOf(start({ seeds: scene.seeds, dryRun: true }))).at(-1)).toMatchObject({
+        outcome: 'planned',
+      });
+    }),
+  );
+
+  it('call sends nothing in a dry run', () =>
+    withScene(async ({ seeds, live }) => {
+      const events = await eventsOf(
+        trib.call({ seeds, command: ['FLUSHALL'], only: 'masters', dryRun: true }),
+      );
+      expect(events).toMatchObject([{ outcome: 'planned' }]);
+      expect(await live.call(0, 'DBSIZE')).toBeGreaterThan(0);
+    }));
+});
