@@ -23,7 +23,10 @@ const CHECKPOINT_VERSION = 1;
 export type Progress = Readonly<v.InferOutput<ReturnType<typeof schemaOfProgress>>>;
 export type FeedState = Readonly<Progress['feeds'][number]>;
 /** The replication position at which a master of the target had all keys copied so far. */
-export type TargetMark = Readonly<Progress['marks'][number]>;
+export type TargetMark = Readonly<Progress['marks'][number]> & {
+  /** A master takes a new ID with a new backlog, so the offset has counted every write under this ID. */
+  readonly hadBacklog?: true;
+};
 
 /** An earlier run whose ledger can prove that a key of the target is an unchanged copy. */
 export interface EarlierRun {

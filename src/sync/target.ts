@@ -153,6 +153,6 @@ export function hasWrites({ info }: Shard, mark: TargetMark): boolean {
   // A master takes a new replication ID for its first replica.
   const wasAlwaysMaster = info.get('run_id') === mark.runId && info.get('second_repl_offset') === '-1';
   // Without a backlog the offset stays 0, so an RDB file with that offset can be of any age.
-  const hasCounted = Number(info.get('second_repl_offset')) > 1;
+  const hasCounted = mark.hadBacklog || Number(info.get('second_repl_offset')) > 1;
   return wasAlwaysMaster || info.get('master_replid') === mark.id || (hasCounted && continues(info, mark));
 }

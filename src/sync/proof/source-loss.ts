@@ -28,7 +28,7 @@ export const sourceLossHint =
   'The target may have the only copy of these keys. To give them up there too, add --allow-data-loss.';
 
 export function markOfFeed({ read, runId = '', slots }: FeedState): TargetMark {
-  return { ...read, runId, slots };
+  return { ...read, runId, slots, hadBacklog: true };
 }
 
 /** Outside a cluster, the ID is the run ID, and only the address outlasts a restart. */
@@ -148,7 +148,7 @@ export async function findSourceLoss(mark: TargetMark, search: Search): Promise<
   checkpoint.noteLoss(mark);
   const cause = isOlder
     ? `The source has lost data: ${namesOf(heirs)} went back to a state from before the last copy.`
-    : `A master of the source has restarted or left, and trib cannot show that its keys are all on ${namesOf(heirs)}.`;
+    : `A master of the source has restarted or left, and trib cannot show that its keys are all on ${namesOf(heirs)}. If it was shut down cleanly and has loaded its latest files, clients have made these changes.`;
   return { losses, cause };
 }
 
