@@ -59,32 +59,44 @@ export class Interrupts {
   readonly signal = this.#controller.signal;
   readonly #options: InterruptsOptions;
   #texts = whileKeysMove;
-  /** True once the operation changes nodes or writes files. */
-  hasWorkBegun = false;
-  /** The exit code for the first signal, if any. */
-  exitCode: number | undefined;
-  close = (): void => {};
+  #hasWorkBegun = false;
+  #exitCode: number | undefined;
+  #stopListening = (): void => {};
 
   constructor(options: InterruptsOptions) {
     this.#options = options;
   }
 
+  /** True once the operation changes nodes or writes files. */
+  get hasWorkBegun(): boolean {
+    return this.#hasWorkBegun;
+  }
+
+  /** The exit code for the first signal, if any. */
+  get exitCode(): number | undefined {
+    return this.#exitCode;
+  }
+
   listen(): void {
-    this.close = onSignals((name) => this.#signalled(name));
+    this.#stopListening = onSignals((name) => this.#signalled(name));
+  }
+
+  close(): void {
+    this.#stopListening();
   }
 
   saw(event: TribEvent): void {
     const { texts } = this.#options;
-    if (event.type === 'step-started' || event.type === 'file-started') this.hasWorkBegun = true;
+    if (event.type === 'step-started' || event.type === 'file-started') this.#hasWorkBegun = true;
     if (event.type === texts?.from) this.#texts = texts;
     if (event.type === 'progress' && event.state !== undefined) this.#texts = whileServersMigrate;
   }
 
   #signalled(name: SignalName): void {
     if (name === 'SIGHUP' && ignoresHangup) return;
-    if (!this.hasWorkBegun) process.exit(signalCodes[name]);
-    if (this.exitCode === undefined) {
-      this.exitCode = signalCodes[name];
+    if (!this.#hasWorkBegun) process.exit(signalCodes[name]);
+    if (this.#exitCode === undefined) {
+      this.#exitCode = signalCodes[name];
       this.#options.show(this.#texts.stopping);
       this.#controller.abort();
       return;

@@ -67,11 +67,9 @@ export class Syncer {
   #inspectedFeeds: readonly FeedState[] = [];
   #pass: Pass | undefined;
   #leftKeys: readonly KeyName[];
-  /** Change it with `saveCutover`. */
-  cutover: Progress['cutover'];
-  /** Monotonic time up to which the target has all writes of the source. */
-  syncedMs = never;
-  deleted = 0;
+  #cutover: Progress['cutover'];
+  #syncedMs = never;
+  #deleted = 0;
   /** Ignores the pace, while the clients of the source wait. */
   isUrgent = false;
   /** Called with the keys that a round has copied because they had changed. */
@@ -86,7 +84,7 @@ export class Syncer {
     this.#checkpoint = checkpoint;
     this.#saved = saved;
     this.#series = new Series(ends, context);
-    this.cutover = saved?.cutover;
+    this.#cutover = saved?.cutover;
     this.#target = new Target(ends.target, saved?.marks ?? [], context);
     const { copy = [], sweep = [], keys = [] } = saved?.left ?? {};
     this.#leftKeys = keys;
@@ -106,6 +104,19 @@ export class Syncer {
     for (const data of [ends.source, ends.target])
       data.giveWay = (master, commands) =>
         this.isUrgent ? undefined : context.pace?.throttle.giveWay(master, context.signal, commands);
+  }
+
+  get cutover(): Progress['cutover'] {
+    return this.#cutover;
+  }
+
+  /** Monotonic time up to which the target has all writes of the source. */
+  get syncedMs(): number {
+    return this.#syncedMs;
+  }
+
+  get deleted(): number {
+    return this.#deleted;
   }
 
   /** Until now, nothing is saved: the target may have data of others. */
@@ -142,7 +153,7 @@ export class Syncer {
     await poll(() => this.round(), {
       clock,
       pauseMs: () => (this.isScanning ? 0 : deferredPauseMs),
-      until: () => this.syncedMs >= goalMs,
+      until: () => this.#syncedMs >= goalMs,
     });
   }
 
@@ -173,7 +184,7 @@ export class Syncer {
   }
 
   saveCutover(stage: Progress['cutover']): void {
-    this.cutover = stage;
+    this.#cutover = stage;
     this.#save();
   }
 
@@ -191,7 +202,7 @@ export class Syncer {
   /** Call this after the last round. */
   async saveEnd(): Promise<void> {
     if (this.#copies === undefined) return;
-    if (this.cutover === 'done') this.#save(await countWrites(this.ends.source));
+    if (this.#cutover === 'done') this.#save(await countWrites(this.ends.source));
     // After a cutover that ran out of time, a round may still write.
     else if (!this.isUrgent && !this.copies.hasGaps)
       this.#save(await this.copies.countOwnWrites(() => this.#checkTarget(false)));
@@ -256,7 +267,7 @@ export class Syncer {
       this.#large.distrust();
       throw error;
     } finally {
-      this.deleted += copier.deleted;
+      this.#deleted += copier.deleted;
     }
 
     markCopied?.();
@@ -271,7 +282,7 @@ export class Syncer {
     if (this.#pass?.isComplete === true) this.#pass = undefined;
     this.changes.addOverdue(deferred);
     this.#leftKeys = [...deferred.map(({ db, key }) => ({ db, key })), ...this.obstacles.keys];
-    this.syncedMs = Math.min(
+    this.#syncedMs = Math.min(
       startMs,
       ...this.#rescans.map(({ sinceMs }) => sinceMs),
       ...deferred.map(({ copiedMs }) => copiedMs),
@@ -330,7 +341,7 @@ export class Syncer {
     this.changes.functions = true;
     if (slots.size === 0) return;
     this.usage?.skip();
-    this.syncedMs = never;
+    this.#syncedMs = never;
     recordRescan(this.#recording, slots, slots, never);
     const message = `${reason}. Copying ${counted(slots.size, 'slot')} again.`;
     if (reason !== undefined) this.#context.emit(note(message));
@@ -350,7 +361,7 @@ export class Syncer {
           keys: this.#leftKeys,
         },
         usage: this.usage?.saved,
-        cutover: this.cutover,
+        cutover: this.#cutover,
         writes,
         ledger: ledger.state,
         edits: edited.counts,

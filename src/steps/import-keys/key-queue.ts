@@ -21,12 +21,16 @@ const maxKeys = 50_000;
 export class KeyQueue {
   readonly #lanes = new Map<string, Lane>();
   #count = 0;
-  hasEnded = false;
+  #hasEnded = false;
   #sleepers: (() => void)[] = [];
+
+  get hasEnded(): boolean {
+    return this.#hasEnded;
+  }
 
   /** Call when no more keys will come. */
   end(): void {
-    this.hasEnded = true;
+    this.#hasEnded = true;
     this.wake();
   }
 
@@ -38,14 +42,14 @@ export class KeyQueue {
 
   /** Ignores keys after the end. */
   add(target: Peer, database: number, key: Buffer): void {
-    if (this.hasEnded) return;
+    if (this.#hasEnded) return;
     getOrAdd(this.#lanes, `${target.id} ${database}`, () => ({ target, database, keys: [] })).keys.push(key);
     this.#count++;
   }
 
   /** Resolves when there is room for more keys or the queue has ended. */
   async room(): Promise<void> {
-    while (this.#count >= maxKeys && !this.hasEnded) await this.#sleep();
+    while (this.#count >= maxKeys && !this.#hasEnded) await this.#sleep();
   }
 
   /** Keys of the longest lane; fewer than `batchKeys` only if no more will come. Undefined at the end. */
@@ -55,7 +59,7 @@ export class KeyQueue {
       for (const lane of this.#lanes.values())
         if (lane.keys.length > (fullest?.keys.length ?? 0)) fullest = lane;
       const wanted = batchKeys();
-      const isFull = this.#count >= maxKeys || this.hasEnded;
+      const isFull = this.#count >= maxKeys || this.#hasEnded;
       if (fullest !== undefined && (fullest.keys.length >= wanted || isFull)) {
         const keys = fullest.keys.slice(-wanted);
         fullest.keys.length -= keys.length;
@@ -63,7 +67,7 @@ export class KeyQueue {
         this.wake();
         return { target: fullest.target, database: fullest.database, keys };
       }
-      if (this.hasEnded) return undefined;
+      if (this.#hasEnded) return undefined;
       await this.#sleep();
     }
   }

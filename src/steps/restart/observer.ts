@@ -34,8 +34,7 @@ const pausePerNodeMs = 5;
 type Condition = (topology: Topology, elapsedMs: number) => string | undefined;
 
 export class Observer {
-  /** Replaced by `ignoreInterrupts`. */
-  context: StepContext;
+  #context: StepContext;
   readonly timeoutMs: number;
   readonly pool: ClientPool;
   readonly #id: string;
@@ -47,12 +46,17 @@ export class Observer {
     this.timeoutMs = context.restartTimeoutMs ?? defaultRestartTimeoutMs;
     this.#id = id;
     this.#address = address;
-    this.context = context;
+    this.#context = context;
     this.pool = context.pool.withoutRetries();
   }
 
+  /** Replaced by `ignoreInterrupts`. */
+  get context(): StepContext {
+    return this.#context;
+  }
+
   get topology(): Topology {
-    return this.context.restarts.topology;
+    return this.#context.restarts.topology;
   }
 
   /** The node in the latest survey. Throws a TribError if it is no member. */
@@ -74,21 +78,21 @@ export class Observer {
 
   /** From now on, the step is finished even if the operator interrupts. */
   ignoreInterrupts(): void {
-    this.context = uninterruptible(this.context);
+    this.#context = uninterruptible(this.#context);
   }
 
   warn(message: string): void {
-    this.context.emit(warning(message));
+    this.#context.emit(warning(message));
   }
 
   /** Surveys until the condition holds. Throws a TribError ("timeout") that begins with `failure`, or Interrupted. */
   async until(condition: Condition, failure: string, hint = ''): Promise<void> {
     const whyNot = async ({ elapsedMs }: Attempt): Promise<string | undefined> => {
       const reason = (await this.#survey()) ?? condition(this.topology, elapsedMs);
-      return reason && stillWaiting(this.context, reason);
+      return reason && stillWaiting(this.#context, reason);
     };
     await poll(whyNot, {
-      ...joinLimits(this.context),
+      ...joinLimits(this.#context),
       timeoutMs: this.timeoutMs,
       pauseMs: (pauses) => defaultPauseMs(pauses, 0) + this.topology.nodes.length * pausePerNodeMs,
       until: (reason) => reason === undefined,
@@ -121,7 +125,7 @@ export class Observer {
       const found = await survey(this.pool, seeds, { settings: true, migrations: true, reportDenied: true });
       if (found.nodes.every(({ id }) => nodeById(known, id) === undefined))
         return `${formatAddress(found.seed)} is not a node of this cluster any more`;
-      this.context.restarts.topology = found;
+      this.#context.restarts.topology = found;
       const node = nodeById(found, this.#id);
       if (node?.view !== undefined) this.#address = node.address;
       return undefined;

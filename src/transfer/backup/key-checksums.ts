@@ -6,10 +6,14 @@ import type { KeyName } from '../write/entries.ts';
 export class KeyChecksums {
   #checksums: BigUint64Array;
   #isSorted = true;
-  size = 0;
+  #size = 0;
 
   constructor(expectedKeys = 1024) {
     this.#checksums = new BigUint64Array(Math.max(1, expectedKeys));
+  }
+
+  get size(): number {
+    return this.#size;
   }
 
   add(name: KeyName): void {
@@ -37,17 +41,17 @@ export class KeyChecksums {
   }
 
   #add(checksum: bigint): void {
-    if (this.size === this.#checksums.length) {
-      const larger = new BigUint64Array(2 * this.size);
+    if (this.#size === this.#checksums.length) {
+      const larger = new BigUint64Array(2 * this.#size);
       larger.set(this.#checksums);
       this.#checksums = larger;
     }
-    this.#checksums[this.size++] = checksum;
+    this.#checksums[this.#size++] = checksum;
     this.#isSorted = false;
   }
 
   #sorted(): BigUint64Array {
-    const used = this.#checksums.subarray(0, this.size);
+    const used = this.#checksums.subarray(0, this.#size);
     if (!this.#isSorted) used.sort();
     this.#isSorted = true;
     return used;

@@ -28,13 +28,17 @@ export class HotSlotReader {
   #readingsOfAll = 0;
   #nextAllMs = 0;
   #nextMs = 0;
-  /** Hottest first; undefined before the second reading, and if no master counts the load of its slots. */
-  hottest: readonly HotSlot[] | undefined;
+  #hottest: readonly HotSlot[] | undefined;
   /** The hottest slots of the last complete reading. */
   #followed: readonly number[] = [];
 
   constructor(pool: ClientPool) {
     this.#pool = pool;
+  }
+
+  /** Hottest first; undefined before the second reading, and if no master counts the load of its slots. */
+  get hottest(): readonly HotSlot[] | undefined {
+    return this.#hottest;
   }
 
   async ask(topology: Topology): Promise<void> {
@@ -46,12 +50,12 @@ export class HotSlotReader {
       const isFirst = this.#readingsOfAll++ === 0;
       if (this.#readings.size === 0) this.#nextAllMs = nowMs + allEveryMs;
       else if (!isFirst) {
-        this.hottest = hottestOf(loads.flat());
-        this.#followed = this.hottest.map(({ slot }) => slot);
+        this.#hottest = hottestOf(loads.flat());
+        this.#followed = this.#hottest.map(({ slot }) => slot);
       }
       return;
     }
-    if (this.hottest === undefined || nowMs < this.#nextMs) return;
+    if (this.#hottest === undefined || nowMs < this.#nextMs) return;
     this.#nextMs = nowMs + hottestEveryMs;
     const owners = slotOwners(topology);
     const loads = await Promise.all(
@@ -60,7 +64,7 @@ export class HotSlotReader {
         return owner === undefined ? [] : this.#read(owner, [{ first: slot, last: slot }]);
       }),
     );
-    this.hottest = hottestOf(loads.flat());
+    this.#hottest = hottestOf(loads.flat());
   }
 
   /** Load since the last reading; empty if the master does not answer or has no counters. */
