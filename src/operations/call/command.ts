@@ -2,7 +2,6 @@
 
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { valuedConnectionFlags } from '../../cli/connection.ts';
 import { milliseconds } from '../../cli/flags.ts';
 import { redact } from '../../cli/report-error.ts';
 import { takeCluster } from '../../cli/seeds.ts';
@@ -10,23 +9,7 @@ import { writeWarning } from '../../cli/views/marks.ts';
 import { wrongWords } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { call } from './run.ts';
-
-/** Flags that belong to trib even after the address. */
-const ownFlags = new Set([
-  '--json',
-  '--events',
-  '--no-color',
-  '--masters',
-  '--only-masters',
-  '--only-primaries',
-  '--replicas',
-  '--only-replicas',
-  '--sentinels',
-  '--help',
-]);
-
-/** Flags of trib that take a value. */
-const withValue = new Set([...valuedConnectionFlags, '--timeout', '--master']);
+import { splitCall } from './split-call.ts';
 
 /** After the command, these are its arguments, which is rarely meant. */
 const misplacedFlags = ['--quiet', '-q', '--pass', '--pass-command'];
@@ -93,37 +76,6 @@ export class Call extends TribCommand {
     const request = { command: sent, only, master: flags.master, timeoutMs: flags.timeout } as const;
     await this.operate(session, { output: { isAllResult: true } }, call, request);
   }
-}
-
-/** Separates trib's `own` flags from the address and the command, whose arguments may look like flags and may repeat. */
-function splitCall(argv: readonly string[]): { own: string[]; words: string[] } {
-  const own: string[] = [];
-  const words: string[] = [];
-  for (let at = 0; at < argv.length; at++) {
-    const word = argv[at] as string;
-    if (word === '--') {
-      words.push(...argv.slice(at + 1));
-      break;
-    }
-    if (ownFlags.has(word)) own.push(word);
-    else if (!word.startsWith('-') || hasCommand(words)) words.push(word);
-    else {
-      own.push(word);
-      const value = argv[at + 1];
-      if (withValue.has(word) && value !== undefined) {
-        own.push(value);
-        at++;
-      }
-    }
-  }
-  return { own, words };
-}
-
-/** True if a command follows the address, which may be two words, host and port. */
-function hasCommand([address = '', next, ...rest]: readonly string[]): boolean {
-  if (next === undefined) return false;
-  const isPort = /^\d+$/.test(next) && !address.includes(':') && !/^\d+$/.test(address);
-  return !isPort || rest.length > 0;
 }
 
 /** A password flag after the command belongs to the command, but is probably misplaced. */

@@ -1,24 +1,21 @@
 /** Promotes a replica, or those that a placement of the masters needs. */
 
 import { NotNow } from '../../client/command.ts';
-import type { ClientPool } from '../../client/pool.ts';
 import { isPutOff } from '../../cluster/node-state.ts';
 import { copiesUnderWay } from '../../cluster/readiness.ts';
-import { type PlaceKind, placeOf } from '../../cluster/spread.ts';
-import { type ClusterNode, nameOfId, type Topology } from '../../cluster/topology.ts';
+import { nameOfId, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { finishedWithoutMoves, note, type TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { outageWaitMs, surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
-import type { Plan } from '../../plan/plan.ts';
-import { nodeNamed, onHost, withNamedNode } from '../../survey/named-node.ts';
+import { nodeNamed, withNamedNode } from '../../survey/named-node.ts';
 import { unlessSentinel } from '../../survey/survey.ts';
 import { failoverGroup, type GroupFailover } from './group.ts';
+import { planPlacement } from './places.ts';
 import { type FailoverRequest, planFailover, wasElectedMeanwhile } from './plan.ts';
-import { type PlacementRequest, planAwayFrom, planSpread } from './plan-places.ts';
+import type { PlacementRequest } from './plan-places.ts';
 
 export interface FailoverOptions extends SeededOptions {
   readonly request: (
@@ -86,37 +83,4 @@ async function untilHandoverPossible(
   };
   const mustWait = topology.nodes.some(isPutOff) || whyUnsettled(topology, 0).length > 0;
   return mustWait ? surveySettled(context, context.seeds, { whyUnsettled }) : topology;
-}
-
-/** Yields notes. Throws a TribError: "usage" for an unknown place, "unsafe". */
-async function* planPlacement(
-  topology: Topology,
-  request: PlacementRequest,
-  pool: ClientPool,
-): AsyncGenerator<TribEvent, Plan> {
-  if (!('awayFrom' in request)) {
-    const plan = planSpread(topology);
-    if (plan.steps.length === 0)
-      yield note('The masters are spread as evenly as the replicas that are in sync allow.');
-    return plan;
-  }
-  const place = request.awayFrom.trim();
-  const there = await nodesIn(pool, topology, place);
-  const plan = planAwayFrom(topology, place, there);
-  if (plan.steps.length === 0) yield note(`${place} has no master with slots.`);
-  return plan;
-}
-
-async function nodesIn(pool: ClientPool, { nodes }: Topology, place: string): Promise<ClusterNode[]> {
-  const inZone = nodes.filter((node) => place !== '' && placeOf(node, 'zone') === place);
-  if (inZone.length > 0) return inZone;
-  // A name that one node announces stands for its machine, with the other nodes on it.
-  const named = await onHost(pool, nodes, place.replace(/^\[(.*)\]$/, '$1'));
-  const hosts = new Set(named.map((node) => placeOf(node, 'host')));
-  if (hosts.size > 0) return nodes.filter((node) => hosts.has(placeOf(node, 'host')));
-  const list = (kind: PlaceKind): string =>
-    [...new Set(nodes.map((node) => placeOf(node, kind)))].filter(Boolean).sort().join(', ');
-  throw new TribError('usage', `"${place}" is neither a host nor a zone of this cluster.`, {
-    hint: `Hosts: ${list('host')}. Zones (availability-zone): ${list('zone') || 'none'}.`,
-  });
 }

@@ -1,24 +1,8 @@
 /** `trib info`: counts the keys, slots and replicas of each master. */
 
 import { TribCommand } from '../../cli/base-command.ts';
-import { topologyData } from '../../cli/views/data.ts';
-import { clusterInfoLines } from '../../cli/views/node-lines.ts';
-import { totalKeys } from '../../cluster/copies.ts';
-import { mastersOf } from '../../cluster/topology.ts';
-import { lines, type Report, showReport, warnOfSilentMasters } from '../check/report.ts';
-
-const report: Report = {
-  async text(topology, session) {
-    if (session.isTerminal)
-      return lines((await import('../../cli/views/terminal/nodes.ts')).infoLines(topology, session));
-    warnOfSilentMasters(topology, session);
-    return lines(clusterInfoLines(topology));
-  },
-  data: (topology) => ({
-    keys: totalKeys(topology),
-    masters: topologyData({ ...topology, nodes: mastersOf(topology) }),
-  }),
-};
+import { showReport } from '../check/report.ts';
+import { report } from './lines.ts';
 
 export class Info extends TribCommand {
   static override group = { name: 'inspect', position: 3 } as const;

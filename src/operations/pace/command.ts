@@ -5,18 +5,11 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { type FlagsOf, milliseconds, percent, wholeNumber } from '../../cli/flags.ts';
 import { clusterOf } from '../../cli/seeds.ts';
 import { writeResult } from '../../cli/views/result.ts';
-import { describeJob } from '../../context/jobs/job-text.ts';
-import {
-  longestPauseMs,
-  maxKeysPerSecond,
-  type PaceChange,
-  type RunningJob,
-} from '../../context/jobs/messages.ts';
+import { longestPauseMs, maxKeysPerSecond, type PaceChange } from '../../context/jobs/messages.ts';
 import { advice } from '../../core/advice.ts';
-import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
-import { changePace, type PacedJob } from './run.ts';
+import { linesOf } from './lines.ts';
+import { changePace } from './run.ts';
 
 type Flags = FlagsOf<typeof Pace.flags>;
 
@@ -79,30 +72,4 @@ function changeOf(flags: Flags): PaceChange | undefined {
     ...(maxLoadPercent === undefined ? {} : { maxLoadPercent }),
   };
   return Object.keys(change).length === 0 ? undefined : change;
-}
-
-function linesOf(job: PacedJob): string[] {
-  const { keys, keysPerSecond, limits, givesWayOn, notes } = job;
-  const total = keys.total === null ? '' : ` of ${keys.total}`;
-  return [
-    `${describeJob(job, Date.now())}\n`,
-    `  ${keys.done}${total} keys ${job.operation === 'delete-keys' ? 'deleted' : 'moved'}, ${keysPerSecond} a second. ${paceText(limits)}.\n`,
-    ...(givesWayOn.length === 0 || limits.paused
-      ? []
-      : [`  It gives way to the clients of ${givesWayOn.map(formatAddress).join(', ')}.\n`]),
-    ...notes.map((note) => `  ${note}\n`),
-  ];
-}
-
-/** "Paused; at most 2000 keys a second, pauses up to 5 ms, at most 15% of a busy master's time" */
-function paceText({ paused, keysPerSecond, maxPauseMs, maxLoadPercent }: RunningJob['limits']): string {
-  const rate =
-    keysPerSecond === null
-      ? 'No limit on keys a second'
-      : `At most ${counted(keysPerSecond, 'key')} a second`;
-  const pauses = maxPauseMs === null ? '' : `, pauses up to ${maxPauseMs} ms`;
-  const isLimited = maxLoadPercent !== null && maxLoadPercent < 100;
-  const load = isLimited ? `, at most ${maxLoadPercent}% of a busy master's time` : '';
-  const limits = `${rate}${pauses}${load}`;
-  return paused ? `Paused; ${limits.charAt(0).toLowerCase()}${limits.slice(1)}` : limits;
 }

@@ -3,22 +3,11 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { seconds } from '../../cli/flags.ts';
-import { clusterData } from '../../cli/views/data.ts';
 import { writeResult } from '../../cli/views/result.ts';
-import { slotMapLines } from '../../cli/views/slot-map.ts';
-import { mastersOf, slotOwners, type Topology } from '../../cluster/topology.ts';
-import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
-import { lines, migrationLines, type Report, showReport, warnOfSilentMasters } from '../check/report.ts';
+import { lines, showReport } from '../check/report.ts';
 import { heatData, heatLines } from './heat-map.ts';
+import { report } from './lines.ts';
 import { slotHeat } from './run.ts';
-
-const report: Report = {
-  text(topology, session) {
-    warnOfSilentMasters(topology, session);
-    return lines(slotMapLines(topology, session.paint)) + migrationLines(topology);
-  },
-  data: slotsData,
-};
 
 export class Slots extends TribCommand {
   static override group = { name: 'inspect', position: 5 } as const;
@@ -51,26 +40,4 @@ export class Slots extends TribCommand {
     if (session.mode === 'human') session.write(lines(heatLines(heat, session.paint)));
     else writeResult(session, 'survey', heatData(heat), 'load-measured');
   }
-}
-
-function slotsData(topology: Topology): unknown {
-  const { migrations } = clusterData(topology);
-  const owners = slotOwners(topology);
-  const uncovered = owners.flatMap((owner, slot) => (owner === undefined ? [slot] : []));
-  const open = topology.nodes.flatMap(({ id, migrating, importing }) => [
-    ...migrating.map(({ slot, nodeId }) => ({ slot, state: 'migrating', on: id, other: nodeId })),
-    ...importing.map(({ slot, nodeId }) => ({ slot, state: 'importing', on: id, other: nodeId })),
-  ]);
-  return {
-    masters: mastersOf(topology).map(({ id, address, slots, slotCount }) => ({
-      id,
-      host: address.host,
-      port: address.port,
-      slots: formatRanges(slots, ','),
-      slotCount,
-    })),
-    uncovered: formatRanges(rangesOf(uncovered), ','),
-    open,
-    ...(migrations === undefined ? {} : { migrations }),
-  };
 }

@@ -1,26 +1,13 @@
 /** `trib up`: starts a cluster on this machine. */
 
-import { accessSync, constants, statSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
 import { BareCommand } from '../../cli/base-command.ts';
 import { passwordFlags } from '../../cli/connection.ts';
-import { type FlagsOf, inGroup, milliseconds, outputFlags, wholeNumber } from '../../cli/flags.ts';
+import { milliseconds, outputFlags, wholeNumber } from '../../cli/flags.ts';
 import { TribError } from '../../core/errors.ts';
-import { unlessSystemError } from '../../core/expected-errors.ts';
-import type { TlsChoice } from '../../local/tls.ts';
+import { engineOf } from './engine-flag.ts';
 import { startAndShow } from './foreground.ts';
-import type { UpRequest } from './run.ts';
-
-/** They configure the nodes as well as the connections to them. */
-const nodeTlsFlags = inGroup('TLS', {
-  tls: boolean({
-    summary: 'Accept only TLS; without the files below, trib generates a CA and a certificate.',
-  }),
-  cert: string({ summary: 'Certificate for all nodes, valid for servers and clients.', helpValue: 'FILE' }),
-  key: string({ summary: 'Private key of the certificate.', helpValue: 'FILE' }),
-  cacert: string({ summary: 'CA certificate that signed it.', helpValue: 'FILE' }),
-});
+import { nodeTlsFlags, tlsOfNodes } from './tls-flags.ts';
 
 export class Up extends BareCommand {
   static override group = { name: 'local', position: 1 } as const;
@@ -128,44 +115,4 @@ export class Up extends BareCommand {
       insisted: given,
     });
   }
-}
-
-/** Throws a TribError ("usage"). */
-function engineOf(word: string): Pick<UpRequest, 'engine' | 'program'> {
-  if (word === 'bundled' || word === 'redis-server') return { engine: word };
-  if (word === 'valkey-server') return { engine: 'redis-server', program: word };
-  if (basename(word) === word)
-    throw new TribError(
-      'usage',
-      `--engine takes bundled, redis-server, valkey-server or a path such as ./redis-server, not "${word}".`,
-    );
-  // Each node runs in a folder of its own.
-  const program = resolve(word);
-  if (!isExecutable(program)) throw new TribError('usage', `--engine: ${program} is not an executable file.`);
-  return { engine: 'redis-server', program };
-}
-
-function isExecutable(path: string): boolean {
-  const isFile = unlessSystemError(() => {
-    accessSync(path, constants.X_OK);
-    return statSync(path).isFile();
-  });
-  return isFile === true;
-}
-
-/** Throws a TribError ("usage") for conflicting flags. */
-function tlsOfNodes({ tls, cacert, cert, key }: FlagsOf<typeof nodeTlsFlags>): TlsChoice | undefined {
-  const given = Object.entries({ cacert, cert, key }).find(([, file]) => file !== undefined);
-  if (!tls && given !== undefined) {
-    throw new TribError('usage', `--${given[0]} needs --tls.`);
-  }
-  if (!tls) return undefined;
-  if (given === undefined) return 'made';
-  if (cacert === undefined || cert === undefined || key === undefined) {
-    throw new TribError(
-      'usage',
-      '--cert, --key and --cacert must be used together; without them, trib generates certificates.',
-    );
-  }
-  return { cacert: resolve(cacert), cert: resolve(cert), key: resolve(key) };
 }

@@ -1,6 +1,5 @@
 /** Compares the keys and functions of a cluster with those of another cluster, a server or a backup. Only reads. */
 
-import { describeUnlisted, indexesOn, type ModuleHost, warningOfGap } from '../../cluster/search-indexes.ts';
 import type { Context } from '../../context/context.ts';
 import { finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
@@ -11,7 +10,6 @@ import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { librariesIn } from '../../plan/steps/restore-files.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { askIndexGaps, askModuleHost } from '../../survey/search-indexes.ts';
 import { type Ends, type SourceAddress, withEnds } from '../../sync/ends.ts';
 import { compareLibraries, type LibraryDifference, librariesOn, merged } from '../../sync/functions.ts';
 import { Choice } from '../../transfer/backup/choice.ts';
@@ -19,13 +17,13 @@ import { askLeftOut } from '../../transfer/backup/left-out.ts';
 import { listFiles } from '../../transfer/backup/list-files.ts';
 import { validateFiles } from '../../transfer/backup/validate-files.ts';
 import { clocksBetween, clockWarnings } from '../../transfer/clock-warnings.ts';
-import type { DataSet } from '../../transfer/live/data-set.ts';
 import { emptyDatabase } from '../../transfer/live/from-db.ts';
 import { forReading, openDataSet } from '../../transfer/live/open.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 import { compareBackup } from './compare-backup.ts';
 import { compareLive } from './compare-live.ts';
 import { Findings } from './findings.ts';
+import { compareIndexes } from './indexes.ts';
 import { Reading } from './reading.ts';
 
 export interface VerifyOptions extends SeededOptions, Selection, Pick<SourceAddress, 'fromMaster'> {
@@ -134,16 +132,4 @@ function warnOf(messages: readonly string[], { emit }: Context): void {
 
 function addLibraries(differences: readonly LibraryDifference[], findings: Findings): void {
   for (const { name, kind } of differences) findings.addDifference(name, `library-${kind}`);
-}
-
-/** Returns warnings. Throws a TribError. */
-async function compareIndexes({ source, target }: Ends): Promise<string[]> {
-  const sources = await hostsOf(source);
-  const masters = indexesOn(sources).length === 0 ? [] : await hostsOf(target);
-  const gaps = await askIndexGaps(sources, masters, (host) => source.pool.at(host));
-  return [...gaps.map(warningOfGap), ...describeUnlisted([...sources, ...masters])];
-}
-
-function hostsOf({ shards, pool }: DataSet): Promise<ModuleHost[]> {
-  return Promise.all(shards.map((shard) => askModuleHost(pool.at(shard), shard.id)));
 }

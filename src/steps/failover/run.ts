@@ -30,6 +30,7 @@ import { isMaster } from '../../survey/cluster-nodes.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';
+import { untilRejoinDelayEnds } from './rejoin-delay.ts';
 
 /**
  * A server gives up a manual failover after 5 s; elections take slightly longer. A busy server gets a second attempt.
@@ -72,26 +73,6 @@ export async function takeOver({ node, master }: TakeOver, context: StepContext)
     if (view !== undefined && hasWon(view, master)) return 'done';
     throw error;
   }
-}
-
-/** The rejoin delay is the node timeout, within these limits. */
-const shortestRejoinMs = 500;
-const longestRejoinMs = 5000;
-
-/**
- * Keeps a server that has just joined from becoming a master too early. Alone, it counted as a minority. If it is a master
- * within its rejoin delay and sees a slot without an owner, as happens for milliseconds in other failovers, it replies
- * CLUSTERDOWN until the delay is over. `joinedMs`: a monotonic time at which it had joined. Source: Redis cluster.c
- * clusterUpdateState.
- */
-async function untilRejoinDelayEnds(node: NodeRef, joinedMs: number, context: StepContext): Promise<void> {
-  const { pool, clock, signal } = context;
-  const nodeTimeoutMs = await askNodeTimeoutMs(pool.at(node));
-  const endMs = joinedMs + Math.min(longestRejoinMs, Math.max(shortestRejoinMs, nodeTimeoutMs));
-  const example = `${formatAddress(node.address)} has just joined, and could still refuse clients as a master`;
-  const onWait = () => stillWaiting(context, example);
-  if (!(await poll(() => clock.monotonicMs() >= endMs, { clock, signal, pauseMs, onWait })))
-    throw new Interrupted();
 }
 
 export function isServing(view: Pick<NodeView, 'id' | 'lines'>): boolean {

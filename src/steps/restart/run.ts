@@ -3,7 +3,6 @@
  * can spare it, and only after every node knows that it has no slots: a master that returned empty would empty its replicas.
  */
 
-import { ReplyError } from '../../client/command.ts';
 import { comparedSettings } from '../../cluster/drift.ts';
 import { describeState, isAlone, isUp } from '../../cluster/node-state.ts';
 import {
@@ -22,17 +21,17 @@ import {
   replicasOf,
   type Topology,
 } from '../../cluster/topology.ts';
-import { joinLimits, type Outcome, type StepContext, stillWaiting } from '../../context/context.ts';
+import { type Outcome, type StepContext, stillWaiting } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { Interrupted, messageOf, TribError } from '../../core/errors.ts';
-import { poll } from '../../core/poll.ts';
 import { type Restart, restartedNode } from '../../plan/steps/restart.ts';
 import { nameOfServer } from '../../protocol/text/server-replies.ts';
 import { type Observer, observing } from './observer.ts';
 import { handOver, whyUnfit } from './roles.ts';
+import { save } from './save.ts';
 
 /** The cluster may promote a node again right after it has handed over. */
 const maxHandOvers = 3;
@@ -111,33 +110,6 @@ async function prepare(step: Restart, observer: Observer): Promise<boolean> {
       );
     await handOver(observer);
   }
-}
-
-/** A master without replicas may get no time to save when it ends. Throws a TribError if the save fails. */
-async function save(observer: Observer): Promise<void> {
-  const { context, name, node, timeoutMs } = observer;
-  const client = context.pool.at(node);
-  const askPersistence = () => client.info('persistence');
-  const untilIdle = () =>
-    poll(askPersistence, {
-      ...joinLimits(context),
-      timeoutMs,
-      until: (info) =>
-        info.get('rdb_bgsave_in_progress') !== '1' && info.get('aof_rewrite_in_progress') !== '1',
-      giveUp: () =>
-        new TribError('timeout', `${name} is still saving its data.`, {
-          hint: 'To wait longer, raise --restart-timeout.',
-        }),
-    });
-  await untilIdle();
-  const [reply] = await client.pipeline([['BGSAVE']]);
-  if (reply instanceof ReplyError)
-    observer.warn(`${name} refused BGSAVE (${reply.code}), so it keeps only what it saves by itself.`);
-  const status = (await untilIdle()).get('rdb_last_bgsave_status');
-  if (status !== 'err' || observer.context.allowDataLoss === true) return;
-  throw new TribError('unsafe', `${name} cannot save its data, so it was not restarted.`, {
-    hint: 'See its log and its disk. To restart it anyway, add --allow-data-loss.',
-  });
 }
 
 function whyNotNow(observer: Observer): string | undefined {

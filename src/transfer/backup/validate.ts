@@ -2,26 +2,25 @@
  * Validates RDB files before a restore: first their checksums, then every item. A truncated, damaged or unsupported
  * file is refused before the first key is written. Only reads.
  */
+
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
-import { shellWord } from '../../core/shell-words.ts';
 import { MANIFEST_FILE } from '../../plan/backup-manifest.ts';
 import type { FoundFile, VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { RdbError } from '../../protocol/rdb/errors.ts';
 import { MARKED_END_BYTES, markBytesIn, RdbFileChecksum } from '../../protocol/rdb/file-checksum.ts';
 import { type RdbItem, type RdbKey, RdbScanner } from '../../protocol/rdb/scanner.ts';
-import { beginsCompressed, familyOfVersion, MAGIC_BYTES } from '../../protocol/rdb/version.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { beginsAppendOnly, beginsWithCommand, needsReplay, readBytesAt, stemOf } from './append-only.ts';
 import { isUnknownFormat } from './incoming-file.ts';
 import type { ListedFile } from './list-files.ts';
+import { refuseCompressed, unknownFormat } from './unknown-format.ts';
 
 /** The keys of a larger chunk would outlive a collection of the young generation, which makes it slow. */
 const chunkBytes = 64 * 1024;
@@ -293,31 +292,4 @@ function asDamage(file: string, error: unknown): TribError {
 
 function damaged(file: string, why: string, hint?: string): TribError {
   return new TribError('failed', `${basename(file)} cannot be restored: ${why}.`, { hint });
-}
-
-function unknownFormat(file: string, version: number, reason: string): TribError {
-  const message = `${basename(file)} (RDB version ${version}) cannot be restored: ${reason}.`;
-  return needsServer(message, file, `${familyOfVersion(version)}-server`);
-}
-
-/** Throws a TribError ("unsafe"), or the system's error. */
-async function refuseCompressed(file: string): Promise<void> {
-  if (!beginsCompressed(await readBytesAt(file, 0, MAGIC_BYTES))) return;
-  const message = `${basename(file)} cannot be restored: it is compressed as a whole.`;
-  throw needsServer(message, file, 'valkey-server');
-}
-
-/** The server gets a copy, because it may save. A sync converts values, but takes only one source. */
-function needsServer(message: string, file: string, server: string): TribError {
-  const port = 6399;
-  const source = `127.0.0.1:${port}`;
-  const hint = [
-    'Use a newer trib, or load the file into a server with the version and modules that wrote it:',
-    `  d=$(mktemp -d) && cp ${shellWord(file)} "$d/dump.rdb" && ${server} --dir "$d" --bind 127.0.0.1 --port ${port}`,
-    `To copy it into an empty cluster, even an older one, run: ${advice`trib sync HOST:PORT --from ${source} --once`}`,
-    `To compare it with a cluster, run: ${advice`trib verify HOST:PORT --from ${source}`}`,
-    `If the backup has several files, load each in turn and add it to a cluster of that version: ${advice`trib import HOST:PORT --from ${source} --copy`}`,
-    'An import leaves out function libraries. That cluster can then be the source of the first two commands.',
-  ].join('\n');
-  return new TribError('unsafe', message, { hint });
 }

@@ -4,15 +4,16 @@
  */
 
 import type { ClientPool } from '../../../client/pool.ts';
-import type { ClusterNode, Topology } from '../../../cluster/topology.ts';
+import type { Topology } from '../../../cluster/topology.ts';
 import { messageOf } from '../../../core/errors.ts';
-import { type Address, sameAddress } from '../../../protocol/text/addresses.ts';
+import type { Address } from '../../../protocol/text/addresses.ts';
 import type { GroupFinding } from '../../../sentinel/finding.ts';
-import { type Group, nameOf, type Server, serversOf, watchersOf } from '../../../sentinel/group.ts';
+import { type Group, nameOf, serversOf } from '../../../sentinel/group.ts';
 import { findGroupProblems, mayPass } from '../../../sentinel/health.ts';
 import { surveyGroup } from '../../../survey/sentinels.ts';
 import { withWriteStates } from '../../../survey/write-states.ts';
 import { checkGroup } from '../../check/group.ts';
+import { topologyOfGroup } from './group-topology.ts';
 import { answerMs, Pulses } from './pulses.ts';
 import { nextState, type WatchState } from './state.ts';
 
@@ -93,40 +94,5 @@ export class GroupWatcher {
     } catch (error) {
       this.#findings = [{ kind: 'no-majority', severity: 'error', message: messageOf(error), nodes: [] }];
     }
-  }
-}
-
-/** Presents a group as a topology without slots, so that a watch can show it like a cluster. */
-function topologyOfGroup(group: Group): Topology {
-  return { seed: group.seed, nodes: group.masters.flatMap((watched) => serversOf(watched).map(node)) };
-
-  function node(server: Server): ClusterNode {
-    const watched = group.masters.find((master) => serversOf(master).includes(server));
-    const isReplica = server.role === 'replica';
-    return {
-      id: nameOf(server),
-      address: server.address,
-      ip: server.address.host,
-      hostname: '',
-      busPort: 0,
-      role: server.role,
-      masterId: isReplica && watched !== undefined ? nameOf(watched.master) : undefined,
-      configEpoch: watched?.configEpoch ?? 0,
-      suspectedBy: suspectsOf(server, watched?.name ?? ''),
-      view: undefined,
-      silence: server.silence,
-      ...{ flags: [], slots: [], slotCount: 0, migrating: [], importing: [] },
-    };
-  }
-
-  /** Sentinels that take the server for down. */
-  function suspectsOf({ address }: Server, name: string): string[] {
-    return watchersOf(group, name)
-      .filter(({ view }) =>
-        [view, ...view.replicas].some(
-          (one) => sameAddress(one.address, address) && one.flags.some((flag) => /^[so]_down$/.test(flag)),
-        ),
-      )
-      .map(({ sentinel }) => nameOf(sentinel));
   }
 }

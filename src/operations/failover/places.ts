@@ -1,0 +1,43 @@
+/** Finds the nodes of the host or zone that an operator names, and plans the failovers for a placement. */
+
+import type { ClientPool } from '../../client/pool.ts';
+import { type PlaceKind, placeOf } from '../../cluster/spread.ts';
+import type { ClusterNode, Topology } from '../../cluster/topology.ts';
+import { note, type TribEvent } from '../../context/events.ts';
+import { TribError } from '../../core/errors.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { onHost } from '../../survey/named-node.ts';
+import { type PlacementRequest, planAwayFrom, planSpread } from './plan-places.ts';
+
+/** Yields notes. Throws a TribError: "usage" for an unknown place, "unsafe". */
+export async function* planPlacement(
+  topology: Topology,
+  request: PlacementRequest,
+  pool: ClientPool,
+): AsyncGenerator<TribEvent, Plan> {
+  if (!('awayFrom' in request)) {
+    const plan = planSpread(topology);
+    if (plan.steps.length === 0)
+      yield note('The masters are spread as evenly as the replicas that are in sync allow.');
+    return plan;
+  }
+  const place = request.awayFrom.trim();
+  const there = await nodesIn(pool, topology, place);
+  const plan = planAwayFrom(topology, place, there);
+  if (plan.steps.length === 0) yield note(`${place} has no master with slots.`);
+  return plan;
+}
+
+async function nodesIn(pool: ClientPool, { nodes }: Topology, place: string): Promise<ClusterNode[]> {
+  const inZone = nodes.filter((node) => place !== '' && placeOf(node, 'zone') === place);
+  if (inZone.length > 0) return inZone;
+  // A name that one node announces stands for its machine, with the other nodes on it.
+  const named = await onHost(pool, nodes, place.replace(/^\[(.*)\]$/, '$1'));
+  const hosts = new Set(named.map((node) => placeOf(node, 'host')));
+  if (hosts.size > 0) return nodes.filter((node) => hosts.has(placeOf(node, 'host')));
+  const list = (kind: PlaceKind): string =>
+    [...new Set(nodes.map((node) => placeOf(node, kind)))].filter(Boolean).sort().join(', ');
+  throw new TribError('usage', `"${place}" is neither a host nor a zone of this cluster.`, {
+    hint: `Hosts: ${list('host')}. Zones (availability-zone): ${list('zone') || 'none'}.`,
+  });
+}

@@ -1,0 +1,33 @@
+/** Output of `trib pace`: each job with its progress and limits. */
+
+import { describeJob } from '../../context/jobs/job-text.ts';
+import type { RunningJob } from '../../context/jobs/messages.ts';
+import { counted } from '../../core/counted.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { PacedJob } from './run.ts';
+
+export function linesOf(job: PacedJob): string[] {
+  const { keys, keysPerSecond, limits, givesWayOn, notes } = job;
+  const total = keys.total === null ? '' : ` of ${keys.total}`;
+  return [
+    `${describeJob(job, Date.now())}\n`,
+    `  ${keys.done}${total} keys ${job.operation === 'delete-keys' ? 'deleted' : 'moved'}, ${keysPerSecond} a second. ${paceText(limits)}.\n`,
+    ...(givesWayOn.length === 0 || limits.paused
+      ? []
+      : [`  It gives way to the clients of ${givesWayOn.map(formatAddress).join(', ')}.\n`]),
+    ...notes.map((note) => `  ${note}\n`),
+  ];
+}
+
+/** "Paused; at most 2000 keys a second, pauses up to 5 ms, at most 15% of a busy master's time" */
+function paceText({ paused, keysPerSecond, maxPauseMs, maxLoadPercent }: RunningJob['limits']): string {
+  const rate =
+    keysPerSecond === null
+      ? 'No limit on keys a second'
+      : `At most ${counted(keysPerSecond, 'key')} a second`;
+  const pauses = maxPauseMs === null ? '' : `, pauses up to ${maxPauseMs} ms`;
+  const isLimited = maxLoadPercent !== null && maxLoadPercent < 100;
+  const load = isLimited ? `, at most ${maxLoadPercent}% of a busy master's time` : '';
+  const limits = `${rate}${pauses}${load}`;
+  return paused ? `Paused; ${limits.charAt(0).toLowerCase()}${limits.slice(1)}` : limits;
+}
