@@ -4,7 +4,13 @@ import { describe, expect, it } from 'vitest';
 import { systemClock } from '../../src/core/clock.ts';
 import { freePorts, isPortFree, portsFrom } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { isRunning, prepareNodeProcess, stopProcesses, waitUntilReady } from '../../src/local/process.ts';
+import {
+  isRunning,
+  killProcesses,
+  prepareNodeProcess,
+  stopProcesses,
+  waitUntilReady,
+} from '../../src/local/process.ts';
 import { startNodes } from '../../src/local/start.ts';
 import { defaultDir, ensureDir, readState, writeState } from '../../src/local/state.ts';
 import { useTempDir } from '../helpers/data/temp-dirs.ts';
@@ -48,14 +54,17 @@ describe('processes', () => {
     expect(isRunning(node)).toBe(false);
   });
 
-  it('take their children along when they are killed', async () => {
+  it.each([
+    ['killed', killProcesses],
+    ['stopped', stopProcesses],
+  ])('take their children along when they are %s', async (_, end) => {
     const fork = 'child_process.spawn(process.execPath, ["-e", "setInterval(() => {}, 1000)"])';
     const node = startNodeProcess([process.execPath, '-p', `${sleeper[2]}; String(${fork}.pid)`], dir());
     const childPid = () => Number(readFileSync(join(dir(), 'node.log'), 'utf8'));
     await until(() => childPid() > 0, 'the child');
     const child = { pid: childPid(), startId: '' };
     expect([isRunning(node), isRunning(child)]).toEqual([true, true]);
-    await stopProcesses([node], systemClock, 0);
+    await end([node], systemClock, 0);
     await until(() => !isRunning(child), 'the end of the child');
   });
 

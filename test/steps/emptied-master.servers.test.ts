@@ -127,22 +127,29 @@ for (const engine of ['redis-6', 'redis-6.2'] as const)
 describe('With a simulated cluster', () => {
   simulated();
 
-  it('A copy may outlast the join timeout as long as it advances', async () => {
-    const { taker, giver, ofGiver } = await prepare('bundled', { version: 'redis-7.0' });
-    await giver.call(
-      'CONFIG',
-      'SET',
-      'key-load-delay',
-      200_000,
-      'loading-process-events-interval-bytes',
-      1024,
-    );
-    // The other one has to wait for its turn.
-    await ofGiver.call('CONFIG', 'SET', 'masterauth', 'wrong');
-    setTimeout(() => void ofGiver.call('CONFIG', 'SET', 'masterauth', ''), 18_000);
+  async function loadSlowly(node: TestNode): Promise<void> {
+    await node.call('CONFIG', 'SET', 'key-load-delay', 200_000);
+    await node.call('CONFIG', 'SET', 'loading-process-events-interval-bytes', 1024);
+  }
+
+  async function expectMoveToOutlastTimeout(taker: TestNode): Promise<void> {
     const move = ['reshard', taker.address, '--range', '0', '--to', taker.id, '--join-timeout', '15s'];
     const { code, stdout } = await trib([...move, '--yes', '--json']);
     expect([code, JSON.parse(stdout).tookMs > 20_000]).toEqual([0, true]);
+  }
+
+  it('A copy may outlast the join timeout as long as it advances', async () => {
+    const { taker, giver, ofGiver } = await prepare('bundled', { version: 'redis-7.0' });
+    for (const node of [giver, ofGiver]) await loadSlowly(node);
+    await expectMoveToOutlastTimeout(taker);
+  });
+
+  it('A follower may wait for its turn as long as the copy of another advances', async () => {
+    const { taker, giver, ofGiver } = await prepare('bundled', { version: 'redis-7.0' });
+    await loadSlowly(giver);
+    await ofGiver.call('CONFIG', 'SET', 'masterauth', 'wrong');
+    setTimeout(() => void ofGiver.call('CONFIG', 'SET', 'masterauth', ''), 18_000);
+    await expectMoveToOutlastTimeout(taker);
   });
 
   it('Replicas stay barred while their copy does not advance, until the plan is resumed', async () => {

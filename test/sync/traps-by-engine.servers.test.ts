@@ -182,21 +182,28 @@ for (const engines of inTier(pairs)) {
       ['--user', 'default', 'on', 'nopass', '~*', '+@all', '-@admin', '-memory'],
       ['--rename-command', 'PSYNC', 'other'],
     ].entries()) {
-      if (runs(turn))
-        it(`copies once with SCAN, and refuses to follow, if ${denial[0]} denies PSYNC`, async () => {
-          await using scene = await fromServer(engines, denial);
-          await scene.fill(200);
-          const message = expect.stringContaining('which denies PSYNC');
-          const hint = expect.stringMatching(turn === 0 ? /^Add .* \+psync/ : /^Stop the applications/);
-          for (const end of ['stopped', 'cutover'] as const)
-            await expect(scene.sync({ until: end })).rejects.toMatchObject({ message, hint });
-          await scene.sync();
-          expect(scene.notes.join()).toContain('Writers must be stopped');
-          await scene.from.call('FLUSHALL');
-          await scene.fill(50, 'second');
-          expect(await scene.sync()).toMatchObject({ written: 50, deleted: 150 });
-          expect(await scene.differences()).toEqual([]);
-        });
+      if (!runs(turn)) continue;
+
+      it(`advises what can help if ${denial[0]} denies PSYNC`, async () => {
+        await using scene = await fromServer(engines, denial);
+        const hint = expect.stringMatching(
+          denial[0] === '--user' ? /^Add .* \+psync/ : /^Stop the applications/,
+        );
+        await expect(scene.sync({ until: 'stopped' })).rejects.toMatchObject({ hint });
+      });
+
+      it(`copies once with SCAN, and refuses to follow, if ${denial[0]} denies PSYNC`, async () => {
+        await using scene = await fromServer(engines, denial);
+        await scene.fill(200);
+        for (const end of ['stopped', 'cutover'] as const)
+          await expect(scene.sync({ until: end })).rejects.toThrow('which denies PSYNC');
+        await scene.sync();
+        expect(scene.notes.join()).toContain('Writers must be stopped');
+        await scene.from.call('FLUSHALL');
+        await scene.fill(50, 'second');
+        expect(await scene.sync()).toMatchObject({ written: 50, deleted: 150 });
+        expect(await scene.differences()).toEqual([]);
+      });
     }
   });
 }
