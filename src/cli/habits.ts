@@ -154,6 +154,8 @@ export function flagHints(unknown: readonly string[], command: CommandForm): str
 const argumentFlags: readonly (readonly [argument: RegExp, flags: RegExp])[] = [
   [/ (FILE)/, /^(-f|--file|--filename|--config)$/],
   [/ (DIR)/, /^(-f|--file|--dir|--path)$/],
+  [/^backup .*(DIR)/, /^(-o|--out|--to)$/],
+  [/^(?:sync|import|verify|restore DIR) (HOST:PORT)/, /^--(to|target|dest|destination)$/],
   [/PORT (NODE|OLD_NODE|REPLICA)/, /^--(node|node-id|id|replica)$/],
 ];
 
@@ -165,6 +167,8 @@ function otherForm(flag: string, { flags, usage }: CommandForm): string | undefi
   }
   if (/^(-o(json|yaml|wide)?|--output|--format)$/.test(flag) && flags.includes('--json'))
     return `For output as JSON, use --json.\nUsage: trib ${usage}`;
+  if (flag === '--fix' && usage.startsWith('check '))
+    return `To repair the cluster: ${advice`trib fix HOST:PORT`}`;
   if (flag === '--prefix' && flags.includes('--match')) return "For a prefix, use --match 'PREFIX*'.";
   if (['-f', '--force'].includes(flag) && flags.includes('--yes') && !flags.includes('--force'))
     return '--yes skips the confirmation. A refusal names the flag that overrides it, if there is one.';

@@ -9,6 +9,8 @@ type Yaml = typeof import('yaml');
 const maxDepth = 32;
 /** The parser compares each name of a mapping with all others. */
 const maxEntries = 5000;
+/** A topology file of 1000 nodes has about a third of these. */
+const maxTokens = 100_000;
 /** Merges of merges can double the work with each line. */
 const maxMerges = 100;
 
@@ -66,7 +68,9 @@ export async function readYaml<Result>(
 /** Reads token by token, and so stops before the text has cost much time or stack. */
 function exceededLimit({ Lexer, Parser }: Yaml, text: string): string | undefined {
   const parser = new Parser();
+  let tokens = 0;
   for (const token of new Lexer().lex(text)) {
+    if (++tokens > maxTokens) return `${maxTokens} YAML tokens`;
     Array.from(parser.next(token));
     const open = parser.stack.filter((one) => 'items' in one);
     if (open.length > maxDepth) return `${maxDepth} levels of nesting`;

@@ -31,7 +31,13 @@ describe.each(Object.entries(commands).filter(([name]) => name !== 'node'))('tri
   it('names --json for the output flags of other tools', async () => {
     if (!(await flags()).some(([flag]) => flag === 'json')) return;
     const action = { acl: ['diff'], config: ['diff'], profile: ['list'] }[name] ?? [];
-    for (const form of ['-o json', '-ojson', '--output=json', '--format json'])
+    // The -o of a backup means its folder.
+    for (const form of [
+      ...(name === 'backup' ? [] : ['-o json']),
+      '-ojson',
+      '--output=json',
+      '--format json',
+    ])
       expectFailure(await typed([name, ...action, form].join(' ')), 2, 'use --json');
   });
 
@@ -55,6 +61,9 @@ it.each([
   ['profile rm prod', 'trib profile remove'],
   ['apply -f cluster.yaml', 'Give FILE as an argument'],
   ['create --file cluster.yaml', 'Give FILE as an argument'],
+  ['backup 7000 -o out', 'Give DIR as an argument'],
+  ['sync --from 6379 --to 7000', 'Give HOST:PORT as an argument, without --to'],
+  ['config set 7000 hz=20', 'taken as the NAME'],
   ['drain 7000 --node 7001', 'Give NODE as an argument'],
   ['rebalance 7000 --dry-run=client', 'write --dry-run alone'],
   ['check 7000 -json', 'Did you mean --json?'],

@@ -79,6 +79,7 @@ describe.each([
     ['dashes', `${field}:\n${'- '.repeat(100_000)}a`, '32 levels'],
     ['indentation', lines(900, (at) => `${' '.repeat(at)}${field}:`), '32 levels'],
     ['names', `${field}:\n${lines(40_000, (at) => ` a${at}: 1`)}`, '5000 entries'],
+    ['errors', `${field}:\n${']'.repeat(500_000)}`, '100000 YAML tokens'],
     ['bytes', `${field}:`.padEnd(600_000), '512 KB'],
     ['a merge into itself', `&a { <<: *a, ${field}: }`, '100 merges'],
     [

@@ -2,6 +2,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import { replicaFailover } from '../../src/steps/replica-failover.ts';
+import type { TestNode } from '../../src/testing/index.ts';
 import * as testing from '../../src/testing/index.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { stepContext, testPool } from '../helpers/fakes/step-context.ts';

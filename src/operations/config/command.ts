@@ -66,9 +66,10 @@ export class ConfigCommand extends TribCommand {
       cluster,
       rest: [name, typed, ...more],
     } = await takeCluster(words, 2);
-    if (name === undefined) throw wrongWords('Missing NAME, the setting.', usage);
+    if (name === undefined) throw wrongWords('Missing NAME, the setting.', usage, cluster);
     if (more.length > 0) throw wrongWords('Give one setting, and quote a VALUE with spaces.', usage);
-    if (typed === undefined && !isSecretSetting(name)) throw wrongWords('Missing VALUE.', usage);
+    if (typed === undefined && !isSecretSetting(name))
+      throw wrongWords('Missing VALUE. The last argument was taken as the NAME of the setting.', usage);
     const session = await this.session(flags, cluster);
     const value = typed ?? (await askSecret(name));
     const question = 'Do you want to change this setting?';
