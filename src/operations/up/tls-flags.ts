@@ -1,3 +1,5 @@
+/** TLS flags of `trib up`. */
+
 import { resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
 import { type FlagsOf, inGroup } from '../../cli/flags.ts';

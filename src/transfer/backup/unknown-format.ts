@@ -1,9 +1,4 @@
-export function unknownFormat(file: string, version: number, reason: string): TribError {
-  const message = `${basename(file)} (RDB version ${version}) cannot be restored: ${reason}.`;
-  return needsServer(message, file, `${familyOfVersion(version)}-server`);
-}
-
-/** Throws a TribError ("unsafe"), or the system's error. */
+/** Refuses a file that only a newer server can read, and names the way to use it. */
 
 import { basename } from 'node:path';
 import { advice } from '../../core/advice.ts';
@@ -11,6 +6,13 @@ import { TribError } from '../../core/errors.ts';
 import { shellWord } from '../../core/shell-words.ts';
 import { beginsCompressed, familyOfVersion, MAGIC_BYTES } from '../../protocol/rdb/version.ts';
 import { readBytesAt } from './append-only.ts';
+
+export function unknownFormat(file: string, version: number, reason: string): TribError {
+  const message = `${basename(file)} (RDB version ${version}) cannot be restored: ${reason}.`;
+  return needsServer(message, file, `${familyOfVersion(version)}-server`);
+}
+
+/** Throws a TribError ("unsafe"), or the system's error. */
 export async function refuseCompressed(file: string): Promise<void> {
   if (!beginsCompressed(await readBytesAt(file, 0, MAGIC_BYTES))) return;
   const message = `${basename(file)} cannot be restored: it is compressed as a whole.`;
