@@ -4,8 +4,8 @@ import { TribError } from '../core/errors.ts';
 import { nextInputLine } from './input-lines.ts';
 import { inquire } from './inquire.ts';
 
-/** expect scripts wait for "password: ", with the space and without an escape sequence before it. */
-const theme = { style: { message: (text: string) => `${text} ` } };
+/** expect scripts wait for "password: ", without bold type. The sequence that clears the line keeps inquirer from trimming the space. */
+const theme = { style: { message: (text: string) => `${text} \x1b[K` } };
 
 /** `flag` is the flag that requested the prompt. Throws a TribError ("usage") if no password is given. */
 export async function askPassword(question: string, flag: string): Promise<string> {

@@ -4,6 +4,8 @@ import type { Judge } from '../../cluster/judge.ts';
 export interface Dialect {
   /** Gives findings the severity that they have for the other program. */
   readonly judge: Judge;
+  /** --cluster-yes was given. */
+  readonly isApproved: boolean;
   /** -d: separates the elements of a reply. */
   readonly delimiter?: string | undefined;
   /** -4 and -6: which address of a host name is used, and so sent in CLUSTER MEET. */

@@ -95,6 +95,7 @@ class Reader {
     const argv = [...head, ...tail];
     const dialect: Dialect = {
       judge: judgeBySlots,
+      isApproved: this.#clusterFlags.has('yes'),
       delimiter: this.#delimiter,
       addressOrder: this.#addressOrder,
       refusalFor: (message) => refusalOfRedisCli(name, args.words, message),

@@ -4,6 +4,7 @@ import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { moveOptionsOf, movePlanFlags } from '../../cli/move-flags.ts';
 import { clusterOf } from '../../cli/seeds.ts';
+import { confirmCovering } from './cover-questions.ts';
 import { output } from './lines.ts';
 import { fix } from './run.ts';
 
@@ -45,6 +46,7 @@ export class Fix extends TribCommand {
     const { flags, words, given } = await this.read(Fix);
     const cluster = await clusterOf(words);
     const session = await this.session(flags, cluster);
+    await confirmCovering(session, flags['fix-with-unreachable-masters']);
     await this.operate(session, { output, flags, question: 'Do you want to apply these repairs?' }, fix, {
       searchOwners: flags['search-multiple-owners'],
       withUnreachable: flags['fix-with-unreachable-masters'],

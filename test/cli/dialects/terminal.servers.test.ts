@@ -57,3 +57,15 @@ it('-x passes bytes that are not text', async () => {
   await terminal.run(`printf '\\377\\000\\376' | trib -x --cluster call ${live.seed} set b`);
   expect(await live.call(0, 'GET', 'b')).toEqual(Buffer.from([255, 0, 254]));
 });
+
+it('fix asks as redis-cli does before it covers slots', async () => {
+  // The key b is in slot 3300.
+  await live.call(0, 'SET', 'b', 'value');
+  for (const index of [0, 1, 2]) await live.call(index, 'CLUSTER', 'DELSLOTS', 3300, 3301);
+  const line = `trib --cluster fix ${live.seed}`;
+  const empty = "Fix these slots by covering with a random node? (type 'yes' to accept):";
+  const filled = "Fix these slots by covering with those nodes? (type 'yes' to accept):";
+  expect(await converse(line, [empty, 'no'])).toBe(1);
+  expect(await converse(line, [empty, 'yes'], [filled, 'yes'])).toBe(0);
+  expect(await converse(line)).toBe(0);
+});
