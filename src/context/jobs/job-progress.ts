@@ -9,9 +9,8 @@ import { RateMeter } from './rate-meter.ts';
 export class JobProgress {
   readonly #rate: RateMeter;
   /** All slots that the job changes, including finished ones, which other nodes may not know yet. */
-  slotsOfPlan: readonly SlotRange[] = [];
-  /** True for atomic migration by the servers. */
-  isByServers = false;
+  #slotsOfPlan: readonly SlotRange[] = [];
+  #isByServers = false;
   readonly slots = { done: 0, total: 0 };
   #keysDone = 0;
   /** Keys to move and the slots in which they were counted, by source and target. */
@@ -23,10 +22,19 @@ export class JobProgress {
     this.#rate = new RateMeter(clock);
   }
 
+  get slotsOfPlan(): readonly SlotRange[] {
+    return this.#slotsOfPlan;
+  }
+
+  /** True for atomic migration by the servers. */
+  get isByServers(): boolean {
+    return this.#isByServers;
+  }
+
   saw(event: TribEvent): void {
     switch (event.type) {
       case 'planned':
-        this.slotsOfPlan = slotsOfPlan(event.plan).ranges();
+        this.#slotsOfPlan = slotsOfPlan(event.plan).ranges();
         this.slots.total = this.slots.done + countMovedSlots(event.plan);
         break;
       case 'slots-counted': {
@@ -36,7 +44,7 @@ export class JobProgress {
         break;
       }
       case 'keys-moved':
-        this.isByServers = false;
+        this.#isByServers = false;
         this.#addKeys(event.keys);
         break;
       case 'keys-written':
@@ -48,7 +56,7 @@ export class JobProgress {
         break;
       case 'progress':
         if (event.state === undefined) break;
-        this.isByServers = true;
+        this.#isByServers = true;
         this.#addKeys(event.done - (this.#migrated.get(event.of) ?? 0));
         this.#migrated.set(event.of, event.done);
         break;
