@@ -36,6 +36,14 @@ export function orphanedTargets(
     });
 }
 
+/** The masters of a new cluster have taken over too, after a stream of at most some PINGs. */
+const emptyStreamBytes = 64;
+
+/** True for a master that was promoted with data, or since Redis 7.0 has restarted from a snapshot. */
+export function continuesStream(node: ClusterNode | undefined): boolean {
+  return (node?.view?.replication.former?.offset ?? 0) > emptyStreamBytes;
+}
+
 /** True if `node` can have replaced `former` in a failover. */
 export function isPromotedOver(node: ClusterNode, former: ClusterNode): boolean {
   return (
@@ -83,7 +91,7 @@ export function findSplitShards(topology: Topology): Finding[] {
 
 /** Dead masters that may still import the slots which this node imports. See `takesUnclaimed` in slot-protocol.ts. */
 export function deadPredecessors(topology: Topology, node: ClusterNode | undefined): ClusterNode[] {
-  if (node?.view === undefined || node.importing.length === 0) return [];
+  if (node?.view === undefined || node.importing.length === 0 || !continuesStream(node)) return [];
   if (!hasTrait(versionFrom(node.view), 'takes-unclaimed-imports')) return [];
   return deadWithoutSlots(topology).filter((former) => isPromotedOver(node, former));
 }

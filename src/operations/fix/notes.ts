@@ -1,6 +1,7 @@
 /** Words what a repair does, what it leaves, and what it cannot know. */
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
+import { continuesStream } from '../../cluster/broken-moves.ts';
 import { isUp } from '../../cluster/node-state.ts';
 import { openSlotsIn } from '../../cluster/open-slots.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
@@ -75,8 +76,8 @@ export async function refusalNotes(pool: ClientPool, topology: Topology): Promis
 /** For open slots whose target may have failed, unless this machine has the evidence of their move. */
 export function unknownLossNotes(plan: Plan, topology: Topology, context: Context): TribEvent[] {
   const slots = openSlotsIn(topology).flatMap(({ targetId, ends, slots }) => {
-    const view = nodeById(topology, targetId)?.view;
-    return ends === 'source' || view === undefined || view.replication.former !== undefined ? slots : [];
+    const target = nodeById(topology, targetId);
+    return ends === 'source' || target?.view === undefined || continuesStream(target) ? slots : [];
   });
   if (slots.length === 0 || leftEvidence(plan, topology, context).length > 0) return [];
   return [

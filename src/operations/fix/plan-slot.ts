@@ -12,6 +12,8 @@
  * Source of the cases: redis-cli.c clusterManagerFixOpenSlot, clusterManagerFixSlotsCoverage,
  * clusterManagerFixMultipleSlotOwners; how nodes treat claims: cluster.c clusterUpdateSlotsConfigWith.
  */
+
+import { continuesStream } from '../../cluster/broken-moves.ts';
 import {
   answeringMasters,
   claimantsBySlot,
@@ -179,12 +181,12 @@ function otherEndOf(picture: Picture, slot: number, owner: ClusterNode): Cluster
   const claims = picture.claimants[slot] ?? [];
   // The replica that has replaced a dead target does not import the slot on Redis.
   const isSuccessor = (node: ClusterNode): boolean =>
-    migrating !== undefined && named === undefined && node.view?.replication.former !== undefined;
+    migrating !== undefined && named === undefined && continuesStream(node);
   // A former source that restarts with old copies imports the slot by itself. It was never sent a client.
   const hasOldCopies = (node: ClusterNode): boolean =>
     migrating === undefined &&
     node.configEpoch < owner.configEpoch &&
-    owner.view?.replication.former === undefined &&
+    !continuesStream(owner) &&
     hasRestartedSince(node, owner);
   return picture
     .holders(slot)
@@ -201,9 +203,9 @@ function otherEndOf(picture: Picture, slot: number, owner: ClusterNode): Cluster
 const sameStartSeconds = 5;
 
 /** Since Redis 7.0, a master that has loaded a snapshot names the replication stream that it continues. */
-function hasRestartedSince({ view }: ClusterNode, other: ClusterNode): boolean {
-  const laterSeconds = (other.view?.uptimeSeconds ?? 0) - (view?.uptimeSeconds ?? 0);
-  return laterSeconds > (view?.replication.former === undefined ? sameStartSeconds : 0);
+function hasRestartedSince(node: ClusterNode, other: ClusterNode): boolean {
+  const laterSeconds = (other.view?.uptimeSeconds ?? 0) - (node.view?.uptimeSeconds ?? 0);
+  return laterSeconds > (continuesStream(node) ? 0 : sameStartSeconds);
 }
 
 /** Source and target of an unclaimed slot: the two masters with the most keys of it. */

@@ -5,7 +5,13 @@
  * slot changes its owner only when that cannot lose keys.
  */
 
-import { looksSplit, type Replacement, slotsTowards, splitShards } from '../../cluster/broken-moves.ts';
+import {
+  continuesStream,
+  looksSplit,
+  type Replacement,
+  slotsTowards,
+  splitShards,
+} from '../../cluster/broken-moves.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
 import { slotsLeftOnReplicas } from '../../cluster/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
@@ -49,6 +55,7 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   const picture = new Picture(topology, facts);
   const hasKeysOf = ({ former, successor }: Replacement): boolean =>
     replicasOf(topology, former.id).length === 0 &&
+    continuesStream(successor) &&
     successor.migrating.length === 0 &&
     slotsTowards(topology, former).length >= former.slotCount &&
     slotsTowards(topology, former).some((slot) => picture.keysOn(slot, successor) > 0);

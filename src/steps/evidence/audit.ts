@@ -138,8 +138,9 @@ async function auditLeg(
     : judgeCounts(recounted, kept, activity);
   if (verdict !== undefined) {
     const damage = describeDamage(verdict, leg, next, cause);
+    if (damage.is !== 'doubt' && evidence.damage.every(({ is }) => is === 'doubt'))
+      emit(warning(copyFilesNow(leg)));
     evidence.addDamage(damage);
-    if (damage.is !== 'doubt') emit(warning(copyFilesNow(leg)));
   }
   if (present.sourceInfo !== undefined && next.source.runId !== leg.source.runId && verdict === undefined)
     await afterSourceFailure(masters, recounted, stateOf, context);

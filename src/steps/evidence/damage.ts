@@ -29,7 +29,7 @@ export function describeDamage(
       : [`  - ${fileOf(leg.target)}, or its append only file, until it rejoins`]),
     ...replicas.map((replica) => `  - the replica ${nameOfRef(replica)}, until it synchronizes again`),
     '  - your backups',
-    `Copy such a file now. This brings back only these slots, also keys that were deleted since, and overwrites nothing: ${advice`trib restore FILE ${nameOfRef(now.target)} --range ${formatRanges(slots, ',')}`}`,
+    `Copy such a file now. ${is === 'lost' ? 'This' : 'Only if your application misses keys, this'} brings back only these slots, also keys that were deleted since, and overwrites nothing: ${advice`trib restore FILE ${nameOfRef(now.target)} --range ${formatRanges(slots, ',')}`}`,
   ];
   return { is, keys, slots, message: messages[is], hint: hint.join('\n') };
 }
@@ -54,7 +54,7 @@ export function describeGone({ target }: Leg, sent: readonly SlotEvidence[]): Da
 
 /** For the moment at which a loss is found. The move goes on, and may take long. */
 export function copyFilesNow({ source }: Leg): string {
-  return `Moved keys are missing; the details follow at the end. Copy ${fileOf(source)} now: its next save overwrites it.`;
+  return `Moved keys may be missing; the details follow at the end. If it exists, copy ${fileOf(source)} now: its next save overwrites it.`;
 }
 
 function causeOf({ source, target }: Leg, now: Leg): string {

@@ -60,7 +60,7 @@ export async function putBack(
   if (unsure.size > 0)
     emit(
       warning(
-        `Some of them are in ${nameSlots(unsure)}, which clients have used. If one was deleted around the time of the failure, it is back.`,
+        `If a key of ${nameSlots(unsure)} was deleted, and the target has lost that deletion too, it is back.`,
       ),
     );
   return rewritten;
