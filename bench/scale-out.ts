@@ -28,7 +28,7 @@ async function measure(rebalance: (seed: string) => number): Promise<number> {
     masters: 6,
     replicas: 1,
     spares: 12,
-    config: { 'cluster-node-timeout': 15_000 },
+    config: { 'cluster-node-timeout': '15000' },
   });
   const [masters, spares, nodes] = [[...cluster.masters], [...cluster.spares], [...cluster.nodes]];
   const seed = masters[0]?.address ?? '';

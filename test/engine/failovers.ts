@@ -25,16 +25,24 @@ const reshardWithout =
     const moves = { ...library.defaultMoveOptions, keysPerSecond: 6000 };
     const request = () => ({ slots: 200, targetId: target.id, sourceIds: [source.id], options: moves });
     await during(library.reshard({ seeds: seedsOf(scene).slice(1, 2), request }), [
-      { when: 20 + random.below(140), act: () => scene.kill(scene.masters[victim]) },
+      {
+        when: 20 + random.below(140),
+        act: () => scene.kill(scene.masters[victim]),
+        undo: () => scene.start(scene.masters[victim]),
+      },
       { when: 200, act: async () => {} },
     ]);
     deepEqual(countsIn(await scene.finish()), [5261, 5462, 5661]);
   };
 
 /** The master that gives slots is killed during the first step, and one that receives slots during the second. */
-const bothEnds = ({ kill, masters }: Scene, random: Random, slotsOfStep: number) => [
+const bothEnds = ({ kill, start, masters }: Scene, random: Random, slotsOfStep: number) => [
   { when: 1 + random.below(slotsOfStep / 2), act: () => kill(masters[0]) },
-  { when: slotsOfStep + 100 + random.below(slotsOfStep / 2), act: () => kill(masters[2]) },
+  {
+    when: slotsOfStep + 100 + random.below(slotsOfStep / 2),
+    act: () => kill(masters[2]),
+    undo: () => start(masters[2]),
+  },
 ];
 
 const stories = {

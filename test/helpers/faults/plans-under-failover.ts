@@ -29,6 +29,8 @@ export interface Scene {
   readonly masters: readonly [NodeLine, NodeLine, NodeLine];
   /** Kills the process of a master, see killMaster. */
   kill(node: NodeLine): Promise<void>;
+  /** With its files as they are. */
+  start(node: NodeLine): Promise<void>;
   /** Throws if a key or a write that a replica had confirmed is lost. Returns the number of slots of each master, by port. */
   finish(): Promise<Map<number, number>>;
 }
@@ -53,6 +55,7 @@ export async function startScene(engine: TestEngine, spares = 0): Promise<Scene>
     live,
     masters: masters as [NodeLine, NodeLine, NodeLine],
     kill: (node) => killMaster(live, node.port),
+    start: async (node) => live.nodes[live.ports.indexOf(node.port)]?.start(),
     async finish() {
       const acknowledged = await writers.stop();
       ok(acknowledged.size > 100, `only ${acknowledged.size} writes`);
@@ -71,6 +74,8 @@ export async function startScene(engine: TestEngine, spares = 0): Promise<Scene>
 export interface Incident {
   readonly when: number | Step['kind'];
   readonly act: () => Promise<void>;
+  /** Called once if trib waits for a dead target to return, as it does on Valkey. */
+  readonly undo?: () => Promise<void>;
 }
 
 /** Carries out an operation, with incidents in this order. Throws unless it succeeds. */
@@ -79,10 +84,12 @@ export async function during(
   incidents: readonly Incident[],
 ): Promise<void> {
   const ahead = [...incidents];
+  const undos = incidents.flatMap(({ undo }) => undo ?? []);
   let moved = 0;
   for await (const event of operation) {
     if (event.type === 'finished') deepEqual([event.outcome, event.ok], ['done', true]);
     if (event.type === 'slot-moved') moved++;
+    if (event.type === 'waiting' && event.example.includes('has not returned')) await undos.shift()?.();
     const [next] = ahead;
     if (next === undefined) continue;
     const isDue =
