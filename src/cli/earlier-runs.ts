@@ -1,13 +1,16 @@
 /** Warns at the end of a run of unfinished plans that its success would hide. */
 
 import { describeSplit } from '../cluster/broken-moves.ts';
-import { seedsOf } from '../cluster/remedy.ts';
-import { nodeById, type Topology } from '../cluster/topology.ts';
+import { alternative, describeRemedies, type Remedy, seedsOf } from '../cluster/remedy.ts';
+import { countSlots, nodeById, type Topology } from '../cluster/topology.ts';
 import { type TribEvent, warning } from '../context/events.ts';
-import { advice } from '../core/advice.ts';
+import { advice, commandLine } from '../core/advice.ts';
 import { describeBarred } from '../plan/hold-followers.ts';
 import { splitShardsOf } from '../plan/mend-shards.ts';
+import type { Plan } from '../plan/plan.ts';
+import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Journal } from './journal.ts';
 
 export class EarlierRuns {
@@ -28,16 +31,40 @@ export class EarlierRuns {
     return [...this.#ofRules(ownFile), ...this.#ofBars(ownFile), ...ofDeletion, ...ofMoves];
   }
 
-  /** A cluster can look healthy although a move has lost keys, or has split a shard. */
-  #ofMoves(): TribEvent[] {
-    const topology = this.#seen.checked;
-    if (topology === undefined || !this.#journal.hasEvidenceOf(topology.nodes)) return [];
-    const plans = this.#journal
+  /** `trib fix` would finish only the open slots of a move whose plan is on this machine. */
+  withResume(event: TribEvent): TribEvent {
+    if (event.type !== 'checked' || !event.findings.some(({ kind }) => kind === 'open-slots')) return event;
+    const { topology } = event;
+    const planned = SlotSet.fromRanges(this.#movesOf(topology).flatMap((plan) => slotsOfPlan(plan).ranges()));
+    const resume: Remedy = {
+      action: 'run',
+      text: 'Finish the move',
+      command: commandLine`trib resume ${seedsOf(topology)}`,
+    };
+    const findings = event.findings.map((finding) => {
+      const { kind, slots, remedies: [fix] = [] } = finding;
+      if (kind !== 'open-slots' || fix?.action !== 'run' || planned.within(slots).size < countSlots(slots))
+        return finding;
+      const remedies = [resume, alternative({ ...fix, text: 'Or finish only the open slots' })];
+      return { ...finding, remedies, cure: describeRemedies(remedies) };
+    });
+    return { ...event, findings };
+  }
+
+  #movesOf(topology: Topology): Plan[] {
+    return this.#journal
       .unfinished()
       .map(({ plan }) => plan)
       .filter(({ steps }) =>
         stepsOf(steps, 'move-slots').some(({ source }) => nodeById(topology, source.id)),
       );
+  }
+
+  /** A cluster can look healthy although a move has lost keys, or has split a shard. */
+  #ofMoves(): TribEvent[] {
+    const topology = this.#seen.checked;
+    if (topology === undefined || !this.#journal.hasEvidenceOf(topology.nodes)) return [];
+    const plans = this.#movesOf(topology);
     const command = advice`trib ${plans.length > 0 ? 'resume' : 'fix'} ${seedsOf(topology)}`;
     return [
       ...plans.flatMap((plan) => splitShardsOf(plan, topology)).map(describeSplit),

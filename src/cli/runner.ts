@@ -131,7 +131,8 @@ export class Runner {
         this.#progress.saw(event);
         if (event.type === 'checked') this.checked = event.topology;
         const earlier = this.#earlierRuns.warningsBefore(event, record.planFile);
-        for (const shown of [...earlier, ...this.#toShow(event)]) view.show(shown);
+        for (const shown of [...earlier, ...this.#toShow(this.#earlierRuns.withResume(event))])
+          view.show(shown);
       }
     } catch (error) {
       throw withFields(record.explain(error), view.reports);

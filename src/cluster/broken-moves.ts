@@ -37,7 +37,7 @@ export function orphanedTargets(
 }
 
 /** The masters of a new cluster have taken over too, after a stream of at most some PINGs. */
-const emptyStreamBytes = 64;
+export const emptyStreamBytes = 64;
 
 /** True for a master that was promoted with data, or since Redis 7.0 has restarted from a snapshot. */
 export function continuesStream(node: ClusterNode | undefined): boolean {

@@ -33,6 +33,9 @@ import {
   StuckSlot,
   stuckBecause,
 } from '../transfer/stuck-slot.ts';
+import { emptyStreamBytes } from '../cluster/broken-moves.ts';
+import { warning } from '../context/events.ts';
+import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import { untilReplicated } from './until-target-serves.ts';
 
 const slotsAtOnce = 256;
@@ -54,7 +57,8 @@ export async function gatherKeys(step: GatherKeys, context: StepContext): Promis
   const ends = { source, stream: source, target: owner, targetForSource: ownerForSource, targetServes: true };
   const drainer = new SlotDrainer(ends, guard, context);
   const stuck: StuckSlot[] = [];
-  const info = await source.info('server');
+  const info = await source.info();
+  const gathered: number[] = [];
   const hides = hasTrait(versionOf(info), 'hides-unowned-keys');
   let did = false;
   for (let at = 0; at < slots.length; at += slotsAtOnce) {
@@ -70,7 +74,7 @@ export async function gatherKeys(step: GatherKeys, context: StepContext): Promis
     const databases = await databasesOf(source);
     for (const slot of todo) {
       try {
-        await drainer.drain(slot, { databases, listed: undefined });
+        if ((await drainer.drain(slot, { databases, listed: undefined })) > 0) gathered.push(slot);
         drained.push(slot);
       } catch (error) {
         if (!(error instanceof StuckSlot)) throw error;
@@ -79,9 +83,16 @@ export async function gatherKeys(step: GatherKeys, context: StepContext): Promis
     }
     await sendAll(source, setStable(drained));
   }
+  warnOfOldCopies(source.address, info, gathered, context);
   await untilReplicated(context);
   if (stuck.length > 0) throw whyLeft(source.address, owner.address, stuck);
   return did ? 'done' : 'already';
+}
+
+/** A replica that has missed a move, or a snapshot from before it, has all keys that the slots had then. */
+function warnOfOldCopies(holder: Address, info: InfoFields, slots: readonly number[], { emit }: StepContext): void {
+  if (slots.length === 0 || (infoNumber(info, 'second_repl_offset') ?? 0) <= emptyStreamBytes) return;
+  emit(warning(`${formatAddress(holder)} may have had old copies in ${nameSlots(slots)}. If a client has deleted such a key, it is back.`));
 }
 
 /** Slots of the step that the target imports, or has and does not migrate: it accepts new keys only for those. */

@@ -19,7 +19,7 @@ describeOn(byDefault('bundled', 'valkey-9'), (engine) => {
       await scene.target.restart({ data: false });
     });
     expect(ran.code).toBe(1);
-    expect(ran.text).toContain(`${(await scene.lostKeys()).length} keys that it had received are missing`);
+    expect(ran.text).toContain(`${(await scene.lostKeys()).length} keys were lost in slot`);
   });
 
   for (const command of (['reshard', 'import'] as const).filter((each) => worksOn(engine, each))) {

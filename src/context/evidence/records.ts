@@ -9,6 +9,8 @@ export interface Witness extends NodeRef {
   readonly runId: string;
   /** The requests so far by command, and the expired and evicted keys. They show later whether clients have changed keys. */
   readonly counters: Readonly<Record<string, number>>;
+  /** In all its slots. */
+  readonly keys: number;
   /** The path of its RDB file, if it has told it. */
   readonly file?: string | undefined;
 }
@@ -61,6 +63,7 @@ export function recordSchema(): v.GenericSchema<unknown, EvidenceRecord> {
   const witness = v.object({
     ...node.entries,
     runId: text,
+    keys: count,
     counters: v.record(text, count),
     file: v.optional(text),
   });

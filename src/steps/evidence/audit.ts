@@ -24,7 +24,7 @@ import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import { askInfo, askWrites, fullInfo } from '../../survey/removals.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
-import { copyFilesNow, describeDamage, describeRestartedSource } from './damage.ts';
+import { copyFilesNow, describeDamage, describeRestartedSource, describeRestartedTarget } from './damage.ts';
 import type { Masters } from './leg.ts';
 import { beginLeg } from './leg.ts';
 import { afterSourceFailure } from './old-copies.ts';
@@ -116,6 +116,11 @@ async function auditLeg(
   if (sent.length === 0) return;
 
   const next = await beginLeg(masters, leg.engine, context);
+  // Only the first leg has counted the target before any key had moved.
+  const isFirst = evidence.legs.find(({ target }) => target.runId === leg.target.runId) === leg;
+  const isTold = evidence.damage.some(({ slots }) => slots.length === 0);
+  const ofTarget = describeRestartedTarget(leg.target, next.target);
+  if (ofTarget !== undefined && isFirst && !isTold) evidence.addDamage(ofTarget);
   const former =
     leg.target.id === masters.target.id
       ? undefined

@@ -45,6 +45,17 @@ export function describeRestartedSource({ is, keys, slots }: Verdict, { source, 
   return { is, keys, slots, message, hint };
 }
 
+/** For the keys that a target had before the move. Undefined unless it has restarted with fewer. */
+export function describeRestartedTarget(before: Witness, now: Witness): Damage | undefined {
+  if (now.id !== before.id || now.runId === before.runId || now.keys >= before.keys) return undefined;
+  const name = nameOfRef(now);
+  return {
+    ...{ is: now.keys * 2 < before.keys ? 'missing' : 'doubt', keys: before.keys - now.keys, slots: [] },
+    message: `trib cannot tell whether keys were lost outside the move: ${name} had ${counted(before.keys, 'key')} before it, and has restarted with ${now.keys}.`,
+    hint: `What ${name} had not saved of its earlier slots may be in your backups.`,
+  };
+}
+
 /** For slots whose target has neither returned nor a successor. */
 export function describeGone({ target }: Leg, sent: readonly SlotEvidence[]): Damage {
   const slots = new SlotSet(sent.map(({ slot }) => slot));

@@ -360,7 +360,7 @@ export class SlotDrainer {
       onWait: ({ message }) => emit({ type: 'retrying', node: source.address, reason: message }),
       giveUp: (error, waitedMs) => {
         if (!(error instanceof NotNow)) return error;
-        const state = targetServes ? 'Its keys were not moved.' : 'The slot stays open, and no key is lost.';
+        const state = targetServes ? 'Its keys were not moved.' : 'The source keeps these keys.';
         const hint = `Check whether it can reach ${formatAddress(targetForSource)}, and whether that node is at its maxclients. ${state}`;
         return cannotSend(source.address, targetForSource, waitedMs, error.message, hint);
       },

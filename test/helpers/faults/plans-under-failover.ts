@@ -55,7 +55,7 @@ export async function startScene(engine: TestEngine, spares = 0): Promise<Scene>
     live,
     masters: masters as [NodeLine, NodeLine, NodeLine],
     kill: (node) => killMaster(live, node.port),
-    start: async (node) => live.nodes[live.ports.indexOf(node.port)]?.start(),
+    start: async (node) => live.nodes[live.ports.indexOf(node.port)]?.restart(),
     async finish() {
       const acknowledged = await writers.stop();
       ok(acknowledged.size > 100, `only ${acknowledged.size} writes`);
