@@ -48,6 +48,10 @@ const searches = {
     env: { TRIB_QUIET: '15' },
     vitest: ['--project', 'servers', 'test/e2e/clusters/back-to-back', '-t', 'no alarm'],
   },
+  hosts: {
+    does: 'takes clusters through their life on hosts with several addresses and TLS settings, in network namespaces',
+    args: '[PATTERN]',
+  },
   installs: {
     does: 'installs trib in a new project, from npm pack and from git, and runs test runners and TypeScript there',
     env: { TRIB_INSTALLS: 'all' },

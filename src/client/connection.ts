@@ -22,7 +22,7 @@ import {
 } from './command.ts';
 import { type DialOptions, dial } from './dial.ts';
 import { readPackedScan } from './scan-page.ts';
-import { tlsFailure } from './tls.ts';
+import { hasServerOnlyCertificate, tlsFailure } from './tls.ts';
 
 /** The output of redis-parser. Errors inside arrays, as in replies of EXEC, have a class of the parser. */
 type Parsed = Buffer | number | null | Error | Parsed[];
@@ -53,6 +53,8 @@ export class Connection {
   readonly address: Address;
   /** The IP address of the socket. The host of `address` can be a name with several addresses. Behind a proxy, that host. */
   readonly remoteIp: string;
+  /** True if the certificate of the server is not valid for clients. */
+  readonly isServerOnly: boolean;
   /** The run ID of the server, once it has told it here. */
   runId: string | undefined;
   readonly #socket: Socket;
@@ -86,6 +88,7 @@ export class Connection {
     // A dual-stack socket reports IPv4 addresses in IPv6 notation.
     const ip = socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/i, '');
     this.remoteIp = (options.proxy === undefined && ip) || address.host;
+    this.isServerOnly = hasServerOnlyCertificate(socket);
     this.#socket = socket;
     this.#clock = clock;
     this.#options = options;

@@ -132,6 +132,12 @@ export class NodeClient {
     return this.#options.tls !== undefined;
   }
 
+  /** The port, if the last connection got a certificate that is valid only for servers. */
+  get serverOnlyAt(): number | undefined {
+    const connection = this.#connection ?? (this.#lender ?? this).#connection;
+    return connection?.isServerOnly ? connection.address.port : undefined;
+  }
+
   /** The run ID of the server that the next request reaches. Throws like `pipeline`. */
   async runId(): Promise<string | undefined> {
     if (this.#connection?.closed === false) return this.#connection.runId;

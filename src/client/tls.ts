@@ -6,7 +6,7 @@
 
 import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import { connect, createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
 import { messageOf, TribError } from '../core/errors.ts';
 import { codeOf } from '../core/file-errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -158,4 +158,14 @@ export function tlsErrorText(error: unknown): string {
   const message = messageOf(error);
   const [, code, library, reason] = /error:([0-9A-F]{8}):([^:\n]*):[^:\n]*:([^:\n]*)/.exec(message) ?? [];
   return code === undefined ? message : `error:${code}:${library}::${reason}`;
+}
+
+const clientAuthOid = '1.3.6.1.5.5.7.3.2';
+
+/** A certificate without extended key usages is valid for any. */
+export function hasServerOnlyCertificate(socket: Socket): boolean {
+  return (
+    socket instanceof TLSSocket &&
+    socket.getPeerCertificate()?.ext_key_usage?.includes(clientAuthOid) === false
+  );
 }

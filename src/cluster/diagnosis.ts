@@ -58,8 +58,13 @@ function causeOf(
         shard?.nodes[0] === id || shard?.remedies?.some((remedy) => remedy.nodes?.includes(id));
       return isCovered ? shard : undefined;
     }
-    case 'failing':
     case 'broken-link':
+      return (
+        absence() ??
+        any(splits) ??
+        all.find((other) => other.kind === 'unusable-address' && other.nodes.includes(id))
+      );
+    case 'failing':
     case 'unknown-node':
       return absence() ?? any(splits);
     case 'uncovered-slots':

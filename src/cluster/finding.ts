@@ -28,6 +28,8 @@ export type FindingKind =
   | 'unknown-node'
   | 'unknown-master'
   | 'broken-link'
+  | 'address-mismatch'
+  | 'unusable-address'
   | 'epoch-collision'
   | 'replica-without-link'
   | 'replica-behind'

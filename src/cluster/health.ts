@@ -10,6 +10,7 @@ import { counted } from '../core/counted.ts';
 import type { Severity } from '../core/severity.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { isStuck } from '../protocol/text/slot-migrations.ts';
+import { findAddressProblems } from './address-findings.ts';
 import { findSplitShards } from './broken-moves.ts';
 import { diagnose } from './diagnosis.ts';
 import { findDisagreements } from './disagreement.ts';
@@ -62,6 +63,7 @@ export function findProblems(given: Topology): Finding[] {
     ...multipleOwners(topology),
     ...unknownNodes(topology),
     ...unknownMasters(topology),
+    ...findAddressProblems(topology),
     ...brokenLinks(topology),
     ...epochCollisions(topology),
     ...replicasWithoutLink(topology),

@@ -54,6 +54,13 @@ export function remediesFor(
     }
     case 'broken-link':
       return [{ action: 'connect', text: `Open port ${node.busPort} of this host to all other nodes` }];
+    case 'address-mismatch':
+      return [
+        fix('Make all nodes use the network that most of them use'),
+        alternative(
+          inspect('Or choose the address', redisCli(node, 'config', 'set', 'cluster-announce-ip', 'IP')),
+        ),
+      ];
     case 'disagreement':
     case 'uncovered-slots':
       return [fix('If it lasts longer than a few seconds')];

@@ -1,6 +1,8 @@
 /** Tells why a replica does not finish its synchronization, from the settings and counters of both servers. Pure. */
+
 import { infoNumber } from '../protocol/text/info.ts';
 import { lacksPasswordOf } from './drift.ts';
+import { pathEndOf, replicationFault } from './paths.ts';
 import { alternative, inspect, type Remedy, redisCli, waitRemedy } from './remedy.ts';
 import { type ClusterNode, nodeById, replicasOf, type Topology } from './topology.ts';
 
@@ -34,6 +36,9 @@ export function syncRemedies(topology: Topology, replica: ClusterNode): Remedy[]
 }
 
 function knownReason(topology: Topology, replica: ClusterNode, master: ClusterNode): Remedy | undefined {
+  const [from, to] = [pathEndOf(replica), pathEndOf(master)];
+  const fault = from && to && replicationFault(from, to);
+  if (fault !== undefined) return inspect(`It cannot connect: ${fault.cause}. ${fault.remedy}`);
   const info = master.view?.info ?? new Map<string, string>();
   const settings = replica.view?.settings;
   const login = redisCli(replica, 'config', 'set', 'masterauth', 'PASSWORD');

@@ -51,6 +51,8 @@ export interface NodeView {
   readonly zone: string;
   /** Settings that should be the same on all nodes, if they were queried. Passwords are replaced by numbers. */
   readonly settings: ReadonlyMap<string, string> | undefined;
+  /** The port at which it has shown trib a certificate that is valid only for servers. */
+  readonly serverOnlyAt?: number | undefined;
   /** Its ACL users, queried together with the settings. */
   readonly users?: Users | undefined;
   /** Its INFO, queried together with the settings. */
@@ -187,7 +189,7 @@ export function nodeById({ nodes }: Topology, id: string): ClusterNode | undefin
 /** Positions of lines by ID: lineIn runs once per node and view. */
 const indexes = new WeakMap<object, ReadonlyMap<string, number>>();
 
-export function lineIn(view: NodeView, id: string): NodeLine | undefined {
+export function lineIn(view: Pick<NodeView, 'lines' | 'kind'>, id: string): NodeLine | undefined {
   const index = getOrAdd(indexes, view.kind ?? view, () => new Map(view.lines.map(({ id }, at) => [id, at])));
   const at = index.get(id);
   return at === undefined ? undefined : view.lines[at];

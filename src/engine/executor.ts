@@ -26,6 +26,7 @@ import { meet } from '../steps/meet/run.ts';
 import { waitJoined } from '../steps/meet/wait-joined.ts';
 import { moveSlots } from '../steps/move-slots/run.ts';
 import { closeOnReplica, closeSlots, openSlotsBetween } from '../steps/open-slots.ts';
+import { readdress } from '../steps/readdress.ts';
 import { reconnect } from '../steps/reconnect.ts';
 import { release } from '../steps/release.ts';
 import { replicaFailover } from '../steps/replica-failover.ts';
@@ -204,6 +205,7 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   join,
   'replica-failover': replicaFailover,
   'replica-migration': replicaMigration,
+  readdress,
   reconnect,
   release,
   reset,

@@ -12,7 +12,7 @@ import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { Join } from '../plan/steps/join.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
-import { sendMeets } from './meet/run.ts';
+import { connect } from './meet/run.ts';
 import { busPortHint, untilLinked } from './meet/wait-joined.ts';
 
 interface Member {
@@ -42,14 +42,17 @@ export async function join({ node, members }: Join, context: StepContext): Promi
         )
         .filter(({ why }) => why !== 'failing');
       const silent = present.find(({ view }) => view === undefined)?.member;
-      return missing.length > 0 || silent === undefined ? missing : `${nameOfRef(silent)} does not answer`;
+      if (missing.length === 0 && silent !== undefined) return `${nameOfRef(silent)} does not answer`;
+      const nodes = [node, ...present.flatMap(({ member, view }) => (view === undefined ? [] : member))];
+      return { missing, nodes, views: [...own, ...present.flatMap(({ view }) => view ?? [])] };
     },
-    meet(missing) {
-      const strangers = missing.flatMap(({ from, to, why }) =>
+    meet(links) {
+      const strangers = links.missing.flatMap(({ from, to, why }) =>
         why === 'disconnected' ? [] : from === node ? to : from,
       );
-      return sendMeets(
+      return connect(
         Array.from(new Set(strangers), (member) => [node, member]),
+        links,
         context,
       );
     },

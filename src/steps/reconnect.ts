@@ -12,13 +12,13 @@ import { joinLimits, type Outcome, type StepContext } from '../context/context.t
 import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
-import type { NodeRef } from '../plan/plan.ts';
 import type { Reconnect } from '../plan/steps/reconnect.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
-import { sendMeets } from './meet/run.ts';
+import type { Group } from './meet/addresses.ts';
+import { connect } from './meet/run.ts';
 import { untilLinked } from './meet/wait-joined.ts';
 
 /** MEET commands per node and round; in large clusters gossip distributes the other addresses. */
@@ -38,15 +38,21 @@ export async function reconnect({ nodes, forgotten }: Reconnect, context: StepCo
     forgotten === true && views.some((view) => hasTrait(versionFrom(view), 'gossips-forgotten-nodes'));
   const masters = nodes.filter((_, index) => isMaster(ownLineOf(views[index]?.lines ?? [])));
   const prolonged = mayBeBanned ? { ...context, joinTimeoutMs: context.joinTimeoutMs + banMs } : context;
+  const hasMoved = forgotten !== true;
   const outcomes = [
-    await connectAll(masters, 0, prolonged),
-    await connectAll(nodes, mayBeBanned ? banShowsWithinMs : 0, prolonged),
+    await connectAll({ nodes: masters, hasMoved }, 0, prolonged),
+    await connectAll({ nodes, hasMoved }, mayBeBanned ? banShowsWithinMs : 0, prolonged),
   ];
   return outcomes.includes('done') ? 'done' : 'already';
 }
 
 /** `holdMs`: how long the nodes must stay connected. */
-async function connectAll(nodes: readonly NodeRef[], holdMs: number, context: StepContext): Promise<Outcome> {
+async function connectAll(
+  group: Omit<Group, 'views'>,
+  holdMs: number,
+  context: StepContext,
+): Promise<Outcome> {
+  const { nodes } = group;
   let apartMs = 0;
   return untilLinked(context, {
     async find(elapsedMs) {
@@ -55,17 +61,18 @@ async function connectAll(nodes: readonly NodeRef[], holdMs: number, context: St
       const missing = missingAmong(views, nodes);
       if (missing.length > 0) apartMs = elapsedMs;
       return missing.length > 0 || elapsedMs - apartMs >= holdMs
-        ? missing
+        ? { ...group, views, missing }
         : 'a forgotten node may still be banned';
     },
-    meet(missing) {
+    meet(links) {
       const byNode = groupBy(
-        missing.filter(({ why }) => why !== 'failing'),
+        links.missing.filter(({ why }) => why !== 'failing'),
         ({ from }) => from,
       );
-      const some = [...byNode.values()].flatMap((links) => links.slice(0, maxMeetings));
-      return sendMeets(
+      const some = [...byNode.values()].flatMap((own) => own.slice(0, maxMeetings));
+      return connect(
         some.map(({ from, to }) => [from, to]),
+        links,
         context,
       );
     },

@@ -167,6 +167,7 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
     settings: settings
       ? maskedSettingsOf(answers.slice(basics.length + forMigrations.length, -1))
       : undefined,
+    serverOnlyAt: client.serverOnlyAt,
     users: settings ? usersOf(answers.at(-1)) : undefined,
     info: settings ? info : undefined,
     modules: infoLoadedModules(String(answers[2])),

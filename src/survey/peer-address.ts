@@ -1,45 +1,67 @@
-/** Finds the address at which other servers reach a node. Behind a tunnel it is not the one that trib uses. */
+/** Finds the address at which other servers reach a node. It need not be the one that trib or clients use. */
+
 import { isIP } from 'node:net';
+import type { Command } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { configuredIpOf, type Network, networkOf, networkSettings } from '../cluster/endpoints.ts';
+import { getOrAdd } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
-import { type Address, formatAddress, isLoopback } from '../protocol/text/addresses.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { isRoutable } from '../protocol/text/ips.ts';
+import type { NodeLine } from '../protocol/text/nodes.ts';
 import { askSettings } from './ask-settings.ts';
-import { fetchOwnNode } from './cluster-nodes.ts';
 
-const answers = new WeakMap<NodeClient, Address>();
+const networks = new WeakMap<NodeClient, Promise<Network | undefined>>();
 
-/** Its host is an IP address. Throws a TribError. */
-export async function addressForPeers(client: NodeClient): Promise<Address> {
-  const address = answers.get(client) ?? (await ask(client));
-  answers.set(client, address);
-  return address;
+/** Asks once per operation. Undefined if CONFIG is denied. Throws a TribError. */
+export function askNetwork(client: NodeClient): Promise<Network | undefined> {
+  return getOrAdd(networks, client, async () => {
+    try {
+      return networkOf(await askSettings(client, networkSettings), client.serverOnlyAt);
+    } catch (error) {
+      networks.delete(client);
+      throw error;
+    }
+  });
 }
 
-async function ask(client: NodeClient): Promise<Address> {
-  const [own, reached] = await Promise.all([fetchOwnNode(client), client.remoteIp()]);
-  const port = own?.port ?? client.address.port;
-  const isSamePort = port === client.address.port;
-  if (isSamePort && isRoutable(reached)) return { host: reached, port };
-  const [settings, [info]] = await Promise.all([
-    askSettings(client, ['cluster-announce-ip']),
-    client.pipeline([['CLIENT', 'INFO']], { repeatable: true }),
-  ]);
-  // The address at which the node accepted this connection; Redis tells it since 6.2.
-  const local = /\bladdr=\[?([^\s\]]+)\]?:\d+/.exec(String(info))?.[1];
+/**
+ * The address by which peers know a member that they list at `listedIp`. Undefined if that is an address for clients, and
+ * nothing shows the other: no command of Valkey returns it. Throws a TribError.
+ */
+export async function memberIp(client: NodeClient, listedIp: string): Promise<string | undefined> {
+  const network = await askNetwork(client);
+  if (network?.clientIps.includes(listedIp) !== true) return listedIp;
+  // Replication uses the addresses of the bus.
+  const links = ['master', 'replica'].map((type) => ['CLIENT', 'LIST', 'TYPE', type]);
+  return configuredIpOf(network) ?? (await localIp(client, links));
+}
+
+/**
+ * The address for a node to which no peer is connected, judged by how trib reaches it. `own`: its own line. Throws a
+ * TribError.
+ */
+export async function contactIp(client: NodeClient, own: NodeLine | undefined): Promise<string> {
+  const [network, reached] = await Promise.all([askNetwork(client), client.remoteIp()]);
+  if (network !== undefined && isRoutable(network.announcedIp)) return network.announcedIp;
+  const isForPeers = (ip = ''): boolean => network?.clientIps.includes(ip) !== true;
+  const isSamePort = own === undefined || own.port === client.address.port;
+  if (isSamePort && isRoutable(reached) && isForPeers(reached) && !network?.sourceIp) return reached;
+  const local = await localIp(client, [['CLIENT', 'INFO']]);
   // A node's own line is the last choice: it keeps an old address after a restart on another host.
-  const known = [settings?.get('cluster-announce-ip'), local, own?.ip];
+  const known = [network?.announcedIp, network?.sourceIp, local, ...[own?.ip].filter(isForPeers)];
   const isDirect = isSamePort && (local ?? reached) === reached;
-  const host = [...known.filter(isRoutable), ...(isDirect ? [] : known), reached].find(isAddress);
-  if (host !== undefined) return { host, port };
+  const ip = [...known.filter(isRoutable), ...(isDirect ? [] : known), reached].find((one) =>
+    isIP(one ?? ''),
+  );
+  if (ip !== undefined) return ip;
   throw new TribError('failed', `The IP address of ${formatAddress(client.address)} is unknown.`, {
     hint: 'Give its IP address instead of its name, or set cluster-announce-ip on it.',
   });
 }
 
-function isAddress(host: string | undefined): host is string {
-  return isIP(host ?? '') !== 0;
-}
-
-function isRoutable(host: string | undefined): boolean {
-  return isAddress(host) && !isLoopback(host);
+/** The node's end of the first connection that these commands list; Redis reports it since 6.2. */
+async function localIp(client: NodeClient, commands: readonly Command[]): Promise<string | undefined> {
+  const replies = await client.pipeline(commands, { repeatable: true });
+  return /\bladdr=\[?([^\s\]]+)\]?:\d+/.exec(replies.join('\n'))?.[1];
 }

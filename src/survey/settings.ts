@@ -1,6 +1,6 @@
 /**
- * Queries the settings that should be the same on all nodes, and those that decide whether a node accepts writes or
- * starts an election.
+ * Queries the settings that should be the same on all nodes, and those that decide whether a node accepts writes,
+ * starts an election or reaches its peers.
  * Passwords are replaced by numbers, which suffice to compare them.
  */
 
@@ -8,12 +8,18 @@ import type { Command, Reply } from '../client/command.ts';
 import { parseUsers, type Users } from '../cluster/acl-users.ts';
 import { comparedSettings, secretSettings } from '../cluster/drift.ts';
 import { failoverSettings } from '../cluster/eligibility.ts';
+import { networkSettings } from '../cluster/endpoints.ts';
 import { writeSettings } from '../cluster/refused-writes.ts';
-import { canonicalValue } from '../protocol/text/directives.ts';
+import { canonicalName, canonicalValue, isSecretSetting } from '../protocol/text/directives.ts';
 import { configGets, settingsOf } from './ask-settings.ts';
 import { passwordRule } from './setups.ts';
 
-const plainNames: readonly string[] = [...comparedSettings, ...writeSettings, ...failoverSettings];
+const plainNames: readonly string[] = [
+  ...comparedSettings,
+  ...writeSettings,
+  ...failoverSettings,
+  ...networkSettings,
+];
 /** The hashes of all passwords seen; the index is the number. */
 const secrets: string[] = [];
 
@@ -31,8 +37,12 @@ export const fewerSettingsQuestions: readonly Command[] = names.flatMap((_, at) 
 export function maskedSettingsOf(replies: readonly Reply[]): ReadonlyMap<string, string> | undefined {
   const settings = settingsOf(replies, 'latin1');
   for (const [name, value] of settings ?? [])
-    settings?.set(name, plainNames.includes(name) ? canonicalValue(name, value) : maskedSecret(value));
+    settings?.set(name, isSecret(name) ? maskedSecret(value) : canonicalValue(name, value));
   return settings;
+}
+
+function isSecret(name: string): boolean {
+  return isSecretSetting(name) || canonicalName(name) === 'masteruser';
 }
 
 /** An empty value stays "": no password is set. Any other equals the masked ACL rule for the same password. */

@@ -2,7 +2,7 @@
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { bulk } from '../../src/protocol/resp/encode.ts';
-import { introduce } from '../../src/steps/meet/run.ts';
+import { meet } from '../../src/steps/meet/run.ts';
 import { targetForSource } from '../../src/transfer/migrate/target-for-source.ts';
 import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
@@ -23,7 +23,7 @@ it.each(['localhost', '0.0.0.0'])('MEET and MIGRATE use the address at which %s 
   const [first, second] = [await start(), await start()];
   const pool = testPool();
   const ref = ({ port }: ScriptedServer) => ({ id: '', address: { host, port }, busPort: port + 10_000 });
-  await introduce([[ref(first), ref(second)]], stepContext(pool));
+  await meet({ kind: 'meet', nodes: [ref(second), ref(first)] }, stepContext(pool));
   expect(first.requests).toEqual(['INFO server', `CLUSTER MEET 127.0.0.1 ${second.port}`]);
   const [source, target] = [pool.at(ref(first)), pool.at(ref(second))];
   expect(await targetForSource(source, target, undefined)).toEqual({ host: '127.0.0.1', port: second.port });

@@ -2,6 +2,7 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Users } from '../../cluster/acl-users.ts';
+import type { PathFault } from '../../cluster/paths.ts';
 import type { IndexGap, ModuleHost } from '../../cluster/search-indexes.ts';
 import type { Setup } from '../../cluster/setup.ts';
 import type { Topology } from '../../cluster/topology.ts';
@@ -33,10 +34,19 @@ export interface Facts {
   readonly usersInUse?: readonly string[];
   readonly rewriteRisks?: readonly RewriteRisk[];
   readonly modules?: ModuleFacts;
+  readonly brokenPaths?: readonly BrokenPath[];
   /** Replicas that change their shard, and that the plan cannot bar from elections meanwhile. */
   readonly unheld?: readonly NodeRef[];
   /** Nodes that may follow a last slot to a master whose data they cannot read, and that the plan cannot pin. */
   readonly unreadable?: readonly { readonly node: NodeRef; readonly target: NodeRef }[];
+}
+
+/** A connection between servers that cannot be made. */
+export interface BrokenPath extends PathFault {
+  /** "A cannot replicate B" */
+  readonly effect: string;
+  /** False if the plan can finish without it. */
+  readonly isNeeded: boolean;
 }
 
 /** About a plan that changes settings or users. */

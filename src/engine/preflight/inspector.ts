@@ -14,6 +14,7 @@ import { serverOfPlan } from '../../survey/addresses.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
 import { askSourceInfo, poolOfSource } from '../../transfer/source.ts';
 import { askModuleFacts } from './ask-modules.ts';
+import { askBrokenPaths } from './ask-paths.ts';
 import { askServer } from './ask-server.ts';
 import { askNewcomers, askRewriteRisks, askSetupFacts, askUsersInUse } from './ask-setups.ts';
 import { chooseDialect } from './choose-engine.ts';
@@ -33,6 +34,7 @@ import { RuleFinder } from './find-rules.ts';
 import { missesAtomicMoves } from './indexes.ts';
 import { effortFor, measure } from './measure.ts';
 import { findMismatches } from './mismatches.ts';
+import { PathProbe } from './probe-path.ts';
 import { askOutlook } from './resilience.ts';
 import { type Need, needsOf } from './rights.ts';
 import { type PlannedRoute, routesOf } from './routes.ts';
@@ -47,9 +49,11 @@ export class Inspector {
   /** Measuring can take a second, so the second preflight uses the result of the first if it still holds. */
   readonly #measured = new Map<string, { readonly dataBytes: number; readonly loads: readonly Load[] }>();
   readonly #rules = new RuleFinder();
+  readonly #probe: PathProbe;
 
   constructor(context: Context) {
     this.#context = context;
+    this.#probe = new PathProbe(context.pool);
   }
 
   /** Throws a TribError if a server that answered the survey no longer does. */
@@ -107,15 +111,20 @@ export class Inspector {
         plan.options.engine === 'auto' &&
         dialect !== undefined &&
         (flows.some(mayDropImport) || flows.some(hasRules) || facts.modules.sources.some(missesAtomicMoves));
-      if (ofAtomic.length === 0 && !isRisky) return facts;
+      if (ofAtomic.length === 0 && !isRisky) return await this.#withPaths(facts);
       const migrating = flows.map(
         (flow): Flow => (flow.way === 'atomic' ? { ...flow, way: 'migrate' } : flow),
       );
       const denials = [...ofAtomic, ...(await denialsOf(migrating))];
-      return { ...facts, flows: migrating, dialect: undefined, denials };
+      return await this.#withPaths({ ...facts, flows: migrating, dialect: undefined, denials });
     } finally {
       sources.close();
     }
+  }
+
+  async #withPaths(facts: Facts): Promise<Facts> {
+    const known = await askBrokenPaths(facts, this.#context.pool);
+    return { ...facts, brokenPaths: known.length > 0 ? known : await this.#probe.find(facts) };
   }
 
   async #measure(routes: readonly Route[], topology: Topology, connect: Connect): Promise<Flow[]> {

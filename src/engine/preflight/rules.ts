@@ -14,6 +14,7 @@ import { indexesRule } from './indexes.ts';
 import { loginsRule } from './logins.ts';
 import { replicaModulesRule, unknownModulesRule } from './modules.ts';
 import { setupRule } from './newcomers.ts';
+import { pathsRule } from './paths.ts';
 import { readableRule } from './readable.ts';
 import { largeKeysRule } from './request-size.ts';
 import { resilienceRule } from './resilience.ts';
@@ -26,6 +27,7 @@ import { rewriteRule, savedRule, settingRule } from './settings.ts';
 
 const rules: readonly Rule[] = [
   rightsRule,
+  pathsRule,
   readableRule,
   replicaModulesRule,
   unknownModulesRule,

@@ -22,6 +22,7 @@ import { reunionSteps } from '../../plan/mend-shards.ts';
 import { type MoveOptions, type Plan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import { shareOut } from '../../plan/share-out.ts';
 import { cancelFailedMigrations } from '../../plan/steps/cancel-migration.ts';
+import { readdressSteps } from '../../plan/steps/readdress.ts';
 import { rollBackSteps } from '../../plan/steps/roll-back.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -94,8 +95,11 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   const groups = new Groups();
   for (const verdict of [...verdicts, ...early]) addSlot(groups, verdict, emptied);
   const steps = [...cancels, ...onReplicas, ...groups.steps()];
+  // Last, so that an address which cannot be changed holds up no slot.
+  const addresses = readdressSteps(topology);
   // The last change may not have propagated yet, above all to replicas, which accept no notification.
-  return planOf(topology, steps, request, doubtful.size + cancels.length + onReplicas.length > 0);
+  const plan = planOf(topology, steps, request, doubtful.size + cancels.length + onReplicas.length > 0);
+  return { ...plan, steps: [...plan.steps, ...addresses] };
 }
 
 /** Moves that cannot be finished, and whose targets have keys. Merely closing these slots would hide those keys from clients. */

@@ -19,6 +19,7 @@ import { keepRulesKind } from './keep-rules.ts';
 import { meetKind, waitJoinedKind } from './meet.ts';
 import { moveSlotsKind } from './move-slots.ts';
 import { closeOnReplicaKind, closeSlotsKind, openSlotsKind } from './open-slots.ts';
+import { readdressKind } from './readdress.ts';
 import { reconnectKind } from './reconnect.ts';
 import { releaseKind } from './release.ts';
 import { replicaFailoverKind } from './replica-failover.ts';
@@ -58,6 +59,7 @@ export const stepKinds = {
   join: joinKind,
   'replica-failover': replicaFailoverKind,
   'replica-migration': replicaMigrationKind,
+  readdress: readdressKind,
   reconnect: reconnectKind,
   release: releaseKind,
   reset: resetKind,

@@ -33,6 +33,8 @@ type Trait =
   | 'hides-unowned-keys'
   /** INFO with several sections: Redis 7.0 (server.c genInfoSectionDict). */
   | 'info-sections'
+  /** Since Redis 7.2, nodes know the plain and the TLS port of each other, and tls-replication chooses between them. */
+  | 'knows-both-ports'
   | 'names-slot-counters'
   /** CLIENT NO-TOUCH: Redis 7.2. */
   | 'no-touch'
@@ -146,7 +148,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       since: [7, 2],
       rdb: 11,
       tested: true,
-      adds: ['gossips-forgotten-nodes', 'no-touch'],
+      adds: ['gossips-forgotten-nodes', 'knows-both-ports', 'no-touch'],
       bugs: ['crashes-with-blocked-consumers'],
       fixes: { 'doubts-slot-owners': 4, 'crashes-with-blocked-consumers': 7 },
     },
@@ -169,6 +171,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       adds: [
         'announces-taken-slots',
         'gossips-forgotten-nodes',
+        'knows-both-ports',
         'info-sections',
         'no-touch',
         'pauses-writes',

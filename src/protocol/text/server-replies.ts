@@ -31,6 +31,9 @@ export function stateIn(text: string): ServerState | undefined {
 /** A replica's answer to SYNC. */
 export const lacksMasterLink = matching(/^NOMASTERLINK/);
 
+/** MIGRATE could not connect to its target, or got no reply. */
+export const isSocketFailure = matching(/^IOERR\b/);
+
 /** MIGRATE could not reach its target, or the target refused keys for now. It may have moved others. */
 export const failsForNow = matching(
   /\b(IOERR|LOADING|CLUSTERDOWN|TRYAGAIN|BUSY|MASTERDOWN)\b|timeout connecting/i,

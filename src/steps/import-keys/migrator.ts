@@ -23,7 +23,6 @@ import {
   isUnreadableVersion,
 } from '../../protocol/text/server-replies.ts';
 import type { KeyRouter } from '../../survey/key-router.ts';
-import { addressForPeers } from '../../survey/peer-address.ts';
 import { swapDatabase } from '../../transfer/live/from-db.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
@@ -36,6 +35,7 @@ import {
 } from '../../transfer/migrate/migrate.ts';
 import { Sender } from '../../transfer/migrate/sender.ts';
 import type { SizeGuard, StayingKey } from '../../transfer/migrate/size-guard.ts';
+import { targetForOutsider } from '../../transfer/migrate/target-for-source.ts';
 import { commandsOfReading } from '../../transfer/read-copies.ts';
 import { newerSource } from '../../transfer/source.ts';
 import type { KeysWritten } from '../../transfer/write/key-sender.ts';
@@ -334,7 +334,7 @@ export class Migrator {
     // Connect first: this shows whether the target needs the password.
     await client.connect();
     await pace?.pass(keys.length, signal);
-    const announced = this.#router.announced(target) ?? (await addressForPeers(client));
+    const announced = await targetForOutsider(source, client, this.#router.announced(target));
     const credentials = client.acceptedCredentials;
     const way = {
       target: announced,

@@ -4,60 +4,104 @@
  */
 
 import { type Command, ifFailed } from '../../client/command.ts';
-import { OtherServer } from '../../client/proof.ts';
-import type { StepContext } from '../../context/context.ts';
+import type { Peer } from '../../client/peer.ts';
+import type { BusAddress } from '../../cluster/endpoints.ts';
+import type { Listing } from '../../cluster/listed-addresses.ts';
+import { lineIn } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
 import { allEnded } from '../../core/all-ended.ts';
-import { getOrAdd } from '../../core/collections.ts';
-import { TribError } from '../../core/errors.ts';
+import { within } from '../../core/clock.ts';
+import { getOrAdd, groupBy } from '../../core/collections.ts';
 import { BUS_PORT_OFFSET } from '../../core/ports.ts';
-import type { Meet, NodeRef } from '../../plan/plan.ts';
-import { ipsOf } from '../../survey/addresses.ts';
-import { addressForPeers } from '../../survey/peer-address.ts';
+import type { Meet } from '../../plan/plan.ts';
+import { fetchNodes } from '../../survey/cluster-nodes.ts';
+import { askNetwork, memberIp } from '../../survey/peer-address.ts';
+import { type Group, meetingPoints } from './addresses.ts';
 
 const maxNodesInPairs = 16;
-const maxExtraPairs = 500;
+/** Each MEET opens a connection, and thousands at once keep a large cluster from answering its PINGs. */
+export const maxExtraPairs = 500;
+/** A node that hangs must not delay the MEETs of others. */
+const answerTimeoutMs = 1000;
 
-export async function meet({ nodes }: Meet, context: StepContext): Promise<'done'> {
-  const pairs: [NodeRef, NodeRef][] = [];
+type Pair = readonly [Peer, Peer];
+type Meeting = readonly [sender: Peer, receiver: BusAddress];
+type Means = Pick<Context, 'pool' | 'clock'>;
+
+export async function meet({ nodes }: Meet, context: Means): Promise<'done'> {
+  const pairs: Pair[] = [];
   for (const [index, node] of nodes.entries()) {
     for (let back = 1; back <= index; back = nodes.length <= maxNodesInPairs ? back + 1 : back * 2) {
-      pairs.push([node, nodes[index - back] as NodeRef]);
+      pairs.push([node, nodes[index - back] as Peer]);
     }
   }
-  await sendMeets(pairs, context);
+  const views = await Promise.all(nodes.map((node) => listingOf(node, context)));
+  await connect(pairs, { nodes, views }, context);
   return 'done';
 }
 
-type Pairs = readonly (readonly [NodeRef, NodeRef])[];
-
-/**
- * Makes the first node of each pair meet the second. This only hurries gossip, so a node that cannot do it is
- * skipped. Each MEET opens a connection, and thousands at once keep a large cluster from answering its PINGs.
- */
-export async function introduce(pairs: Pairs, context: StepContext): Promise<void> {
-  await sendMeets(pairs.slice(0, maxExtraPairs), context, 0).catch(ifFailed(undefined));
+/** Connects pairs that lack a link. A pair of which neither may be met is left to gossip. Throws a TribError. */
+export async function connect(
+  pairs: readonly Pair[],
+  group: Group,
+  context: Means,
+  waitMs?: number,
+): Promise<void> {
+  if (pairs.length === 0) return;
+  const points = await meetingPoints(group, context.pool);
+  const meetings = pairs.flatMap(([one, other]): Meeting[] => {
+    const [there, back] = [points.get(other.id), points.get(one.id)];
+    if (there !== undefined) return [[one, there]];
+    return back === undefined ? [] : [[other, back]];
+  });
+  await sendMeets(meetings, context, waitMs);
 }
 
-/** Meeting a known node is harmless. Throws a TribError. */
-export async function sendMeets(pairs: Pairs, context: StepContext, waitMs?: number): Promise<void> {
-  const byNode = new Map<NodeRef, Command[]>();
-  for (const [node, other] of pairs) getOrAdd(byNode, node, () => []).push(await meetCommand(other, context));
+/**
+ * Makes the first node of each pair send a packet to the second, at the address by which it knows it. This only hurries
+ * gossip, so a pair is skipped if that fails or could change an address.
+ */
+export async function introduce(pairs: readonly Pair[], context: Means): Promise<void> {
+  const { pool, clock } = context;
+  const listings = new Map<string, Promise<Listing>>();
+  const lineOn = async (node: Peer, id: string) =>
+    lineIn(await getOrAdd(listings, node.id, () => listingOf(node, context, 0)), id);
+  const meetingOf = async ([sender, receiver]: Pair): Promise<Meeting[]> => {
+    const client = pool.at(receiver);
+    const [seen, own] = await Promise.all([
+      lineOn(sender, receiver.id),
+      lineOn(receiver, receiver.id),
+      askNetwork(client),
+    ]);
+    if (!seen?.ip || (own?.ip || seen.ip) !== seen.ip) return [];
+    const ip = await memberIp(client, seen.ip);
+    return ip === undefined ? [] : [[sender, { ip, port: seen.port, busPort: seen.busPort }]];
+  };
+  const meetings = pairs
+    .slice(0, maxExtraPairs)
+    .map(async (pair) => (await within(clock, answerTimeoutMs, meetingOf(pair).catch(ifFailed([])))) ?? []);
+  await sendMeets((await Promise.all(meetings)).flat(), context, 0).catch(ifFailed(undefined));
+}
+
+/** Throws a TribError. */
+export async function sendMeets(
+  meetings: readonly Meeting[],
+  { pool }: Means,
+  waitMs?: number,
+): Promise<void> {
+  const bySender = groupBy(meetings, ([{ id }]) => id);
   await allEnded(
-    Array.from(byNode, ([node, commands]) =>
-      context.pool.at(node).callAllOrFail(commands, { repeatable: true, waitMs }),
+    Array.from(bySender.values(), (own) =>
+      pool.at(own[0][0]).callAllOrFail(own.map(meetCommand), { repeatable: true, waitMs }),
     ),
   );
 }
 
-async function meetCommand(node: NodeRef, { pool }: StepContext): Promise<Command> {
-  const { host, port } = await addressForPeers(pool.at(node)).catch(async (error: unknown) => {
-    if (!(error instanceof TribError) || error instanceof OtherServer) throw error;
-    // The node does not answer at present, but may still be met. CLUSTER MEET accepts only IP addresses.
-    const address = pool.directory.detours.get(node.id)?.announced ?? node.address;
-    const [ip] = await ipsOf(pool, address.host);
-    if (ip === undefined) throw error;
-    return { host: ip, port: address.port };
-  });
-  const usual = node.busPort === 0 || node.busPort === port + BUS_PORT_OFFSET;
-  return ['CLUSTER', 'MEET', host, port, ...(usual ? [] : [node.busPort])];
+function meetCommand([, { ip, port, busPort }]: Meeting): Command {
+  const isUsual = busPort === 0 || busPort === port + BUS_PORT_OFFSET;
+  return ['CLUSTER', 'MEET', ip, port, ...(isUsual ? [] : [busPort])];
+}
+
+async function listingOf(node: Peer, { pool }: Means, waitMs?: number): Promise<Listing> {
+  return { id: node.id, lines: await fetchNodes(pool.at(node), { repeatable: true, waitMs }) };
 }

@@ -2,23 +2,35 @@
  * Waits until nodes know each other after CLUSTER MEET: each lists every other under its node ID with a working link
  * to the bus port. On timeout, the error lists which node cannot reach which port.
  */
+
+import { ifFailed } from '../../client/command.ts';
 import { describeLink, type MissingLink, missingAmong } from '../../cluster/links.ts';
 import { notReady, type Outcome, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
+import { TribError } from '../../core/errors.ts';
 import type { WaitJoined } from '../../plan/plan.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
-import { introduce } from './run.ts';
+import type { Group } from './addresses.ts';
+import { untilClientAddressesSpread } from './client-addresses.ts';
+import { findWrongSource } from './diagnose.ts';
+import { connect, maxExtraPairs } from './run.ts';
 
 /** Interval after which unfinished handshakes are started again. */
 const repeatAfterMs = 1000;
+/** By then, an address that was merely outdated has been replaced. */
+const diagnoseAfterMs = 4000;
 
 export const busPortHint =
-  'Every node must reach the bus port of every other (usually its port + 10000). Check firewalls and cluster-announce-ip, -port and -bus-port.';
+  'Every node must reach the bus port of every other (usually its port + 10000). Check firewalls and cluster-announce-ip, -port and -bus-port. With tls-cluster, each must accept the certificates of the others, also as clients.';
+
+interface Links extends Group {
+  readonly missing: readonly MissingLink[];
+}
 
 export interface Linking {
   /** A string is another reason to wait. */
-  readonly find: (elapsedMs: number) => Promise<readonly MissingLink[] | string>;
+  readonly find: (elapsedMs: number) => Promise<Links | string>;
   /** Called at once, and then once a second. */
-  readonly meet: (missing: readonly MissingLink[], isFirst: boolean) => Promise<void> | undefined;
+  readonly meet: (links: Links, isFirst: boolean) => Promise<void>;
   /** The most telling reasons come first. */
   readonly giveUp: (reasons: readonly string[]) => Error;
 }
@@ -32,12 +44,23 @@ export function untilLinked(context: StepContext, { find, meet, giveUp }: Linkin
   const fail = (last: readonly MissingLink[] | string) =>
     giveUp(typeof last === 'string' ? [last] : reasonsOf(last));
   return waitFor(context, fail, async ({ elapsedMs }) => {
-    const missing = await find(elapsedMs);
-    if (typeof missing === 'string') return stillWaiting(context, missing);
-    if (missing[0] === undefined) return undefined;
+    const links = await find(elapsedMs);
+    if (typeof links === 'string') return stillWaiting(context, links);
+    const { missing } = links;
+    if (missing[0] === undefined) {
+      await untilClientAddressesSpread(links.nodes, context);
+      return undefined;
+    }
     stillWaiting(context, describeLink(missing[0]), missing.length);
     if (elapsedMs < nextMeetMs) return missing;
-    await meet(missing, nextMeetMs === 0);
+    const isOverdue = elapsedMs >= diagnoseAfterMs && links.hasMoved !== true;
+    const fault =
+      isOverdue && (await findWrongSource(missing, links, context.pool).catch(ifFailed(undefined)));
+    if (fault)
+      throw new TribError('timeout', `The nodes cannot connect to each other: ${fault.cause}.`, {
+        hint: `${fault.remedy}.`,
+      });
+    await meet(links, nextMeetMs === 0);
     nextMeetMs = elapsedMs + repeatAfterMs;
     return missing;
   });
@@ -48,16 +71,15 @@ export async function waitJoined({ nodes }: WaitJoined, context: StepContext): P
     async find() {
       const views = await tryAskNodes(context.pool, nodes);
       if (typeof views === 'string') return views;
-      return missingAmong(views, nodes).filter(({ why }) => why !== 'failing');
+      return { nodes, views, missing: missingAmong(views, nodes).filter(({ why }) => why !== 'failing') };
     },
-    // The step before has just sent them.
-    meet: (missing, isFirst) =>
-      isFirst
-        ? undefined
-        : introduce(
-            missing.flatMap(({ from, to, why }) => (why === 'unknown' ? [[from, to]] : [])),
-            context,
-          ),
+    async meet(links, isFirst) {
+      // The step before has just sent them.
+      if (isFirst) return;
+      const strangers = links.missing.filter(({ why }) => why === 'unknown').slice(0, maxExtraPairs);
+      const pairs = strangers.map(({ from, to }) => [from, to] as const);
+      await connect(pairs, links, context, 0).catch(ifFailed(undefined));
+    },
     giveUp(reasons) {
       const heading = `Some nodes have not joined after ${Math.round(context.joinTimeoutMs / 1000)} s:`;
       return notReady(heading, reasons, busPortHint);

@@ -1,0 +1,50 @@
+/** Reports addresses of nodes that their peers or clients cannot use. Pure. */
+import { isRoutable } from '../protocol/text/ips.ts';
+import { describeValues } from './drift.ts';
+import { type Finding, finding } from './finding.ts';
+import { addressMismatches, knownIp, listedIp } from './listed-addresses.ts';
+import { busFaults, loopbackFault, type PathFault, pathEndOf, sourceFault } from './paths.ts';
+import { inspect } from './remedy.ts';
+import {
+  type ClusterNode,
+  distinctViews,
+  lineIn,
+  nameOfNode,
+  namesOf,
+  type Topology,
+  viewsOf,
+} from './topology.ts';
+
+export function findAddressProblems(topology: Topology): Finding[] {
+  const { nodes } = topology;
+  const mismatches = addressMismatches(topology).map(({ node }) => {
+    const ips = describeValues(viewsOf(topology), (view) => listedIp(view, node.id), namesOf);
+    const message = `Clients get different addresses for ${nameOfNode(node)}: ${ips}.`;
+    return finding('address-mismatch', 'warning', message, [node]);
+  });
+  const ofAll = busFaults(nodes.flatMap((node) => pathEndOf(node) ?? []));
+  return [...mismatches, ...ofAll.map((fault) => unusable(fault, nodes)), ...unreachedNodes(topology)];
+}
+
+/** Nodes whose settings explain why no peer is connected to them. */
+function unreachedNodes(topology: Topology): Finding[] {
+  const views = viewsOf(topology);
+  const distinct = distinctViews(views);
+  const spansHosts = topology.nodes.some(({ ip }) => isRoutable(ip));
+  return topology.nodes.flatMap((node) => {
+    const cut = distinct
+      .map((view) => lineIn(view, node.id))
+      .find((line) => line?.linkState === 'disconnected');
+    const end = cut && pathEndOf(node);
+    if (cut === undefined || end === undefined || isRoutable(knownIp(views, node.id))) return [];
+    // The address of a node that has moved is outdated, which no setting explains.
+    const isSource = cut.ip !== '' && cut.ip !== node.ip;
+    const fault = (spansHosts && loopbackFault(end)) || (isSource && sourceFault(end, cut.ip));
+    return fault ? [unusable(fault, [node])] : [];
+  });
+}
+
+function unusable({ cause, remedy }: PathFault, nodes: readonly ClusterNode[]): Finding {
+  const message = `Links of the cluster bus cannot be opened: ${cause}.`;
+  return { ...finding('unusable-address', 'warning', message, nodes), remedies: [inspect(remedy)] };
+}

@@ -1,0 +1,94 @@
+/**
+ * Compares the addresses at which the nodes list each other. Pure.
+ *
+ * Without cluster-announce-ip, a node lists a peer at the address from which its PINGs come, and itself at the one at which
+ * it got its last MEET. Each node gives clients its own list. Source: cluster_legacy.c nodeUpdateAddressIfNeeded.
+ */
+import { groupBy } from '../core/collections.ts';
+import { isLoopback } from '../protocol/text/addresses.ts';
+import { ipFamily, isPrivate, isRoutable, sharedBits } from '../protocol/text/ips.ts';
+import { isFailing } from './merge.ts';
+import {
+  answeringNodes,
+  type ClusterNode,
+  distinctViews,
+  lineIn,
+  type NodeView,
+  type Topology,
+  viewsOf,
+} from './topology.ts';
+
+export type Listing = Pick<NodeView, 'id' | 'lines' | 'kind'>;
+
+/** Undefined unless the link works: any other address may be outdated. */
+export function listedIp(view: Listing, id: string): string | undefined {
+  const line = lineIn(view, id);
+  return line?.linkState === 'connected' && !isFailing(line) && line.ip !== '' ? line.ip : undefined;
+}
+
+/** The address at which peers are connected to a node. Of several, the one that the node lists itself. */
+export function knownIp(views: readonly Listing[], id: string): string | undefined {
+  const own = views.find((view) => view.id === id);
+  const ips = byFrequency(ipsAtPeers(views, id));
+  const usable = ips.some(isRoutable) ? ips.filter(isRoutable) : ips;
+  return usable.find((ip) => own !== undefined && ip === listedIp(own, id)) ?? usable[0];
+}
+
+export interface AddressMismatch {
+  readonly node: ClusterNode;
+  /** Its address in the network of most nodes. */
+  readonly ip: string;
+  /** The views that list another one. */
+  readonly strays: readonly NodeView[];
+}
+
+/** The nodes that are listed at several addresses. */
+export function addressMismatches(topology: Topology): AddressMismatch[] {
+  const views = comparable(viewsOf(topology));
+  const distinct = distinctViews(views);
+  const nodes = answeringNodes(topology);
+  const disputed = nodes.filter(
+    ({ id }) => new Set(distinct.flatMap((view) => listedIp(view, id) ?? [])).size > 1,
+  );
+  if (disputed.length === 0) return [];
+  const ipsOf = ({ id }: ClusterNode): string[] => byFrequency(ipsAtPeers(views, id)).filter(isRoutable);
+  const usual = nodes.flatMap((node) => ipsOf(node).slice(0, 1));
+  const areAllTranslated = nodes.every((node) => !ipsOf(node).includes(node.ip));
+  return disputed.flatMap((node) => {
+    const candidates = ipsOf(node);
+    const votes = usual.flatMap((voter) => nearest(candidates, voter) ?? []);
+    const [ip] = byFrequency([...candidates, ...votes]);
+    if (ip === undefined) return [];
+    const strays = views.filter((view) => (listedIp(view, node.id) ?? ip) !== ip);
+    // Behind NAT, only the node itself sees its inner address.
+    const isBehindNat =
+      strays.every(({ id }) => id === node.id) &&
+      !isLoopback(node.ip) &&
+      (areAllTranslated || (isPrivate(node.ip) && ipFamily(ip) === 4 && !isPrivate(ip)));
+    return isBehindNat ? [] : [{ node, ip, strays }];
+  });
+}
+
+/** Valkey can list other addresses to IPv6 clients than to IPv4 clients. */
+function comparable(views: readonly NodeView[]): NodeView[] {
+  const [family] = byFrequency(views.map(({ address }) => ipFamily(address.host)));
+  const usual = views.filter(({ brand, address }) => brand !== 'valkey' || ipFamily(address.host) === family);
+  const sharesAddress = (view: NodeView): boolean =>
+    view.lines.some(({ id, ip }) => usual.some((other) => listedIp(other, id) === ip));
+  return views.filter((view) => usual.includes(view) || sharesAddress(view));
+}
+
+function ipsAtPeers(views: readonly Listing[], id: string): string[] {
+  return views.flatMap((view) => (view.id === id ? [] : (listedIp(view, id) ?? [])));
+}
+
+function nearest(ips: readonly string[], to: string): string | undefined {
+  return ips.toSorted((a, b) => sharedBits(b, to) - sharedBits(a, to))[0];
+}
+
+/** Each value once, the most frequent first. */
+function byFrequency<T>(values: readonly T[]): T[] {
+  return [...groupBy(values, (value) => value)]
+    .sort(([, a], [, b]) => b.length - a.length)
+    .map(([one]) => one);
+}

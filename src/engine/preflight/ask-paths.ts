@@ -1,0 +1,127 @@
+/** Finds the connections between servers that a plan needs and their settings prevent. Only reads. */
+
+import { networkInterfaces } from 'node:os';
+import { ifFailed } from '../../client/command.ts';
+import type { Peer } from '../../client/peer.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { knownIp } from '../../cluster/listed-addresses.ts';
+import {
+  busFaults,
+  loopbackFault,
+  migrateFault,
+  type PathEnd,
+  type PathFault,
+  pathEndOf,
+  replicationFault,
+  sourceFault,
+} from '../../cluster/paths.ts';
+import { type NodeView, nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
+import { getOrAdd } from '../../core/collections.ts';
+import { nameOfRef } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import { isLoopback } from '../../protocol/text/addresses.ts';
+import { isRoutable } from '../../protocol/text/ips.ts';
+import { askNode } from '../../survey/ask-node.ts';
+import { askNetwork } from '../../survey/peer-address.ts';
+import { hasJoined } from './ask-setups.ts';
+import { type BrokenPath, type Facts, hasSource } from './facts.ts';
+
+type Scope = Pick<Facts, 'plan' | 'topology' | 'flows' | 'dialect'>;
+
+interface AskedEnd extends PathEnd {
+  readonly view: NodeView;
+  /** The address at which trib reaches it. */
+  readonly reached: string;
+}
+
+/** Undefined for a node that does not answer, or denies CONFIG. */
+type Ask = (node: Peer) => Promise<AskedEnd | undefined>;
+
+export async function askBrokenPaths(scope: Scope, pool: ClientPool): Promise<BrokenPath[]> {
+  const ends = new Map<string, ReturnType<Ask>>();
+  const ask: Ask = (node) =>
+    getOrAdd(ends, node.id, () => askEnd(node, scope.topology, pool).catch(ifFailed(undefined)));
+  const found = (await Promise.all([ofBus(scope, ask), ofData(scope, ask)])).flat();
+  // Most of a repair is of use without them.
+  return scope.plan.operation === 'fix' ? found.map((path) => ({ ...path, isNeeded: false })) : found;
+}
+
+async function askEnd(node: Peer, topology: Topology, pool: ClientPool): ReturnType<Ask> {
+  const member = nodeById(topology, node.id);
+  if (member !== undefined && member.view === undefined) return undefined;
+  const client = pool.at(node);
+  const [view, network] = await Promise.all([member?.view ?? askNode(pool, node), askNetwork(client)]);
+  const end = pathEndOf({ address: node.address, view }, network);
+  return end && { ...end, view, reached: await client.remoteIp() };
+}
+
+async function ofBus({ plan: { steps }, topology }: Scope, ask: Ask): Promise<BrokenPath[]> {
+  const joins = stepsOf(steps, 'join').filter(({ node }) => !hasJoined(node, topology));
+  const nodes = [
+    ...stepsOf(steps, 'meet').flatMap((step) => step.nodes),
+    ...joins.flatMap(({ node, members }) => [node, ...members]),
+  ];
+  const ends = [...new Set(await Promise.all(nodes.map(ask)))].filter((end) => end !== undefined);
+  const faults = ends.length < 2 ? [] : [...busFaults(ends), ...addressFaults(ends, viewsOf(topology))];
+  return faults.map((fault) => ({
+    ...fault,
+    effect: 'The nodes cannot connect to each other',
+    isNeeded: true,
+  }));
+}
+
+function addressFaults(ends: readonly AskedEnd[], views: readonly NodeView[]): PathFault[] {
+  const known = ends.map(({ view }) => knownIp(views, view.id));
+  const members = ends.filter((_, at) => known[at] !== undefined);
+  const newcomers = ends.filter((_, at) => known[at] === undefined);
+  const remote = ends.filter(({ reached }) => isRoutable(reached) && !isOfThisMachine(reached));
+  if (remote.length === 0) return newcomers.flatMap((end) => aliasFault(end) ?? []);
+  if (new Set(ends.map(({ reached }) => reached)).size === 1) return [];
+  const [member] = members;
+  if (member === undefined || known.some(isRoutable))
+    return newcomers.flatMap((end) => loopbackFault(end) ?? []);
+  return newcomers
+    .filter((end) => remote.includes(end) && !members.some(({ reached }) => reached === end.reached))
+    .map(({ name }) => ({
+      cause: `the members know each other at loopback addresses, and ${name} is on another host`,
+      remedy: 'First set cluster-announce-ip of each member to an address that other hosts can reach',
+    }));
+}
+
+/** Linux connects to every IPv4 loopback address from 127.0.0.1. */
+function aliasFault(end: AskedEnd): PathFault | undefined {
+  const { network, view, reached } = end;
+  const isAlias = reached.startsWith('127.') && network.boundIps?.every(isLoopback) === true;
+  const isAffected = process.platform === 'linux' && network.sourceIp === '' && view.isBundled !== true;
+  return isAlias && isAffected ? sourceFault(end, '127.0.0.1') : undefined;
+}
+
+function isOfThisMachine(ip: string): boolean {
+  return Object.values(networkInterfaces()).some((its) => its?.some(({ address }) => address === ip));
+}
+
+async function ofData({ plan, flows, dialect }: Scope, ask: Ask): Promise<BrokenPath[]> {
+  const test = async (from: Peer, to: Peer, find: typeof migrateFault, verb: string, isNeeded = true) => {
+    const [one, other] = await Promise.all([ask(from), ask(to)]);
+    const fault = one && other && find(one, other);
+    return fault ? [{ ...fault, effect: `${nameOfRef(from)} ${verb} ${nameOfRef(to)}`, isNeeded }] : [];
+  };
+  const replicates = (replica: Peer, master: Peer) =>
+    test(replica, master, replicationFault, 'cannot replicate');
+  const ofFlows = flows.filter(hasSource).flatMap(({ way, source, target }) => {
+    if (way === 'migrate') return test(source, target, migrateFault, 'cannot send keys to');
+    if (way === 'replicate' || way === 'take-over') return replicates(target, source);
+    if (way === 'promote')
+      return test(source, target, replicationFault, 'will be unable to replicate', false);
+    // Otherwise a failed atomic migration is followed by MIGRATE.
+    if (way !== 'atomic' || plan.options.engine !== 'atomic') return [];
+    return dialect === 'redis'
+      ? test(target, source, replicationFault, 'cannot import slots from')
+      : test(source, target, replicationFault, 'cannot migrate slots to');
+  });
+  // No keys flow in a new cluster.
+  const created = plan.operation === 'create' ? stepsOf(plan.steps, 'replicate') : [];
+  return (
+    await Promise.all([...ofFlows, ...created.map(({ node, master }) => replicates(node, master))])
+  ).flat();
+}

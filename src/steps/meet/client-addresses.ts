@@ -1,0 +1,40 @@
+/**
+ * Waits until nodes that have just met list each other at their addresses for clients. Valkey sends those only with a later
+ * PING, and until then redirects clients to the addresses of the bus.
+ */
+import { ifFailed } from '../../client/command.ts';
+import { lineIn, type NodeView } from '../../cluster/topology.ts';
+import { joinLimits, type StepContext, stillWaiting } from '../../context/context.ts';
+import { poll } from '../../core/poll.ts';
+import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
+import { ipFamily } from '../../protocol/text/ips.ts';
+import { tryAskNodes } from '../../survey/ask-node.ts';
+import { askNetwork } from '../../survey/peer-address.ts';
+
+/** Two PINGs at the default node timeout. A release without these addresses never lists them. */
+const limitMs = 16_000;
+
+export async function untilClientAddressesSpread(
+  nodes: readonly NodeRef[],
+  context: StepContext,
+): Promise<void> {
+  const { pool } = context;
+  const networks = await Promise.all(
+    nodes.map((node) => askNetwork(pool.at(node)).catch(ifFailed(undefined))),
+  );
+  if (!networks.some((network) => network?.clientIps.length)) return;
+  // The family of trib's connection decides which address a node lists.
+  const reached = await Promise.all(nodes.map((node) => pool.at(node).remoteIp()));
+  const isOutdated = (view: NodeView, viewer: number): boolean =>
+    nodes.some(({ id }, at) => {
+      const ip = networks[at]?.clientIps.find((one) => ipFamily(one) === ipFamily(reached[viewer] ?? ''));
+      return ip !== undefined && lineIn(view, id)?.ip !== ip;
+    });
+  const hasSpread = async (): Promise<boolean> => {
+    const views = await tryAskNodes(pool, nodes);
+    const outdated = typeof views === 'string' ? undefined : views.find(isOutdated);
+    if (outdated) stillWaiting(context, `${nameOfRef(outdated)} does not know all addresses for clients yet`);
+    return outdated === undefined;
+  };
+  await poll(hasSpread, { ...joinLimits(context), timeoutMs: Math.min(context.joinTimeoutMs, limitMs) });
+}

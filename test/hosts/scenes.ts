@@ -1,0 +1,140 @@
+/** Has the life of a cluster in each layout, and the mistakes that trib must name or repair. */
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Deployment, eventually, founders, seed } from './deployment.ts';
+import { type Layout, layouts, type Place } from './layouts.ts';
+
+type Scene = readonly [name: string, layout: Layout, run: (it: Deployment) => Promise<void>];
+
+const masters = founders.slice(0, 3);
+const second: Place = { host: 2, port: 7000 };
+const added: Place = { host: 4, port: 7000 };
+
+function reshard(it: Deployment, to: Place, engine: string): string[] {
+  const ends = ['--from', it.idOf(seed), '--to', it.idOf(to)];
+  return ['reshard', it.address(seed), ...ends, '--slots', '300', '--engine', engine, '--yes'];
+}
+
+async function life(it: Deployment): Promise<void> {
+  const [replica, successor] = [
+    { host: 1, port: 7002 },
+    { host: 4, port: 7001 },
+  ];
+  await it.create();
+  it.verify('create');
+  await it.start([added, replica, successor]);
+  const cluster = it.address(seed);
+  const commands = [
+    ['add-node', it.address(added), cluster],
+    reshard(it, added, 'migrate'),
+    ['add-node', it.address(replica), cluster, '--replica', '--master-id', it.idOf(added)],
+    ...(/^(?:redis-8\.|valkey-9)/.test(it.engine) ? [reshard(it, added, 'atomic')] : []),
+    ['failover', it.address(replica), it.address(replica)],
+    ['replace-node', cluster, it.address(second), it.address(successor), '--yes'],
+    ['del-node', cluster, it.address(replica), '--drain', '--yes'],
+  ];
+  for (const words of commands) {
+    it.succeed(...words);
+    it.verify(words.join(' '));
+  }
+  assert.doesNotMatch(it.succeed('check', cluster), /different addresses|cannot/);
+}
+
+function fails(it: Deployment, words: readonly string[], reason: RegExp): void {
+  const startMs = Date.now();
+  const { code, output } = it.trib(...words);
+  assert.match(output, reason);
+  assert.notEqual(code, 0);
+  assert.ok(Date.now() - startMs < 15_000, 'The failure took too long.');
+}
+
+const createFails = (reason: RegExp) => async (it: Deployment) => {
+  await it.start(founders);
+  fails(it, it.creation(), reason);
+};
+
+/** Sends the MEETs with which trib 0.3 has changed addresses. */
+const repairs = (ip: string, senders: readonly Place[]) => async (it: Deployment) => {
+  await it.create();
+  for (const place of senders) it.call(place, `CLUSTER MEET ${ip} ${seed.port}`);
+  await sleep(2000);
+  assert.match(it.trib('check', it.address(second)).output, /different addresses.*trib fix/s);
+  it.succeed('fix', it.address(second), '--yes');
+  await sleep(2000);
+  it.verify('fix');
+};
+
+export const scenes: readonly Scene[] = [
+  ...Object.entries(layouts).map(([name, layout]): Scene => [`life: ${name}`, layout, life]),
+  ['repair: management network', {}, repairs('10.8.0.1', founders.slice(1))],
+  ['repair: IPv6', {}, repairs('fd09::1', masters.slice(1))],
+  ['repair: loopback', {}, repairs('127.0.1.1', [{ host: 1, port: 7001 }])],
+  [
+    'repair: forgotten node',
+    { later: (host) => `10.8.0.${host}` },
+    async (it) => {
+      await it.create();
+      const lost = { host: 3, port: 7001 };
+      it.call(lost, 'CLUSTER RESET');
+      it.succeed('fix', `${it.address(seed)},${it.address(lost)}`, '--yes');
+      it.verify('fix');
+    },
+  ],
+  [
+    'mistake: no tls-replication',
+    { clientTls: true, settings: () => '--port 0 --tls-cluster yes' },
+    createFails(/Nothing was changed. Set tls-replication yes/),
+  ],
+  [
+    'mistake: tls-replication turned off',
+    { clientTls: true, settings: () => '--port 0 --tls-cluster yes --tls-replication yes' },
+    async (it) => {
+      await it.create();
+      it.call({ host: 1, port: 7001 }, 'CONFIG SET tls-replication no', 'CLIENT KILL TYPE master');
+      await eventually(() =>
+        assert.match(it.trib('check', it.address(seed)).output, /Set tls-replication yes/),
+      );
+    },
+  ],
+  [
+    'mistake: certificates for servers',
+    { clientTls: true, keyUsage: 'serverAuth', settings: () => '--tls-cluster yes' },
+    createFails(/valid only for servers.*Nothing was changed/s),
+  ],
+  [
+    'mistake: tls-cluster differs',
+    { clientTls: true },
+    async (it) => {
+      await it.create();
+      await it.start([added], '--tls-cluster yes');
+      fails(it, ['add-node', it.address(added), it.address(seed)], /Nothing was changed.*same tls-cluster/);
+    },
+  ],
+  [
+    'mistake: bound to 127.0.0.2',
+    { operator: 1, first: () => '127.0.0.2', settings: () => '--bind 127.0.0.2' },
+    async (it) => {
+      const places = [7000, 7001, 7002].map((port) => ({ host: 1, port }));
+      await it.start(places);
+      fails(it, it.creation(places), /Nothing was changed.*bind-source-addr/);
+    },
+  ],
+  [
+    'mistake: bound to a second address',
+    { first: (host) => `10.9.0.1${host}`, settings: ({ host }) => `--bind 10.9.0.1${host}` },
+    (it) => {
+      for (const { host } of masters) it.site.shell(host, `ip addr add 10.9.0.1${host}/24 dev main`);
+      return createFails(/bind-source-addr/)(it);
+    },
+  ],
+  [
+    'mistake: closed client port',
+    {},
+    async (it) => {
+      await it.create(masters);
+      it.site.shell(second.host, `ip rule add to 10.9.0.${seed.host} sport ${second.port} blackhole`);
+      fails(it, reshard(it, second, 'migrate'), /cannot send keys.*Nothing was changed/s);
+      it.verify('reshard');
+    },
+  ],
+];
