@@ -33,6 +33,8 @@ export interface Network {
   readonly announcedIp: string;
   /** Valkey lists these instead of the address that its peers use. */
   readonly clientIps: readonly string[];
+  /** Its hostname, if clients are redirected to hostnames. */
+  readonly clientHostname: string;
   readonly ports: Ports;
   readonly announcedPorts: Ports;
   readonly clientPorts: Ports;
@@ -50,6 +52,7 @@ export const networkSettings = [
   '*port',
   'bind*',
   'cluster-announce-*',
+  'cluster-preferred-endpoint-type',
   'tls-cluster',
   'tls-replication',
   'tls-auth-clients',
@@ -77,6 +80,8 @@ export function networkOf(
     sourceIp: settings.get('bind-source-addr'),
     announcedIp: text('cluster-announce-ip'),
     clientIps: [text('cluster-announce-client-ipv4'), text('cluster-announce-client-ipv6')].filter(Boolean),
+    clientHostname:
+      text('cluster-preferred-endpoint-type') === 'hostname' ? text('cluster-announce-hostname') : '',
     ports: portsOf(''),
     announcedPorts: portsOf('cluster-announce-'),
     clientPorts: portsOf('cluster-announce-client-'),

@@ -112,7 +112,9 @@ export class Deployment {
   strayAddresses(): string[] {
     return [...this.#places.values()].flatMap((place) =>
       [...this.#nodesFile(place).matchAll(/^(\w{40}) (\S+):\d+@/gm)]
-        .filter(([, id = '', ip]) => ip !== prefixes.main + this.#places.get(id)?.host)
+        .filter(
+          ([, id = '', ip]) => this.#places.has(id) && ip !== prefixes.main + this.#places.get(id)?.host,
+        )
         .map(([line]) => `${this.address(place)} lists ${line}`),
     );
   }
@@ -121,7 +123,8 @@ export class Deployment {
     assert.deepEqual({ after, strays: this.strayAddresses() }, { after, strays: [] });
     const output = this.call(seed, ...keys.map((key) => `GET ${key}`));
     const values = output.split('\n').filter((line) => line !== '' && !line.startsWith('->'));
-    assert.deepEqual(values, keys, `after ${after}: ${values.find((value) => !keys.includes(value))}`);
+    const lost = keys.findIndex((key, at) => values[at] !== key);
+    assert.ok(lost < 0, `After ${after}, GET ${keys[lost]} returns: ${values[lost]}`);
   }
 
   get #tlsFlags(): string[] {

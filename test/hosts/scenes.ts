@@ -66,6 +66,17 @@ const repairs = (ip: string, senders: readonly Place[]) => async (it: Deployment
 
 export const scenes: readonly Scene[] = [
   ...Object.entries(layouts).map(([name, layout]): Scene => [`life: ${name}`, layout, life]),
+  [
+    'life: addresses for clients, no replicas',
+    layouts['addresses for clients'] ?? {},
+    async (it) => {
+      await it.create(masters);
+      await it.start([added]);
+      it.succeed('add-node', it.address(added), it.address(seed));
+      it.succeed(...reshard(it, added, 'migrate'));
+      it.verify('reshard');
+    },
+  ],
   ['repair: management network', {}, repairs('10.8.0.1', founders.slice(1))],
   ['repair: IPv6', {}, repairs('fd09::1', masters.slice(1))],
   ['repair: loopback', {}, repairs('127.0.1.1', [{ host: 1, port: 7001 }])],
@@ -134,6 +145,8 @@ export const scenes: readonly Scene[] = [
       await it.create(masters);
       it.site.shell(second.host, `ip rule add to 10.9.0.${seed.host} sport ${second.port} blackhole`);
       fails(it, reshard(it, second, 'migrate'), /cannot send keys.*Nothing was changed/s);
+      if (it.engine.startsWith('valkey'))
+        fails(it, reshard(it, second, 'auto'), /cannot send keys.*Nothing was changed/s);
       it.verify('reshard');
     },
   ],

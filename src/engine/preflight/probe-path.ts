@@ -2,6 +2,7 @@
  * Tests whether MIGRATE gets from one host to another, which no setting shows if a firewall is between them. The source
  * offers a copy of one small key. The target does not import its slot, so it replies MOVED and stores nothing.
  */
+
 import { ifFailed, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
@@ -13,6 +14,7 @@ import { isRoutable } from '../../protocol/text/ips.ts';
 import { isSocketFailure } from '../../protocol/text/server-replies.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 import { fetchNodes, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
+import { askNetwork } from '../../survey/peer-address.ts';
 import { migrateCommand } from '../../transfer/migrate/migrate.ts';
 import { targetForSource } from '../../transfer/migrate/target-for-source.ts';
 import { type BrokenPath, type Facts, type Flow, hasSource, type WithSource } from './facts.ts';
@@ -31,9 +33,13 @@ export class PathProbe {
     this.#pool = pool;
   }
 
-  async find({ plan, flows, topology, options }: Facts): Promise<BrokenPath[]> {
+  async find({ plan, flows, topology, options, dialect }: Facts): Promise<BrokenPath[]> {
     if (options.dryRun === true || plan.operation === 'fix') return [];
-    const moves = flows.filter(hasSource).filter(({ way, sample }) => way === 'migrate' && sample.length > 0);
+    // The source of Valkey's atomic migration connects as MIGRATE does. In that of Redis, the target connects.
+    const ways = dialect === 'valkey' ? ['migrate', 'atomic'] : ['migrate'];
+    const moves = flows
+      .filter(hasSource)
+      .filter(({ way, sample }) => ways.includes(way) && sample.length > 0);
     const ofSources = [...groupBy(moves, ({ source }) => source.id).values()].map(async (own) => {
       for (const flow of own) {
         const test = () => probe(flow, topology, this.#pool).catch(ifFailed(undefined));
@@ -60,7 +66,8 @@ async function probe(
     targetForSource(source, target, seen),
     askNodeTimeoutMs(source),
   ]);
-  if (key === undefined) return undefined;
+  const isSamePath = flow.way === 'migrate' || (await askNetwork(source))?.replication === address.transport;
+  if (key === undefined || !isSamePath) return undefined;
   const timeoutMs = Math.min(maxTimeoutMs, Math.ceil(nodeTimeoutMs / 4));
   const way = {
     target: address,

@@ -1,6 +1,6 @@
 /**
- * Waits until nodes that have just met list each other at their addresses for clients. Valkey sends those only with a later
- * PING, and until then redirects clients to the addresses of the bus.
+ * Waits until nodes that have just met list each other at their addresses for clients. Servers send those only with a later
+ * PING, and until then redirect clients to the address of the bus, or to the hostname "?".
  */
 import { ifFailed } from '../../client/command.ts';
 import { lineIn, type NodeView } from '../../cluster/topology.ts';
@@ -22,13 +22,15 @@ export async function untilClientAddressesSpread(
   const networks = await Promise.all(
     nodes.map((node) => askNetwork(pool.at(node)).catch(ifFailed(undefined))),
   );
-  if (!networks.some((network) => network?.clientIps.length)) return;
+  if (!networks.some((network) => network?.clientIps.length || network?.clientHostname)) return;
   // The family of trib's connection decides which address a node lists.
   const reached = await Promise.all(nodes.map((node) => pool.at(node).remoteIp()));
   const isOutdated = (view: NodeView, viewer: number): boolean =>
     nodes.some(({ id }, at) => {
-      const ip = networks[at]?.clientIps.find((one) => ipFamily(one) === ipFamily(reached[viewer] ?? ''));
-      return ip !== undefined && lineIn(view, id)?.ip !== ip;
+      const { clientIps = [], clientHostname = '' } = networks[at] ?? {};
+      const ip = clientIps.find((one) => ipFamily(one) === ipFamily(reached[viewer] ?? ''));
+      const line = lineIn(view, id);
+      return (ip !== undefined && line?.ip !== ip) || (clientHostname !== '' && line?.hostname === '');
     });
   const hasSpread = async (): Promise<boolean> => {
     const views = await tryAskNodes(pool, nodes);
