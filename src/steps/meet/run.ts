@@ -4,9 +4,10 @@
  */
 
 import { type Command, ifFailed } from '../../client/command.ts';
-import type { Peer } from '../../client/peer.ts';
+import { type Peer, peerOfLine } from '../../client/peer.ts';
 import type { BusAddress } from '../../cluster/endpoints.ts';
-import type { Listing } from '../../cluster/listed-addresses.ts';
+import { type Listing, listedIp } from '../../cluster/listed-addresses.ts';
+import { isSettled } from '../../cluster/merge.ts';
 import { lineIn } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { allEnded } from '../../core/all-ended.ts';
@@ -23,6 +24,7 @@ const maxNodesInPairs = 16;
 export const maxExtraPairs = 500;
 /** A node that hangs must not delay the MEETs of others. */
 const answerTimeoutMs = 1000;
+const maxWitnesses = 3;
 
 type Pair = readonly [Peer, Peer];
 type Meeting = readonly [sender: Peer, receiver: BusAddress];
@@ -64,8 +66,18 @@ export async function connect(
 export async function introduce(pairs: readonly Pair[], context: Means): Promise<void> {
   const { pool, clock } = context;
   const listings = new Map<string, Promise<Listing>>();
-  const lineOn = async (node: Peer, id: string) =>
-    lineIn(await getOrAdd(listings, node.id, () => listingOf(node, context, 0)), id);
+  const viewOf = (node: Peer) => getOrAdd(listings, node.id, () => listingOf(node, context, 0));
+  const lineOn = async (node: Peer, id: string) => lineIn(await viewOf(node), id);
+  // No peer uses the address that a node lists for itself behind NAT, or after it has moved.
+  const isUsedByPeers = async (node: Peer, ip: string): Promise<boolean> => {
+    const view = await viewOf(node);
+    const peers = view.lines
+      .filter(({ id }) => id !== node.id && listedIp(view, id))
+      .filter(isSettled)
+      .slice(0, maxWitnesses);
+    const lines = peers.map((peer) => lineOn(peerOfLine(peer), node.id).catch(ifFailed(undefined)));
+    return (await Promise.all(lines)).some((line) => line?.ip === ip);
+  };
   const meetingOf = async ([sender, receiver]: Pair): Promise<Meeting[]> => {
     const client = pool.at(receiver);
     const [seen, own] = await Promise.all([
@@ -73,7 +85,8 @@ export async function introduce(pairs: readonly Pair[], context: Means): Promise
       lineOn(receiver, receiver.id),
       askNetwork(client),
     ]);
-    if (!seen?.ip || (own?.ip || seen.ip) !== seen.ip) return [];
+    if (!seen?.ip) return [];
+    if (own?.ip && own.ip !== seen.ip && (await isUsedByPeers(receiver, own.ip))) return [];
     const ip = await memberIp(client, seen.ip);
     return ip === undefined ? [] : [[sender, { ip, port: seen.port, busPort: seen.busPort }]];
   };

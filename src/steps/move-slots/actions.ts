@@ -23,9 +23,9 @@ import {
   sendSetSlots,
   sendUntilReplicated,
 } from '../../transfer/slot-commands.ts';
+import { introduce } from '../meet/run.ts';
 import { type Ends, fetchViews, refuseRestarted } from './ends.ts';
 import { raiseCurrentEpoch } from './epochs.ts';
-import { requestPackets } from './gossip.ts';
 
 /** A new epoch may still be propagating, so an obstacle counts only if it persists. */
 const obstacleTimeoutMs = 3000;
@@ -102,13 +102,13 @@ async function verifyEnds(
   ends: Ends,
   slots: readonly number[],
   views: Views,
-  { clock }: StepContext,
+  { clock, pool }: StepContext,
 ): Promise<void> {
   const whyNot = async ({ count }: Attempt): Promise<Obstacle | undefined> => {
     const found = whyNotTake(ends.step, count === 1 ? views : await fetchViews(ends), slots);
     await refuseRestarted(ends);
     if (count === meetAtTry && found?.is === 'epoch not seen')
-      await requestPackets(ends.source, [ends.step.target.id]);
+      await introduce([[ends.step.source, ends.step.target]], { clock, pool });
     return found;
   };
   const obstacle = await poll(whyNot, {

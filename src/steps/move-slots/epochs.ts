@@ -6,8 +6,8 @@ import type { StepContext } from '../../context/context.ts';
 import { within } from '../../core/clock.ts';
 import { growing, poll } from '../../core/poll.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
+import { introduce } from '../meet/run.ts';
 import type { Ends } from './ends.ts';
-import { requestPackets } from './gossip.ts';
 
 const bumpEpoch = ['CLUSTER', 'BUMPEPOCH'];
 const timeoutMs = 1000;
@@ -38,14 +38,14 @@ export async function raiseCurrentEpoch(
  */
 export async function outrankFormerTarget(
   { step, source, target }: Ends,
-  { clock }: StepContext,
+  { clock, pool }: StepContext,
 ): Promise<void> {
   const bump = (node: NodeClient) => node.callOrFail(bumpEpoch).catch(ifFailed(undefined));
   if ((await bump(source)) === undefined) return;
-  await requestPackets(source, [step.target.id]);
+  await introduce([[step.source, step.target]], { clock, pool });
   if (!(await poll(() => isOutranked(target), { clock, timeoutMs }))) return;
   await bump(target);
-  await requestPackets(target, [step.source.id]);
+  await introduce([[step.target, step.source]], { clock, pool });
 }
 
 async function isOutranked(master: NodeClient): Promise<boolean> {

@@ -23,6 +23,7 @@ import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { replicatesSetSlot } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
 import { refuseAny, sendAll } from '../../transfer/slot-commands.ts';
+import { introduce } from '../meet/run.ts';
 import type { Ends } from './ends.ts';
 
 /** A packet may wait 40 ms for an acknowledgement. After this time, trib makes the target send another. */
@@ -33,13 +34,6 @@ const answerTimeoutMs = 1000;
 const othersTimeoutMs = 5000;
 
 type Target = Pick<Ends, 'step' | 'target' | 'targetReplicas' | 'traits' | 'silent'>;
-
-/** Makes a node send a packet to others, at the addresses by which it knows them. If MEET is denied, its next PING does that. */
-export async function requestPackets(sender: NodeClient, receiverIds: readonly string[]): Promise<void> {
-  const receivers = (await fetchNodes(sender)).filter(({ id }) => receiverIds.includes(id));
-  const meetings = receivers.map(({ ip, port, busPort }) => ['CLUSTER', 'MEET', ip, port, busPort]);
-  await sender.pipeline(meetings, { repeatable: true });
-}
 
 /**
  * Waits until the node learns from gossip that the target owns the slots, with at least this config epoch. False on timeout.
@@ -82,7 +76,7 @@ export async function announceTaken(
   const announce = async (line: NodeLine): Promise<void> => {
     const node = context.pool.at(peerOfLine(line));
     const isTold = async ({ count }: Attempt): Promise<boolean> => {
-      if (count > 1) await requestPackets(target, [line.id]);
+      if (count > 1) await introduce([[step.target, peerOfLine(line)]], context);
       const timeoutMs = count === 1 && !traits.broadcasts ? 0 : busTimeoutMs;
       const asking = learnsOwner(node, ends, slots, context, { configEpoch, timeoutMs });
       const answer = await within(

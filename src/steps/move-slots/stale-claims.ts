@@ -32,8 +32,8 @@ import { hasBug } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { sendAll, sendAtomically } from '../../transfer/slot-commands.ts';
+import { introduce } from '../meet/run.ts';
 import type { Ends } from './ends.ts';
-import { requestPackets } from './gossip.ts';
 
 /** A packet follows within a tenth of a second after CLUSTER MEET; repeat the command in case one was lost. */
 const askAgainMs = 250;
@@ -120,13 +120,15 @@ export async function clearStaleBits(
     ...(own ? setSlots([slot], 'MIGRATING', step.source.id) : []),
   ]);
   // If the third master has a higher epoch, the target must first learn from it that it does not own the slot.
-  const third = pool.at(peerOfLine(owner));
-  const senders = ownerHigher && !own ? [third, source] : [source];
+  const senders = ownerHigher && !own ? [peerOfLine(owner), step.source] : [step.source];
   let nextRequestMs = 0;
   const hasReturned = async ({ elapsedMs }: Attempt): Promise<boolean> => {
     if (elapsedMs >= nextRequestMs) {
       nextRequestMs = elapsedMs + askAgainMs;
-      await Promise.all(senders.map((sender) => requestPackets(sender, [step.target.id])));
+      await introduce(
+        senders.map((sender) => [sender, step.target]),
+        { clock, pool },
+      );
     }
     const sourceSeen = (await fetchNodes(target)).find(({ id }) => id === step.source.id);
     return SlotSet.fromRanges(sourceSeen?.slots ?? []).has(slot);
