@@ -8,12 +8,16 @@
 
 import type { Command } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { emptyStreamBytes } from '../cluster/broken-moves.ts';
 import { setSlots, setStable } from '../cluster/slot-protocol.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
+import { warning } from '../context/events.ts';
 import type { TribError } from '../core/errors.ts';
 import type { GatherKeys } from '../plan/steps/gather-keys.ts';
-import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { nameSlots, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
@@ -33,9 +37,6 @@ import {
   StuckSlot,
   stuckBecause,
 } from '../transfer/stuck-slot.ts';
-import { emptyStreamBytes } from '../cluster/broken-moves.ts';
-import { warning } from '../context/events.ts';
-import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import { untilReplicated } from './until-target-serves.ts';
 
 const slotsAtOnce = 256;
@@ -90,9 +91,18 @@ export async function gatherKeys(step: GatherKeys, context: StepContext): Promis
 }
 
 /** A replica that has missed a move, or a snapshot from before it, has all keys that the slots had then. */
-function warnOfOldCopies(holder: Address, info: InfoFields, slots: readonly number[], { emit }: StepContext): void {
+function warnOfOldCopies(
+  holder: Address,
+  info: InfoFields,
+  slots: readonly number[],
+  { emit }: StepContext,
+): void {
   if (slots.length === 0 || (infoNumber(info, 'second_repl_offset') ?? 0) <= emptyStreamBytes) return;
-  emit(warning(`${formatAddress(holder)} may have had old copies in ${nameSlots(slots)}. If a client has deleted such a key, it is back.`));
+  emit(
+    warning(
+      `${formatAddress(holder)} may have had old copies in ${nameSlots(slots)}. If a client has deleted such a key, it is back.`,
+    ),
+  );
 }
 
 /** Slots of the step that the target imports, or has and does not migrate: it accepts new keys only for those. */
