@@ -127,6 +127,8 @@ export class Journal {
 
   /** Removes older plans about the same slots, restarts or setting, and older deletions: the new plan supersedes them. */
   async #removeReplaced(file: string, plan: Plan): Promise<void> {
+    // A repair that finishes the open slots of a plan leaves its other slots to `trib resume`.
+    const isFinishing = plan.operation === 'fix' && stepsOf(plan.steps, 'roll-back').length === 0;
     const slots = slotsOfPlan(plan);
     for (const other of this.others(file, plan)) {
       // Keep it: it restores settings that it changed on replicas.
@@ -137,7 +139,8 @@ export class Journal {
       const isReplaced =
         isRepeated ||
         setAlike(plan, other.plan) ||
-        [...slotsOfPlan(other.plan)].some((slot) => slots.has(slot));
+        (!(isFinishing && other.plan.operation !== 'fix') &&
+          [...slotsOfPlan(other.plan)].some((slot) => slots.has(slot)));
       const steps = stepsOf(other.plan.steps, 'keep-rules');
       if (isReplaced && steps.length === 0) this.remove(other.file);
       // It may have the only record of these rules, which must stay usable when its other steps no longer fit.

@@ -27,8 +27,10 @@ export function slotsAtTarget(plan: Plan, topology: Topology): SlotSet {
   const owners = slotOwners(topology);
   const found = new SlotSet();
   for (const step of stepsOf(plan.steps, 'move-slots')) {
+    // All slots of a master that is down are in doubt.
     for (const slot of SlotSet.fromRanges(step.slots))
-      if (owners[slot]?.id === step.target.id && !doubtful.has(slot)) found.add(slot);
+      if (owners[slot]?.id === step.target.id && (!doubtful.has(slot) || owners[slot].view === undefined))
+        found.add(slot);
   }
   return found;
 }

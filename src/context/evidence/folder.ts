@@ -36,6 +36,11 @@ export class EvidenceFolder {
     return join(this.dir, `${name}.${targetId}.copies`);
   }
 
+  /** Only the operator deletes such a file. */
+  pathOfSetAside(name: string): string {
+    return join(this.dir, `not-put-back-${name}.rdb`);
+  }
+
   /** The files with copies of keys that were sent to one of these nodes, oldest first. */
   copiesFor(nodes: readonly { readonly id: string }[]): string[] {
     return this.#paths().filter((path) => nodes.some(({ id }) => path.endsWith(`.${id}.copies`)));

@@ -11,18 +11,23 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { isTaken, type SlotState } from '../../cluster/slot-protocol.ts';
 import type { Context, StepContext } from '../../context/context.ts';
 import { note, warning } from '../../context/events.ts';
+import type { EvidenceFolder } from '../../context/evidence/folder.ts';
 import type { Activity } from '../../context/evidence/judge.ts';
 import { keysPerRemoval } from '../../context/evidence/judge.ts';
 import type { Leg } from '../../context/evidence/records.ts';
 import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
+import { expectSystemError } from '../../core/expected-errors.ts';
+import { reasonOf } from '../../core/file-errors.ts';
 import { retry } from '../../core/poll.ts';
 import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { isBusyKeyError, isRedirection } from '../../protocol/text/server-replies.ts';
 import { refuseAny } from '../../transfer/slot-commands.ts';
-import { type BatchCopy, readBatches } from './copies.ts';
+import { type BatchCopy, type KeyCopy, readBatches } from './copies.ts';
 import type { Masters } from './leg.ts';
+import { SetAside } from './set-aside.ts';
 
 interface Failure {
   readonly leg: Leg;
@@ -46,11 +51,28 @@ export async function putBack(
   context: Context & Pick<StepContext, 'evidence'>,
 ): Promise<SlotSet> {
   const { evidence, emit } = context;
-  const paths = evidence.folder?.copiesFor(evidence.legs.map(({ target }) => target)) ?? [];
-  const restorer = new Restorer(failure, masters, context);
-  await restorer.findLastArrival(readBatches(paths, failure.slots));
-  for await (const batch of readBatches(paths, failure.slots)) await restorer.restore(batch);
+  const folder = evidence.folder as EvidenceFolder;
+  const paths = folder.copiesFor(evidence.legs.map(({ target }) => target));
+  const aside = new SetAside(folder.pathOfSetAside(context.random.hex(8)));
+  const restorer = new Restorer(failure, masters, aside, context);
+  try {
+    await restorer.findLastArrival(readBatches(paths, failure.slots));
+    for await (const batch of readBatches(paths, failure.slots)) await restorer.restore(batch);
+    aside.end();
+  } catch (error) {
+    if (error instanceof TribError) throw error;
+    expectSystemError(error);
+    throw new TribError('failed', `Cannot use the copies in ${folder.dir}: ${reasonOf(error)}.`, {
+      cause: error,
+    });
+  }
   const { restored, unsure, rewritten } = restorer;
+  if (aside.count > 0)
+    emit(
+      warning(
+        `Clients have changed ${counted(aside.count, 'moved key')}, perhaps after the target had lost their contents. trib has not overwritten them. Their contents at the time of the move are in ${aside.path}: load it into a spare server to compare, and then delete it.`,
+      ),
+    );
   if (restored > 0)
     emit(
       note(
@@ -60,7 +82,7 @@ export async function putBack(
   if (unsure.size > 0)
     emit(
       warning(
-        `If a key of ${nameSlots(unsure)} was deleted, and the target has lost that deletion too, it is back.`,
+        `If a key of ${nameSlots(unsure)} was changed or deleted after its move, and the target has lost that too, its earlier value is back.`,
       ),
     );
   return rewritten;
@@ -73,11 +95,13 @@ class Restorer {
   readonly rewritten = new SlotSet();
   readonly #failure: Failure;
   readonly #masters: Masters;
+  readonly #aside: SetAside;
   readonly #context: Context;
   /** How many of the next keys are known to have arrived. */
   #arrived = 0;
 
-  constructor(failure: Failure, masters: Masters, context: Context) {
+  constructor(failure: Failure, masters: Masters, aside: SetAside, context: Context) {
+    this.#aside = aside;
     this.#failure = failure;
     this.#masters = masters;
     this.#context = context;
@@ -107,24 +131,30 @@ class Restorer {
     this.#arrived -= arrived;
     if (mayBeDeleted && arrived === keys.length) return;
     const found = await this.#find(batch);
-    if (found.includes('changed', arrived)) this.rewritten.add(slot);
+    const setAside = ([key, payload]: KeyCopy): void => {
+      this.rewritten.add(slot);
+      this.#aside.add(database, bytesOf(key), bytesOf(payload));
+    };
+    // Without writes, only the order of elements in a payload can differ.
+    if (this.#failure.activity.hasWrites)
+      keys.filter((_, index) => index >= arrived && found[index] === 'changed').forEach(setAside);
     const nowMs = this.#context.clock.nowMs();
-    const commands = keys
+    const lost = keys
       .filter((_, index) => found[index] === 'missing' && (index >= arrived || !mayBeDeleted))
-      .filter(([, , expireAtMs]) => expireAtMs === 0 || expireAtMs > nowMs)
-      .map(([key, payload, expireAtMs]) => [
-        'RESTORE-ASKING',
-        bytesOf(key),
-        expireAtMs && expireAtMs - nowMs,
-        bytesOf(payload),
-      ]);
+      .filter(([, , expireAtMs]) => expireAtMs === 0 || expireAtMs > nowMs);
+    const commands = lost.map(([key, payload, expireAtMs]) => [
+      'RESTORE-ASKING',
+      bytesOf(key),
+      expireAtMs && expireAtMs - nowMs,
+      bytesOf(payload),
+    ]);
     if (commands.length === 0) return;
     // A repair may have closed the slot, and left it with the source.
     const owner = this.#masters[this.#failure.stateOf(slot) === 'stable' ? 'source' : 'target'];
     const replies = await this.#send(owner.in(database), commands, isBusyKeyError);
-    const refused = replies.filter((reply) => reply instanceof ReplyError).length;
-    if (refused > 0) this.rewritten.add(slot);
-    this.restored += commands.length - refused;
+    const refused = lost.filter((_, index) => replies[index] instanceof ReplyError);
+    refused.forEach(setAside);
+    this.restored += lost.length - refused.length;
     if (mayBeDeleted && !(batch.isSent && this.#isBeyondKept(batch) && !this.#isServed(slot)))
       this.unsure.add(slot);
   }

@@ -22,7 +22,7 @@ import { slotMoved } from './count.ts';
 import { closeEnds, EndChanged, type Ends, prepareEnds, refuseRestarted, unfinishedSlots } from './ends.ts';
 import { dialectFor, fallBackToMigrate, moveAtomically } from './move-atomically.ts';
 import { recover, untilFormerTargetFollows } from './recover.ts';
-import { MoveStopped, stopMove } from './stop.ts';
+import { MoveStopped, refuseToEmptyAfterLoss, stopMove } from './stop.ts';
 import { moveWithMigrate } from './with-migrate.ts';
 
 /** How often a master may disconnect and return during one move. */
@@ -105,6 +105,7 @@ async function moveBetween(
       );
     const outcome = states.size === 0 ? 'already' : 'done';
     const held = await recover(ends, views, states, context);
+    if (states.size > 0) refuseToEmptyAfterLoss(step, views, context);
     const left = states.size === 0 ? [] : await moveStates(ends, states, held.length > 0, context);
     if (left.length + held.length === 0) return outcome;
     if (left.length === 0 && (await untilFormerTargetFollows(ends, held, context))) return 'again';

@@ -1,12 +1,13 @@
 /** Cleans up after a move that cannot go on, although both its ends are still masters. */
 
 import { ifFailed, ReplyError } from '../../client/command.ts';
-import { commandsOf, isHalfMoved, readStates, setStable } from '../../cluster/slot-protocol.ts';
+import { commandsOf, isHalfMoved, readStates, setStable, type Views } from '../../cluster/slot-protocol.ts';
 import type { StepContext } from '../../context/context.ts';
 import { ReplicasBehind } from '../../context/guards/stops.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { replicatesSetSlot } from '../../protocol/text/server-replies.ts';
@@ -17,6 +18,25 @@ import { fetchViews } from './ends.ts';
 
 /** Its hint says which slots are open. */
 export class MoveStopped extends TribError {}
+
+/** A source that gives away its last slot becomes a replica, and overwrites the files that may have the lost keys. */
+export function refuseToEmptyAfterLoss(
+  { source }: MoveSlots,
+  views: Views,
+  { evidence, plan }: StepContext,
+): void {
+  if (evidence.damage.every(({ is }) => is === 'doubt')) return;
+  const planned = stepsOf(plan.steps, 'move-slots').flatMap(({ slots }) => slots);
+  const owned = SlotSet.fromRanges(ownLineOf(views.source)?.slots ?? []);
+  if (owned.within(planned).size < owned.size) return;
+  throw new MoveStopped(
+    'failed',
+    `The move has stopped, because its end would overwrite the files of ${formatAddress(source.address)}.`,
+    {
+      hint: 'Copy them before you continue. Some slots may be open; clients can use them.',
+    },
+  );
+}
 
 /** Closes the open slots of which no key has moved. Returns the error with the state of the others. */
 export async function stopMove(step: MoveSlots, error: TribError, context: StepContext): Promise<TribError> {

@@ -146,7 +146,13 @@ async function verifyReleased(
     lost.map(({ slot }) => slot),
   );
   if (untold.length > 0) await releaseSlots(ends, untold);
-  await allEnded([notifyOthers(ends, slots, context), closeOnReplicas(ends, new SlotSet(slots), context)]);
+  // A server syncs nodes.conf only for a new epoch, so a power failure could take its last slots. A refusal does no harm.
+  const saving = ends.target.pipeline([['CLUSTER', 'SAVECONFIG']], { repeatable: true });
+  await allEnded([
+    saving,
+    notifyOthers(ends, slots, context),
+    closeOnReplicas(ends, new SlotSet(slots), context),
+  ]);
   if (lost.some(({ movedKeys }) => movedKeys > 0)) await auditSlots(ends, slots, context, latePacket(ends));
   const returned = slots.filter((slot) => stateOf(slot) !== 'foreign' && !isTaken(stateOf(slot)));
   if (returned.length > 0)

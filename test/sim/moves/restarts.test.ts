@@ -3,6 +3,8 @@ import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } f
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
+import { expectDone } from '../../helpers/programs/run.ts';
+import { until } from '../../helpers/servers/servers.ts';
 import { Cluster } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
@@ -73,6 +75,60 @@ it('A move reports a source that returns without its keys', async () => {
     1,
     expect.stringMatching(/keys were lost in .*: the source \S+ restarted without them/),
   ]);
+});
+
+it('A move stops after a loss before it empties its source', async () => {
+  const { cluster, source, target, move } = await start();
+  await cluster.replicasOf(target)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+  await source.call('CLUSTER', 'DELSLOTSRANGE', 4, 5460);
+  await target.send([
+    ['CLUSTER', 'DELSLOTSRANGE', 4, 5460],
+    ['CLUSTER', 'ADDSLOTSRANGE', 4, 5460],
+    ['CLUSTER', 'BUMPEPOCH'],
+  ]);
+  await cluster.untilQuiet();
+  const { code, text } = await move([], 4, () => target.crash().then(() => target.boot()));
+  expect([code, text, source.role]).toEqual([
+    1,
+    expect.stringMatching(/would overwrite the files.*keys were lost/s),
+    'master',
+  ]);
+});
+
+it('The copy of a key that a client has created anew is left in a file', async () => {
+  const { cluster, source, target, move } = await start();
+  await cluster.replicasOf(target)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+  const key = keyOf(1, 1);
+  const { code, text } = await move(['--durable'], 7, async () => {
+    source.pause();
+    await target.crash().then(() => target.boot());
+    await until(
+      () =>
+        target.call('SET', key, 'new').then(
+          () => true,
+          () => false,
+        ),
+      'a target that serves',
+    );
+    source.resume();
+  });
+  expect([code, await target.call('GET', key)]).toEqual([0, 'new']);
+  await expectDone(
+    'restore',
+    /\S+\.rdb(?=: load)/.exec(text)?.[0] ?? text,
+    source.address,
+    '--replace',
+    '--yes',
+  );
+  expect(await target.call('GET', key)).toBe('1');
+});
+
+it('A target has its slots after a power failure right after the move', async () => {
+  const { target, move } = await start();
+  await move([]);
+  target.cutPower();
+  await target.boot();
+  expect(target.slots[0]).toEqual({ first: 0, last: 3 });
 });
 
 it('The copies are private, and deleted at the end', async () => {

@@ -1,0 +1,44 @@
+/** Keeps the copies that cannot be put back, because clients have written their keys, as an RDB file for the operator. */
+import { appendFileSync, writeFileSync } from 'node:fs';
+import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
+import { magicOf } from '../../protocol/rdb/version.ts';
+
+const [selectDatabase, endOfFile, length32] = [0xfe, 0xff, 0x80];
+/** Zeros mean that the file has none. */
+const checksumBytes = 8;
+
+export class SetAside {
+  readonly path: string;
+  readonly #names = new Set<string>();
+
+  /** The first copy creates the file. */
+  constructor(path: string) {
+    this.path = path;
+  }
+
+  get count(): number {
+    return this.#names.size;
+  }
+
+  /** A DUMP payload is the type and the value of an RDB entry, and the version. Throws the errors of the system. */
+  add(database: number, key: Buffer, payload: Buffer): void {
+    const name = `${database} ${key.latin1Slice()}`;
+    if (this.#names.has(name)) return;
+    const end = payload.length - DUMP_FOOTER_BYTES;
+    if (this.count === 0) writeFileSync(this.path, magicOf(payload.readUInt16LE(end)), { mode: 0o600 });
+    this.#names.add(name);
+    const entry = [payload.subarray(0, 1), lengthOf(key.length), key, payload.subarray(1, end)];
+    appendFileSync(this.path, Buffer.concat([Buffer.of(selectDatabase), lengthOf(database), ...entry]));
+  }
+
+  end(): void {
+    if (this.count > 0)
+      appendFileSync(this.path, Buffer.concat([Buffer.of(endOfFile), Buffer.alloc(checksumBytes)]));
+  }
+}
+
+function lengthOf(length: number): Buffer {
+  const bytes = Buffer.alloc(5, length32);
+  bytes.writeUInt32BE(length, 1);
+  return bytes;
+}
