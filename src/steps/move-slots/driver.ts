@@ -9,6 +9,8 @@ import { type Action, nextAction, nextState, type SlotState } from '../../cluste
 import type { StepContext } from '../../context/context.ts';
 import type { Leg } from '../../context/evidence/records.ts';
 import { sumOf } from '../../core/collections.ts';
+import { TribError } from '../../core/errors.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { databasesIn } from '../../survey/databases.ts';
 import { emptinessCommands, keysIn, keysLeft } from '../../survey/slot-keys.ts';
 import type { OpenedKeys, SlotDrainer, SmallSlot } from '../../transfer/migrate/slot-drainer.ts';
@@ -38,6 +40,8 @@ export interface MovingSlot {
   /** On the source, at the last count. */
   keys: number;
   movedKeys: number;
+  /** How often in a row draining it has moved no key. */
+  idleDrains?: number;
   /** What the source has listed since its last MIGRATE. `small`: these were all of its keys. */
   known?: OpenedKeys | undefined;
   small?: SmallSlot | undefined;
@@ -70,6 +74,7 @@ const actions: readonly Action[] = [
 ];
 /** Concurrent MIGRATE commands: while one runs, the others are queued on the source, so it never waits for trib. */
 const lanes = 3;
+const maxIdleDrains = 20;
 /** A slot that takes its source longer stays open while trib rests, or the clients of all other slots would starve. */
 const longestRoundMs = 50;
 /** The same for the slots of a stream, when clients appear or the operator pauses. */
@@ -334,7 +339,14 @@ export class Driver {
     const { known } = slot;
     slot.known = slot.small = undefined;
     try {
-      slot.movedKeys += await this.#parts.drainer.drain(slot.slot, known);
+      const moved = await this.#parts.drainer.drain(slot.slot, known);
+      slot.movedKeys += moved;
+      slot.idleDrains = moved > 0 ? 0 : (slot.idleDrains ?? 0) + 1;
+      if (slot.idleDrains > maxIdleDrains)
+        throw new TribError(
+          'failed',
+          `${nameOfRef(this.#parts.ends.step.source)} counts keys in slot ${slot.slot}, but does not list them.`,
+        );
       this.#leave([slot]);
     } catch (error) {
       if (!(error instanceof StuckSlot)) throw error;
