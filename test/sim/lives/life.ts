@@ -123,7 +123,7 @@ class Life {
     ]);
     await this.#judge([]);
     await this.#cluster.save();
-    const { exit, failure } = await this.#run(command, faults);
+    const { exit, failure, wasWholeBefore } = await this.#run(command, faults);
     const exits = [exit];
     if (failure !== undefined) await this.#followAdvice(exit);
     // `fix` finishes only moves.
@@ -137,6 +137,8 @@ class Life {
       exits.push(...(await repair(this.#stage, ['fix', this.#seed])));
     } else if (failure?.way !== 'stays dead') {
       await this.#cluster.untilQuiet();
+      // A source that restarts from an old snapshot opens slots by itself. The advised repair must keep the result.
+      if (wasWholeBefore) exits.push(...(await followCheck(this.#stage, this.#seed)));
       this.#verify(command, exit, failure !== undefined);
     }
     exits.push(...(await followCheck(this.#stage, this.#seed)));
@@ -200,8 +202,14 @@ class Life {
     if (problem !== undefined) throw new Error(`trib ${command.args[0]} exited with 0, but ${problem}.`);
   }
 
-  /** Runs a command under one of the faults, and resolves when both are over. The application writes most while trib works. */
-  async #run(command: Command, faults: Faults<unknown>): Promise<{ exit: Exit; failure?: Failure }> {
+  /**
+   * Runs a command under one of the faults, and resolves when both are over. The application writes most while trib works.
+   * `wasWholeBefore`: trib had exited with a whole cluster before the machine failed.
+   */
+  async #run(
+    command: Command,
+    faults: Faults<unknown>,
+  ): Promise<{ exit: Exit; failure?: Failure; wasWholeBefore?: boolean }> {
     const [world, cluster, application] = [this.#world, this.#cluster, this.#application];
     const { network, random } = world;
     const trib = this.#trib(...command.args);
@@ -226,9 +234,12 @@ class Life {
     });
     const exit = await trib.exited;
     unwatch();
+    const [endMs, wasWhole] = [world.scheduler.timeMs, cluster.whyNotWhole === undefined];
     await world.sleep(network.quality.latencyMs);
     const failure = await fault;
-    return failure instanceof Failure ? { exit, failure } : { exit };
+    return failure instanceof Failure
+      ? { exit, failure, wasWholeBefore: wasWhole && failure.timeMs > endMs }
+      : { exit };
   }
 
   #trib(...args: string[]): Child {
