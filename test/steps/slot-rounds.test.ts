@@ -14,7 +14,7 @@ import { clusterOn } from '../sync/scene.ts';
 
 simulated();
 
-const slots = 48;
+const slots = 100;
 /** Every fourth slot is empty. */
 const keys = slotTags()
   .slice(0, slots)
@@ -74,10 +74,10 @@ it('opens one slot at a time beside a single MGET', async () => {
   expect(await move({ command: ['MGET', staying, `${staying}2`] })).toBe(1);
 });
 
-it('opens as many as one round moves beside commands with one key', async () => {
+it('opens one round while the last one closes, beside commands with one key', async () => {
   const most = await move({ command: ['GET', staying] });
   expect(most).toBeGreaterThan(1);
-  expect(most).toBeLessThanOrEqual(24);
+  expect(most).toBeLessThanOrEqual(2 * 24);
 });
 
 it('opens many beside an application if it may take all of the time', async () => {

@@ -39,6 +39,14 @@ describe('BatchSize', () => {
     expect(other.keys).toBe(50);
   });
 
+  it('shrinks for two slow batches beside clients, but not for one', () => {
+    const size = new BatchSize(undefined, 5);
+    for (const ms of [3, 15, 3, 10]) size.learn(100, ms, ms, true);
+    expect(size.keys).toBe(100);
+    size.learn(100, 10, 10, true);
+    expect(size.keys).toBe(50);
+  });
+
   it('approaches the allowed pause', () => {
     const size = new BatchSize(undefined, 50);
     size.learn(100, 15);

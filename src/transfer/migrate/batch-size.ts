@@ -50,8 +50,9 @@ export class BatchSize {
   /**
    * Records that a MIGRATE of `keys` keys took the source `commandMs`, and `tookMs` with those queued beside it. The
    * replies to two queued commands arrive together, so each measurement is averaged with the previous one.
+   * `isAlone`: requests are not queued, so each time is that of one.
    */
-  learn(keys: number, tookMs: number, commandMs = tookMs): void {
+  learn(keys: number, tookMs: number, commandMs = tookMs, isAlone = false): void {
     const usual = this.#usual ?? { keys, commandMs };
     this.#usual = {
       keys: usual.keys + (keys - usual.keys) * latestWeight,
@@ -66,7 +67,7 @@ export class BatchSize {
       Math.min(...times) <= pauseMs &&
       Math.max(...times) > pauseMs &&
       Math.max(...times) < hiccupFactor * pauseMs;
-    if (isHiccup && tookMs === commandMs && keys <= former.keys * 1.5) return;
+    if (isHiccup && isAlone && keys <= former.keys * 1.5) return;
     this.#judge((keys + former.keys) / 2, (tookMs + former.tookMs) / 2, keys >= this.keys);
   }
 

@@ -68,6 +68,7 @@ export class Sender {
   #blockedMs = 0;
   /** Consecutive MIGRATE commands whose connection to the target broke. */
   #breaks = 0;
+  #isAlone = false;
   #turn: Turn | undefined;
 
   /** `minKeys`: minimum number of keys per command, unless the operator chose a number. `nodeTimeoutMs`: for a source in the cluster. */
@@ -113,6 +114,7 @@ export class Sender {
     const keys = ([] as Buffer[]).concat(...batches);
     const batch = { database: way.database ?? 0, keys };
     const isAlone = ends.sendsAlone === true || this.#breaks > 0;
+    this.#isAlone = isAlone;
     const migrate = (): Promise<Reply[]> =>
       this.#timeouts.run(batches.length, isAlone, neededMs, async (timeoutMs) => {
         if (this.#breaks > 0) await this.#untilTargetAnswers(target);
@@ -240,7 +242,7 @@ export class Sender {
     if (turn === undefined) return;
     const keys = Math.ceil(turn.keys / turn.commands);
     const commandMs = (weight * (this.#lastReplyMs - turn.startMs)) / turn.commands;
-    this.#size.learn(keys, commandMs * turn.requests, commandMs);
+    this.#size.learn(keys, commandMs * turn.requests, commandMs, this.#isAlone);
     this.#guard.learn(keys, commandMs * Math.max(turn.requests, turn.commands / turn.requests));
   }
 }
