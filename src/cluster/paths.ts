@@ -50,8 +50,9 @@ export function sourceFault({ name, network }: PathEnd, seenIp: string): PathFau
     return undefined;
   return {
     cause: `${name} connects to other nodes from ${seenIp}, but listens only on ${boundIps.join(', ')} (bind)`,
-    remedy:
-      'Set cluster-announce-ip or bind-source-addr of each such node to the address on which it listens',
+    remedy: isLoopback(seenIp)
+      ? 'Set cluster-announce-ip or bind-source-addr of each such node to the address on which it listens'
+      : `Add ${seenIp} to its bind. Only if the other nodes are in the network of ${boundIps.join(', ')} too, set cluster-announce-ip or bind-source-addr instead`,
   };
 }
 

@@ -4,6 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
+import { configuredIpOf } from '../../cluster/endpoints.ts';
 import { knownIp } from '../../cluster/listed-addresses.ts';
 import {
   busFaults,
@@ -22,7 +23,7 @@ import { stepsOf } from '../../plan/steps/kinds.ts';
 import { isLoopback } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
 import { askNode } from '../../survey/ask-node.ts';
-import { askNetwork } from '../../survey/peer-address.ts';
+import { askNetwork, contactIp, memberIp } from '../../survey/peer-address.ts';
 import { hasJoined } from './ask-setups.ts';
 import { type BrokenPath, type Facts, hasSource } from './facts.ts';
 
@@ -41,7 +42,9 @@ export async function askBrokenPaths(scope: Scope, pool: ClientPool): Promise<Br
   const ends = new Map<string, ReturnType<Ask>>();
   const ask: Ask = (node) =>
     getOrAdd(ends, node.id, () => askEnd(node, scope.topology, pool).catch(ifFailed(undefined)));
-  const found = (await Promise.all([ofBus(scope, ask), ofData(scope, ask)])).flat();
+  const found = (
+    await Promise.all([ofBus(scope, ask), ofHiddenBus(scope, pool).catch(ifFailed([])), ofData(scope, ask)])
+  ).flat();
   // Most of a repair is of use without them.
   return scope.plan.operation === 'fix' ? found.map((path) => ({ ...path, isNeeded: false })) : found;
 }
@@ -68,6 +71,33 @@ async function ofBus({ plan: { steps }, topology }: Scope, ask: Ask): Promise<Br
     effect: 'The nodes cannot connect to each other',
     isNeeded: true,
   }));
+}
+
+/** If no member shows its address on the bus, they meet the new node. At its address for clients, they would adopt that network. */
+async function ofHiddenBus({ plan, topology }: Scope, pool: ClientPool): Promise<BrokenPath[]> {
+  for (const { node, members } of stepsOf(plan.steps, 'join').filter(
+    ({ node }) => !hasJoined(node, topology),
+  )) {
+    const network = await askNetwork(pool.at(node));
+    if (!network?.clientIps.length || configuredIpOf(network) !== undefined) continue;
+    const ip = await contactIp(pool.at(node), undefined);
+    const known = await Promise.all(
+      members.map((one) => memberIp(pool.at(one), nodeById(topology, one.id)?.ip ?? '')),
+    );
+    if (!isRoutable(ip) || !network.clientIps.includes(ip) || known.some(Boolean)) continue;
+    const effect = `${nameOfRef(node)} could move the cluster bus to the network of the clients`;
+    const remedy =
+      'Name it by the address that other nodes are to use, or set its cluster-announce-ip to that';
+    return [
+      {
+        effect,
+        cause: `${ip} is its address for clients, and no member shows its own on the bus`,
+        remedy,
+        isNeeded: true,
+      },
+    ];
+  }
+  return [];
 }
 
 function addressFaults(ends: readonly AskedEnd[], views: readonly NodeView[]): PathFault[] {

@@ -14,7 +14,7 @@ import { isRoutable } from '../../protocol/text/ips.ts';
 import { isSocketFailure } from '../../protocol/text/server-replies.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 import { fetchNodes, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
-import { askNetwork } from '../../survey/peer-address.ts';
+import { askNetwork, memberIp } from '../../survey/peer-address.ts';
 import { migrateCommand } from '../../transfer/migrate/migrate.ts';
 import { targetForSource } from '../../transfer/migrate/target-for-source.ts';
 import { type BrokenPath, type Facts, type Flow, hasSource, type WithSource } from './facts.ts';
@@ -67,7 +67,9 @@ async function probe(
     askNodeTimeoutMs(source),
   ]);
   const isSamePath = flow.way === 'migrate' || (await askNetwork(source))?.replication === address.transport;
-  if (key === undefined || !isSamePath) return undefined;
+  // An atomic migration uses the address of the bus, which Valkey hides behind that for clients.
+  const isGuess = (await memberIp(target, seen?.ip ?? '')) === undefined;
+  if (key === undefined || !isSamePath || (isGuess && flow.way === 'atomic')) return undefined;
   const timeoutMs = Math.min(maxTimeoutMs, Math.ceil(nodeTimeoutMs / 4));
   const way = {
     target: address,
@@ -93,7 +95,9 @@ async function probe(
   return {
     effect: `${flow.source.name} cannot send keys to ${formatAddress(address)}`,
     cause: reason.trim(),
-    remedy: `Nodes must reach the client ports of each other, not only the bus ports. Check firewalls and cluster-announce-${tls && 'tls-'}port${tls}`,
+    remedy: isGuess
+      ? 'Name the target by the address that other nodes use, or set its cluster-announce-ip to that: cluster-announce-client-ipv4 or -ipv6 hides it'
+      : `Nodes must reach the client ports of each other, not only the bus ports. Check firewalls and cluster-announce-${tls && 'tls-'}port${tls}`,
     isNeeded: true,
   };
 }

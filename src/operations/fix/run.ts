@@ -95,7 +95,9 @@ class Repair {
       const { topology, findings, facts, moving } = diagnosis;
       yield { type: 'checked', topology, findings: findings.map((one) => this.#advised(one, diagnosis)) };
       const plan = besideMoves(planFix(topology, facts, this.#request(diagnosis)), moving.slots);
-      const steps = JSON.stringify(plan.steps);
+      // Addresses that a setting causes return after each repair, for other nodes each time.
+      const isReaddressing = plan.steps.every(({ kind }) => kind === 'readdress');
+      const steps = isReaddressing ? 'readdress' : JSON.stringify(plan.steps);
       if (plan.steps.length === 0 || steps === before || round > maxRounds) {
         if (leftEvidence(plan, topology, this.#context).length > 0)
           yield* runPlan({ ...plan, steps: [] }, topology, this.#context);

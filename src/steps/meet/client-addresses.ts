@@ -22,7 +22,10 @@ export async function untilClientAddressesSpread(
   const networks = await Promise.all(
     nodes.map((node) => askNetwork(pool.at(node)).catch(ifFailed(undefined))),
   );
-  if (!networks.some((network) => network?.clientIps.length || network?.clientHostname)) return;
+  // Of two ports, gossip carries only that of the bus at first.
+  const haveBothPorts = networks.every((network) => network?.ports.plain && network.ports.tls);
+  if (!haveBothPorts && !networks.some((network) => network?.clientIps.length || network?.clientHostname))
+    return;
   // The family of trib's connection decides which address a node lists.
   const reached = await Promise.all(nodes.map((node) => pool.at(node).remoteIp()));
   const isOutdated = (view: NodeView, viewer: number): boolean =>
@@ -30,6 +33,7 @@ export async function untilClientAddressesSpread(
       const { clientIps = [], clientHostname = '' } = networks[at] ?? {};
       const ip = clientIps.find((one) => ipFamily(one) === ipFamily(reached[viewer] ?? ''));
       const line = lineIn(view, id);
+      if (haveBothPorts && line?.port === 0) return true;
       return (ip !== undefined && line?.ip !== ip) || (clientHostname !== '' && line?.hostname === '');
     });
   const hasSpread = async (): Promise<boolean> => {
