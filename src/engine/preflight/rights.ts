@@ -54,7 +54,7 @@ function needsOfCopies({ step, source, target, sample }: Flow): Need[] {
     { node: source, commands: ['dump', 'pttl'], keys: sample },
     {
       node: target,
-      commands: ['dump', 'config|get', ...(savesSnapshots(target) ? ['bgsave'] : [])],
+      commands: ['dump', 'asking', 'config|get', ...(savesSnapshots(target) ? ['bgsave'] : [])],
       keys: sample,
     },
   ];

@@ -5,9 +5,11 @@ import type { ClientPool } from '../../client/pool.ts';
 import { mergeViews, withViews } from '../../cluster/merge.ts';
 import { type Topology, viewsOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
+import { joinLimits, stillWaiting } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import { surveyAfterElections } from '../../engine/elections.ts';
 import { successionNote } from '../../engine/master-tracker.ts';
 import { runPlan } from '../../engine/run-plan.ts';
@@ -22,6 +24,7 @@ import type { Plan } from '../../plan/plan.ts';
 import { plainPlan } from '../../plan/plan.ts';
 import { relocate } from '../../plan/relocate.ts';
 import { kindOf, outsidersOf, stepsOf } from '../../plan/steps/kinds.ts';
+import { idsOf } from '../../plan/steps/step-kind.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 import { loginDuring } from '../config/next-password.ts';
@@ -86,7 +89,21 @@ async function surveyFor(plan: Plan, context: Context & ApplyOptions): Promise<T
   ];
   const resurvey = async (): Promise<Topology> =>
     withNewcomers(plan, await surveySettled(context, seeds), pool);
-  return surveyAfterElections(resurvey, plan.steps, plan, context);
+  // A master that has just been started counts as failing for up to twice the node timeout.
+  const ends = idsOf(stepsOf(plan.steps, 'move-slots').flatMap(({ source, target }) => [source, target]));
+  const returning = ({ nodes }: Topology) =>
+    nodes.find(
+      ({ id, view, suspectedBy }) =>
+        ends.includes(id) &&
+        suspectedBy.length > 0 &&
+        view !== undefined &&
+        (view.uptimeSeconds ?? 0) * 1000 < context.joinTimeoutMs,
+    );
+  return poll(() => surveyAfterElections(resurvey, plan.steps, plan, context), {
+    ...joinLimits(context),
+    until: (topology) => returning(topology) === undefined,
+    onWait: () => stillWaiting(context, 'a master has returned, but the others still report it as failing'),
+  });
 }
 
 /** Queries each node, since the nodes of a new cluster may not know each other yet. */

@@ -17,14 +17,20 @@ import {
   keptOffset,
   type Recounted,
 } from '../../context/evidence/judge.ts';
-import type { Leg } from '../../context/evidence/records.ts';
+import type { Damage, Leg } from '../../context/evidence/records.ts';
 import { within } from '../../core/clock.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { hasAppendOnlyFile, type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import { askInfo, askWrites, fullInfo } from '../../survey/removals.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
-import { copyFilesNow, describeDamage, describeRestartedSource, describeRestartedTarget } from './damage.ts';
+import {
+  copyFilesNow,
+  describeDamage,
+  describeRestartedSource,
+  describeRestartedTarget,
+  fileOf,
+} from './damage.ts';
 import type { Masters } from './leg.ts';
 import { beginLeg } from './leg.ts';
 import { afterSourceFailure } from './old-copies.ts';
@@ -89,7 +95,7 @@ async function auditLeg(
   context: Auditing,
   cause?: string,
 ): Promise<void> {
-  const { evidence, pool, clock, emit } = context;
+  const { evidence, pool, clock } = context;
   const formerIds = [leg.source.id, leg.target.id, ...(masters.step.formerIds ?? [])];
   const stateOf = readStates({ ...masters.step, formerIds }, present.views);
   const wasSent = ({ slot, fromOffset }: Entry): boolean =>
@@ -142,10 +148,7 @@ async function auditLeg(
     ? judgeAfterPutBack(recounted, rewritten, activity)
     : judgeCounts(recounted, kept, activity);
   if (verdict !== undefined) {
-    const damage = describeDamage(verdict, leg, next, cause);
-    if (damage.is !== 'doubt' && evidence.damage.every(({ is }) => is === 'doubt'))
-      emit(warning(copyFilesNow(leg)));
-    evidence.addDamage(damage);
+    report(describeDamage(verdict, leg, next, cause), leg, next, present.targetInfo, context);
   }
   if (present.sourceInfo !== undefined && next.source.runId !== leg.source.runId && verdict === undefined)
     await afterSourceFailure(masters, recounted, stateOf, context);
@@ -156,6 +159,25 @@ async function auditLeg(
     toOffset: isTaken(stateOf(slot)) ? toOffset : undefined,
   }));
   evidence.record(next, renewed);
+}
+
+function report(
+  found: Damage,
+  leg: Leg,
+  now: Leg,
+  targetInfo: InfoFields,
+  { evidence, emit }: Auditing,
+): void {
+  // A snapshot can hardly have all moved keys, even if new ones fill up the counts.
+  const isFromSnapshot =
+    now.target.id === leg.target.id &&
+    now.target.runId !== leg.target.runId &&
+    !hasAppendOnlyFile(targetInfo);
+  const damage: Damage =
+    found.is === 'doubt' && isFromSnapshot && leg.engine !== 'durable' ? { ...found, is: 'missing' } : found;
+  const isTold = evidence.damage.some(({ is, hint }) => is !== 'doubt' && hint.includes(fileOf(leg.source)));
+  if (damage.is !== 'doubt' && !isTold) emit(warning(copyFilesNow(leg)));
+  evidence.addDamage(damage);
 }
 
 async function recount(
@@ -188,8 +210,10 @@ async function askActivity(leg: Leg, { source, target }: Masters): Promise<Activ
     askWrites(source, leg.source.counters, sourceInfo),
     askWrites(target, before?.counters ?? {}, targetInfo, isAtomic ? ofAtomicImports : []),
   ]);
+  // An append only file has kept the deletions from before a restart, but no statistics show them.
+  const hidesRemovals = before === undefined && target.id === leg.target.id && hasAppendOnlyFile(targetInfo);
   return {
-    removals: here.removals + there.removals,
+    removals: hidesRemovals ? Number.POSITIVE_INFINITY : here.removals + there.removals,
     hasWrites: here.writes + (isAtomic ? 0 : there.writes) > 0,
   };
 }

@@ -77,6 +77,6 @@ function causeOf({ source, target }: Leg, now: Leg): string {
   return `they have left ${nameOfRef(source)}, but ${name} no longer has all of them`;
 }
 
-function fileOf(node: Witness): string {
+export function fileOf(node: Witness): string {
   return `the RDB file of ${nameOfRef(node)}${node.file === undefined ? '' : ` (${node.file})`}`;
 }

@@ -39,8 +39,8 @@ interface Failure {
   readonly activity: Activity;
 }
 
-/** A longer gap counts as the beginning of the loss. If that is wrong, deleted keys return, with a warning. */
-const maxDeletedInRow = 8;
+/** After a longer gap, only this many unchanged keys prove an arrival: a client may have written one anew with the same value. */
+const runOfKeys = 8;
 
 type Whereabouts = 'on the source' | 'unchanged' | 'changed' | 'missing';
 
@@ -110,16 +110,16 @@ class Restorer {
   async findLastArrival(batches: ReturnType<typeof readBatches>): Promise<void> {
     const { removals, hasWrites } = this.#failure.activity;
     if (removals === 0 && !hasWrites) return;
-    let [before, missing, inRow] = [0, 0, 0];
+    let [before, missing, gap, unchanged] = [0, 0, 0, 0];
     for await (const batch of batches) {
       if (this.#isBeyondKept(batch)) return;
       for (const found of await this.#find(batch)) {
         before++;
-        if (found === 'missing') missing++;
-        inRow = found === 'missing' ? inRow + 1 : 0;
-        // Clients cannot have deleted all of these. A later key is there by chance, as if written anew with the same value.
-        if (missing > removals * keysPerRemoval || inRow > maxDeletedInRow) return;
-        if (found === 'unchanged') this.#arrived = before;
+        if (found === 'missing') [missing, gap, unchanged] = [missing + 1, gap + 1, 0];
+        // Clients cannot have deleted all of these.
+        if (missing > removals * keysPerRemoval) return;
+        if (found === 'unchanged' && (gap <= runOfKeys || ++unchanged >= runOfKeys))
+          [this.#arrived, gap] = [before, 0];
       }
     }
   }

@@ -33,7 +33,7 @@ export function refuseToEmptyAfterLoss(
     'failed',
     `The move has stopped, because its end would overwrite the files of ${formatAddress(source.address)}.`,
     {
-      hint: 'Copy them before you continue. Some slots may be open; clients can use them.',
+      hint: 'Copy the files of the source before you continue. Some slots may be open; clients can use them.',
     },
   );
 }

@@ -16,13 +16,13 @@ simulated();
 const keyOf = (slot: number, index: number): string => `{${slotTags()[slot]}}${index}`;
 
 /** Slots 0 to 3 have 20 keys each, and move in 8 batches. */
-async function start() {
+async function start(hasAof = false) {
   const world = currentWorld() as World;
   const cluster = await Cluster.start(world, {
     count: 6,
     version: 'redis-7.0',
     nodeTimeoutMs: 5000,
-    hasAof: false,
+    hasAof,
     databases: 1,
   });
   onTestFinished(async () => {
@@ -60,6 +60,21 @@ it.each([
     );
     expect([code, text, target.role]).toEqual([exitCode, expect.stringMatching(said), 'master']);
     expect((await target.call('DBSIZE')) === 80).toBe(code === 0);
+  },
+);
+
+it.each([[[]], [['--durable']]])(
+  'Deletions that an append only file has kept are no loss, with the flags %j',
+  async (flags) => {
+    const { target, move } = await start(true);
+    const { text } = await move(flags, 7, async () => {
+      await target.send([['ASKING'], ['UNLINK', keyOf(1, 1)]]);
+      await target.crash().then(() => target.boot());
+    });
+    expect([text, await target.call('DBSIZE')]).toEqual([
+      expect.not.stringMatching(/\d keys? (was|were) lost/),
+      79,
+    ]);
   },
 );
 
