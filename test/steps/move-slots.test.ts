@@ -360,6 +360,18 @@ describe('moveSlots', () => {
     expect([[...source.migrating.keys()], [...source.keysIn(21).keys()]]).toEqual([[21], ['k:21:0']]);
   });
 
+  it('ends at an interruption during a pause', async () => {
+    for (const slot of range(0, 9)) fake.assign(slot, source, 3);
+    const [pace, controller] = [new Pace(undefined, systemClock), new AbortController()];
+    fake.onRequest = (_, [name]) => {
+      if (name !== 'MIGRATE') return;
+      pace.change({ paused: true });
+      controller.abort();
+    };
+    await moveSlots(stepOf(range(0, 9)), { ...running().context, pace, signal: controller.signal });
+    expect(source.migrating.size).toBe(0);
+  });
+
   it('respects the limit of keys per second', async () => {
     for (const slot of range(0, 9)) fake.assign(slot, source, 10);
     const { context } = running({ keysPerSecond: 200 });

@@ -58,6 +58,8 @@ export interface DriverParts {
    * one from gossip, which clears its stale claims.
    */
   readonly position?: 'first' | 'last' | undefined;
+  /** The slots are begun even after an interruption. */
+  readonly mustMove?: boolean;
   onReleased(slot: MovingSlot): void;
 }
 
@@ -125,6 +127,10 @@ export class Driver {
     return this.#stuck;
   }
 
+  get #isInterrupted(): boolean {
+    return this.#context.signal.aborted && this.#parts.mustMove !== true;
+  }
+
   get #isIdle(): boolean {
     return isIdle(this.#parts.ends, this.#context);
   }
@@ -176,7 +182,7 @@ export class Driver {
     const { drain } = this.#stages;
     switch (action) {
       case 'import':
-        return this.#context.signal.aborted ? 0 : this.#nextToBegin(waiting);
+        return this.#isInterrupted ? 0 : this.#nextToBegin(waiting);
       case 'open':
         if (this.#isIdle) return waiting.length;
         return this.#isRoundOver ? nextRound(waiting, this.#parts.ends, this.#context) : 0;
@@ -261,7 +267,7 @@ export class Driver {
   async #import(batch: readonly MovingSlot[], slots: readonly number[]): Promise<void> {
     const { pace, signal } = this.#context;
     if (!this.#isIdle) await pace?.pass(this.#paidAhead(batch) ?? 0, signal);
-    if (signal.aborted || this.#failure !== undefined) return;
+    if (this.#isInterrupted || this.#failure !== undefined) return;
     await importSlots(this.#parts.ends, slots);
     this.#leave(batch);
   }

@@ -2,7 +2,7 @@
 
 import { ifThrown, NotNow } from '../../client/command.ts';
 import { isTaken, readStates, type SlotState } from '../../cluster/slot-protocol.ts';
-import { type StepContext, uninterruptible } from '../../context/context.ts';
+import type { StepContext } from '../../context/context.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { delay } from '../../core/clock.ts';
 import { minBy } from '../../core/collections.ts';
@@ -103,8 +103,8 @@ async function moveInOrder(
     context.emit(slotMoved(ends.step, moved.slot, moved.movedKeys));
   };
   const stuck: StuckSlot[] = [];
-  const drive = async (some: readonly MovingSlot[], position: DriverParts['position'], own = context) =>
-    stuck.push(...(await new Driver({ ...parts, onReleased, position }, own).run(some)));
+  const drive = async (some: readonly MovingSlot[], position: DriverParts['position'], mustMove = false) =>
+    stuck.push(...(await new Driver({ ...parts, onReleased, position, mustMove }, context).run(some)));
 
   const emptiestOf = (some: readonly MovingSlot[]) =>
     minBy(
@@ -120,8 +120,7 @@ async function moveInOrder(
     undefined,
   );
   // If any slot was moved, the last one is moved too, even after an interruption.
-  if (last !== undefined)
-    await drive([last], 'last', released.length > 0 ? uninterruptible(context) : context);
+  if (last !== undefined) await drive([last], 'last', released.length > 0);
   await verifyReleased(ends, released, context);
   if (stuck.length > 0) throw whyStuck(ends, stuck, context.evidence.legs);
 }
