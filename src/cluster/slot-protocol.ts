@@ -1,6 +1,6 @@
 /**
  * The protocol by which a slot moves: its states, how to read them from the nodes, and the action that leads out of each.
- * Moves, repairs, roll-backs and advice all decide with this module. Pure.
+ * Moves, repairs and roll-backs all decide with this module. Pure.
  *
  *     stable -> importing -> open -> drained -> replicated -> taken -> known -> released
  *
