@@ -81,6 +81,8 @@ export abstract class BareCommand extends Command {
   }
 
   protected override async catch(error: unknown): Promise<void> {
+    // Otherwise oclif adds a warning for developers to a usage error if NODE_ENV is "test".
+    this.parsed = true;
     if (asksForHelp(error, this.argv)) {
       const { showHelp } = await import('./help.ts');
       await showHelp(this.id, this.config.options.root);

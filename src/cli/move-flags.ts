@@ -25,7 +25,7 @@ export const rateFlag = wholeNumber({
 export const moveFlags = inGroup('MOVING', {
   durable: boolean({
     summary:
-      'Lose no key if the target fails: keep copies on this machine until its replicas and files have them.',
+      'Lose no moved key if the target fails: keep copies on this machine until its replicas and files have them.',
   }),
   timeout: milliseconds({
     summary: 'Timeout of MIGRATE. Unless you set it, small keys get less than the node timeout.',

@@ -4,7 +4,7 @@ import { describeValues } from './drift.ts';
 import { type Finding, finding } from './finding.ts';
 import { addressMismatches, knownIp, listedIp } from './listed-addresses.ts';
 import { busFaults, loopbackFault, type PathFault, pathEndOf, sourceFault } from './paths.ts';
-import { inspect } from './remedy.ts';
+import { describeRemedies, inspect } from './remedy.ts';
 import {
   type ClusterNode,
   distinctViews,
@@ -23,7 +23,7 @@ export function findAddressProblems(topology: Topology): Finding[] {
     return finding('address-mismatch', 'warning', message, [node]);
   });
   const ofAll = busFaults(nodes.flatMap((node) => pathEndOf(node) ?? []));
-  return [...mismatches, ...ofAll.map((fault) => unusable(fault, nodes)), ...unreachedNodes(topology)];
+  return [...mismatches, ...ofAll.map((fault) => unusableAddress(fault, nodes)), ...unreachedNodes(topology)];
 }
 
 /** Nodes whose settings explain why no peer is connected to them. */
@@ -40,11 +40,20 @@ function unreachedNodes(topology: Topology): Finding[] {
     // The address of a node that has moved is outdated, which no setting explains.
     const isSource = cut.ip !== '' && cut.ip !== node.ip;
     const fault = (spansHosts && loopbackFault(end)) || (isSource && sourceFault(end, cut.ip));
-    return fault ? [unusable(fault, [node])] : [];
+    return fault ? [unusableAddress(fault, [node])] : [];
   });
 }
 
-function unusable({ cause, remedy }: PathFault, nodes: readonly ClusterNode[]): Finding {
-  const message = `Links of the cluster bus cannot be opened: ${cause}.`;
-  return { ...finding('unusable-address', 'warning', message, nodes), remedies: [inspect(remedy)] };
+export function unusableAddress(
+  { cause, remedy }: PathFault,
+  nodes: readonly ClusterNode[],
+  effect = 'Links of the cluster bus cannot be opened',
+): Finding {
+  const message = `${effect}: ${cause}.`;
+  const remedies = [inspect(remedy)];
+  return {
+    ...finding('unusable-address', 'warning', message, nodes),
+    remedies,
+    cure: describeRemedies(remedies),
+  };
 }

@@ -18,6 +18,10 @@ export interface PathFault {
   readonly remedy: string;
 }
 
+/** For a connection that fails although no setting explains it. */
+export const clientPortRemedy =
+  'Nodes must reach the client ports of each other, not only the bus ports. Check firewalls and cluster-announce-port (with TLS, also cluster-announce-tls-port and the certificates)';
+
 /** Undefined if the settings of the node are unknown. */
 export function pathEndOf(
   node: Pick<ClusterNode, 'address' | 'view'>,

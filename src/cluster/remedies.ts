@@ -1,5 +1,6 @@
 /** Finds the remedies for single nodes, and for findings that do not depend on where the data is. Pure. */
 import { commandLine } from '../core/advice.ts';
+import { BUS_PORT_OFFSET } from '../core/ports.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { deadPredecessors } from './broken-moves.ts';
 import { secondsGone } from './copy-age.ts';
@@ -9,6 +10,7 @@ import { alternative, argumentFor, inspect, type Remedy, redisCli, seedsOf, wait
 import { peersOf } from './sides.ts';
 import { syncRemedies } from './sync-failure.ts';
 import {
+  answeringNodes,
   type ClusterNode,
   countSlots,
   lineIn,
@@ -175,6 +177,15 @@ export function saveRemedy(node: ClusterNode): Remedy {
   };
 }
 
+/** A node whose bus port is not its port + 10000, among nodes whose bus ports are, probably announces another port. */
+function portRemedies(topology: Topology, node: ClusterNode): Remedy[] {
+  const isUsual = ({ address, busPort }: ClusterNode): boolean => busPort === address.port + BUS_PORT_OFFSET;
+  const port = node.busPort - BUS_PORT_OFFSET;
+  if (isUsual(node) || port <= 0 || !answeringNodes(topology).every(isUsual)) return [];
+  const text = `Its bus port suggests that it listens on port ${port}. If so, correct its cluster-announce-port or cluster-announce-tls-port`;
+  return [{ ...inspect(text), nodes: [node.id] }];
+}
+
 /** Brings back a node that is not up. Not for a master that is gone and still has slots. */
 export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
   const [name, nodes] = [nameOfNode(node), [node.id]];
@@ -201,6 +212,7 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
       return onNode(`Save the data of ${name}, and restart it with cluster-enabled yes and its nodes.conf`);
     case 'unreachable-from-here':
       return [
+        ...portRemedies(topology, node),
         {
           action: 'connect',
           nodes,

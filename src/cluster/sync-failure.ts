@@ -1,8 +1,11 @@
 /** Tells why a replica does not finish its synchronization, from the settings and counters of both servers. Pure. */
 
+import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { infoNumber } from '../protocol/text/info.ts';
 import { lacksPasswordOf } from './drift.ts';
-import { pathEndOf, replicationFault } from './paths.ts';
+import { isUp } from './node-state.ts';
+import { clientPortRemedy, pathEndOf, replicationFault } from './paths.ts';
+import { connectMs } from './readiness.ts';
 import { alternative, inspect, type Remedy, redisCli, waitRemedy } from './remedy.ts';
 import { type ClusterNode, nodeById, replicasOf, type Topology } from './topology.ts';
 
@@ -29,10 +32,33 @@ export function syncRemedies(topology: Topology, replica: ClusterNode): Remedy[]
   const master = nodeById(topology, replica.masterId ?? '');
   const reason = master && knownReason(topology, replica, master);
   if (reason !== undefined) return [reason];
+  const source = master && unreachedAt(replica, master);
+  if (source !== undefined)
+    return [
+      inspect(
+        `It has not reached its master at ${formatAddress(source)}. ${clientPortRemedy}, and see the log of the replica`,
+      ),
+      alternative(
+        waitRemedy(
+          topology,
+          'If either node has only just started or changed its role, wait',
+          '--for',
+          'replicas',
+        ),
+      ),
+    ];
   return [
     waitRemedy(topology, 'Wait for it', '--for', 'replicas'),
     alternative(inspect('If this persists, see the log of the replica')),
   ];
+}
+
+/** The address that a replica tries in vain, although its master serves. */
+function unreachedAt({ view }: ClusterNode, master: ClusterNode): Address | undefined {
+  if (view === undefined || !isUp(master) || master.view?.replication.isCopying) return undefined;
+  const { syncing, source, downSeconds = 0 } = view.replication;
+  const isRecent = downSeconds >= 0 && downSeconds * 1000 < connectMs;
+  return syncing || isRecent ? undefined : source;
 }
 
 function knownReason(topology: Topology, replica: ClusterNode, master: ClusterNode): Remedy | undefined {

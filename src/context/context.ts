@@ -40,7 +40,7 @@ export interface Context extends OperationOptions {
 
 /** Only a running plan has this, so no key moves without guards. */
 export interface StepContext extends Context {
-  readonly plan: Pick<Plan, 'steps' | 'shards'>;
+  readonly plan: Pick<Plan, 'operation' | 'steps' | 'shards'>;
   readonly moveOptions: MoveOptions;
   readonly guards: Guards;
   readonly evidence: Evidence;

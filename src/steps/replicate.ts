@@ -6,8 +6,16 @@ import type { Replicate } from '../plan/plan.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { untilTrimmed } from './move-slots/atomic-tasks.ts';
+import { untilMasterIsReached } from './reach-master.ts';
 
-export async function replicate({ node, master }: Replicate, context: StepContext): Promise<Outcome> {
+export async function replicate(step: Replicate, context: StepContext): Promise<Outcome> {
+  const outcome = await follow(step, context);
+  // The rest of a repair is more urgent, and its final check reports a replica without a link.
+  if (context.plan.operation !== 'fix') await untilMasterIsReached(step.node, step.master, context);
+  return outcome;
+}
+
+async function follow({ node, master }: Replicate, context: StepContext): Promise<Outcome> {
   const view = await askNode(context.pool, node);
   const masterId = view.lines.find(({ id }) => id === node.id)?.masterId;
   if (masterId === master.id) return 'already';

@@ -1,6 +1,7 @@
 /** Finds the address at which other servers reach a node. It need not be the one that trib or clients use. */
 
 import { isIP } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import type { Command } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { configuredIpOf, type Network, networkOf, networkSettings } from '../cluster/endpoints.ts';
@@ -58,6 +59,10 @@ export async function contactIp(client: NodeClient, own: NodeLine | undefined): 
   throw new TribError('failed', `The IP address of ${formatAddress(client.address)} is unknown.`, {
     hint: 'Give its IP address instead of its name, or set cluster-announce-ip on it.',
   });
+}
+
+export function isOfThisMachine(ip: string): boolean {
+  return Object.values(networkInterfaces()).some((its) => its?.some(({ address }) => address === ip));
 }
 
 /** The node's end of the first connection that these commands list; Redis reports it since 6.2. */

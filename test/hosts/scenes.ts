@@ -48,6 +48,11 @@ function fails(it: Deployment, words: readonly string[], reason: RegExp): void {
   assert.ok(Date.now() - startMs < 15_000, 'The failure took too long.');
 }
 
+/** Drops the packets between the host of `from` and the client port of `to`. */
+function firewall(it: Deployment, change: 'add' | 'del', from: Place, to: Place): void {
+  it.site.shell(to.host, `ip rule ${change} to 10.9.0.${from.host} sport ${to.port} blackhole`);
+}
+
 const createFails = (reason: RegExp) => async (it: Deployment) => {
   await it.start(founders);
   fails(it, it.creation(), reason);
@@ -143,11 +148,75 @@ export const scenes: readonly Scene[] = [
     {},
     async (it) => {
       await it.create(masters);
-      it.site.shell(second.host, `ip rule add to 10.9.0.${seed.host} sport ${second.port} blackhole`);
+      firewall(it, 'add', seed, second);
       fails(it, reshard(it, second, 'migrate'), /cannot send keys.*Nothing was changed/s);
       if (it.engine.startsWith('valkey'))
         fails(it, reshard(it, second, 'auto'), /cannot send keys.*Nothing was changed/s);
       it.verify('reshard');
+    },
+  ],
+  [
+    'mistake: closed client port of the source',
+    {},
+    async (it) => {
+      await it.create(masters);
+      firewall(it, 'add', second, seed);
+      // Only the target of Redis's atomic migration connects in this direction.
+      if (it.engine.startsWith('redis-8.'))
+        fails(it, reshard(it, second, 'atomic'), /got no connection.*no key is lost.*firewalls/s);
+      it.succeed(...reshard(it, second, 'auto'));
+      firewall(it, 'add', seed, second);
+      fails(it, reshard(it, second, 'auto'), /cannot send keys.*firewalls/s);
+      it.succeed('check', it.address(seed));
+      it.verify('reshard');
+    },
+  ],
+  [
+    'mistake: a replica behind a firewall',
+    {},
+    async (it) => {
+      const successor = { host: 4, port: 7001 };
+      await it.create(masters);
+      await it.start([added, successor]);
+      firewall(it, 'add', added, second);
+      const cluster = it.address(seed);
+      const unreached = /has not reached its master at 10.9.0.2:7000.*firewalls/s;
+      fails(
+        it,
+        ['add-node', it.address(added), cluster, '--replica', '--master-id', it.idOf(second)],
+        unreached,
+      );
+      assert.match(it.trib('check', cluster).output, unreached);
+      fails(it, ['replace-node', cluster, it.address(second), it.address(successor), '--yes'], unreached);
+      firewall(it, 'del', added, second);
+      it.succeed('resume', cluster, '--yes');
+      it.succeed('wait', cluster, '--for', 'replicas');
+      it.verify('resume');
+    },
+  ],
+  [
+    'mistake: wrong cluster-announce-port',
+    {},
+    async (it) => {
+      await it.create(masters);
+      await it.start([added], '--cluster-announce-port 7009');
+      const setting = /its cluster-announce-port/;
+      assert.match(it.succeed('add-node', it.address(added), it.address(seed)), setting);
+      for (const place of [seed, added]) assert.match(it.trib('check', it.address(place)).output, setting);
+      fails(it, reshard(it, added, 'auto').with(1, it.address(added)), setting);
+      it.verify('reshard');
+    },
+  ],
+  [
+    'mistake: a new node is named by its address for clients',
+    layouts['addresses for clients'] ?? {},
+    async (it) => {
+      await it.create(masters);
+      await it.start([added]);
+      const words = ['add-node', `10.7.0.${added.host}:${added.port}`, it.address(seed)];
+      if (it.engine.startsWith('valkey')) fails(it, words, /could move the cluster bus/);
+      else it.succeed(...words);
+      it.verify('add-node');
     },
   ],
 ];

@@ -1,6 +1,5 @@
 /** Finds the connections between servers that a plan needs and their settings prevent. Only reads. */
 
-import { networkInterfaces } from 'node:os';
 import { ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
@@ -17,13 +16,14 @@ import {
   sourceFault,
 } from '../../cluster/paths.ts';
 import { type NodeView, nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
-import { getOrAdd } from '../../core/collections.ts';
+import { getOrAdd, groupBy } from '../../core/collections.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { isLoopback } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
+import { announcedPortFault } from '../../survey/announced-port.ts';
 import { askNode } from '../../survey/ask-node.ts';
-import { askNetwork, contactIp, memberIp } from '../../survey/peer-address.ts';
+import { askNetwork, contactIp, isOfThisMachine, memberIp } from '../../survey/peer-address.ts';
 import { hasJoined } from './ask-setups.ts';
 import { type BrokenPath, type Facts, hasSource } from './facts.ts';
 
@@ -43,7 +43,12 @@ export async function askBrokenPaths(scope: Scope, pool: ClientPool): Promise<Br
   const ask: Ask = (node) =>
     getOrAdd(ends, node.id, () => askEnd(node, scope.topology, pool).catch(ifFailed(undefined)));
   const found = (
-    await Promise.all([ofBus(scope, ask), ofHiddenBus(scope, pool).catch(ifFailed([])), ofData(scope, ask)])
+    await Promise.all([
+      ofBus(scope, ask),
+      ofHiddenBus(scope, pool).catch(ifFailed([])),
+      ofData(scope, ask),
+      ofClients(scope, ask, pool),
+    ])
   ).flat();
   // Most of a repair is of use without them.
   return scope.plan.operation === 'fix' ? found.map((path) => ({ ...path, isNeeded: false })) : found;
@@ -126,8 +131,30 @@ function aliasFault(end: AskedEnd): PathFault | undefined {
   return isAlias && isAffected ? sourceFault(end, '127.0.0.1') : undefined;
 }
 
-function isOfThisMachine(ip: string): boolean {
-  return Object.values(networkInterfaces()).some((its) => its?.some(({ address }) => address === ip));
+/** A node that only joins does no harm yet, and a failover may be urgent. */
+async function ofClients(
+  { plan, flows, topology }: Scope,
+  ask: Ask,
+  pool: ClientPool,
+): Promise<BrokenPath[]> {
+  const owners = flows
+    .filter(({ way }) => ['migrate', 'atomic', 'take-over'].includes(way))
+    .map(({ target }) => target);
+  const others = [
+    ...stepsOf(plan.steps, 'meet').flatMap(({ nodes }) => nodes),
+    ...stepsOf(plan.steps, 'join').map(({ node }) => node),
+    ...flows.filter(({ way }) => way === 'promote').map(({ target }) => target),
+  ];
+  const found = Array.from(
+    groupBy([...owners, ...others], ({ id }) => id),
+    async ([id, [node]]) => {
+      const view = nodeById(topology, id)?.view ?? (await ask(node))?.view;
+      const fault = view && (await announcedPortFault(pool, view).catch(ifFailed(undefined)));
+      const isNeeded = owners.some((owner) => owner.id === id);
+      return fault ? [{ ...fault, effect: 'Clients would be sent to a wrong port', isNeeded }] : [];
+    },
+  );
+  return (await Promise.all(found)).flat();
 }
 
 async function ofData({ plan, flows, dialect }: Scope, ask: Ask): Promise<BrokenPath[]> {

@@ -47,6 +47,7 @@ export interface BrokenPath extends PathFault {
   readonly effect: string;
   /** False if the plan can finish without it. */
   readonly isNeeded: boolean;
+  readonly onlyFor?: Purpose;
 }
 
 /** About a plan that changes settings or users. */

@@ -124,7 +124,8 @@ export class Inspector {
 
   async #withPaths(facts: Facts): Promise<Facts> {
     const known = await askBrokenPaths(facts, this.#context.pool);
-    return { ...facts, brokenPaths: known.length > 0 ? known : await this.#probe.find(facts) };
+    const probed = known.some(({ isNeeded }) => isNeeded) ? [] : await this.#probe.find(facts);
+    return { ...facts, brokenPaths: [...known, ...probed] };
   }
 
   async #measure(routes: readonly Route[], topology: Topology, connect: Connect): Promise<Flow[]> {

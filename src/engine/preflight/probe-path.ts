@@ -6,8 +6,10 @@
 import { ifFailed, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
+import { clientPortRemedy } from '../../cluster/paths.ts';
 import { lineIn, nodeById, type Topology } from '../../cluster/topology.ts';
 import { getOrAdd, groupBy } from '../../core/collections.ts';
+import type { Way } from '../../plan/steps/step-kind.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
@@ -36,15 +38,19 @@ export class PathProbe {
   async find({ plan, flows, topology, options, dialect }: Facts): Promise<BrokenPath[]> {
     if (options.dryRun === true || plan.operation === 'fix') return [];
     // The source of Valkey's atomic migration connects as MIGRATE does. In that of Redis, the target connects.
-    const ways = dialect === 'valkey' ? ['migrate', 'atomic'] : ['migrate'];
+    const isFallback = (way: Way): boolean => way === 'atomic' && dialect === 'redis';
+    const ways =
+      dialect === 'redis' && plan.options.engine === 'atomic' ? ['migrate'] : ['migrate', 'atomic'];
     const moves = flows
       .filter(hasSource)
       .filter(({ way, sample }) => ways.includes(way) && sample.length > 0);
     const ofSources = [...groupBy(moves, ({ source }) => source.id).values()].map(async (own) => {
       for (const flow of own) {
-        const test = () => probe(flow, topology, this.#pool).catch(ifFailed(undefined));
+        const way = isFallback(flow.way) ? 'migrate' : flow.way;
+        const test = () => probe({ ...flow, way }, topology, this.#pool).catch(ifFailed(undefined));
         const broken = await getOrAdd(this.#results, `${flow.source.id} ${flow.target.id}`, test);
-        if (broken !== undefined) return [broken];
+        if (broken === undefined) continue;
+        return [isFallback(flow.way) ? { ...broken, isNeeded: false, onlyFor: 'fallback' as const } : broken];
       }
       return [];
     });
@@ -91,13 +97,12 @@ async function probe(
   // A target that was merely busy has answered trib before the second attempt.
   const reason = (await failure()) && (await failure());
   if (reason === undefined) return undefined;
-  const tls = address.transport === 'tls' ? ', and that the nodes accept the certificates of each other' : '';
   return {
     effect: `${flow.source.name} cannot send keys to ${formatAddress(address)}`,
     cause: reason.trim(),
     remedy: isGuess
       ? 'Name the target by the address that other nodes use, or set its cluster-announce-ip to that: cluster-announce-client-ipv4 or -ipv6 hides it'
-      : `Nodes must reach the client ports of each other, not only the bus ports. Check firewalls and cluster-announce-${tls && 'tls-'}port${tls}`,
+      : clientPortRemedy,
     isNeeded: true,
   };
 }

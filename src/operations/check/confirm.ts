@@ -1,5 +1,8 @@
 /** Finds the problems of a surveyed cluster, and asks the nodes again where one survey is no evidence. Changes nothing. */
 
+import { ifFailed } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { unusableAddress } from '../../cluster/address-findings.ts';
 import { isOfTemporarySetting } from '../../cluster/drift.ts';
 import type { Finding } from '../../cluster/finding.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
@@ -13,6 +16,7 @@ import { runningJobs } from '../../context/jobs/running-jobs.ts';
 import { delay } from '../../core/clock.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import { announcedPortFault } from '../../survey/announced-port.ts';
 import { askMisplacedSlots } from '../../survey/misplaced-keys.ts';
 import { withPauses } from '../../survey/pauses.ts';
 import { survey } from '../../survey/survey.ts';
@@ -54,9 +58,18 @@ export async function confirmedFindings(
   const all = [
     ...misplacedKeys(topology, await askMisplacedSlots(pool, topology), 'warning'),
     ...(await indexFindings(pool, topology)),
+    ...(await wrongPorts(pool, topology)),
     ...findings,
   ];
   return all.sort((a, b) => Number(a.severity === 'note') - Number(b.severity === 'note'));
+}
+
+async function wrongPorts(pool: ClientPool, { nodes }: Topology): Promise<Finding[]> {
+  const found = nodes.map(async (node) => {
+    const fault = node.view && (await announcedPortFault(pool, node.view).catch(ifFailed(undefined)));
+    return fault ? [unusableAddress(fault, [node], 'Clients are sent to a wrong port')] : [];
+  });
+  return (await Promise.all(found)).flat();
 }
 
 /** A replica that loads its copy holds up a change, but is no fault of the cluster. */

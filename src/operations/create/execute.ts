@@ -1,7 +1,6 @@
 /** Executes the plan of a new cluster, and checks the result. */
 
-import { ifFailed } from '../../client/command.ts';
-import { ClientPool } from '../../client/pool.ts';
+import type { ClientPool } from '../../client/pool.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { lineIn, replicasOf, slotHolders, type Topology } from '../../cluster/topology.ts';
@@ -17,10 +16,8 @@ import { nodesInPlan } from '../../plan/assess.ts';
 import type { CreatePlan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { failureAt } from '../../survey/announced-port.ts';
 import { askReplicaQuota } from '../../survey/ask-settings.ts';
-
-/** Reply timeout of an announced address. */
-const announcedTimeoutMs = 2000;
 
 /** Ends with a "finished" event. */
 export async function* runCreatePlan(
@@ -55,22 +52,15 @@ export async function* runCreatePlan(
 
 /** Announced addresses that trib cannot reach, although it reaches the nodes at the given ones. */
 async function unreachableAnnounced({ pool }: Context, { nodes }: Topology): Promise<string[]> {
-  // Its own directory has no detours.
-  const own = new ClientPool({ ...pool.options, connectTimeoutMs: announcedTimeoutMs }, pool.clock);
   const answers = await Promise.all(
     nodes.map(async ({ id, address, view }) => {
       const line = view && lineIn(view, id);
       if (line === undefined || line.ip === '') return [];
       const announced = { host: line.ip, port: line.port };
       if (formatAddress(announced) === formatAddress(address)) return [];
-      const isReached = await own
-        .at({ id, address: announced })
-        .connect(announcedTimeoutMs)
-        .then(() => true, ifFailed(false));
-      return isReached ? [] : [formatAddress(announced)];
+      return (await failureAt(pool, id, announced)) === undefined ? [] : [formatAddress(announced)];
     }),
   );
-  own.close();
   return answers.flat();
 }
 

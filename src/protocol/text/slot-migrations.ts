@@ -70,6 +70,11 @@ export function isUnderWay({ progress }: SlotMigration): boolean {
   return progress === 'running' || progress === 'retrying';
 }
 
+/** Redis and Valkey have the same name for this state. */
+export function isConnecting({ state }: SlotMigration): boolean {
+  return state === 'connecting';
+}
+
 /** True for a failed migration that the node keeps. It refuses SETSLOT for the slots until that is cancelled. */
 export function isStuck({ progress }: SlotMigration): boolean {
   return progress === 'retrying' || progress === 'abandoned';

@@ -71,14 +71,16 @@ function judge(said: string, source = '', target = ''): Partial<Failure> {
     return { advice: `Increase maxmemory of ${target}, or move fewer slots.`, allowsMigrate: false };
   if (cannotReachSource(said))
     return {
-      advice: `${target} connects to ${source} as a replica does. With TLS, set tls-replication yes on all nodes.`,
+      advice: `${target} connects to ${source} as a replica does. With TLS, set tls-replication yes on all nodes. Otherwise check firewalls and cluster-announce-port.`,
     };
   if (lacksPermission(said))
     return {
       advice: `On ${source} and ${target}, grant the user for replication what the server has refused.`,
     };
   if (isAccessDenied(said)) {
-    const remedy = isWrongPassword(said) ? 'Correct them' : 'Set both';
+    const remedy = isWrongPassword(said)
+      ? 'Correct them'
+      : 'Set primaryauth on all nodes, and primaryuser too unless it is the default user';
     return {
       advice: `${source} authenticates to ${target} with its primaryuser and primaryauth. ${remedy}.`,
     };

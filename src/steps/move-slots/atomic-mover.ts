@@ -6,6 +6,7 @@
 import { type Command, ifFailed, ifThrown, NotNow, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { isWaitedFor } from '../../client/waiting.ts';
+import { clientPortRemedy } from '../../cluster/paths.ts';
 import { type StepContext, uninterruptible, waitFor } from '../../context/context.ts';
 import { KeysDropped } from '../../context/guards/stops.ts';
 import { within } from '../../core/clock.ts';
@@ -17,6 +18,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import { isPermanentRefusal, mayHaveLostWrites, migrationLists } from '../../protocol/text/server-replies.ts';
 import {
+  isConnecting,
   isUnderWay,
   keysSent,
   parseMigrations,
@@ -46,6 +48,8 @@ const longestPauseMs = 100;
 const lateShare = 0.03;
 /** Redis retries a failed migration until it is cancelled; trib cancels it after this time. */
 const retryingMs = 30_000;
+/** If packets are dropped, servers wait for the connection until repl-timeout. */
+const connectMs = 5000;
 /** A replica of the target that is behind, and receives nothing for this time, has stopped following. */
 const stalledMs = 1500;
 
@@ -206,6 +210,7 @@ export class AtomicMover {
   #untilEnded(started: SlotMigration, keys: number): Promise<SlotMigration> {
     const { clock, signal, emit } = this.#context;
     let isCancelled = false;
+    let connectingSinceMs = 0;
     let retryingSinceMs: number | undefined;
     const isHopeless = ({ message }: SlotMigration): boolean => {
       if (isPermanentRefusal(message)) return true;
@@ -219,6 +224,8 @@ export class AtomicMover {
       if (!isUnderWay(migration)) return migration;
       await this.#checkTarget(started, keys, pauseAfter(elapsedMs));
       if (isCancelled) return migration;
+      if (!isConnecting(migration)) connectingSinceMs = elapsedMs;
+      else if (elapsedMs - connectingSinceMs > connectMs) this.#obstacle ??= this.#notConnected(started);
       isCancelled = signal.aborted || this.#obstacle !== undefined;
       const hasFailed = !isCancelled && migration.progress === 'retrying' && isHopeless(migration);
       if (isCancelled || hasFailed) await this.#dialect.cancel(this.#ends, migration);
@@ -229,6 +236,12 @@ export class AtomicMover {
       pauseMs: (_, elapsedMs) => pauseAfter(elapsedMs),
       until: (migration) => !isUnderWay(migration),
     });
+  }
+
+  #notConnected({ slots }: SlotMigration): AtomicMigrationFailed {
+    const { starter } = this.#dialect;
+    const reason = `the ${starter} got no connection to the ${starter === 'source' ? 'target' : 'source'} within ${connectMs / 1000} s`;
+    return migrationFailure(this.#ends, slots, reason, { advice: `${clientPortRemedy}.` });
   }
 
   async #askProgress(started: SlotMigration, keys: number): Promise<SlotMigration> {

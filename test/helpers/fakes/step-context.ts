@@ -37,7 +37,7 @@ export function stepContext(pool: ClientPool, given: Partial<StepContext> = {}):
     job: new Job({ pool, clock: pool.clock, jobId }, new Pace(undefined, pool.clock)),
     crashes: new CrashWatch(pool.clock),
     elapsedMs: () => 0,
-    plan: { steps: [] },
+    plan: { operation: 'reshard', steps: [] },
     moveOptions: defaultMoveOptions,
     joinTimeoutMs: 2000,
     guards,

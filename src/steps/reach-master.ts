@@ -1,0 +1,78 @@
+/**
+ * Waits until a new replica has asked its master for the data. CLUSTER REPLICATE needs only the bus, so it succeeds
+ * although a firewall keeps the replica from the client port. The copy itself may take minutes, and is not awaited.
+ */
+
+import { ifFailed } from '../client/command.ts';
+import { lacksPasswordOf } from '../cluster/drift.ts';
+import { listedIp } from '../cluster/listed-addresses.ts';
+import { clientPortRemedy } from '../cluster/paths.ts';
+import { lineIn, type NodeView } from '../cluster/topology.ts';
+import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
+import { warning } from '../context/events.ts';
+import { TribError } from '../core/errors.ts';
+import { type NodeRef, nameOfRef } from '../plan/plan.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { askNode, tryAskNodes } from '../survey/ask-node.ts';
+
+/** Linux repeats a SYN after 1, 3 and 7 s. */
+const limitMs = 8000;
+/** Most replicas have connected by then, so that settings and statistics need not be read. */
+const inquireAfterMs = 300;
+
+/** Throws a TribError ("timeout"). Leaves nodes that fail or change their role to the later steps. */
+export async function untilMasterIsReached(
+  node: NodeRef,
+  master: NodeRef,
+  context: StepContext,
+): Promise<void> {
+  const siblings = stepsOf(context.plan.steps, 'replicate')
+    .filter((step) => step.master.id === master.id && step.node.id !== node.id)
+    .map((step) => step.node);
+  const isTurnedAway = watchRefusals(node, master, context);
+  const giveUp = ({ replication }: NodeView) =>
+    new TribError(
+      'timeout',
+      `${nameOfRef(node)} is a replica now, but has not reached its master at ${formatAddress(replication.source ?? master.address)} within ${limitMs / 1000} s.`,
+      { hint: `${clientPortRemedy}, and see the log of the replica. It keeps trying.` },
+    );
+  await waitFor({ ...context, joinTimeoutMs: limitMs }, giveUp, async ({ elapsedMs }) => {
+    const views = await tryAskNodes(context.pool, [master, node, ...siblings]);
+    if (typeof views === 'string') return undefined;
+    const [ofMaster, own] = views as [NodeView, NodeView];
+    const unlinked = views.filter(
+      (view) => view.masterLinkUp === false && lineIn(view, view.id)?.masterId === master.id,
+    );
+    const isCopying = own.replication.syncing || (ofMaster.replication.copies ?? 0) >= unlinked.length;
+    if (!unlinked.includes(own) || isCopying || ofMaster.masterLinkUp !== undefined) return undefined;
+    if (elapsedMs < inquireAfterMs) return own;
+    if (listedIp(own, master.id) === undefined || (await isTurnedAway().catch(ifFailed(true))))
+      return undefined;
+    stillWaiting(context, `${nameOfRef(node)} has not reached its master yet`);
+    return own;
+  });
+}
+
+/** A refused login is only a warning: scripts set masterauth after they have added the node. */
+function watchRefusals(node: NodeRef, master: NodeRef, { pool, emit }: StepContext): () => Promise<boolean> {
+  let first: NodeView | undefined;
+  return async () => {
+    const ask = (one: NodeRef) => askNode(pool, one, { settings: true, waitMs: 0 });
+    const [own, view] = await Promise.all([ask(node), ask(master)]);
+    first ??= view;
+    const hasChanged = (field: string): boolean => view.info?.get(field) !== first?.info?.get(field);
+    // A copy that fails at once has reached the master too.
+    if (hasChanged('sync_full') || hasChanged('sync_partial_ok')) return true;
+    // The first PING of a replica with the right password counts as NOAUTH too.
+    const refusals = ['WRONGPASS', 'NOPERM', ...(own.settings?.get('masterauth') ? [] : ['NOAUTH'])];
+    const isRefused = refusals.some((error) => hasChanged(`errorstat_${error}`));
+    if (!isRefused && !lacksPasswordOf({ view: own }, { view })) return false;
+    emit(
+      warning(
+        `${nameOfRef(node)} gets no data from ${nameOfRef(master)} yet, which refuses logins. Check masteruser and masterauth of the replica.`,
+      ),
+    );
+    return true;
+  };
+}
