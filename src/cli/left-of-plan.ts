@@ -3,10 +3,10 @@
  */
 
 import { slotsInDoubt } from '../cluster/slot-facts.ts';
-import { slotOwners, type Topology } from '../cluster/topology.ts';
+import { countSlots, slotOwners, type Topology } from '../cluster/topology.ts';
 import { getOrAdd } from '../core/collections.ts';
 import type { Plan, Step } from '../plan/plan.ts';
-import { countMovedSlots, slotsOfPlan } from '../plan/slots-of-plan.ts';
+import { countMovedSlots, slotsOfPlan, withoutSlots } from '../plan/slots-of-plan.ts';
 import { kindOf, stepsOf } from '../plan/steps/kinds.ts';
 import { restartedNode } from '../plan/steps/restart.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
@@ -71,4 +71,17 @@ export function unmovedSlots(plan: Plan, topology: Topology): string[] {
     if (owner !== undefined) getOrAdd(slotsOf, owner.id, () => []).push({ first, last: end - 1 });
   }
   return [...slotsOf.values()].map((ranges) => formatRanges(ranges, ',')).sort();
+}
+
+/** The steps of a plan, without finished steps and moved slots. */
+export function stepsLeft(plan: Plan, moved: SlotSet, finished: ReadonlySet<number>): Step[] {
+  return plan.steps.flatMap((step, index): Step | [] => {
+    if (finished.has(index)) return [];
+    return step.kind === 'move-slots' ? (withoutSlots(step, moved) ?? []) : step;
+  });
+}
+
+/** Number of slots left to move, without those in `moved`. */
+export function slotsLeft(steps: readonly Step[], moved: SlotSet): number {
+  return countSlots(stepsOf(steps, 'move-slots').flatMap((step) => withoutSlots(step, moved)?.slots ?? []));
 }

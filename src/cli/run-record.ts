@@ -1,16 +1,13 @@
 /** Records the progress of an operation, to report what is left and how to continue if it ends early. */
 
 import { seedsOf } from '../cluster/remedy.ts';
-import { countSlots, type Topology } from '../cluster/topology.ts';
+import type { Topology } from '../cluster/topology.ts';
 import type { Finished, TribEvent } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
-import { advice, commandLine } from '../core/advice.ts';
+import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
-import { SOURCE_PASSWORD } from '../core/password-variables.ts';
 import type { Plan, Step } from '../plan/plan.ts';
-import { withoutSlots } from '../plan/slots-of-plan.ts';
-import { stepsOf } from '../plan/steps/kinds.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { AtomicMigrationFailed } from '../steps/move-slots/atomic-failure.ts';
@@ -18,21 +15,11 @@ import { MoveStopped } from '../steps/move-slots/stop.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { KeysStay } from '../transfer/stuck-slot.ts';
 import { commandWithAccess } from './advised-access.ts';
+import { commandToContinue, howLines } from './continuation.ts';
 import type { Journal } from './journal.ts';
-import { isWorthResuming, slotsAtTarget } from './left-of-plan.ts';
+import { isWorthResuming, slotsAtTarget, slotsLeft, stepsLeft } from './left-of-plan.ts';
 import type { Session } from './session.ts';
 import type { StopTexts } from './views/output.ts';
-
-/** `aim`: "To continue" */
-function howLines(aim: string, commands: readonly string[], session: Session): string[] {
-  if (commands.length === 0) return [];
-  const passwords = [
-    ...(session.sides.cluster.password === undefined ? [] : ['REDISCLI_AUTH']),
-    ...(session.sides.source?.password === undefined ? [] : [SOURCE_PASSWORD]),
-  ];
-  const needs = passwords.length === 0 ? '' : `, set ${passwords.join(' and ')} and run`;
-  return [`${aim}${needs}:`, `  ${commands.join(' && \\\n  ')}`];
-}
 
 function isCausedBy(error: unknown, kinds: readonly (new (...args: never[]) => Error)[]): boolean {
   if (!(error instanceof Error)) return false;
@@ -51,12 +38,11 @@ export class RunRecord {
   #movedBefore = new SlotSet();
   readonly #finishedSteps = new Set<number>();
   planFile: string | undefined;
-  /** The cluster when the plan was made. */
-  topology: Topology | undefined;
+  #topology: Topology | undefined;
   #plan: Plan | undefined;
   #began = false;
   #hasMoved = false;
-  finished: Finished | undefined;
+  #finished: Finished | undefined;
 
   constructor(planFile: string | undefined, session: Session, journal: Journal, texts?: StopTexts) {
     this.#texts = texts;
@@ -70,7 +56,7 @@ export class RunRecord {
       case 'planned':
         this.#plan = event.plan;
         this.#finishedSteps.clear();
-        this.topology = event.topology;
+        this.#topology = event.topology;
         this.#movedBefore = slotsAtTarget(event.plan, event.topology);
         break;
       case 'step-started':
@@ -88,9 +74,18 @@ export class RunRecord {
         this.#moved.add(event.slot);
         break;
       case 'finished':
-        this.finished = event;
+        this.#finished = event;
         break;
     }
+  }
+
+  /** The cluster when the plan was made. */
+  get topology(): Topology | undefined {
+    return this.#topology;
+  }
+
+  get finished(): Finished | undefined {
+    return this.#finished;
   }
 
   /** Steps that are not finished. */
@@ -142,7 +137,7 @@ export class RunRecord {
     const plan = this.#plan;
     if (!(error instanceof TribError) || plan === undefined || !this.#began) return error;
     // A plan for servers outside a cluster is not kept.
-    if (this.topology !== undefined && isBlank(this.topology)) return error;
+    if (this.#topology !== undefined && isBlank(this.#topology)) return error;
     const { left } = this;
     if (left.length === 0 || (this.#texts?.repeat !== undefined && error.code === 'unsafe')) return error;
     // The plan no longer fits the cluster, so it cannot be resumed.
@@ -170,32 +165,4 @@ export class RunRecord {
     const fix = commandWithAccess(commandToContinue(plan, undefined, ['--replace'], 'fix'), sides);
     return howLines('To keep the values of the source', [fix], this.#session);
   }
-}
-
-/** The steps of a plan, without finished steps and moved slots. */
-function stepsLeft(plan: Plan, moved: SlotSet, finished: ReadonlySet<number>): Step[] {
-  return plan.steps.flatMap((step, index): Step | [] => {
-    if (finished.has(index)) return [];
-    return step.kind === 'move-slots' ? (withoutSlots(step, moved) ?? []) : step;
-  });
-}
-
-/** Number of slots left to move, without those in `moved`. */
-function slotsLeft(steps: readonly Step[], moved: SlotSet): number {
-  return countSlots(stepsOf(steps, 'move-slots').flatMap((step) => withoutSlots(step, moved)?.slots ?? []));
-}
-
-/**
- * Applies the plan again, from its file or from the journal; finished steps are skipped. `journalCommand` is "fix" if
- * the plan could not be saved.
- */
-export function commandToContinue(
-  plan: Plan,
-  planFile: string | undefined,
-  flags: readonly string[],
-  journalCommand: 'resume' | 'fix' = 'resume',
-): string {
-  return planFile === undefined
-    ? commandLine`trib ${journalCommand} ${seedsOf(plan)} --yes ${flags}`
-    : commandLine`trib apply ${planFile} --yes ${flags}`;
 }

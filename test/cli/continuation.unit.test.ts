@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { commandWithAccess } from '../../src/cli/advised-access.ts';
 import { accessOf } from '../../src/cli/connection.ts';
-import { commandToContinue } from '../../src/cli/run-record.ts';
+import { commandToContinue } from '../../src/cli/continuation.ts';
 import { parseCluster } from '../../src/cli/seeds.ts';
 import { tlsOf } from '../../src/cli/tls-flags.ts';
 import type { Plan } from '../../src/plan/plan.ts';
