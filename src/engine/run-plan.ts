@@ -142,15 +142,16 @@ async function* runApproved(
     yield* unsettledRules(rulesInTransit?.pending ?? [], plan).map(warning);
 
     const defers = context.hasSequel === true && left.length > 0 && tally.isComplete;
-    if (defers && evidence.damage.length > 0) return tally.finished('done');
-    const records = { tally, guards, staying, damage: evidence.damage };
+    const { damage, reported } = evidence;
+    if (defers && damage.length + reported.length > 0) return tally.finished('done');
+    const records = { tally, guards, staying, damage, reported };
     const failure = withLosses(tally.failure, yield* accountForKeys(present, records, context.pool));
     isReported = true;
     if (failure !== undefined) throw failure;
     for (const message of await askIndexesLeft(present, context.pool)) yield warning(message);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
-    evidence.close(isReported);
+    evidence.close(isReported, tally.isComplete);
     guards.close();
     claim.release();
   }

@@ -35,7 +35,7 @@ export class PipeView implements View {
   #lineIsOpen = false;
   #waitsForJoin = false;
   #findings: readonly Finding[] = [];
-  #lastRetry = '';
+  readonly #retries = new Set<string>();
   #plan: Plan | undefined;
   /** The [OK] of an import or a restore, which is printed only after the keys were verified. */
   #success: string[] = [];
@@ -146,8 +146,8 @@ export class PipeView implements View {
 
   /** Prints repeated reasons only once. */
   #retrying(line: string): void {
-    if (line !== this.#lastRetry) this.#print(line);
-    this.#lastRetry = line;
+    if (!this.#retries.has(line)) this.#print(line);
+    this.#retries.add(line);
   }
 
   #stepStarted(step: Step): void {

@@ -31,6 +31,7 @@ export class Evidence {
   readonly #ownIds = new Set<string>();
   readonly #entries = new Map<number, Entry>();
   #damage: Damage[] = [];
+  readonly #reported: Damage[] = [];
   #isWritable = true;
   #leftPaths: string[] = [];
 
@@ -43,6 +44,11 @@ export class Evidence {
   /** Not reported yet. */
   get damage(): readonly Damage[] {
     return this.#damage;
+  }
+
+  /** The losses that earlier runs have reported before they stopped. */
+  get reported(): readonly Damage[] {
+    return this.#reported;
   }
 
   /** Also those whose slots are settled. */
@@ -109,19 +115,18 @@ export class Evidence {
   }
 
   /** Deletes the files, unless a later run needs them. `isReported`: the operator is told of the damage. */
-  close(isReported: boolean): void {
+  close(isReported: boolean, isPlanDone: boolean): void {
     const [file, folder] = [this.#file, this.folder];
     if (file === undefined || folder === undefined || this.#legs.size === 0) return;
     if (isReported) unlessSystemError(() => file.append({ type: 'reported' }));
     file.close();
-    if (this.#entries.size > 0 || (!isReported && this.#damage.length > 0))
+    const isOpen = this.#entries.size > 0 || (!isReported && this.#damage.length > 0);
+    if (!isOpen) folder.remove(folder.copiesFor(this.legs.map(({ target }) => target)));
+    // The run that finishes the move must not say that there is no sign of a loss.
+    const hasLoss = [...this.#reported, ...this.#damage].some(({ is }) => is !== 'doubt');
+    if (isOpen || (hasLoss && !(isReported && isPlanDone)))
       unlessSystemError(() => renameSync(file.path, folder.pathAfterEnd(file.path)));
-    else
-      folder.remove([
-        ...folder.copiesFor(this.legs.map(({ target }) => target)),
-        ...this.#leftPaths,
-        file.path,
-      ]);
+    else folder.remove([...this.#leftPaths, file.path]);
   }
 
   #add(record: EvidenceRecord): void {
@@ -150,6 +155,7 @@ export class Evidence {
         this.#damage.push(record.damage);
         break;
       case 'reported':
+        this.#reported.push(...this.#damage.filter(({ is }) => is !== 'doubt'));
         this.#damage = [];
     }
   }

@@ -9,6 +9,7 @@ import { memoryOf } from '../../cluster/memory.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { TribEvent } from '../../context/events.ts';
+import { warning } from '../../context/events.ts';
 import type { Damage } from '../../context/evidence/records.ts';
 import type { Guards } from '../../context/guards/guards.ts';
 import { keysEvicted } from '../../context/guards/stops.ts';
@@ -37,6 +38,8 @@ export interface Records {
   readonly staying: StayingKeys;
   /** What the evidence of moves has shown, also of those in earlier runs. */
   readonly damage: readonly Damage[];
+  /** The losses of an unfinished move, of which the operator has been told. */
+  readonly reported: readonly Damage[];
 }
 
 /** Yields the account if the plan carries keys. Returns the losses that the operator has not accepted. */
@@ -45,7 +48,11 @@ export async function* accountForKeys(
   records: Records,
   pool: ClientPool,
 ): AsyncGenerator<TribEvent, TribError[]> {
-  const { tally, guards } = records;
+  const { tally, guards, reported } = records;
+  for (const { message } of reported)
+    yield warning(
+      `An earlier run has reported a loss, which this one does not repair: ${message.replace(/^\*+ /, '')}`,
+    );
   // A master that was not replaced has sent nothing.
   const flows = facts.flows.filter(
     (flow) => isWritten(flow) || (flow.way === 'take-over' && tally.isComplete),
@@ -68,7 +75,8 @@ export async function* accountForKeys(
         ? { losses: [], missing: [] }
         : await findLosses({ ...records, facts, flows, counts, evicted, recount });
     const { shortfall: _, ...numbers } = counts;
-    const isSound = tally.failure === undefined && losses.length + evicted === 0 && !('doubt' in found);
+    const isSound =
+      tally.failure === undefined && losses.length + evicted + reported.length === 0 && !('doubt' in found);
     const verdict = isSound ? { verdict: verdictOn(counts, facts) } : {};
     yield { type: 'accounted', ...numbers, evicted, ...found, ...verdict };
     return [...evictions.flatMap(({ loss }) => loss ?? []), ...losses];
@@ -289,11 +297,12 @@ export function withLosses(failure: unknown, losses: readonly TribError[]): unkn
     losses.some(({ hint = '' }) => error.hint?.startsWith(hint));
   const stops = failure instanceof TribError ? [failure] : [];
   const messages = [...stops.filter((stop) => !isRepeated(stop)), ...losses].map(({ message }) => message);
+  // Each loss keeps its own list of files beside its own command.
+  const ofLosses = [...new Set(losses.flatMap(({ hint }) => hint ?? []))].flatMap((hint) => hint.split('\n'));
   // The step that stopped knew of no loss.
-  const hints = new Set(
-    [...stops.filter((stop) => !isRepeated(stop)), ...losses, ...stops].flatMap(
-      ({ hint }) => hint?.replaceAll(', and no key is lost', '').split('\n') ?? [],
-    ),
-  );
-  return new TribError('failed', messages.join('\n'), { hint: [...hints].join('\n'), cause: failure });
+  const ofStop = stops
+    .flatMap(({ hint }) => hint?.replaceAll(', and no key is lost', '').split('\n') ?? [])
+    .filter((line) => !ofLosses.includes(line));
+  const hints = stops.some(isRepeated) ? [...ofLosses, ...ofStop] : [...ofStop, ...ofLosses];
+  return new TribError('failed', messages.join('\n'), { hint: hints.join('\n'), cause: failure });
 }

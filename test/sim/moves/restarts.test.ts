@@ -9,14 +9,14 @@ import { Cluster } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
-import { currentWorld, type World } from '../world/world.ts';
+import { type Child, currentWorld, type World } from '../world/world.ts';
 
 simulated();
 
 const keyOf = (slot: number, index: number): string => `{${slotTags()[slot]}}${index}`;
 
 /** Slots 0 to 3 have 20 keys each, and move in 8 batches. */
-async function start(hasAof = false) {
+async function start(hasAof = false, range = '0-3') {
   const world = currentWorld() as World;
   const cluster = await Cluster.start(world, {
     count: 6,
@@ -33,18 +33,28 @@ async function start(hasAof = false) {
   const [source, target, third] = cluster.all as [Server, Server, Server];
   for (let index = 0; index < 80; index++) await source.call('SET', keyOf(index % 4, index), index);
   await cluster.save();
-  const move = async (flags: string[], batch = 0, fault = async (): Promise<unknown> => undefined) => {
-    const args = ['--range=0-3', '--to', target.address, '--pipeline=10', '--rate=100', '--yes', ...flags];
-    const { owner, exited } = startTrib(world, ['reshard', third.address, ...args]);
+  const move = async (
+    flags: string[],
+    batch = 0,
+    fault = async (_: Child): Promise<unknown> => undefined,
+  ) => {
+    const args = ['--range', range, '--to', target.address, '--pipeline=10', '--rate=100', '--yes', ...flags];
+    const child = startTrib(world, ['reshard', third.address, ...args]);
+    const { owner, exited } = child;
     let [sent, striking] = [0, Promise.resolve<unknown>(undefined)];
     const unwatch = world.network.watch((to, packet) => {
-      if (to.peer?.owner === owner && packet.includes('\nMIGRATE\r') && ++sent === batch) striking = fault();
+      if (to.peer?.owner === owner && packet.includes('\nMIGRATE\r') && ++sent === batch)
+        striking = fault(child);
     });
     const { code, stdout, stderr } = await exited.finally(unwatch);
     await striking;
     return { code, text: stdout + stderr };
   };
-  return { cluster, source, target, move, journal: join(world.dir, 'state', 'trib') };
+  const run = async (command: string, ...flags: string[]) => {
+    const { code, stdout, stderr } = await startTrib(world, [command, third.address, ...flags]).exited;
+    return { code, text: stdout + stderr };
+  };
+  return { cluster, source, target, move, run, journal: join(world.dir, 'state', 'trib') };
 }
 
 it.each([
@@ -92,8 +102,10 @@ it('A move reports a source that returns without its keys', async () => {
   ]);
 });
 
-it('A move stops after a loss before it empties its source', async () => {
-  const { cluster, source, target, move } = await start();
+/** The move takes the last slots of its source, and the target restarts without the moved keys. */
+async function loseKeysOfLastSlots() {
+  const started = await start();
+  const { cluster, source, target, move } = started;
   await cluster.replicasOf(target)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
   await source.call('CLUSTER', 'DELSLOTSRANGE', 4, 5460);
   await target.send([
@@ -102,12 +114,57 @@ it('A move stops after a loss before it empties its source', async () => {
     ['CLUSTER', 'BUMPEPOCH'],
   ]);
   await cluster.untilQuiet();
-  const { code, text } = await move([], 4, () => target.crash().then(() => target.boot()));
+  return { ...started, ...(await move([], 4, () => target.crash().then(() => target.boot()))) };
+}
+
+it('A move stops after a loss before it empties its source', async () => {
+  const { code, text, source } = await loseKeysOfLastSlots();
   expect([code, text, source.role]).toEqual([
     1,
     expect.stringMatching(/would overwrite the files.*keys were lost/s),
     'master',
   ]);
+});
+
+it('The run that finishes a move repeats its loss', async () => {
+  const { run, journal } = await loseKeysOfLastSlots();
+  const { code, text } = await run('resume', '--yes');
+  expect([code, text]).toEqual([0, expect.stringMatching(/An earlier run has reported.*\d+ keys were lost/)]);
+  expect(text).not.toContain('No sign of a loss');
+  expect(readdirSync(journal)).toEqual([]);
+});
+
+it('A move reports the earlier keys that its target has lost in a restart', async () => {
+  const { cluster, target, move } = await start();
+  await cluster.replicasOf(target)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+  for (let index = 0; index < 10; index++) await target.call('SET', keyOf(6000, index), index);
+  const { code, text } = await move(['--durable'], 4, () => target.crash().then(() => target.boot()));
+  expect([code, text]).toEqual([1, expect.stringMatching(/outside the move: \S+ had 10 keys before it/)]);
+});
+
+it('check advises resume for the open slots of a move that was killed', async () => {
+  const { move, run } = await start();
+  await move([], 2, async (child) => child.kill('SIGKILL'));
+  expect((await run('check')).text).toMatch(/Finish the move.\s+trib resume/);
+});
+
+it('fix leaves the other slots of a killed move to resume', async () => {
+  const { target, move, run } = await start(false, '0-3000');
+  await move([], 1, async (child) => child.kill('SIGKILL'));
+  expect(await run('fix', '--yes')).toMatchObject({ code: 0 });
+  expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
+  expect(target.slots[0]).toEqual({ first: 0, last: 3000 });
+});
+
+it('resume waits for a target that has only just returned', async () => {
+  const { target, move, run } = await start(true);
+  await move([], 4, async (child) => {
+    child.kill('SIGKILL');
+    await target.crash();
+  });
+  await target.boot();
+  expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
+  expect(await target.call('DBSIZE')).toBe(80);
 });
 
 it('The copy of a key that a client has created anew is left in a file', async () => {
