@@ -104,8 +104,13 @@ async function help(words: readonly string[], root: string): Promise<void> {
 
 function unknownCommand(name: string, next?: string): TribError {
   const meant = meantCommands(name, Object.keys(commands)).map((one) => advice`trib ${one}`);
+  const ofClient = /^-[chpu]$/.test(name)
+    ? `trib takes only the --cluster command lines of redis-cli. To list keys: ${advice`trib keys HOST:PORT`}`
+    : undefined;
   const question =
-    phraseHint(name, next) ?? (meant.length === 0 ? undefined : `Did you mean ${meant.join(' or ')}?`);
+    ofClient ??
+    phraseHint(name, next) ??
+    (meant.length === 0 ? undefined : `Did you mean ${meant.join(' or ')}?`);
   // The value of a flag may be a password.
   const message = name.startsWith('-') ? 'Missing COMMAND.' : `Unknown command "${name}".`;
   return new TribError('usage', message, {

@@ -26,6 +26,12 @@ export class Asker {
     return this.#session.canAsk && this.#session.dialect === undefined;
   }
 
+  /** Says why an answer is not taken. */
+  tell(reason: string): void {
+    if (this.#session.mode === 'human') this.#session.write(`${reason}\n`);
+    else this.#session.writeError(`${reason}\n`);
+  }
+
   /** True only for "yes". */
   async confirm(question: string, onPipe = question.replace(/\?$/, ' (yes/no)? ')): Promise<boolean> {
     if (!this.hasPrompts) return (await this.line(onPipe, '--yes')) === 'yes';
@@ -79,7 +85,7 @@ export class Asker {
         return await parse(line);
       } catch (error) {
         if (!this.#session.canAsk || !(error instanceof TribError) || error.code !== 'usage') throw error;
-        this.#session.write(`${this.#session.dialect?.refusalFor(error.message)?.text ?? error.message}\n`);
+        this.tell(this.#session.dialect?.refusalFor(error.message)?.text ?? error.message);
       }
     }
   }

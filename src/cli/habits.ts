@@ -15,7 +15,6 @@ const commandSynonyms = inverted({
   check: 'health doctor describe inspect',
   create: 'init',
   'del-node': 'remove-node delete-node rm-node forget',
-  down: 'stop',
   failover: 'promote switchover',
   fix: 'repair',
   keys: 'scan bigkeys memkeys',
@@ -39,6 +38,7 @@ const flagSynonyms = inverted({
   '--exclude': '--except --keep',
   '--from': '--source --src',
   '--match': '--pattern --include',
+  '--master-id': '--replica-of --replicaof --slaveof --primary --primary-id',
   '--pass': '--password --auth',
   '--quiet': '--silent',
   '--slots': '--count',
@@ -92,10 +92,23 @@ const phrases = inverted({
   'call HOST:PORT acl deluser NAME': 'acl:deluser',
 });
 
-/** A question that names the command for two words such as "node list", if there is one. */
+/** The nearest command does more than these words ask for, so its name alone would be harmful advice. */
+const explanations = inverted({
+  [`${advice`trib down`} stops the cluster of trib up, and deletes its data unless it was started with --keep.\nTo stop a running command, press Ctrl-C or send it SIGTERM.`]:
+    'stop shutdown',
+  [`To stop the cluster of trib up and delete its data: ${advice`trib down --purge`}`]:
+    'destroy cluster:delete cluster:remove cluster:rm',
+  [`Stop or restart a single server with its supervisor. If it is a master, first run ${advice`trib failover`}.`]:
+    'node:stop node:restart node:shutdown',
+});
+
+/** Names the command for two words such as "node list", if there is one. */
 export function phraseHint(first: string, second = ''): string | undefined {
-  const [one, other] = [first, second].map((word) => word.toLowerCase().replace(/(?<!u)s$/, ''));
-  const meant = phrases.get(`${one}:${other}`) ?? phrases.get(`${other}:${one}`);
+  const [one = '', other] = [first, second].map((word) => word.toLowerCase().replace(/(?<!u|^l)s$/, ''));
+  const lookUp = (table: typeof phrases) => table.get(`${one}:${other}`) ?? table.get(`${other}:${one}`);
+  const explanation = lookUp(explanations) ?? explanations.get(one);
+  if (explanation !== undefined) return explanation;
+  const meant = lookUp(phrases);
   if (meant === undefined || meant === `${first} ${second}`) return undefined;
   return `Did you mean ${advice`trib ${meant.split(' ')}`}?`;
 }
@@ -128,8 +141,10 @@ export function argumentHint(word: string, known: readonly string[]): string | u
   const flag = word.replace(/^\p{Pd}*/u, '--');
   if (known.includes(flag)) return `Did you mean ${flag}?`;
   const filters = known.filter((name) => name === '--match' || name === '--exclude');
-  if (filters.length === 0 || !/[*?{\\]|:[a-z]/i.test(word) || word.includes('***')) return undefined;
-  return `To choose keys, put ${filters.join(' or ')} before each name or pattern.`;
+  if (filters.length === 0 || word.includes('***')) return undefined;
+  const ofKeys = `To choose keys, put ${filters.join(' or ')} before each name or pattern.`;
+  if (/[*?{\\]|:[a-z]/i.test(word)) return ofKeys;
+  return /^[a-z][\w-]*$/i.test(word) ? `Write an address as host:port. ${ofKeys}` : undefined;
 }
 
 export interface CommandForm {
@@ -154,13 +169,35 @@ export function flagHints(unknown: readonly string[], command: CommandForm): str
 const argumentFlags: readonly (readonly [argument: RegExp, flags: RegExp])[] = [
   [/ (FILE)/, /^(-f|--file|--filename|--config)$/],
   [/ (DIR)/, /^(-f|--file|--dir|--path)$/],
-  [/^backup .*(DIR)/, /^(-o|--out|--to)$/],
-  [/^(?:sync|import|verify|restore DIR) (HOST:PORT)/, /^--(to|target|dest|destination)$/],
+  [/^backup .*(DIR)/, /^(--out|--to)$/],
+  [/^restore DIR (HOST:PORT)/, /^--(to|target|dest|destination)$/],
   [/PORT (NODE|OLD_NODE|REPLICA)/, /^--(node|node-id|id|replica)$/],
+];
+
+/** Flags whose nearest spelling means something else in these commands. */
+const falseFriends: readonly (readonly [usage: RegExp, flags: RegExp, hint: string])[] = [
+  [
+    /^reshard /,
+    /^--slot$/,
+    'To move the slot with the number N, use --range N. To move N slots, use --slots N.',
+  ],
+  [
+    /^(sync|import|verify) /,
+    /^--(to|target|dest|destination)$/,
+    'Give the target as an argument, and the source with --from: TARGET --from SOURCE',
+  ],
+  [/^backup /, /^-o$/, 'Give DIR as an argument, without -o. For output as JSON, use --json.'],
+  [
+    /^export /,
+    /^(-o|-oyaml|--output|--format)$/,
+    'It prints YAML; to save that, add > FILE. For output as JSON, use --json.',
+  ],
 ];
 
 /** A sentence for a flag of other tools that has no counterpart with the same value. */
 function otherForm(flag: string, { flags, usage }: CommandForm): string | undefined {
+  const friend = falseFriends.find(([command, pattern]) => command.test(usage) && pattern.test(flag));
+  if (friend !== undefined) return friend[2];
   for (const [argument, pattern] of argumentFlags) {
     const name = pattern.test(flag) && argument.exec(usage)?.[1];
     if (name) return `Give ${name} as an argument, without ${flag}: trib ${usage}`;

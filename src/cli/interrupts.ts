@@ -52,6 +52,8 @@ interface InterruptsOptions {
   readonly show: (text: string) => void;
   /** Lines that show how to continue after an immediate exit; empty if nothing is left. */
   readonly howToContinue: () => readonly string[];
+  /** Called before a signal ends the process at once. */
+  readonly beforeExit?: (name: SignalName) => void;
 }
 
 export class Interrupts {
@@ -94,7 +96,7 @@ export class Interrupts {
 
   #signalled(name: SignalName): void {
     if (name === 'SIGHUP' && ignoresHangup) return;
-    if (!this.#hasWorkBegun) process.exit(signalCodes[name]);
+    if (!this.#hasWorkBegun) this.#exit(name);
     if (this.#exitCode === undefined) {
       this.#exitCode = signalCodes[name];
       this.#options.show(this.#texts.stopping);
@@ -104,6 +106,11 @@ export class Interrupts {
     // The kernel and the shell both send SIGHUP when a terminal is closed: it must not count as a second signal.
     if (name === 'SIGHUP') return;
     this.#options.show([this.#texts.stopped, ...this.#options.howToContinue()].join('\n'));
+    this.#exit(name);
+  }
+
+  #exit(name: SignalName): never {
+    this.#options.beforeExit?.(name);
     process.exit(signalCodes[name]);
   }
 }

@@ -7,6 +7,7 @@ import { type ErrorCode, exitCodes, messageOf, TribError } from '../core/errors.
 import { escapeJsonControls } from '../core/escape.ts';
 import { messageWithAccess, plainMessage, type Sides } from './advised-access.ts';
 import type { Dialect } from './dialects/dialect.ts';
+import { eventHead } from './event-head.ts';
 import type { OutputMode } from './session.ts';
 import { areStreamsJoined, documentText, writeError } from './standard-streams.ts';
 import { printable } from './style.ts';
@@ -53,14 +54,10 @@ export function failureOf(error: unknown, secrets: readonly string[], sides?: Si
 export async function reportFailure(failure: Failure, mode: OutputMode, dialect?: Dialect): Promise<void> {
   const exitCode = exitCodes[failure.code];
   process.exitCode = exitCode;
-  if (mode === 'human' && dialect !== undefined) writeRefusal(failure, dialect);
+  if (mode !== 'human') return writeFailureData(failure, mode, exitCode);
+  if (dialect !== undefined) writeRefusal(failure, dialect);
   const [message, hint] = [plainMessage(failure.message), failure.hint && plainMessage(failure.hint)];
-  const data = { code: failure.code, exitCode, message, hint };
-  if (mode === 'json') writeJsonText(documentText({ ok: false, error: data, ...failure.fields }));
-  else if (mode === 'events') {
-    const { eventHead } = await import('./views/data.ts');
-    writeJsonText(JSON.stringify({ ...eventHead(), type: 'failed', ...data }));
-  } else if (process.stderr.isTTY === true && process.stderr.columns !== 0) {
+  if (process.stderr.isTTY === true && process.stderr.columns !== 0) {
     const { failureLines } = await import('./views/terminal/failure.ts');
     writeError(`${failureLines(failure.code, failure.message, failure.hint).join('\n')}\n`);
   } else {
@@ -68,7 +65,17 @@ export async function reportFailure(failure: Failure, mode: OutputMode, dialect?
   }
 }
 
-function writeJsonText(json: string): void {
+/** Ends the output of --json or --events. */
+export function writeFailureData(
+  { code, message, hint, fields }: Failure,
+  mode: 'json' | 'events',
+  exitCode: number,
+): void {
+  const error = { code, exitCode, message: plainMessage(message), hint: hint && plainMessage(hint) };
+  const json =
+    mode === 'json'
+      ? documentText({ ok: false, error, ...fields })
+      : JSON.stringify({ ...eventHead(), type: 'failed', ...error });
   process.stdout.write(`${escapeJsonControls(json)}\n`);
 }
 

@@ -11,6 +11,7 @@ import type { SeededOptions } from '../context/options.ts';
 import { Pace } from '../context/throttle/pace.ts';
 import { systemClock } from '../core/clock.ts';
 import { exitCodes } from '../core/errors.ts';
+import { outsiderWarnings } from '../engine/listed-outsiders.ts';
 import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';
 import type { Plan } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -19,11 +20,11 @@ import { Asker } from './ask.ts';
 import { EarlierRuns } from './earlier-runs.ts';
 import { approvesAll } from './environment.ts';
 import { type ChangeFlags, changeOptionsOf } from './flags.ts';
-import { Interrupts } from './interrupts.ts';
+import { Interrupts, type SignalName, signalCodes } from './interrupts.ts';
 import { Journal } from './journal.ts';
 import { PaceKeys } from './pace-keys.ts';
 import { writePlan } from './plan-store.ts';
-import { withFields } from './report-error.ts';
+import { withFields, writeFailureData } from './report-error.ts';
 import { RunRecord } from './run-record.ts';
 import { type Session, writeCluster } from './session.ts';
 import { tolerateLostOutput } from './standard-streams.ts';
@@ -70,6 +71,7 @@ export class Runner {
   /** How long the operator took to answer. */
   #answerMs = 0;
   #hasGivenWay = false;
+  #hasSurveyed = false;
   /** Shown last, where a success would be read. */
   readonly #doubts: string[] = [];
   #howToContinue: readonly string[] = [];
@@ -89,6 +91,7 @@ export class Runner {
         session.writeError(`${text}\n`);
       },
       howToContinue: () => this.#record.howToContinue(this.#record.left),
+      beforeExit: (name) => this.#endOutput(name),
     });
     const isApproved = flags.yes || approvesAll(process.env);
     const asks = question !== undefined && !(output.alwaysAsks ? flags.yes : isApproved);
@@ -130,7 +133,10 @@ export class Runner {
         record.saw(event);
         this.#progress.saw(event);
         if (event.type === 'checked') this.checked = event.topology;
-        const earlier = this.#earlierRuns.warningsBefore(event, record.planFile);
+        const earlier = [
+          ...this.#outsidersIn(event),
+          ...this.#earlierRuns.warningsBefore(event, record.planFile),
+        ];
         for (const shown of [...earlier, ...this.#toShow(this.#earlierRuns.withResume(event))])
           view.show(shown);
       }
@@ -148,6 +154,22 @@ export class Runner {
     process.exitCode = exitCodeAfter(finished, this.#interrupts.exitCode);
     if (finished?.outcome === 'done' && planFile !== undefined && this.#journal.holds(planFile))
       this.#journal.remove(planFile);
+  }
+
+  /** Programs get their document or last event even if a signal ends the process at once. */
+  #endOutput(name: SignalName): void {
+    const { mode } = this.#session;
+    if (mode === 'human' || this.#record.finished !== undefined) return;
+    const code = name === 'SIGINT' ? 'interrupted' : 'terminated';
+    writeFailureData({ code, message: `Stopped by ${name}.`, hint: undefined }, mode, signalCodes[name]);
+    process.stdout.uncork();
+  }
+
+  /** Once. A check has them among its findings, and a plan may add them. */
+  #outsidersIn(event: TribEvent): TribEvent[] {
+    if (this.#hasSurveyed || !('topology' in event)) return [];
+    this.#hasSurveyed = true;
+    return event.type === 'surveyed' ? outsiderWarnings(event.topology) : [];
   }
 
   /** Adds what only the command line knows, and words some events as notes for people. */

@@ -1,11 +1,11 @@
 /** Flags of `trib sync` and `trib verify`: which keys they cover, and how they reach their source. */
 
 import { boolean, string } from '@oclif/core/flags';
-import { TribError } from '../core/errors.ts';
 import type { FlagsOf } from './flags.ts';
 import { type NamedCluster, parseCluster } from './seeds.ts';
 import { type DatabaseFlags, selectionFlags, selectionOf } from './selection-flags.ts';
 import { sourceFlags, sourceTlsFlags } from './source-flags.ts';
+import { requireFrom } from './words.ts';
 
 type SyncFlags = FlagsOf<typeof syncFlags> & DatabaseFlags;
 
@@ -29,6 +29,5 @@ export function scopeOf(flags: SyncFlags) {
 
 /** Throws a TribError ("usage"). */
 export function sourceOf({ from }: { readonly from: string | undefined }): Promise<NamedCluster> {
-  if (!from) throw new TribError('usage', 'Missing --from HOST:PORT, a node of the source.');
-  return parseCluster([from]);
+  return parseCluster([requireFrom(from, 'a node of the source')]);
 }

@@ -46,6 +46,20 @@ function howUnderstood({ seeds, profile, origin }: NamedCluster): string[] {
   ];
 }
 
+/** For commands that copy into the cluster, or compare it. Throws a TribError ("usage") without --from. */
+export function requireFrom(from: string | undefined, what: string): string {
+  if (from) return from;
+  throw new TribError('usage', `Missing --from HOST:PORT, ${what}.`, {
+    hint: 'An address without --from is taken as the target. Put --from before the address of the source.',
+  });
+}
+
+/** In drain and failover, the address after the cluster names one node. `instead`: a sentence about this command. */
+export function warnOfSecondAddress(words: readonly string[], instead: string, session: Session): void {
+  if (words.length === 2 && session.cluster.seeds.length > 1)
+    writeWarning(`The second argument is taken as another address of the cluster. ${instead}`, session);
+}
+
 const severalValues = 'To give several, separate them with commas: --from A,B';
 
 /** `word`: the argument B of "--from A B", which is an address of the cluster. */

@@ -2,6 +2,7 @@
 import type { Command } from '@oclif/core/command';
 import { describe, expect, it } from 'vitest';
 import { commands } from '../../src/operations/index.ts';
+import { startCluster } from '../../src/testing/index.ts';
 import { expectFailure, trib } from '../helpers/programs/run.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
@@ -31,13 +32,7 @@ describe.each(Object.entries(commands).filter(([name]) => name !== 'node'))('tri
   it('names --json for the output flags of other tools', async () => {
     if (!(await flags()).some(([flag]) => flag === 'json')) return;
     const action = { acl: ['diff'], config: ['diff'], profile: ['list'] }[name] ?? [];
-    // The -o of a backup means its folder.
-    for (const form of [
-      ...(name === 'backup' ? [] : ['-o json']),
-      '-ojson',
-      '--output=json',
-      '--format json',
-    ])
+    for (const form of ['-o json', '-ojson', '--output=json', '--format json'])
       expectFailure(await typed([name, ...action, form].join(' ')), 2, 'use --json');
   });
 
@@ -62,7 +57,18 @@ it.each([
   ['apply -f cluster.yaml', 'Give FILE as an argument'],
   ['create --file cluster.yaml', 'Give FILE as an argument'],
   ['backup 7000 -o out', 'Give DIR as an argument'],
-  ['sync --from 6379 --to 7000', 'Give HOST:PORT as an argument, without --to'],
+  ['sync --from 6379 --to 7000', 'TARGET --from SOURCE'],
+  ['sync 6379 7000', 'An address without --from is taken as the target'],
+  ['import 6379 7000', 'An address without --from is taken as the target'],
+  ['stop', 'deletes its data unless it was started with --keep'],
+  ['delete cluster', 'delete its data: trib down --purge'],
+  ['node stop 7001', 'with its supervisor'],
+  ['node ls', '`trib nodes`'],
+  ['reshard 7000 --slot 100', 'use --range N'],
+  ['export 7000 -o yaml', 'It prints YAML'],
+  ['keys 127.0.0.1:7000 k1', 'put --match'],
+  ['add-node 7001 7000 --replica-of 7002', '--master-id'],
+  ['-p 7000 --scan', 'trib keys HOST:PORT'],
   ['config set 7000 hz=20', 'taken as the NAME'],
   ['drain 7000 --node 7001', 'Give NODE as an argument'],
   ['rebalance 7000 --dry-run=client', 'write --dry-run alone'],
@@ -103,3 +109,22 @@ it.each(['drain', 'del-node', 'replace-node', 'backup', 'set-timeout'])(
     );
   },
 );
+
+it.each(['config', 'acl'])('trib %s diff refuses the addresses of two clusters', async (name) => {
+  await using one = await startCluster({ masters: 1 });
+  await using other = await startCluster({ masters: 1 });
+  const ran = await typed(`${name} diff ${one.nodes[0]?.address} ${other.nodes[0]?.address}`);
+  expectFailure(ran, 2, 'are in different clusters');
+});
+
+it.each([
+  ['config set A,SPARE hz 20 --dry-run', 'is left out'],
+  ['acl diff A SPARE', 'is left out'],
+  ['restart A B --dry-run', 'trib restarts all nodes'],
+  ['delete-keys A B --match k* --dry-run', 'use --node'],
+])('trib %s says what it does with the second address', async (line, text) => {
+  await using cluster = await startCluster({ masters: 3, spares: 1 });
+  const nodes = { A: cluster.nodes[0], B: cluster.nodes[1], SPARE: cluster.spares[0] };
+  const { stdout, stderr } = await typed(line.replace(/[A-Z]+/g, (name) => Reflect.get(nodes, name).address));
+  expect(stdout + stderr).toContain(text);
+});

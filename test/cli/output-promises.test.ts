@@ -6,7 +6,9 @@ import { commands, type Scene, type Use } from '../e2e/networks/commands.ts';
 import { withScene } from '../e2e/networks/plain-scene.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { signalled, trib } from '../helpers/programs/run.ts';
+import { startTrib } from '../sim/world/trib.ts';
 import { simulated } from '../sim/world/vitest.ts';
+import { currentWorld, type World } from '../sim/world/world.ts';
 import { codeWords, documented, documents } from './output-reference.shared.ts';
 
 type Fields = Record<string, unknown>;
@@ -98,6 +100,16 @@ describe.each(['--json', '--events'])('%s', (flag) => {
     it.each(Object.entries(lines))('trib %s', (_, prepare) =>
       withScene(async (scene) => expectPromises((await prepare(scene)).words, flag)),
     );
+
+    it('a signal before the first change', async () => {
+      const world = currentWorld() as World;
+      const waiting = startTrib(world, ['wait', '7999', flag]);
+      await world.sleep(1000);
+      waiting.kill('SIGTERM');
+      const { code, stdout } = await waiting.exited;
+      const error = flag === '--json' ? JSON.parse(stdout).error : eventsIn(stdout).at(-1);
+      expect([code, error]).toMatchObject([143, { code: 'terminated', exitCode: 143 }]);
+    });
 
     it.each(Object.keys(all).filter((name) => !withoutJson.includes(name)))(
       'a failure of trib %s',

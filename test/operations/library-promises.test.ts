@@ -180,6 +180,20 @@ describe('an operation', () => {
     }),
   );
 
+  it.each(['call', 'backup', 'releaseSource'])('%s obeys signal', (name) =>
+    withScene(async (scene) => {
+      const start = (await withoutPlan[name]?.(scene)) as Start;
+      const events = await eventsOf(start({ seeds: scene.seeds, signal: AbortSignal.abort() }));
+      expect(events.at(-1)).toMatchObject({ outcome: 'interrupted' });
+    }),
+  );
+
+  it('call goes to all nodes by default', () =>
+    withScene(async ({ seeds }) => {
+      const events = await eventsOf(trib.call({ seeds, command: ['PING'] }));
+      expect(events.filter(({ type }) => type === 'replied')).toHaveLength(6);
+    }));
+
   it('call sends nothing in a dry run', () =>
     withScene(async ({ seeds, live }) => {
       const events = await eventsOf(

@@ -3,9 +3,9 @@
 import { migrationsIn } from '../../cluster/migrations.ts';
 import { stateOf } from '../../cluster/node-state.ts';
 import { type ClusterNode, countSlots, inOrder, type Topology } from '../../cluster/topology.ts';
-import { EVENTS_VERSION, type TribEvent } from '../../context/events.ts';
-import { systemClock } from '../../core/clock.ts';
+import type { TribEvent } from '../../context/events.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
+import { eventHead } from '../event-head.ts';
 import { groupData } from './group/data.ts';
 
 function nodeData(node: ClusterNode, topology: Topology): Record<string, unknown> {
@@ -53,11 +53,6 @@ export function clusterData(topology: Topology): Record<string, unknown> {
     remainingBytes: migration.remainingBytes ?? null,
   }));
   return { nodes: topologyData(topology), ...(migrations === undefined ? {} : { migrations }) };
-}
-
-/** Common fields of all lines of --events. */
-export function eventHead(): { readonly v: number; readonly time: string } {
-  return { v: EVENTS_VERSION, time: new Date(systemClock.nowMs()).toISOString() };
 }
 
 /** One line of NDJSON, without the line break. */

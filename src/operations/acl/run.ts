@@ -8,6 +8,7 @@ import { finishedWithoutMoves, note, type TribEvent, unchanged } from '../../con
 import type { SeededOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
+import { outsiderWarnings, refuseSecondCluster } from '../../engine/listed-outsiders.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { membersOf, withContext } from '../../engine/with-context.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
@@ -24,7 +25,10 @@ export interface AclSyncOptions extends SeededOptions, UsersRequest, OutageOptio
 /** Ends with a "finished" event; `ok` if every node answers and no user differs. */
 export function aclDiff(options: SeededOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* ({ pool, elapsedMs }) {
-    const { nodes } = await survey(pool, options.seeds, { reportDenied: true });
+    const topology = await survey(pool, options.seeds, { reportDenied: true });
+    refuseSecondCluster(topology);
+    yield* outsiderWarnings(topology);
+    const { nodes } = topology;
     const { setups, unknown } = await surveySetups(pool, nodes, {
       users: true,
       categories: true,

@@ -23,10 +23,12 @@ import {
 } from '../../survey/sentinels.ts';
 import { surveySeed, unlessSentinel } from '../../survey/survey.ts';
 
+const groups = ['all', 'masters', 'replicas', 'sentinels'] as const;
+
 export interface CallOptions extends SeededOptions {
   readonly command: Command;
-  /** With Sentinels, "all" are the masters and replicas, or the Sentinels if the command is SENTINEL. */
-  readonly only: 'masters' | 'replicas' | 'sentinels' | 'all';
+  /** Default: "all". With Sentinels, those are the masters and replicas, or the Sentinels if the command is SENTINEL. */
+  readonly only?: (typeof groups)[number] | undefined;
   /** With Sentinels: the name of the master whose nodes are called. Undefined: all. */
   readonly master?: string | undefined;
   /** Reply timeout of a node. */
@@ -43,10 +45,12 @@ type Replied = TribEvent & { readonly type: 'replied' };
  * without surveying them first, so that a node that hangs does not delay the others.
  */
 export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
-  return withContext(withoutWaiting(options), async function* ({ pool, clock, emit, elapsedMs }) {
+  return withContext(withoutWaiting(options), async function* ({ pool, clock, emit, signal, elapsedMs }) {
     const wanted = await nodesToCall(pool, options);
     if (options.dryRun)
       return yield { ...finishedWithoutMoves('call', true, elapsedMs()), outcome: 'planned' };
+    if (signal.aborted)
+      return yield { ...finishedWithoutMoves('call', false, elapsedMs()), outcome: 'interrupted' };
     const replies = new Map<number, Replied>();
     let shown = 0;
     let inOrder = true;
@@ -80,8 +84,10 @@ interface Callee {
 
 async function nodesToCall(
   pool: ClientPool,
-  { seeds, only, command, master, timeoutMs }: CallOptions,
+  { seeds, only = 'all', command, master, timeoutMs }: CallOptions,
 ): Promise<Callee[]> {
+  if (!groups.includes(only))
+    throw new TribError('usage', `only takes one of ${groups.join(', ')}, not "${only}".`);
   const isWanted = ({ role }: { readonly role: string }): boolean => only === 'all' || only === `${role}s`;
   const topology = await unlessSentinel(surveySeed(pool, seeds));
   if (topology !== undefined) {

@@ -7,6 +7,7 @@ import { finishedWithoutMoves, type TribEvent, unchanged } from '../../context/e
 import type { SeededOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { outsiderWarnings, refuseSecondCluster } from '../../engine/listed-outsiders.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { membersOf, withContext } from '../../engine/with-context.ts';
 import { canonicalName, isSecretSetting } from '../../protocol/text/directives.ts';
@@ -22,7 +23,10 @@ export interface ConfigSetOptions extends SeededOptions, SettingRequest, OutageO
 /** Ends with a "finished" event; `ok` if every node answers and no setting differs. */
 export function configDiff(options: ConfigDiffOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* ({ pool, elapsedMs }) {
-    const nodes = chosen(await survey(pool, options.seeds, { reportDenied: true }), options);
+    const topology = await survey(pool, options.seeds, { reportDenied: true });
+    refuseSecondCluster(topology);
+    yield* outsiderWarnings(topology);
+    const nodes = chosen(topology, options);
     const { setups, unknown } = await surveySetups(pool, nodes, {
       settings: ['*'],
       users: true,

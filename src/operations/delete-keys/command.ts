@@ -4,7 +4,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { guardFlags, planFlags } from '../../cli/flags.ts';
 import { rateFlag } from '../../cli/move-flags.ts';
 import { clusterOf } from '../../cli/seeds.ts';
-import { refuseStrayPattern } from '../../cli/words.ts';
+import { refuseStrayPattern, warnOfSecondAddress } from '../../cli/words.ts';
 import { chosenKeysOf, filterFlags } from '../keys/flags.ts';
 import { output } from './lines.ts';
 import { deleteKeys } from './run.ts';
@@ -28,6 +28,8 @@ export class DeleteKeysCommand extends TribCommand {
     refuseStrayPattern(words, afterPatterns);
     const cluster = await clusterOf(words);
     const session = await this.session(flags, cluster);
+    if (flags.node === undefined)
+      warnOfSecondAddress(words, 'To delete only the keys of one master, use --node.', session);
     const request = { ...chosenKeysOf(flags, words), match: flags.match ?? [], keysPerSecond: flags.rate };
     const question = 'Do you want to delete these keys?';
     await this.operate(session, { output, flags, question }, deleteKeys, request);

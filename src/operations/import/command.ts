@@ -9,8 +9,7 @@ import { databaseFlags, fromDbOf } from '../../cli/selection-flags.ts';
 import { writeHeadline } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
-import { warnOfStray } from '../../cli/words.ts';
-import { TribError } from '../../core/errors.ts';
+import { requireFrom, warnOfStray } from '../../cli/words.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
 import { endingEarlierSyncs } from './earlier-syncs.ts';
@@ -52,13 +51,9 @@ export class Import extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words, afterFrom } = await this.read(Import);
     const cluster = await clusterOf(words);
-    if (flags.from === undefined) {
-      throw new TribError('usage', 'Missing --from HOST:PORT, the server to import from.');
-    }
-    const from = isProfileName(flags.from)
-      ? await parseCluster([flags.from])
-      : { seeds: [parseEndpoint(flags.from)] };
-    const [source = parseEndpoint(flags.from)] = from.seeds;
+    const word = requireFrom(flags.from, 'the server to import from');
+    const from = isProfileName(word) ? await parseCluster([word]) : { seeds: [parseEndpoint(word)] };
+    const [source = parseEndpoint(word)] = from.seeds;
     const fromDb = fromDbOf(flags);
     const session = await this.session(flags, cluster, { source: from, sharesTls: true });
     if (words.length > 1) warnOfStray(afterFrom, session);

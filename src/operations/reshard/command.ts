@@ -170,13 +170,14 @@ async function askForSources(
     "  Type 'done' once you entered all the source nodes IDs.",
     '',
   ].join('\n');
-  for (;;) {
-    const question = `${words.length === 0 ? introduction : ''}Source node #${words.length + 1}: `;
+  for (let before = introduction; ; before = '') {
+    const question = `${before}Source node #${words.length + 1}: `;
     const word = await asker.parsedLine(question, '--from', (line) =>
       ['done', 'all'].includes(line) ? line : idOf(line),
     );
     if (word === 'done') return words;
     if (word === 'all') return 'all';
-    words.push(word);
+    if (word === targetId) asker.tell('*** It is not possible to use the target node as source node.');
+    else words.push(word);
   }
 }

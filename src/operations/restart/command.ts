@@ -4,6 +4,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, evictionFlags, planFlags, riskFlag } from '../../cli/flags.ts';
 import { restartFlags } from '../../cli/restart-flags.ts';
 import { clusterOf } from '../../cli/seeds.ts';
+import { warnOfSecondAddress } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { restartMeansOf } from './exec.ts';
 import { output } from './lines.ts';
@@ -37,6 +38,8 @@ export class Restart extends TribCommand {
       });
     const means = restartMeansOf(flags);
     const question = 'Do you want to restart these nodes?';
-    await this.operate(await this.session(flags, cluster), { output, flags, question }, restart, means);
+    const session = await this.session(flags, cluster);
+    warnOfSecondAddress(words, 'trib restarts all nodes.', session);
+    await this.operate(session, { output, flags, question }, restart, means);
   }
 }

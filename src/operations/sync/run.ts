@@ -70,6 +70,8 @@ export function releaseSource(options: ReleaseOptions): AsyncGenerator<TribEvent
   return withContext(options, async function* (context) {
     if (options.dryRun)
       return yield { ...finishedWithoutMoves('sync', true, context.elapsedMs()), outcome: 'planned' };
+    if (context.signal.aborted)
+      return yield { ...finishedWithoutMoves('sync', false, context.elapsedMs()), outcome: 'interrupted' };
     const { nodes, failures, names } = await releaseNodes(options, context);
     try {
       releaseCutovers(options, names);

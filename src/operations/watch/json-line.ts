@@ -1,5 +1,6 @@
 /** Formats the state of a watch as one JSON object. docs/watching.md lists the fields. */
-import { eventHead } from '../../cli/views/data.ts';
+
+import { eventHead } from '../../cli/event-head.ts';
 import { groupData } from '../../cli/views/group/data.ts';
 import { nodeById } from '../../cluster/topology.ts';
 import { EVENTS_VERSION } from '../../context/events.ts';
