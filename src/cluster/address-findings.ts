@@ -17,10 +17,11 @@ import {
 
 export function findAddressProblems(topology: Topology): Finding[] {
   const { nodes } = topology;
-  const mismatches = addressMismatches(topology).map(({ node }) => {
+  const mismatches = addressMismatches(topology).map(({ node, fault }) => {
     const ips = describeValues(viewsOf(topology), (view) => listedIp(view, node.id), namesOf);
     const message = `Clients get different addresses for ${nameOfNode(node)}: ${ips}.`;
-    return finding('address-mismatch', 'warning', message, [node]);
+    const found = finding('address-mismatch', 'warning', message, [node]);
+    return fault ? { ...found, remedies: [inspect(`${fault.cause}. ${fault.remedy}`)] } : found;
   });
   const ofAll = busFaults(nodes.flatMap((node) => pathEndOf(node) ?? []));
   return [...mismatches, ...ofAll.map((fault) => unusableAddress(fault, nodes)), ...unreachedNodes(topology)];

@@ -5,7 +5,7 @@
  * `BusAddress` or a `DataAddress`. Source: cluster_legacy.c deriveAnnouncedPorts, clusterNodeIp; cluster.c migrateGetSocket.
  */
 import { type Address, isLoopback } from '../protocol/text/addresses.ts';
-import { ipFamily } from '../protocol/text/ips.ts';
+import { ipFamily, isRoutable } from '../protocol/text/ips.ts';
 
 /** The arguments of CLUSTER MEET. Unless the node has a cluster-announce-ip, it adopts `ip` as its own address. */
 export interface BusAddress {
@@ -101,6 +101,21 @@ export function dataPortOf(network: Network | undefined, transport: Transport, l
   const hasOnePort = ports.plain === 0 || ports.tls === 0;
   if (hasOnePort && clientPorts[transport] === 0) return listed;
   return announcedPorts[transport] || ports[transport] || listed;
+}
+
+/** The setting that decides at which address other hosts see the node, whatever their routes are. */
+export function pinOf({
+  announcedIp,
+  sourceIp,
+  boundIps = [],
+}: Network): { setting: string; ip: string } | undefined {
+  const pins = [
+    { setting: 'cluster-announce-ip', ip: announcedIp },
+    sourceIp === undefined
+      ? { setting: 'bind', ip: boundIps[0] ?? '' }
+      : { setting: 'bind-source-addr', ip: sourceIp },
+  ];
+  return pins.find(({ ip }) => isRoutable(ip));
 }
 
 /** The address by which peers know the node, if its settings leave them no choice. */

@@ -8,6 +8,7 @@ import { groupBy } from '../core/collections.ts';
 import { isLoopback } from '../protocol/text/addresses.ts';
 import { ipFamily, isPrivate, isRoutable, sharedBits } from '../protocol/text/ips.ts';
 import { isFailing } from './merge.ts';
+import { otherNetworkFault, type PathFault, pathEndOf } from './paths.ts';
 import {
   answeringNodes,
   type ClusterNode,
@@ -40,6 +41,8 @@ export interface AddressMismatch {
   readonly ip: string;
   /** The views that list another one. */
   readonly strays: readonly NodeView[];
+  /** A setting of one of them that causes it, if settings were queried. */
+  readonly fault: PathFault | undefined;
 }
 
 /** The nodes that are listed at several addresses. */
@@ -65,7 +68,11 @@ export function addressMismatches(topology: Topology): AddressMismatch[] {
       strays.every(({ id }) => id === node.id) &&
       !isLoopback(node.ip) &&
       (areAllTranslated || (isPrivate(node.ip) && ipFamily(ip) === 4 && !isPrivate(ip)));
-    return isBehindNat ? [] : [{ node, ip, strays }];
+    const [fault] = strays.flatMap((view) => {
+      const end = view.id === node.id ? undefined : pathEndOf({ address: view.address, view });
+      return (end && otherNetworkFault(end, listedIp(view, node.id) ?? '', ip)) ?? [];
+    });
+    return isBehindNat ? [] : [{ node, ip, strays, fault }];
   });
 }
 

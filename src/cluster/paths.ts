@@ -1,8 +1,9 @@
 /** Finds the settings that keep one server from connecting to another. Pure. */
 import { isLoopback } from '../protocol/text/addresses.ts';
+import { isRoutable, sharedBits } from '../protocol/text/ips.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
-import { type Network, networkOf, type Transport } from './endpoints.ts';
+import { type Network, networkOf, pinOf, type Transport } from './endpoints.ts';
 import { type ClusterNode, type NodeView, nameOfNode } from './topology.ts';
 
 export interface PathEnd {
@@ -20,7 +21,7 @@ export interface PathFault {
 
 /** For a connection that fails although no setting explains it. */
 export const clientPortRemedy =
-  'Nodes must reach the client ports of each other, not only the bus ports. Check firewalls and cluster-announce-port (with TLS, also cluster-announce-tls-port and the certificates)';
+  'Nodes must reach the client ports of each other, not only the bus ports. Check firewalls, cluster-announce-ip and cluster-announce-port (with TLS, also cluster-announce-tls-port and the certificates)';
 
 /** Undefined if the settings of the node are unknown. */
 export function pathEndOf(
@@ -70,7 +71,41 @@ export function loopbackFault({ name, network }: PathEnd): PathFault | undefined
   return { cause: `${name} listens only on ${boundIps.join(', ')}`, remedy: remedy('bind') };
 }
 
+/** For a node that the operator has named by `givenIp`. */
+export function bindOrderFault({ name, network }: PathEnd, givenIp: string): PathFault | undefined {
+  const pin = pinOf(network);
+  if (
+    pin?.setting !== 'bind' ||
+    pin.ip === givenIp ||
+    !isRoutable(givenIp) ||
+    !network.boundIps?.includes(givenIp)
+  )
+    return undefined;
+  return {
+    cause: `${name} connects to other nodes from ${pin.ip}, the first address of its bind`,
+    remedy: 'Change the order in bind, or set cluster-announce-ip',
+  };
+}
+
+/**
+ * For a node that lists a peer at `seenIp`, while others list it at `usualIp`. If a setting puts the node into another network,
+ * its peers connect to it from there, and no MEET changes that.
+ */
+export function otherNetworkFault(
+  { name, network }: PathEnd,
+  seenIp: string,
+  usualIp: string,
+): PathFault | undefined {
+  const pin = pinOf(network);
+  if (pin === undefined || sharedBits(pin.ip, seenIp) <= sharedBits(pin.ip, usualIp)) return undefined;
+  return {
+    cause: `${name} is at ${pin.ip} because of its ${pin.setting}, so it lists the other nodes in that network too`,
+    remedy: `Set ${pin.setting} of ${name} to its address in the network of the other nodes, and restart it`,
+  };
+}
+
 export function migrateFault(source: PathEnd, target: PathEnd): PathFault | undefined {
+  if (source.network.bus !== target.network.bus) return busFaults([source, target])[0];
   return dataFault(source, target, source.network.bus, 'tls-cluster');
 }
 

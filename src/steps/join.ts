@@ -3,15 +3,22 @@
  * node that a member has just forgotten (cluster.c clusterBlacklistExists); MEET does.
  */
 
+import { ifFailed } from '../client/command.ts';
 import { OtherServer } from '../client/proof.ts';
+import { pinOf } from '../cluster/endpoints.ts';
 import { missingLinks } from '../cluster/links.ts';
+import { knownIp } from '../cluster/listed-addresses.ts';
 import { isSettled } from '../cluster/merge.ts';
+import { otherNetworkFault } from '../cluster/paths.ts';
 import type { NodeView } from '../cluster/topology.ts';
+import { lineIn } from '../cluster/topology.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
+import { warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { Join } from '../plan/steps/join.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
+import { askNetwork } from '../survey/peer-address.ts';
 import { connect } from './meet/run.ts';
 import { busPortHint, untilLinked } from './meet/wait-joined.ts';
 
@@ -25,7 +32,7 @@ interface Member {
 
 export async function join({ node, members }: Join, context: StepContext): Promise<Outcome> {
   let displaced: OtherServer | undefined;
-  return untilLinked(context, {
+  const outcome = await untilLinked(context, {
     async find() {
       const own = await tryAskNodes(context.pool, [node]);
       if (typeof own === 'string') return own;
@@ -62,6 +69,27 @@ export async function join({ node, members }: Join, context: StepContext): Promi
         hint: `${busPortHint} A removed node cannot rejoin for 60 s.`,
       }),
   });
+  await warnOfOtherNetwork(node, members, context).catch(ifFailed(undefined));
+  return outcome;
+}
+
+/** Only the first packets of the members show that their hosts are in the network of the new node too. */
+async function warnOfOtherNetwork(
+  node: NodeRef,
+  members: readonly NodeRef[],
+  { pool, emit }: StepContext,
+): Promise<void> {
+  const network = await askNetwork(pool.at(node));
+  if (network === undefined || pinOf(network) === undefined) return;
+  const views = await tryAskNodes(pool, [node, ...members]);
+  if (typeof views === 'string') return;
+  const [own, ...others] = views as [NodeView, ...NodeView[]];
+  const [fault] = members.flatMap(({ id }) => {
+    const [seen, usual] = [lineIn(own, id)?.ip, knownIp(others, id)];
+    return (seen && usual && otherNetworkFault({ name: nameOfRef(node), network }, seen, usual)) || [];
+  });
+  if (fault)
+    emit(warning(`Clients get different addresses from the new node: ${fault.cause}. ${fault.remedy}.`));
 }
 
 async function askMember(member: NodeRef, { pool }: StepContext): Promise<Member> {

@@ -33,7 +33,7 @@ describe('Beside clients', () => {
     await fillSlots(live, 400, 20);
     const [seed = ''] = live.addresses;
     const [source = 0, target = 0] = live.ports;
-    const running = startTrib([...moveWords(live, 400, 'migrate'), '--rate', '100']);
+    const running = startTrib([...moveWords(live, 400, 'migrate'), '--rate', '100', '--max-load', '15']);
     onTestFinished(() => running.signal('SIGKILL'));
     const untilGivingWayOn = async (...ports: number[]): Promise<void> => {
       // Asking more often would be a load.

@@ -2,7 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import { dataPortOf, type Network, networkOf } from '../../src/cluster/endpoints.ts';
 import { findProblems } from '../../src/cluster/health.ts';
-import { busFaults, type PathEnd, replicationFault } from '../../src/cluster/paths.ts';
+import {
+  bindOrderFault,
+  busFaults,
+  migrateFault,
+  type PathEnd,
+  replicationFault,
+} from '../../src/cluster/paths.ts';
 import type { Topology } from '../../src/cluster/topology.ts';
 import { readdressSteps } from '../../src/plan/steps/readdress.ts';
 import { clusterOf, threeAndThree, threeMasters, topologyOf, viewOf } from '../helpers/fakes/views.ts';
@@ -28,6 +34,24 @@ describe('Paths between servers', () => {
     const end = endOf('port 1, tls-port 2, tls-cluster yes');
     expect(replicationFault(end, end)).toBeUndefined();
     expect(replicationFault({ ...end, knowsOnePort: true }, end)?.remedy).toContain('tls-replication yes');
+  });
+
+  it('need the same tls-cluster on both ends of a move', () => {
+    const ports = 'port 1, tls-port 2';
+    expect(migrateFault(endOf(ports), endOf(`${ports}, tls-cluster yes`))?.remedy).toContain(
+      'same tls-cluster',
+    );
+  });
+
+  it('begin at the first address of bind only before Redis 7.0', () => {
+    const faultOf = (settings: string, givenIp: string) =>
+      bindOrderFault(
+        { name: 'A', network: { ...endOf(settings).network, boundIps: ['10.8.0.1', '10.9.0.1'] } },
+        givenIp,
+      );
+    expect(faultOf('port 1', '10.9.0.1')?.cause).toContain('from 10.8.0.1');
+    expect(faultOf('port 1', '10.8.0.1')).toBeUndefined();
+    expect(faultOf('port 1, bind-source-addr ', '10.9.0.1')).toBeUndefined();
   });
 
   it('need a certificate for clients', () => {

@@ -195,6 +195,64 @@ export const scenes: readonly Scene[] = [
     },
   ],
   [
+    'mistake: a new master behind a firewall',
+    {},
+    async (it) => {
+      await it.create();
+      await it.start([added]);
+      for (const place of masters) firewall(it, 'add', place, added);
+      const cluster = it.address(seed);
+      fails(
+        it,
+        ['replace-node', cluster, it.address(second), it.address(added), '--yes'],
+        /is still the master.*firewalls/,
+      );
+      for (const place of masters) firewall(it, 'del', place, added);
+      it.succeed('resume', cluster, '--yes');
+      it.verify('resume');
+    },
+  ],
+  [
+    'mistake: closed bus port',
+    {},
+    async (it) => {
+      await it.create(masters);
+      await it.start([added]);
+      for (const place of masters) firewall(it, 'add', place, { ...added, port: added.port + 10_000 });
+      fails(
+        it,
+        ['add-node', it.address(added), it.address(seed), '--join-timeout=10s'],
+        /WARNING.*must reach the bus port/,
+      );
+    },
+  ],
+  [
+    'mistake: wrong cluster-announce-ip',
+    { settings: () => '--cluster-node-timeout 5000' },
+    async (it) => {
+      const replica = { host: 2, port: 7001 };
+      await it.create();
+      await it.start([added], '--cluster-announce-ip 10.9.0.3');
+      fails(it, ['add-node', it.address(added), it.address(seed)], /same bus address.*Nothing was changed/s);
+      it.call(replica, 'CONFIG SET cluster-announce-ip 10.9.0.44');
+      const [address, setting] = [it.address(replica), /Correct its cluster-announce-ip/];
+      await eventually(() => assert.match(it.trib('check', address).output, setting));
+      fails(it, ['failover', address, address, '--takeover', '--yes'], setting);
+    },
+  ],
+  [
+    'mistake: a new node connects from another network',
+    {},
+    async (it) => {
+      await it.create(masters);
+      await it.start([added], '--bind-source-addr 10.8.0.4');
+      const setting = /Set bind-source-addr of/;
+      assert.match(it.succeed('add-node', it.address(added), it.address(seed)), setting);
+      assert.match(it.trib('check', it.address(seed)).output, setting);
+      assert.match(it.trib('fix', it.address(seed), '--yes').output, setting);
+    },
+  ],
+  [
     'mistake: wrong cluster-announce-port',
     {},
     async (it) => {

@@ -5,7 +5,9 @@ import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { configuredIpOf } from '../../cluster/endpoints.ts';
 import { knownIp } from '../../cluster/listed-addresses.ts';
+import { isAlone } from '../../cluster/node-state.ts';
 import {
+  bindOrderFault,
   busFaults,
   loopbackFault,
   migrateFault,
@@ -15,13 +17,13 @@ import {
   replicationFault,
   sourceFault,
 } from '../../cluster/paths.ts';
-import { type NodeView, nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
-import { getOrAdd, groupBy } from '../../core/collections.ts';
+import { lineIn, type NodeView, nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
+import { getOrAdd } from '../../core/collections.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { isLoopback } from '../../protocol/text/addresses.ts';
+import { formatAddress, isLoopback } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
-import { announcedPortFault } from '../../survey/announced-port.ts';
+import { announcedFaults } from '../../survey/announced-address.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { askNetwork, contactIp, isOfThisMachine, memberIp } from '../../survey/peer-address.ts';
 import { hasJoined } from './ask-setups.ts';
@@ -70,12 +72,44 @@ async function ofBus({ plan: { steps }, topology }: Scope, ask: Ask): Promise<Br
     ...joins.flatMap(({ node, members }) => [node, ...members]),
   ];
   const ends = [...new Set(await Promise.all(nodes.map(ask)))].filter((end) => end !== undefined);
-  const faults = ends.length < 2 ? [] : [...busFaults(ends), ...addressFaults(ends, viewsOf(topology))];
-  return faults.map((fault) => ({
-    ...fault,
-    effect: 'The nodes cannot connect to each other',
-    isNeeded: true,
-  }));
+  if (ends.length < 2) return [];
+  const views = viewsOf(topology);
+  const newcomers = ends.filter(({ view }) => isAlone({ view }));
+  const faults = [
+    ...busFaults(ends),
+    ...addressFaults(ends, views),
+    ...newcomers.flatMap((end) => twinFault(end, ends) ?? []),
+  ];
+  const surprises =
+    joins.length > 0 ? [] : newcomers.flatMap((end) => bindOrderFault(end, end.reached) ?? []);
+  return [
+    ...faults.map((fault) => ({
+      ...fault,
+      effect: 'The nodes cannot connect to each other',
+      isNeeded: true,
+    })),
+    ...surprises.map((fault) => ({
+      ...fault,
+      effect: 'Clients will get another address than you gave',
+      isNeeded: false,
+    })),
+  ];
+}
+
+/** A configuration file was copied with its cluster-announce-ip. */
+function twinFault(end: AskedEnd, ends: readonly AskedEnd[]): PathFault | undefined {
+  const busOf = ({ view, network }: AskedEnd): string => {
+    const own = lineIn(view, view.id);
+    return formatAddress({ host: network.announcedIp || (own?.ip ?? ''), port: own?.busPort ?? 0 });
+  };
+  if ([end.reached, ''].includes(end.network.announcedIp)) return undefined;
+  const twin = ends.find((other) => other !== end && busOf(other) === busOf(end));
+  return (
+    twin && {
+      cause: `${end.name} announces the same bus address as ${twin.name}, ${busOf(end)}`,
+      remedy: 'Give each node its own cluster-announce-ip or cluster-announce-bus-port',
+    }
+  );
 }
 
 /** If no member shows its address on the bus, they meet the new node. At its address for clients, they would adopt that network. */
@@ -89,7 +123,16 @@ async function ofHiddenBus({ plan, topology }: Scope, pool: ClientPool): Promise
     const known = await Promise.all(
       members.map((one) => memberIp(pool.at(one), nodeById(topology, one.id)?.ip ?? '')),
     );
-    if (!isRoutable(ip) || !network.clientIps.includes(ip) || known.some(Boolean)) continue;
+    if (!isRoutable(ip) || known.some(Boolean)) continue;
+    if (!network.clientIps.includes(ip))
+      return [
+        {
+          effect: `The members will use the network of ${ip} for the bus of the new node`,
+          cause: 'none shows its own address on the bus',
+          remedy: 'If their bus is in another network, set cluster-announce-ip on all nodes',
+          isNeeded: false,
+        },
+      ];
     const effect = `${nameOfRef(node)} could move the cluster bus to the network of the clients`;
     const remedy =
       'Name it by the address that other nodes are to use, or set its cluster-announce-ip to that';
@@ -131,30 +174,32 @@ function aliasFault(end: AskedEnd): PathFault | undefined {
   return isAlias && isAffected ? sourceFault(end, '127.0.0.1') : undefined;
 }
 
-/** A node that only joins does no harm yet, and a failover may be urgent. */
+/** A node that only joins does no harm yet. */
 async function ofClients(
   { plan, flows, topology }: Scope,
   ask: Ask,
   pool: ClientPool,
 ): Promise<BrokenPath[]> {
   const owners = flows
-    .filter(({ way }) => ['migrate', 'atomic', 'take-over'].includes(way))
+    .filter(({ way }) => ['migrate', 'atomic', 'take-over', 'promote'].includes(way))
     .map(({ target }) => target);
-  const others = [
+  const joining = [
     ...stepsOf(plan.steps, 'meet').flatMap(({ nodes }) => nodes),
     ...stepsOf(plan.steps, 'join').map(({ node }) => node),
-    ...flows.filter(({ way }) => way === 'promote').map(({ target }) => target),
   ];
-  const found = Array.from(
-    groupBy([...owners, ...others], ({ id }) => id),
-    async ([id, [node]]) => {
-      const view = nodeById(topology, id)?.view ?? (await ask(node))?.view;
-      const fault = view && (await announcedPortFault(pool, view).catch(ifFailed(undefined)));
-      const isNeeded = owners.some((owner) => owner.id === id);
-      return fault ? [{ ...fault, effect: 'Clients would be sent to a wrong port', isNeeded }] : [];
-    },
+  const views = await Promise.all(
+    [...owners, ...joining].map(
+      async (node) => nodeById(topology, node.id)?.view ?? (await ask(node))?.view ?? [],
+    ),
   );
-  return (await Promise.all(found)).flat();
+  return Array.from(
+    await announcedFaults(pool, [...new Set(views.flat())], viewsOf(topology)),
+    ([id, fault]) => ({
+      ...fault,
+      effect: 'Clients would get a wrong address',
+      isNeeded: owners.some((owner) => owner.id === id),
+    }),
+  );
 }
 
 async function ofData({ plan, flows, dialect }: Scope, ask: Ask): Promise<BrokenPath[]> {

@@ -1,6 +1,5 @@
 /** Finds the problems of a surveyed cluster, and asks the nodes again where one survey is no evidence. Changes nothing. */
 
-import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { unusableAddress } from '../../cluster/address-findings.ts';
 import { isOfTemporarySetting } from '../../cluster/drift.ts';
@@ -10,13 +9,13 @@ import { isPutOff, isUp } from '../../cluster/node-state.ts';
 import { openSlotsIn } from '../../cluster/open-slots.ts';
 import { answeringMasters, misplacedKeys } from '../../cluster/slot-facts.ts';
 import { isGettingCopy } from '../../cluster/sync-failure.ts';
-import { nodeById, type Topology } from '../../cluster/topology.ts';
+import { nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { runningJobs } from '../../context/jobs/running-jobs.ts';
 import { delay } from '../../core/clock.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { announcedPortFault } from '../../survey/announced-port.ts';
+import { announcedFaults } from '../../survey/announced-address.ts';
 import { askMisplacedSlots } from '../../survey/misplaced-keys.ts';
 import { withPauses } from '../../survey/pauses.ts';
 import { survey } from '../../survey/survey.ts';
@@ -58,18 +57,19 @@ export async function confirmedFindings(
   const all = [
     ...misplacedKeys(topology, await askMisplacedSlots(pool, topology), 'warning'),
     ...(await indexFindings(pool, topology)),
-    ...(await wrongPorts(pool, topology)),
+    ...(await wrongAddresses(pool, topology)),
     ...findings,
   ];
   return all.sort((a, b) => Number(a.severity === 'note') - Number(b.severity === 'note'));
 }
 
-async function wrongPorts(pool: ClientPool, { nodes }: Topology): Promise<Finding[]> {
-  const found = nodes.map(async (node) => {
-    const fault = node.view && (await announcedPortFault(pool, node.view).catch(ifFailed(undefined)));
-    return fault ? [unusableAddress(fault, [node], 'Clients are sent to a wrong port')] : [];
+async function wrongAddresses(pool: ClientPool, topology: Topology): Promise<Finding[]> {
+  const views = viewsOf(topology);
+  const faults = await announcedFaults(pool, views, views);
+  return topology.nodes.flatMap((node) => {
+    const fault = faults.get(node.id);
+    return fault ? unusableAddress(fault, [node], 'Clients get a wrong address') : [];
   });
-  return (await Promise.all(found)).flat();
 }
 
 /** A replica that loads its copy holds up a change, but is no fault of the cluster. */

@@ -16,7 +16,7 @@ import { nodesInPlan } from '../../plan/assess.ts';
 import type { CreatePlan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { failureAt } from '../../survey/announced-port.ts';
+import { failureAt } from '../../survey/announced-address.ts';
 import { askReplicaQuota } from '../../survey/ask-settings.ts';
 
 /** Ends with a "finished" event. */

@@ -7,6 +7,7 @@
 import type { Finding } from '../../cluster/finding.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
 import type { Judge } from '../../cluster/judge.ts';
+import { addressMismatches } from '../../cluster/listed-addresses.ts';
 import { isUp } from '../../cluster/node-state.ts';
 import { describeRemedies, describeRemedy, type Remedy, seedsOf } from '../../cluster/remedy.ts';
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
@@ -14,7 +15,7 @@ import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slo
 import { reportSlots } from '../../cluster/slot-report.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { type Finished, note, type TribEvent } from '../../context/events.ts';
+import { type Finished, note, type TribEvent, warning } from '../../context/events.ts';
 import { leftEvidence } from '../../context/evidence/open.ts';
 import {
   type ExternalMigrations,
@@ -146,12 +147,14 @@ class Repair {
   }
 
   /** Asks the nodes of the first round too, which the others may have forgotten since. */
-  #survey(): Promise<Topology> {
+  async #survey(): Promise<Topology> {
+    const { pool, seeds } = this.#context;
     const known = this.#approved?.nodes.filter(isUp).map(({ address }) => address) ?? [];
-    return survey(this.#context.pool, [...this.#context.seeds, ...known], {
-      migrations: true,
-      waitMs: outageWaitMs,
-    });
+    const ask = (settings: boolean) =>
+      survey(pool, [...seeds, ...known], { migrations: true, settings, waitMs: outageWaitMs });
+    const topology = await ask(false);
+    // No step repairs an address that a setting causes.
+    return addressMismatches(topology).length > 0 ? ask(true) : topology;
   }
 
   async #diagnose(): Promise<Diagnosis> {
@@ -217,6 +220,8 @@ class Repair {
     for (const reason of moving.reasons)
       yield note(`${reason} They were skipped. To repair them anyway, add --fix-moving-slots.`);
     yield* await refusalNotes(this.#context.pool, topology);
+    const [fault] = addressMismatches(topology).flatMap((mismatch) => mismatch.fault ?? []);
+    if (fault !== undefined) yield warning(`Not repaired: ${fault.cause}. ${fault.remedy}.`);
     const ok = healthy && this.#left.size === 0 && plan.steps.length === 0;
     yield { type: 'finished', operation: 'fix', outcome: 'done', ok, ...this.#sums() };
   }

@@ -28,10 +28,12 @@ export const readdressKind: StepKind<Readdress> = {
 };
 
 export function readdressSteps(topology: Topology): Readdress[] {
-  return addressMismatches(topology).map(({ node, ip, strays }) => {
-    const others = topology.nodes.filter((other) => other.id !== node.id && isUp(other));
-    const wrong = others.filter(({ id }) => strays.some((view) => view.id === id));
-    const members = wrong.length > 0 ? wrong : others.slice(0, 1);
-    return { kind: 'readdress', node: refTo(node), ip, members: members.map(refTo) };
-  });
+  return addressMismatches(topology)
+    .filter(({ fault }) => fault === undefined)
+    .map(({ node, ip, strays }) => {
+      const others = topology.nodes.filter((other) => other.id !== node.id && isUp(other));
+      const wrong = others.filter(({ id }) => strays.some((view) => view.id === id));
+      const members = wrong.length > 0 ? wrong : others.slice(0, 1);
+      return { kind: 'readdress', node: refTo(node), ip, members: members.map(refTo) };
+    });
 }

@@ -21,12 +21,15 @@ import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { Failover, FailoverWay, TakeOver } from '../../plan/steps/failover.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
 import { isMasterAlready, isMasterAway, versionFrom } from '../../protocol/text/server-replies.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 import { isMaster } from '../../survey/cluster-nodes.ts';
+import { probeClientPort } from '../../transfer/migrate/probe-port.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';
@@ -61,6 +64,7 @@ export async function takeOver({ node, master }: TakeOver, context: StepContext)
   try {
     await replicate({ kind: 'replicate', node, master, formerMasterId: '' }, context);
     await waitReplicaSync({ kind: 'wait-replica-sync', replica: node, master }, context);
+    await refuseClosedPort(node, master, context);
     // Until then, a crash of the new master would leave its shard empty.
     await untilAppendOnlyFile(context.pool.at(node), context);
     // A bundled node that is alone does not count as a minority.
@@ -73,6 +77,20 @@ export async function takeOver({ node, master }: TakeOver, context: StepContext)
     if (view !== undefined && hasWon(view, master)) return 'done';
     throw error;
   }
+}
+
+/** The new node has connected to its master, which does not show that replicas can connect to it. */
+async function refuseClosedPort(node: NodeRef, master: NodeRef, { pool, plan }: StepContext): Promise<void> {
+  if (!stepsOf(plan.steps, 'replicate').some((step) => step.master.id === node.id)) return;
+  const closed = await askNode(pool, master)
+    .then((view) => probeClientPort(pool, view, node, 'replication'))
+    .catch(ifFailed(undefined));
+  if (closed === undefined) return;
+  throw new TribError(
+    'unsafe',
+    `${nameOfRef(master)} cannot connect to ${formatAddress(closed.address)}, so its replicas may be unable to follow that node: ${closed.cause}.`,
+    { hint: `${nameOfRef(master)} is still the master. ${closed.remedy}.` },
+  );
 }
 
 export function isServing(view: Pick<NodeView, 'id' | 'lines'>): boolean {

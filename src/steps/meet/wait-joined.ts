@@ -6,6 +6,7 @@
 import { ifFailed } from '../../client/command.ts';
 import { describeLink, type MissingLink, missingAmong } from '../../cluster/links.ts';
 import { notReady, type Outcome, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import type { WaitJoined } from '../../plan/plan.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
@@ -18,6 +19,7 @@ import { connect, maxExtraPairs } from './run.ts';
 const repeatAfterMs = 1000;
 /** By then, an address that was merely outdated has been replaced. */
 const diagnoseAfterMs = 4000;
+const stalledMs = 5000;
 
 export const busPortHint =
   'Every node must reach the bus port of every other (usually its port + 10000). Check firewalls and cluster-announce-ip, -port and -bus-port. With tls-cluster, each must accept the certificates of the others, also as clients.';
@@ -37,6 +39,7 @@ export interface Linking {
 
 export function untilLinked(context: StepContext, { find, meet, giveUp }: Linking): Promise<Outcome> {
   let nextMeetMs = 0;
+  const hasJustStalled = watchProgress();
   const reasonsOf = (missing: readonly MissingLink[]): string[] => {
     const telling = missing.filter(({ why }) => why !== 'unknown');
     return (telling.length > 0 ? telling : missing).map(describeLink);
@@ -60,10 +63,27 @@ export function untilLinked(context: StepContext, { find, meet, giveUp }: Linkin
       throw new TribError('timeout', `The nodes cannot connect to each other: ${fault.cause}.`, {
         hint: `${fault.remedy}.`,
       });
+    if (hasJustStalled(missing.length, elapsedMs))
+      context.emit(
+        warning(
+          `${reasonsOf(missing)[0]}. ${busPortHint} trib waits up to ${Math.round(context.joinTimeoutMs / 1000)} s (--join-timeout).`,
+        ),
+      );
     await meet(links, nextMeetMs === 0);
     nextMeetMs = elapsedMs + repeatAfterMs;
     return missing;
   });
+}
+
+/** The result is true once, when no link has come up for a while. A port may still be opened, as by a network policy. */
+function watchProgress(): (missing: number, elapsedMs: number) => boolean {
+  let [fewest, sinceMs, isTold] = [Number.POSITIVE_INFINITY, 0, false];
+  return (missing, elapsedMs) => {
+    if (missing < fewest) [fewest, sinceMs] = [missing, elapsedMs];
+    if (isTold || elapsedMs - sinceMs < stalledMs) return false;
+    isTold = true;
+    return true;
+  };
 }
 
 export async function waitJoined({ nodes }: WaitJoined, context: StepContext): Promise<'done'> {

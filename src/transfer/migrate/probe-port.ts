@@ -1,0 +1,91 @@
+/**
+ * Tests whether MIGRATE gets from one host to another, which no setting shows if a firewall is between them. The source
+ * offers a copy of one small key. The target does not import its slot, so it replies MOVED and stores nothing.
+ */
+
+import { ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import type { Peer } from '../../client/peer.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import type { DataAddress } from '../../cluster/endpoints.ts';
+import { clientPortRemedy, type PathFault } from '../../cluster/paths.ts';
+import { lineIn, type NodeView } from '../../cluster/topology.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
+import { isRoutable } from '../../protocol/text/ips.ts';
+import { isSocketFailure } from '../../protocol/text/server-replies.ts';
+import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
+import { fetchNodes, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
+import { askNetwork, memberIp } from '../../survey/peer-address.ts';
+import { migrateCommand } from './migrate.ts';
+import { targetForSource } from './target-for-source.ts';
+
+/** If packets are dropped, the source serves no client for this long. It allows for one lost SYN. */
+const maxTimeoutMs = 1500;
+const maxKeyBytes = 64 * 1024;
+const candidates = 8;
+
+/**
+ * `use`: what the connection is needed for. `sample`: keys of the source, if some are known. Undefined if the port is open, or
+ * cannot be tested. Throws a TribError.
+ */
+export async function probeClientPort(
+  pool: ClientPool,
+  from: NodeView,
+  to: Peer,
+  use: 'migrate' | 'replication',
+  sample?: readonly Buffer[],
+): Promise<(PathFault & { readonly address: DataAddress }) | undefined> {
+  const seen = lineIn(from, to.id);
+  if (!isRoutable(seen?.ip) || seen?.ip === lineIn(from, from.id)?.ip) return undefined;
+  const [source, target] = [pool.at(from), pool.at(to)];
+  const [key, address, nodeTimeoutMs] = await Promise.all([
+    smallKey(source, (sample ?? (await someKeys(source))).slice(0, candidates)),
+    targetForSource(source, target, seen),
+    askNodeTimeoutMs(source),
+  ]);
+  const isSamePath = use === 'migrate' || (await askNetwork(source))?.replication === address.transport;
+  // Replication uses the address of the bus, which Valkey hides behind that for clients.
+  const isGuess = (await memberIp(target, seen?.ip ?? '')) === undefined;
+  if (key === undefined || !isSamePath || (isGuess && use === 'replication')) return undefined;
+  const timeoutMs = Math.min(maxTimeoutMs, Math.ceil(nodeTimeoutMs / 4));
+  const way = {
+    target: address,
+    credentials: target.acceptedCredentials,
+    timeoutMs,
+    copy: true,
+    replace: false,
+  };
+  const failure = async (): Promise<string | undefined> => {
+    const lines = await fetchNodes(target);
+    if (
+      ownLineOf(lines)?.importing.length !== 0 ||
+      !ownsAll(lines, source.id, [keySlot(key.toString('latin1'))])
+    )
+      return undefined;
+    const [reply] = await source.pipeline([migrateCommand(way, [key])]);
+    return reply instanceof ReplyError && isSocketFailure(reply.message) ? reply.message : undefined;
+  };
+  // A target that was merely busy has answered trib before the second attempt.
+  const reason = (await failure()) && (await failure());
+  if (reason === undefined) return undefined;
+  return {
+    address,
+    cause: reason.trim(),
+    remedy: isGuess
+      ? 'Name the target by the address that other nodes use, or set its cluster-announce-ip to that: cluster-announce-client-ipv4 or -ipv6 hides it'
+      : clientPortRemedy,
+  };
+}
+
+async function smallKey(source: NodeClient, keys: readonly Buffer[]): Promise<Buffer | undefined> {
+  const sizes = await source.pipeline(
+    keys.map((key) => ['MEMORY', 'USAGE', key]),
+    { repeatable: true },
+  );
+  return keys[sizes.findIndex((size) => typeof size === 'number' && size <= maxKeyBytes)];
+}
+
+async function someKeys(source: NodeClient): Promise<Buffer[]> {
+  const [reply] = await source.pipeline([['SCAN', 0]], { repeatable: true });
+  return Array.isArray(reply) && Array.isArray(reply[1]) ? reply[1].filter(Buffer.isBuffer) : [];
+}
