@@ -73,7 +73,7 @@ describe('a mistyped command or flag', () => {
   it.each([
     [['chekc', '127.0.0.1:7000'], 'Did you mean `trib check`?'],
     [['rebal'], 'Did you mean `trib rebalance`?'],
-    [['reshard', '--slot', '3'], 'Did you mean --slots?'],
+    [['reshard', '--slotz', '3'], 'Did you mean --slots?'],
     [['add-node', '--slve'], 'Did you mean --slave?'],
   ])('gets a suggestion: %j', async (words, suggestion) => {
     expectFailure(await trib(words), 2, suggestion);

@@ -78,6 +78,7 @@ function replyTo([name = '', ...words], index) {
   if (what === 'DBSIZE') return ':1000\r\n';
   if (name === 'PFCOUNT') return ':0\r\n';
   if (what === 'PING') return '+PONG\r\n';
+  if (what === 'DEL') return "-ERR wrong number of arguments for 'del' command\r\n";
   if (what === 'CONFIG GET') {
     const found = words.slice(1).filter((word) => settings[word] !== undefined);
     return `*${found.length * 2}\r\n${found.map((word) => bulk(word) + bulk(settings[word])).join('')}`;
