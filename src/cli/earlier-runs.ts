@@ -35,6 +35,8 @@ export class EarlierRuns {
   withResume(event: TribEvent): TribEvent {
     if (event.type !== 'checked' || !event.findings.some(({ kind }) => kind === 'open-slots')) return event;
     const { topology } = event;
+    // Otherwise the move has ended, and something else has opened its slots again.
+    if (!this.#journal.hasEvidenceOf(topology.nodes)) return event;
     const planned = SlotSet.fromRanges(this.#movesOf(topology).flatMap((plan) => slotsOfPlan(plan).ranges()));
     const resume: Remedy = {
       action: 'run',

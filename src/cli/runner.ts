@@ -165,11 +165,13 @@ export class Runner {
     process.stdout.uncork();
   }
 
-  /** Once. A check has them among its findings, and a plan may add them. */
+  /** Once. A check has them among its findings, and a plan or a topology file may add them. */
   #outsidersIn(event: TribEvent): TribEvent[] {
     if (this.#hasSurveyed || !('topology' in event)) return [];
     this.#hasSurveyed = true;
-    return event.type === 'surveyed' ? outsiderWarnings(event.topology) : [];
+    const { seeds, profile } = this.#session.cluster;
+    const isTyped = seeds.length > 1 && profile === undefined && this.#setup.planOrigin === undefined;
+    return isTyped && event.type === 'surveyed' ? outsiderWarnings(event.topology) : [];
   }
 
   /** Adds what only the command line knows, and words some events as notes for people. */

@@ -10,6 +10,7 @@ import { Interrupted, TribError } from '../core/errors.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { kindOf, type StepOf, stepsOf } from '../plan/steps/kinds.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { activateMasters } from '../steps/activate-masters.ts';
 import { adopt } from '../steps/adopt.ts';
 import { assignSlots } from '../steps/assign-slots.ts';
@@ -17,6 +18,7 @@ import { cancelMigration } from '../steps/cancel-migration.ts';
 import { announceSlots } from '../steps/claims/announce.ts';
 import { dropClaim, takeSlots } from '../steps/claims/run.ts';
 import { copyFunctions, copyLibraries } from '../steps/copy-functions.ts';
+import { auditRestarts } from '../steps/evidence/restarts.ts';
 import { failover, takeOver } from '../steps/failover/run.ts';
 import { forget } from '../steps/forget.ts';
 import { gatherKeys } from '../steps/gather-keys.ts';
@@ -56,11 +58,20 @@ const maxFailovers = 5;
 /** These can overwrite or empty the files of a source, so the moved keys must be safe before them. */
 const afterMoves: readonly Step['kind'][] = ['replicate', 'release', 'forget', 'reset'];
 
-/** When a step fails, waits for the concurrent ones, then throws a TribError. Restores temporary settings where that is safe. */
-export async function execute(plan: Plan, base: Omit<StepContext, 'failovers'>): Promise<void> {
+/**
+ * When a step fails, waits for the concurrent ones, then throws a TribError. Restores temporary settings where that is safe.
+ * `volatileIds`: the targets without an append only file, which are protected before their turn too.
+ */
+export async function execute(
+  plan: Plan,
+  base: Omit<StepContext, 'failovers'>,
+  volatileIds: readonly string[] = [],
+): Promise<void> {
   const pieces = inPieces(plan);
   const changed = new TemporarySettings();
   const context = { ...base, failovers: new MasterTracker(plan, base) };
+  for (const master of base.evidence.holdings.filter(({ id }) => volatileIds.includes(id)))
+    context.failovers.protect({ master, replicas: master.replicas }, master.runId, new SlotSet());
   try {
     for (let index = 0; index < pieces.length; ) {
       const group = groupAt(pieces, index);
@@ -90,7 +101,9 @@ export async function execute(plan: Plan, base: Omit<StepContext, 'failovers'>):
   } catch (error) {
     await changed.setBack(context);
     // What cannot be examined at once is left to the next run.
-    await auditMoves({ ...context, joinTimeoutMs: 0 }).catch(ifFailed(undefined));
+    await auditMoves({ ...context, joinTimeoutMs: 0 })
+      .then(() => auditRestarts(context))
+      .catch(ifFailed(undefined));
     throw error;
   } finally {
     context.failovers.close();

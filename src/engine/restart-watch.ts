@@ -23,7 +23,7 @@ const electionMs = 2000;
 const freshSeconds = 5;
 
 interface Watched {
-  readonly shard: Shard;
+  shard: Shard;
   readonly runId: string;
   /** Those that it is to take. */
   readonly slots: SlotSet;
@@ -42,7 +42,9 @@ export class RestartWatch {
 
   add(shard: Shard, runId: string, slots: SlotSet): void {
     if (shard.replicas.length === 0) return;
-    getOrAdd(this.#watched, runId, () => ({ shard, runId, slots: new SlotSet() })).slots.addAll(slots);
+    const watched = getOrAdd(this.#watched, runId, () => ({ shard, runId, slots: new SlotSet() }));
+    watched.shard = shard;
+    watched.slots.addAll(slots);
     if (this.#timer === undefined) this.#schedule();
   }
 
@@ -107,7 +109,7 @@ export class RestartWatch {
     await client.callOrFail(['CLUSTER', 'FAILOVER', way], answering);
     emit(
       note(
-        `The process of ${nameOfRef(master)} has ended. Promoting ${nameOfRef(replica)}, which has the moved keys.`,
+        `The process of ${nameOfRef(master)} has ended. Promoting ${nameOfRef(replica)}, which has its keys.`,
       ),
     );
     const lines = await poll(() => fetchNodes(client, answering), {

@@ -16,6 +16,8 @@ import type { Plan } from '../plan/plan.ts';
 import type { RuleResult } from '../plan/reports.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
+import { hasAppendOnlyFile } from '../protocol/text/info.ts';
+import { holdingsOf } from '../steps/evidence/restarts.ts';
 import { accountForKeys, withLosses } from './account/account.ts';
 import { sampleStayingKeys } from './account/staying-keys.ts';
 import { completePlan, withSetups } from './complete-plan.ts';
@@ -116,6 +118,7 @@ async function* runApproved(
     yield* save(plan, context);
     const left = leftEvidence(plan, topology, context);
     await evidence.takeOver(left);
+    evidence.beginHoldings(holdingsOf(plan.steps, present.topology));
 
     const staying = await sampleStayingKeys(present, context.pool);
     context.pace?.start(plan.options, countMovedSlots(plan) > 0);
@@ -137,8 +140,12 @@ async function* runApproved(
       atomic,
       rulesInTransit,
     };
+    const volatile = present.flows.filter(
+      ({ step, target }) => step.kind === 'move-slots' && !hasAppendOnlyFile(target.info),
+    );
+    const volatileIds = volatile.map(({ target }) => target.id);
     // The keys are counted before an error is thrown.
-    await execute(plan, running).catch((error: unknown) => (tally.failure = error));
+    await execute(plan, running, volatileIds).catch((error: unknown) => (tally.failure = error));
     yield* unsettledRules(rulesInTransit?.pending ?? [], plan).map(warning);
 
     const defers = context.hasSequel === true && left.length > 0 && tally.isComplete;

@@ -14,6 +14,7 @@ import { nameOfRef } from '../plan/plan.ts';
 import { masterNow } from '../plan/shards.ts';
 import { auditSlots, isSameMaster } from '../steps/evidence/audit.ts';
 import { describeGone } from '../steps/evidence/damage.ts';
+import { auditRestarts } from '../steps/evidence/restarts.ts';
 import { NotSaved, saveTarget } from '../steps/evidence/save-target.ts';
 import { EndChanged } from '../steps/move-slots/ends.ts';
 import { fetchOwnNode } from '../survey/cluster-nodes.ts';
@@ -43,6 +44,7 @@ export async function secureMoves(context: Running, erasesFiles: boolean): Promi
       if (!(error instanceof ConnectionLost) || round === maxRounds) throw error;
     }
   }
+  await auditRestarts(context);
   if (erasesFiles && evidence.damage.some(({ is }) => is !== 'doubt'))
     throw new TribError(
       'failed',

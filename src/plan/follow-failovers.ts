@@ -3,6 +3,7 @@
  * one machine, such as a node that leaves the cluster, stay unchanged. Pure.
  */
 import { withViews } from '../cluster/merge.ts';
+import { isGone } from '../cluster/node-state.ts';
 import {
   type ClusterNode,
   lineIn,
@@ -43,7 +44,7 @@ export function followFailovers(plan: Plan, topology: Topology): Plan {
   const promoted = new Set<string>();
   const unlessPromoted = (node: NodeRef): NodeRef => (promoted.has(node.id) ? node : now(node));
   const steps = plan.steps.flatMap((step): readonly Step[] => {
-    if (isLostPromotion(step, { plan, topology, now })) return [];
+    if (isLostPromotion(step, { plan, topology, now }) || rehomesDeadReplica(step, plan, topology)) return [];
     const promotes = promotedBy(step);
     if (promotes !== undefined && nodeById(topology, promotes)?.role !== 'master') promoted.add(promotes);
     const followed = follow(step, { plan, topology, now: unlessPromoted });
@@ -119,6 +120,14 @@ function mastersOfToday(plan: Plan, topology: Topology): Situation['now'] {
 function follow(step: Step, situation: Situation): Step | undefined {
   const followed = followStep(step, situation.now);
   return followed?.kind === 'replicate' ? afterPromotion(followed, situation) : followed;
+}
+
+/** A new plan would leave such a replica out too. The step that forgets its master warns of it. */
+function rehomesDeadReplica(step: Step, { steps }: Plan, topology: Topology): boolean {
+  if (step.kind !== 'replicate' || !stepsOf(steps, 'forget').some(({ id }) => id === step.formerMasterId))
+    return false;
+  const node = nodeById(topology, step.node.id);
+  return node === undefined || (node.role === 'replica' && isGone(topology, node));
 }
 
 /** ID of the node that a step makes a master. */

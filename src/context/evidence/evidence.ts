@@ -7,7 +7,7 @@ import { reasonOf } from '../../core/file-errors.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { EvidenceFolder, LeftEvidence } from './folder.ts';
 import { RecordFile } from './record-file.ts';
-import type { Damage, EvidenceRecord, Leg, SlotEvidence } from './records.ts';
+import type { Damage, EvidenceRecord, Holding, Leg, SlotEvidence } from './records.ts';
 
 export interface Entry extends SlotEvidence {
   readonly leg: Leg;
@@ -30,6 +30,7 @@ export class Evidence {
   /** Of the legs that this run has begun. */
   readonly #ownIds = new Set<string>();
   readonly #entries = new Map<number, Entry>();
+  readonly #holdings = new Map<string, Holding>();
   #damage: Damage[] = [];
   readonly #reported: Damage[] = [];
   #isWritable = true;
@@ -54,6 +55,21 @@ export class Evidence {
   /** Also those whose slots are settled. */
   get legs(): Leg[] {
     return [...this.#legs.values()];
+  }
+
+  get holdings(): Holding[] {
+    return [...this.#holdings.values()];
+  }
+
+  /** Keeps what an earlier run knew of a master that has restarted since. */
+  beginHoldings(holdings: readonly Holding[]): void {
+    this.setHoldings(holdings.filter(({ id, runId }) => (this.#holdings.get(id)?.runId ?? runId) === runId));
+  }
+
+  /** They are written with the first leg: a run that has moved nothing leaves no file. */
+  setHoldings(holdings: readonly Holding[]): void {
+    if (this.#legs.size === 0) this.#apply({ type: 'holdings', holdings });
+    else this.#add({ type: 'holdings', holdings });
   }
 
   get(slot: number): Entry | undefined {
@@ -86,6 +102,7 @@ export class Evidence {
     if (!this.#legs.has(leg.id)) {
       this.#ownIds.add(leg.id);
       this.#add({ type: 'leg', leg });
+      if (this.#legs.size === 1) this.setHoldings(this.holdings);
     }
     const plain = slots.map(({ slot, keys, fromOffset, toOffset }) => ({ slot, keys, fromOffset, toOffset }));
     this.#add({ type: 'slots', legId: leg.id, slots: plain });
@@ -117,14 +134,15 @@ export class Evidence {
   /** Deletes the files, unless a later run needs them. `isReported`: the operator is told of the damage. */
   close(isReported: boolean, isPlanDone: boolean): void {
     const [file, folder] = [this.#file, this.folder];
-    if (file === undefined || folder === undefined || this.#legs.size === 0) return;
+    if (file === undefined || folder === undefined || this.#legs.size + this.#damage.length === 0) return;
     if (isReported) unlessSystemError(() => file.append({ type: 'reported' }));
     file.close();
     const isOpen = this.#entries.size > 0 || (!isReported && this.#damage.length > 0);
     if (!isOpen) folder.remove(folder.copiesFor(this.legs.map(({ target }) => target)));
     // The run that finishes the move must not say that there is no sign of a loss.
     const hasLoss = [...this.#reported, ...this.#damage].some(({ is }) => is !== 'doubt');
-    if (isOpen || (hasLoss && !(isReported && isPlanDone)))
+    // A later run finds the file by its legs.
+    if (this.#legs.size > 0 && (isOpen || (hasLoss && !(isReported && isPlanDone))))
       unlessSystemError(() => renameSync(file.path, folder.pathAfterEnd(file.path)));
     else folder.remove([...this.#leftPaths, file.path]);
   }
@@ -142,6 +160,9 @@ export class Evidence {
     switch (record.type) {
       case 'leg':
         this.#legs.set(record.leg.id, record.leg);
+        break;
+      case 'holdings':
+        for (const holding of record.holdings) this.#holdings.set(holding.id, holding);
         break;
       case 'slots': {
         const leg = this.#legs.get(record.legId);

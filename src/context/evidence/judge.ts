@@ -2,7 +2,7 @@
 import { sumOf } from '../../core/collections.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
-import type { Damage, Leg, SlotEvidence } from './records.ts';
+import type { Damage, Holding, Leg, SlotEvidence } from './records.ts';
 
 /** One call can remove several keys, so a few more missing keys than calls prove nothing. */
 export const keysPerRemoval = 4;
@@ -88,6 +88,23 @@ export function judgeRestartedSource(slots: readonly Recounted[]): Verdict | und
     slots: new SlotSet(short.map(({ slot }) => slot)).ranges(),
     isExact: false,
   };
+}
+
+/**
+ * For a master that has restarted, and that no replica has replaced. `found`: the keys that its former slots have now.
+ * Undefined if `known` explains all that are missing. An append only file keeps the deletions of clients, and loses little.
+ */
+export function judgeHolding(
+  { keys: before, slots }: Holding,
+  found: number,
+  known: readonly Damage[],
+  hasAof: boolean,
+): Verdict | undefined {
+  const held = SlotSet.fromRanges(slots);
+  const told = known.filter((damage) => damage.is !== 'doubt' && held.within(damage.slots).size > 0);
+  const keys = before - found - sumOf(told, (damage) => damage.keys);
+  if (keys <= 0) return undefined;
+  return { is: hasAof && found * 2 >= before ? 'doubt' : 'missing', keys, slots, isExact: false };
 }
 
 function lackOf({ keys, onSource, onTarget }: Recounted): number {

@@ -9,8 +9,6 @@ export interface Witness extends NodeRef {
   readonly runId: string;
   /** The requests so far by command, and the expired and evicted keys. They show later whether clients have changed keys. */
   readonly counters: Readonly<Record<string, number>>;
-  /** In all its slots. */
-  readonly keys: number;
   /** The path of its RDB file, if it has told it. */
   readonly file?: string | undefined;
 }
@@ -26,6 +24,14 @@ export interface Leg {
   readonly replicationId: string;
   readonly sourceReplicas: readonly NodeRef[];
   readonly targetReplicas: readonly Witness[];
+}
+
+/** What a master of a move had when the plan began. */
+export interface Holding extends NodeRef {
+  readonly runId: string;
+  readonly keys: number;
+  readonly slots: readonly SlotRange[];
+  readonly replicas: readonly NodeRef[];
 }
 
 export interface SlotEvidence {
@@ -50,6 +56,8 @@ export interface Damage {
 
 export type EvidenceRecord =
   | { readonly type: 'leg'; readonly leg: Leg }
+  /** Replaces earlier records of these masters. */
+  | { readonly type: 'holdings'; readonly holdings: readonly Holding[] }
   /** Replaces earlier records of these slots. */
   | { readonly type: 'slots'; readonly legId: string; readonly slots: readonly SlotEvidence[] }
   /** The keys of these slots are accounted for, and as safe as any others. */
@@ -63,10 +71,10 @@ export function recordSchema(): v.GenericSchema<unknown, EvidenceRecord> {
   const witness = v.object({
     ...node.entries,
     runId: text,
-    keys: count,
     counters: v.record(text, count),
     file: v.optional(text),
   });
+  const holding = v.object({ ...node.entries, runId: text, keys: count, slots, replicas: nodes });
   const ends = { source: witness, target: witness, sourceReplicas: nodes, targetReplicas: v.array(witness) };
   const slot = v.object({
     slot: count,
@@ -91,6 +99,7 @@ export function recordSchema(): v.GenericSchema<unknown, EvidenceRecord> {
         ...ends,
       }),
     }),
+    v.object({ type: v.literal('holdings'), holdings: v.array(holding) }),
     v.object({ type: v.literal('slots'), legId: text, slots: v.array(slot) }),
     v.object({ type: v.literal('settled'), slots }),
     v.object({ type: v.literal('damage'), damage }),

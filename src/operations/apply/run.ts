@@ -3,11 +3,13 @@
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { mergeViews, withViews } from '../../cluster/merge.ts';
-import { type Topology, viewsOf } from '../../cluster/topology.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
+import { nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { joinLimits, stillWaiting } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
+import { advice } from '../../core/advice.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { surveyAfterElections } from '../../engine/elections.ts';
@@ -25,8 +27,10 @@ import { plainPlan } from '../../plan/plan.ts';
 import { relocate } from '../../plan/relocate.ts';
 import { kindOf, outsidersOf, stepsOf } from '../../plan/steps/kinds.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
+import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
+import { surveyNow } from '../../survey/survey.ts';
 import { loginDuring } from '../config/next-password.ts';
 
 export interface ApplyOptions extends OperationOptions, WaitForNodesOptions {
@@ -66,8 +70,32 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
         hint: `Nothing was changed. ${remedyFor(plan, topology)}`,
       });
     }
-    yield yield* runPlan(withoutDoneMoves(plan, topology), topology, context);
+    const finished = yield* runPlan(withoutDoneMoves(plan, topology), topology, context);
+    if (finished.outcome === 'done') await refuseReopened(plan, topology, context);
+    yield finished;
   });
+}
+
+/** Redis imports the slots of which it loads keys without owning them. After a loss these may be the only copies. */
+function reopenedSlots({ steps }: Plan, topology: Topology): number[] {
+  return stepsOf(steps, 'move-slots').flatMap(({ source, slots }) => {
+    const importing = nodeById(topology, source.id)?.importing ?? [];
+    return [...new SlotSet(importing.map(({ slot }) => slot)).within(slots)];
+  });
+}
+
+/** `topology`: from before the run, which deletes such keys if it knows that they have arrived. */
+async function refuseReopened(plan: Plan, topology: Topology, context: Context): Promise<void> {
+  if (reopenedSlots(plan, topology).length === 0) return;
+  const slots = reopenedSlots(plan, await surveyNow(topology, context));
+  if (slots.length === 0) return;
+  throw new TribError(
+    'failed',
+    `A source has restarted with old keys of ${nameSlots(new SlotSet(slots))}, which are open again.`,
+    {
+      hint: `Run this, and then resume again. It makes these keys reachable, also those that clients have deleted since: ${advice`trib fix ${seedsOf(topology)}`}`,
+    },
+  );
 }
 
 /** The plan with the nodes that answer at `seeds` at these addresses. */

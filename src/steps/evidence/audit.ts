@@ -19,18 +19,13 @@ import {
 } from '../../context/evidence/judge.ts';
 import type { Damage, Leg } from '../../context/evidence/records.ts';
 import { within } from '../../core/clock.ts';
+import { sumOf } from '../../core/collections.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile, type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import { askInfo, askWrites, fullInfo } from '../../survey/removals.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
-import {
-  copyFilesNow,
-  describeDamage,
-  describeRestartedSource,
-  describeRestartedTarget,
-  fileOf,
-} from './damage.ts';
+import { copyFilesNow, describeDamage, describeRestartedSource, fileOf, withOldCopies } from './damage.ts';
 import type { Masters } from './leg.ts';
 import { beginLeg } from './leg.ts';
 import { afterSourceFailure } from './old-copies.ts';
@@ -122,11 +117,6 @@ async function auditLeg(
   if (sent.length === 0) return;
 
   const next = await beginLeg(masters, leg.engine, context);
-  // Only the first leg has counted the target before any key had moved.
-  const isFirst = evidence.legs.find(({ target }) => target.runId === leg.target.runId) === leg;
-  const isTold = evidence.damage.some(({ slots }) => slots.length === 0);
-  const ofTarget = describeRestartedTarget(leg.target, next.target);
-  if (ofTarget !== undefined && isFirst && !isTold) evidence.addDamage(ofTarget);
   const former =
     leg.target.id === masters.target.id
       ? undefined
@@ -148,7 +138,15 @@ async function auditLeg(
     ? judgeAfterPutBack(recounted, rewritten, activity)
     : judgeCounts(recounted, kept, activity);
   if (verdict !== undefined) {
-    report(describeDamage(verdict, leg, next, cause), leg, next, present.targetInfo, context);
+    const moved = [...SlotSet.fromRanges(verdict.slots)].filter((slot) => isTaken(stateOf(slot)));
+    const copies = hasRestarted ? sumOf((await countKeysBySlot(masters.source, moved)).values()) : 0;
+    report(
+      withOldCopies(describeDamage(verdict, leg, next, cause), leg, copies),
+      leg,
+      next,
+      present.targetInfo,
+      context,
+    );
   }
   if (present.sourceInfo !== undefined && next.source.runId !== leg.source.runId && verdict === undefined)
     await afterSourceFailure(masters, recounted, stateOf, context);

@@ -1,6 +1,6 @@
 /** Words what a failure has cost: how many keys, in which slots, why, and where a copy may still be. Pure. */
 import type { Verdict } from '../../context/evidence/judge.ts';
-import type { Damage, Leg, SlotEvidence, Witness } from '../../context/evidence/records.ts';
+import type { Damage, Holding, Leg, SlotEvidence, Witness } from '../../context/evidence/records.ts';
 import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
@@ -16,7 +16,7 @@ export function describeDamage(
   const where = nameSlots(SlotSet.fromRanges(slots));
   const doubt = `trib cannot tell whether keys were lost in ${where}: ${cause}.`;
   const messages = {
-    lost: `*** ${isExact ? '' : 'About '}${counted(keys, 'key was', 'keys were')} lost in ${where}: ${cause}.${isExact ? '' : ' The number is not exact, because clients have changed keys meanwhile.'}`,
+    lost: `*** ${isExact ? '' : 'About '}${counted(keys, 'key was', 'keys were')} lost in ${where}: ${cause}.${isExact ? '' : ' The number is not exact, because clients may have changed keys meanwhile.'}`,
     missing: `*** ${doubt} ${counted(keys, 'key is', 'keys are')} missing, but clients have deleted keys meanwhile, or keys have expired.`,
     doubt: `${doubt} The counts show no loss, but clients may have added keys, or created lost ones anew.`,
   };
@@ -39,21 +39,25 @@ export function describeRestartedSource({ is, keys, slots }: Verdict, { source, 
   const name = nameOfRef(source);
   const message =
     is === 'lost'
-      ? `*** About ${counted(keys, 'key was', 'keys were')} lost in ${where}: the source ${name} restarted without them, before they had moved. Its other slots can lack keys too.`
+      ? `*** About ${counted(keys, 'key was', 'keys were')} lost in ${where}: the source ${name} restarted without them, before they had moved.`
       : `trib cannot tell whether keys were lost in ${where}: the source ${name} has restarted with ${counted(keys, 'key')} fewer. It had not saved them, or clients had deleted them.`;
   const hint = `A copy may still be in your backups, or on a replica of ${name} until it synchronizes again. This brings back only these slots: ${advice`trib restore FILE ${nameOfRef(target)} --range ${formatRanges(slots, ',')}`}`;
   return { is, keys, slots, message, hint };
 }
 
-/** For the keys that a target had before the move. Undefined unless it has restarted with fewer. */
-export function describeRestartedTarget(before: Witness, now: Witness): Damage | undefined {
-  if (now.id !== before.id || now.runId === before.runId || now.keys >= before.keys) return undefined;
-  const name = nameOfRef(now);
-  return {
-    ...{ is: now.keys * 2 < before.keys ? 'missing' : 'doubt', keys: before.keys - now.keys, slots: [] },
-    message: `trib cannot tell whether keys were lost outside the move: ${name} had ${counted(before.keys, 'key')} before it, and has restarted with ${now.keys}.`,
-    hint: `What ${name} had not saved of its earlier slots may be in your backups.`,
-  };
+export function describeRestartedMaster({ is, keys, slots }: Verdict, master: Holding): Damage {
+  const name = nameOfRef(master);
+  const message = `${is === 'doubt' ? '' : '*** '}${name} has restarted during the move, and about ${keys} of the ${counted(master.keys, 'key')} that it had in ${nameSlots(SlotSet.fromRanges(slots))} are not accounted for. It had not saved them, unless they have expired or clients have deleted them: trib cannot tell.`;
+  const hint = `A copy may still be in your backups, or on a replica of ${name} until it synchronizes again. This brings back only its slots, also keys that were deleted since, and overwrites nothing: ${advice`trib restore FILE ${name} --range ${formatRanges(slots, ',')}`}`;
+  return { is, keys, slots, message, hint };
+}
+
+/** For a loss in slots of which the source has loaded old copies in a restart. */
+export function withOldCopies(damage: Damage, { source }: Leg, keys: number): Damage {
+  if (keys === 0) return damage;
+  const name = nameOfRef(source);
+  const first = `${name} has restarted too, and has old copies of ${counted(keys, 'key')} of these slots in memory. Bring those back with ${advice`trib fix ${name}`}, and then run ${advice`trib resume ${name}`}.`;
+  return { ...damage, hint: `${first}\n${damage.hint}` };
 }
 
 /** For slots whose target has neither returned nor a successor. */

@@ -5,10 +5,9 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
 import type { Leg, Witness } from '../../context/evidence/records.ts';
 import { within } from '../../core/clock.ts';
-import { sumOf } from '../../core/collections.ts';
 import type { MoveSlots } from '../../plan/steps/move-slots.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
-import { type InfoFields, infoDatabases, parseInfo } from '../../protocol/text/info.ts';
+import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchNodes, replicasIn } from '../../survey/cluster-nodes.ts';
 import { askInfo, countersOf, fullInfo } from '../../survey/removals.ts';
@@ -66,7 +65,6 @@ function witnessOf({ id, address: { host, port }, busPort }: NodeRef, info: Info
     address: { host, port },
     busPort,
     runId: info.get('run_id') ?? '',
-    keys: sumOf(infoDatabases(info), ({ keys }) => keys),
     counters: countersOf(info),
   };
 }

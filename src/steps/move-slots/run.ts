@@ -14,6 +14,7 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
 import { KeysStay } from '../../transfer/stuck-slot.ts';
+import { auditRestart } from '../evidence/restarts.ts';
 import { presenceOf } from '../temporary-settings.ts';
 import { untilTargetServes } from '../until-target-serves.ts';
 import { AtomicMigrationFailed } from './atomic-failure.ts';
@@ -105,6 +106,7 @@ async function moveBetween(
       );
     const outcome = states.size === 0 ? 'already' : 'done';
     const held = await recover(ends, views, states, context);
+    await auditRestart(step.source.id, ends.sourceInfo, context);
     if (states.size > 0) refuseToEmptyAfterLoss(step, views, context);
     const left = states.size === 0 ? [] : await moveStates(ends, states, held.length > 0, context);
     if (left.length + held.length === 0) return outcome;

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { sumOf } from '../../../src/core/collections.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
 import { expectDone } from '../../helpers/programs/run.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -12,6 +13,8 @@ import { simulated } from '../world/vitest.ts';
 import { type Child, currentWorld, type World } from '../world/world.ts';
 
 simulated();
+
+type Fault = (trib: Child) => Promise<unknown>;
 
 const keyOf = (slot: number, index: number): string => `{${slotTags()[slot]}}${index}`;
 
@@ -33,28 +36,26 @@ async function start(hasAof = false, range = '0-3') {
   const [source, target, third] = cluster.all as [Server, Server, Server];
   for (let index = 0; index < 80; index++) await source.call('SET', keyOf(index % 4, index), index);
   await cluster.save();
-  const move = async (
-    flags: string[],
-    batch = 0,
-    fault = async (_: Child): Promise<unknown> => undefined,
-  ) => {
-    const args = ['--range', range, '--to', target.address, '--pipeline=10', '--rate=100', '--yes', ...flags];
-    const child = startTrib(world, ['reshard', third.address, ...args]);
+  /** Causes the fault when trib sends this batch. */
+  const disturb = async ([command = '', ...args]: string[], batch = 0, fault?: Fault) => {
+    const child = startTrib(world, [command, third.address, ...args, '--pipeline=10', '--rate=100', '--yes']);
     const { owner, exited } = child;
     let [sent, striking] = [0, Promise.resolve<unknown>(undefined)];
     const unwatch = world.network.watch((to, packet) => {
       if (to.peer?.owner === owner && packet.includes('\nMIGRATE\r') && ++sent === batch)
-        striking = fault(child);
+        striking = Promise.resolve(fault?.(child));
     });
     const { code, stdout, stderr } = await exited.finally(unwatch);
     await striking;
     return { code, text: stdout + stderr };
   };
+  const move = (flags: string[], batch?: number, fault?: Fault) =>
+    disturb(['reshard', '--range', range, '--to', target.address, ...flags], batch, fault);
   const run = async (command: string, ...flags: string[]) => {
     const { code, stdout, stderr } = await startTrib(world, [command, third.address, ...flags]).exited;
     return { code, text: stdout + stderr };
   };
-  return { cluster, source, target, move, run, journal: join(world.dir, 'state', 'trib') };
+  return { cluster, source, target, third, disturb, move, run, journal: join(world.dir, 'state', 'trib') };
 }
 
 it.each([
@@ -139,7 +140,54 @@ it('A move reports the earlier keys that its target has lost in a restart', asyn
   await cluster.replicasOf(target)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
   for (let index = 0; index < 10; index++) await target.call('SET', keyOf(6000, index), index);
   const { code, text } = await move(['--durable'], 4, () => target.crash().then(() => target.boot()));
-  expect([code, text]).toEqual([1, expect.stringMatching(/outside the move: \S+ had 10 keys before it/)]);
+  expect([code, text]).toEqual([
+    1,
+    expect.stringMatching(/10 of the 10 keys that it had in slots 5461-10922/),
+  ]);
+});
+
+it('A move reports what its source has lost in other slots', async () => {
+  const { source, move } = await start();
+  for (let index = 0; index < 50; index++) await source.call('SET', keyOf(5000, index), index);
+  const { code, text } = await move([], 1, () => source.crash().then(() => source.boot()));
+  expect([code, text]).toEqual([1, expect.stringMatching(/of the 130 keys that it had.*--range 0-5460/s)]);
+});
+
+it('A target that restarts before its turn is replaced by its replica', async () => {
+  const { cluster, source, target, third, disturb } = await start();
+  await source.call('SET', keyOf(5460, 0), 0);
+  await Promise.all([target.call('SET', keyOf(6000, 0), 0), third.call('SET', keyOf(12_000, 0), 0)]);
+  const { code } = await disturb(['drain', source.address], 1, async () => {
+    const later = String(await target.call('CLUSTER', 'NODES')).includes('-<-') ? third : target;
+    await later.crash();
+    await currentWorld()?.sleep(500);
+    await later.boot();
+  });
+  const masters = cluster.all.filter(({ role }) => role === 'master');
+  const sizes = await Promise.all(masters.map((master) => master.call('DBSIZE')));
+  expect([code, sumOf(sizes, Number)]).toEqual([0, 83]);
+});
+
+it('After a restart of both masters, the move and resume advise the fix that brings the keys back', async () => {
+  const { cluster, source, target, move, run } = await start();
+  await cluster.replicasOf(target)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+  const advised = { code: 1, text: expect.stringContaining('trib fix') };
+  const restart = () => Promise.all([source, target].map((node) => node.crash().then(() => node.boot())));
+  expect(await move([], 7, restart)).toEqual(advised);
+  expect(await run('resume', '--yes')).toEqual(advised);
+  expect((await run('check')).text).not.toContain('trib resume');
+  for (const command of ['fix', 'resume']) expect(await run(command, '--yes')).toMatchObject({ code: 0 });
+  expect(await target.call('DBSIZE')).toBe(80);
+});
+
+it('resume removes a master whose replica has died during its drain', async () => {
+  const { cluster, source, disturb, run } = await start();
+  await disturb(['del-node', source.address, '--drain'], 1, async (child) => {
+    child.kill('SIGKILL');
+    await cluster.replicasOf(source)[0]?.crash();
+  });
+  expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
+  expect(String(await source.call('CLUSTER', 'INFO'))).toContain('cluster_known_nodes:1');
 });
 
 it('check advises resume for the open slots of a move that was killed', async () => {
