@@ -125,4 +125,6 @@ async function sendForget({ id }: Forget, node: NodeRef, { pool }: StepContext):
   await pool
     .at(node)
     .callUnless(['CLUSTER', 'FORGET', id], (text) => isUnknownNode(text) || isOwnMaster(text));
+  // FORGET does not sync nodes.conf, so a power failure would bring the node back. A refusal does no harm.
+  await pool.at(node).pipeline([['CLUSTER', 'SAVECONFIG']], { repeatable: true });
 }
