@@ -48,7 +48,7 @@ async function take(
   const targetReplicas = master === targetId ? [pool.at({ id: replicaId, address: replica.address })] : [];
   const traits = traitsOf(new Map([['redis_version', version]]), true);
   await announceTaken(
-    { step, target: pool.at(step.target), targetReplicas, traits, silent },
+    { step, target: pool.at(step.target), targetReplicas, traits, silent, lost: new AbortController() },
     [5],
     isLast,
     stepContext(pool),

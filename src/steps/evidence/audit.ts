@@ -20,6 +20,7 @@ import {
 import type { Damage, Leg } from '../../context/evidence/records.ts';
 import { within } from '../../core/clock.ts';
 import { sumOf } from '../../core/collections.ts';
+import { idsOf } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile, type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
@@ -91,7 +92,9 @@ async function auditLeg(
   cause?: string,
 ): Promise<void> {
   const { evidence, pool, clock } = context;
-  const formerIds = [leg.source.id, leg.target.id, ...(masters.step.formerIds ?? [])];
+  // A replica may have been the master for a moment.
+  const members = [leg.source, leg.target, ...leg.sourceReplicas, ...leg.targetReplicas];
+  const formerIds = [...idsOf(members), ...(masters.step.formerIds ?? [])];
   const stateOf = readStates({ ...masters.step, formerIds }, present.views);
   const wasSent = ({ slot, fromOffset }: Entry): boolean =>
     stateOf(slot) === 'stable'

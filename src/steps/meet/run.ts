@@ -4,6 +4,7 @@
  */
 
 import { type Command, ifFailed } from '../../client/command.ts';
+import type { RequestOptions } from '../../client/node-client.ts';
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import type { BusAddress } from '../../cluster/endpoints.ts';
 import { type Listing, listedIp } from '../../cluster/listed-addresses.ts';
@@ -25,6 +26,8 @@ export const maxExtraPairs = 500;
 /** A node that hangs must not delay the MEETs of others. */
 const answerTimeoutMs = 1000;
 const maxWitnesses = 3;
+/** A move must go on with the successor of a dead target before that returns. */
+const once: RequestOptions = { waitMs: 0 };
 
 type Pair = readonly [Peer, Peer];
 type Meeting = readonly [sender: Peer, receiver: BusAddress];
@@ -56,7 +59,7 @@ export async function connect(
     if (there !== undefined) return [[one, there]];
     return back === undefined ? [] : [[other, back]];
   });
-  await sendMeets(meetings, context, waitMs);
+  await sendMeets(meetings, context, { repeatable: true, waitMs });
 }
 
 /**
@@ -66,7 +69,7 @@ export async function connect(
 export async function introduce(pairs: readonly Pair[], context: Means): Promise<void> {
   const { pool, clock } = context;
   const listings = new Map<string, Promise<Listing>>();
-  const viewOf = (node: Peer) => getOrAdd(listings, node.id, () => listingOf(node, context, 0));
+  const viewOf = (node: Peer) => getOrAdd(listings, node.id, () => listingOf(node, context, once));
   const lineOn = async (node: Peer, id: string) => lineIn(await viewOf(node), id);
   // No peer uses the address that a node lists for itself behind NAT, or after it has moved.
   const isUsedByPeers = async (node: Peer, ip: string): Promise<boolean> => {
@@ -93,20 +96,19 @@ export async function introduce(pairs: readonly Pair[], context: Means): Promise
   const meetings = pairs
     .slice(0, maxExtraPairs)
     .map(async (pair) => (await within(clock, answerTimeoutMs, meetingOf(pair).catch(ifFailed([])))) ?? []);
-  await sendMeets((await Promise.all(meetings)).flat(), context, 0).catch(ifFailed(undefined));
+  const sending = sendMeets((await Promise.all(meetings)).flat(), context, once);
+  await within(clock, answerTimeoutMs, sending.catch(ifFailed(undefined)));
 }
 
 /** Throws a TribError. */
 export async function sendMeets(
   meetings: readonly Meeting[],
   { pool }: Means,
-  waitMs?: number,
+  options: RequestOptions = { repeatable: true },
 ): Promise<void> {
   const bySender = groupBy(meetings, ([{ id }]) => id);
   await allEnded(
-    Array.from(bySender.values(), (own) =>
-      pool.at(own[0][0]).callAllOrFail(own.map(meetCommand), { repeatable: true, waitMs }),
-    ),
+    Array.from(bySender.values(), (own) => pool.at(own[0][0]).callAllOrFail(own.map(meetCommand), options)),
   );
 }
 
@@ -115,6 +117,6 @@ function meetCommand([, { ip, port, busPort }]: Meeting): Command {
   return ['CLUSTER', 'MEET', ip, port, ...(isUsual ? [] : [busPort])];
 }
 
-async function listingOf(node: Peer, { pool }: Means, waitMs?: number): Promise<Listing> {
-  return { id: node.id, lines: await fetchNodes(pool.at(node), { repeatable: true, waitMs }) };
+async function listingOf(node: Peer, { pool }: Means, options?: RequestOptions): Promise<Listing> {
+  return { id: node.id, lines: await fetchNodes(pool.at(node), options) };
 }

@@ -193,8 +193,15 @@ function unclaimedSlots(step: MoveSlots, views: Views): number[] {
   return [...given].filter((slot) => stateOf(slot) === 'unclaimed');
 }
 
-/** All other masters, except failing ones that have no slots or were replaced: they redirect no clients. */
+/**
+ * All other masters, except those that redirect no clients. After a forced election, the former master is not reported as
+ * failing yet.
+ */
 function otherMasters(step: MoveSlots, lines: readonly NodeLine[]): Peer[] {
+  const isOut = (line: NodeLine): boolean =>
+    step.formerIds?.includes(line.id)
+      ? isFailing(line) || line.slots.length === 0
+      : isFailing(line) && line.slots.length === 0;
   return lines
     .filter(
       (line) =>
@@ -202,7 +209,7 @@ function otherMasters(step: MoveSlots, lines: readonly NodeLine[]): Peer[] {
         line.id !== step.source.id &&
         line.id !== step.target.id &&
         !line.flags.includes('noaddr') &&
-        !(isFailing(line) && (line.slots.length === 0 || step.formerIds?.includes(line.id))),
+        !isOut(line),
     )
     .map(peerOfLine);
 }

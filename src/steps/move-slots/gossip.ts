@@ -17,6 +17,7 @@ import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, growing, poll } from '../../core/poll.ts';
 import { defaultReplicaTimeoutMs } from '../../plan/plan.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import type { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
@@ -25,6 +26,7 @@ import { fetchNodes, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
 import { refuseAny, sendAll } from '../../transfer/slot-commands.ts';
 import { introduce } from '../meet/run.ts';
 import type { Ends } from './ends.ts';
+import { EndChanged } from './ends.ts';
 
 /** A packet may wait 40 ms for an acknowledgement. After this time, trib makes the target send another. */
 const busTimeoutMs = 500;
@@ -33,7 +35,7 @@ const answerTimeoutMs = 1000;
 /** Reply timeout of other masters: they learn of the change from gossip as well. */
 const othersTimeoutMs = 5000;
 
-type Target = Pick<Ends, 'step' | 'target' | 'targetReplicas' | 'traits' | 'silent'>;
+type Target = Pick<Ends, 'step' | 'target' | 'targetReplicas' | 'traits' | 'silent' | 'lost'>;
 
 /**
  * Waits until the node learns from gossip that the target owns the slots, with at least this config epoch. False on timeout.
@@ -41,7 +43,7 @@ type Target = Pick<Ends, 'step' | 'target' | 'targetReplicas' | 'traits' | 'sile
  */
 export function learnsOwner(
   node: NodeClient,
-  { step }: Pick<Ends, 'step'>,
+  { step, lost }: Pick<Ends, 'step' | 'lost'>,
   slots: readonly number[],
   { clock }: StepContext,
   { configEpoch = 0, timeoutMs = busTimeoutMs } = {},
@@ -51,7 +53,13 @@ export function learnsOwner(
     const owner = lines.find(({ id }) => id === step.target.id);
     return owner && owner.configEpoch >= configEpoch && ownsAll(lines, owner.id, slots);
   };
-  return poll(knowsOwner, { clock, timeoutMs, pauseMs: growing(1, 50), until: (knows) => knows !== false });
+  return poll(knowsOwner, {
+    clock,
+    signal: lost.signal,
+    timeoutMs,
+    pauseMs: growing(1, 50),
+    until: (knows) => knows !== false,
+  });
 }
 
 /**
@@ -84,6 +92,9 @@ export async function announceTaken(
         answerTimeoutMs,
         asking.then((knows) => ({ knows })),
       );
+      // A promoted replica never learns of it, and must outrank the former target before that returns.
+      if (ends.lost.signal.aborted)
+        throw new EndChanged(`A master of the move to ${nameOfRef(step.target)} has failed.`);
       if (answer === undefined) silent.add(line.id);
       const mustKnow = isReplica(line) && context.moveOptions.ignoreLaggingReplicas !== true;
       return answer?.knows !== false || (count > 1 && !mustKnow);
@@ -117,7 +128,7 @@ export async function notifyOthers(
   await Promise.all(
     ends.others.map(async (other) => {
       try {
-        if (await learnsOwner(other, ends, slots, context)) return;
+        if ((await learnsOwner(other, ends, slots, context)) || ends.lost.signal.aborted) return;
         refuseAny(other, commands, await other.pipeline(commands, { timeoutMs: othersTimeoutMs }));
       } catch (error) {
         context.emit({ type: 'retrying', node: other.address, reason: asFailure(error).message });

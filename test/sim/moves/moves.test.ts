@@ -26,6 +26,14 @@ it.each([
     'valkey-9.1, atomic, trib and target, stays dead, MIGRATESLOTS 1, lag',
   ],
   ['the target freezes', 'redis-7.0, migrate, target, freezes, MIGRATE 2, early, writes'],
+  [
+    'the target restarts before it has announced its epoch',
+    'redis-6.0, migrate, target, restarts at once, MEET 1, early',
+  ],
+  [
+    'the target freezes before it has announced its epoch',
+    'redis-6.0, migrate, target, freezes, MEET 1, early',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',
