@@ -105,7 +105,7 @@ async function help(words: readonly string[], root: string): Promise<void> {
 function unknownCommand(name: string, next?: string): TribError {
   const meant = meantCommands(name, Object.keys(commands)).map((one) => advice`trib ${one}`);
   const ofClient = /^-[chpu]$/.test(name)
-    ? `trib takes only the --cluster command lines of redis-cli. To list keys: ${advice`trib keys HOST:PORT`}`
+    ? `trib takes only the --cluster command lines of redis-cli. Send a command to one node with redis-cli itself.`
     : undefined;
   const question =
     ofClient ??

@@ -20,6 +20,7 @@ import { failureOf, reportFailure } from './report-error.ts';
 import type { Setup } from './runner.ts';
 import { clusterOf, type NamedCluster, noCluster } from './seeds.ts';
 import { modeOfWords, processSession, type Session, writeCluster } from './session.ts';
+import { type Follower, warnOfSecondValues } from './stray-words.ts';
 import { asksForHelp, refuseSwitchValues, translateUsageError } from './usage-error.ts';
 import { writeWarning } from './views/marks.ts';
 
@@ -32,6 +33,7 @@ export abstract class BareCommand extends Command {
   declare static dialect: Dialect | undefined;
   protected readonly dialect = BareCommand.dialect;
   #sides: Sides | undefined;
+  #followers: readonly Follower[] = [];
 
   /** Parses the command line. `words` are its arguments in order; `given` names the flags that are not defaults. */
   protected async read<Own extends object, Base extends object>(
@@ -42,10 +44,12 @@ export abstract class BareCommand extends Command {
     // oclif would not see an inherited `strict`.
     const { strict, baseFlags } = command;
     const { flags, raw } = await this.parse({ ...command, strict, baseFlags } as typeof command, argv);
+    this.#followers = raw.flatMap(({ type, input }, at) => {
+      const before = raw[at - 1];
+      return type === 'arg' && before?.type === 'flag' ? { flag: before.flag, word: input } : [];
+    });
     const wordsAfter = (...names: string[]): string[] =>
-      raw.flatMap(({ type, input }, at) =>
-        type === 'arg' && names.includes(Reflect.get(raw[at - 1] ?? {}, 'flag')) ? input : [],
-      );
+      this.#followers.flatMap(({ flag, word }) => (names.includes(flag) ? word : []));
     return {
       flags,
       words: raw.flatMap((token) => (token.type === 'arg' ? token.input : [])),
@@ -77,6 +81,8 @@ export abstract class BareCommand extends Command {
       const text = `TRIB_CLUSTER is not used, because ${name} lists none of these addresses. To use it, add ${name}.`;
       writeWarning(text, session);
     }
+    warnOfSecondValues(this.#followers, session);
+    for (const text of this.dialect?.warnings ?? []) writeWarning(text, session);
     return session;
   }
 

@@ -20,7 +20,7 @@ const commandSynonyms = inverted({
   keys: 'scan bigkeys memkeys',
   'delete-keys': 'unlink del-keys rm-keys remove-keys',
   locate: 'keyslot where',
-  nodes: 'list ls',
+  nodes: 'list ls ps',
   profile: 'profiles context',
   rebalance: 'balance',
   reshard: 'move move-slots',
@@ -33,7 +33,7 @@ const commandSynonyms = inverted({
 
 const flagSynonyms = inverted({
   '--cacert': '--ca --ca-cert --ca-file',
-  '--database': '--db',
+  '--database': '--db -n',
   '--dry-run': '--simulate --noop --what-if',
   '--exclude': '--except --keep',
   '--from': '--source --src',
@@ -186,6 +186,8 @@ const falseFriends: readonly (readonly [usage: RegExp, flags: RegExp, hint: stri
     /^--(to|target|dest|destination)$/,
     'Give the target as an argument, and the source with --from: TARGET --from SOURCE',
   ],
+  [/^drain /, /^--to$/, 'drain spreads the slots over all masters. To give them to one, use trib reshard.'],
+  [/^import /, /^--keep$/, 'To keep the keys on the source too, use --copy.'],
   [/^backup /, /^-o$/, 'Give DIR as an argument, without -o. For output as JSON, use --json.'],
   [
     /^export /,

@@ -57,9 +57,17 @@ export function translateUsageError(
   error: unknown,
   commandId: string,
   command: Command.Class,
-  [first]: readonly string[],
+  argv: readonly string[],
 ): unknown {
+  const [first] = argv;
   const translated = reworded(error, commandId, command);
+  // oclif takes the value of such a flag for the action.
+  const isAboutAction =
+    translated instanceof TribError && translated.message.startsWith('The first argument');
+  if (isAboutAction && argv.some((word) => /^-[hpu]$/.test(word)))
+    return new TribError('usage', 'Give the address as an argument, without -h, -p or -u.', {
+      hint: `Usage: trib ${command.usage}`,
+    });
   const hint = phraseHint(commandId, first);
   const isAboutFirst =
     translated instanceof TribError &&

@@ -68,7 +68,9 @@ it.each([
   ['export 7000 -o yaml', 'It prints YAML'],
   ['keys 127.0.0.1:7000 k1', 'put --match'],
   ['add-node 7001 7000 --replica-of 7002', '--master-id'],
-  ['-p 7000 --scan', 'trib keys HOST:PORT'],
+  ['-p 7000 --scan', 'with redis-cli itself'],
+  ['-p 7000 config set hz 20', 'without -h, -p or -u'],
+  ['profile add one redis://127.0.0.1:7000/1', 'cannot keep the database'],
   ['config set 7000 hz=20', 'taken as the NAME'],
   ['drain 7000 --node 7001', 'Give NODE as an argument'],
   ['rebalance 7000 --dry-run=client', 'write --dry-run alone'],
@@ -110,6 +112,14 @@ it.each(['drain', 'del-node', 'replace-node', 'backup', 'set-timeout'])(
   },
 );
 
+it('trib call uses the database of a URL', async () => {
+  await using cluster = await startCluster({ masters: 1, config: { 'cluster-databases': '2' } });
+  const [node] = cluster.nodes;
+  await node?.call('SET', 'stays', 1);
+  expect((await typed(`call redis://${node?.address}/1 flushdb`)).code).toBe(0);
+  expect(await node?.call('DBSIZE')).toBe(1);
+});
+
 it.each(['config', 'acl'])('trib %s diff refuses the addresses of two clusters', async (name) => {
   await using one = await startCluster({ masters: 1 });
   await using other = await startCluster({ masters: 1 });
@@ -120,9 +130,15 @@ it.each(['config', 'acl'])('trib %s diff refuses the addresses of two clusters',
 it.each([
   ['config set A,SPARE hz 20 --dry-run', 'is left out'],
   ['acl diff A SPARE', 'is left out'],
+  ['reshard A --to B --range 100 200 --dry-run', '--range takes one argument'],
+  ['delete-keys A --match k* --node A B --dry-run', '--node takes one argument'],
+  ['keys A B', 'use --match'],
+  ['verify redis://A/2 --from B', 'Database 2 in the URL of the cluster is ignored'],
+  ['-n 1 --cluster call A ping', '-n is ignored'],
+  ['--cluster set-timeout A 5000 --cluster-simulate', 'this set-timeout is real'],
   ['restart A B --dry-run', 'trib restarts all nodes'],
   ['delete-keys A B --match k* --dry-run', 'use --node'],
-])('trib %s says what it does with the second address', async (line, text) => {
+])('trib %s says how it is understood', async (line, text) => {
   await using cluster = await startCluster({ masters: 3, spares: 1 });
   const nodes = { A: cluster.nodes[0], B: cluster.nodes[1], SPARE: cluster.spares[0] };
   const { stdout, stderr } = await typed(line.replace(/[A-Z]+/g, (name) => Reflect.get(nodes, name).address));

@@ -12,6 +12,8 @@ export interface Dialect {
   readonly addressOrder?: 'ipv4first' | 'ipv6first' | undefined;
   /** -x and -X: the bytes of the argument from standard input, which need not be text. `at` counts from the end, as -1. */
   readonly input?: { readonly at: number; readonly bytes: Buffer };
+  /** About options that it ignores too, although they seem to matter. */
+  readonly warnings?: readonly string[];
   /** The other program's words for a failure with this message, if it has any. */
   refusalFor(message: string): Refusal | undefined;
 }

@@ -66,6 +66,7 @@ class Reader {
   #host = '127.0.0.1';
   #port: string | undefined;
   #wantsHelp = false;
+  #database = 0;
   #delimiter: string | undefined;
   #addressOrder: Dialect['addressOrder'];
   /** -x reads the last argument from standard input, -X TAG the argument equal to TAG. */
@@ -98,10 +99,22 @@ class Reader {
       isApproved: this.#clusterFlags.has('yes'),
       delimiter: this.#delimiter,
       addressOrder: this.#addressOrder,
+      warnings: this.#warnings(name),
       refusalFor: (message) => refusalOfRedisCli(name, args.words, message),
     };
     if (args.inputAt === undefined) return { argv, dialect };
     return { argv, dialect, inputAt: argv.length - args.words.length + args.inputAt };
+  }
+
+  #warnings(name: string): string[] {
+    const warnings: string[] = [];
+    if (this.#clusterFlags.has('simulate') && !['rebalance', 'check', 'info'].includes(name))
+      warnings.push(`As in redis-cli, --cluster-simulate works only with rebalance: this ${name} is real.`);
+    if (this.#database > 0 && name === 'call')
+      warnings.push(
+        `As in redis-cli, -n is ignored. To use that database, write the address as redis://HOST:PORT/${this.#database}.`,
+      );
+    return warnings;
   }
 
   #takeWord(word: string): void {
@@ -138,6 +151,7 @@ class Reader {
 
   #takeOption(word: string, option: Option): void {
     const value = option.valued ? this.#value(word) : true;
+    if (word === '-n') this.#database = Number(value);
     const clusterName = clusterNameOf(word);
     if (clusterName !== undefined) this.#clusterFlags.set(clusterName, value);
     else if (option.flag !== undefined) this.#flags.set(option.flag, value);

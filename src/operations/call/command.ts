@@ -5,6 +5,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { milliseconds } from '../../cli/flags.ts';
 import { redact } from '../../cli/report-error.ts';
 import { takeCluster } from '../../cli/seeds.ts';
+import { databaseNamedBy } from '../../cli/stray-words.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import { wrongWords } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
@@ -73,7 +74,14 @@ export class Call extends TribCommand {
     const only = (['masters', 'replicas', 'sentinels'] as const).find((name) => flags[name]) ?? 'all';
     const input = session.dialect?.input;
     const sent = command.map((word, at) => (at - command.length === input?.at ? input.bytes : word));
-    const request = { command: sent, only, master: flags.master, timeoutMs: flags.timeout } as const;
+    const database = databaseNamedBy(words.slice(0, -command.length));
+    const request = {
+      command: sent,
+      database,
+      only,
+      master: flags.master,
+      timeoutMs: flags.timeout,
+    } as const;
     await this.operate(session, { output: { isAllResult: true } }, call, request);
   }
 }

@@ -31,6 +31,8 @@ export interface CallOptions extends SeededOptions {
   readonly only?: (typeof groups)[number] | undefined;
   /** With Sentinels: the name of the master whose nodes are called. Undefined: all. */
   readonly master?: string | undefined;
+  /** Default: 0. */
+  readonly database?: number | undefined;
   /** Reply timeout of a node. */
   readonly timeoutMs?: number | undefined;
 }
@@ -112,12 +114,16 @@ async function nodesToCall(
     }));
 }
 
-async function ask(pool: ClientPool, callee: Callee, { command, timeoutMs }: CallOptions): Promise<Replied> {
+async function ask(
+  pool: ClientPool,
+  callee: Callee,
+  { command, database = 0, timeoutMs }: CallOptions,
+): Promise<Replied> {
   const { address } = callee;
   if (!hasAddress(callee)) return failed(address, 'Its address is unknown.');
   const send = async (client: NodeClient): Promise<Reply> =>
     (await client.pipeline([command], { timeoutMs }))[0] ?? null;
-  const sendProven = async (): Promise<Reply> => send(pool.at(await callee.find()));
+  const sendProven = async (): Promise<Reply> => send(pool.at(await callee.find()).in(database));
   try {
     let reply = await sendProven().catch((error: unknown) => {
       if (error instanceof NotNow && error.cause instanceof ReplyError) return error.cause;

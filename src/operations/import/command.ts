@@ -8,6 +8,7 @@ import { clusterOf, isProfileName, parseCluster } from '../../cli/seeds.ts';
 import { databaseFlags, fromDbOf } from '../../cli/selection-flags.ts';
 import { writeHeadline } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
+import { warnOfTargetDatabase } from '../../cli/stray-words.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import { requireFrom, warnOfStray } from '../../cli/words.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
@@ -57,6 +58,7 @@ export class Import extends TribCommand {
     const fromDb = fromDbOf(flags);
     const session = await this.session(flags, cluster, { source: from, sharesTls: true });
     if (words.length > 1) warnOfStray(afterFrom, session);
+    warnOfTargetDatabase(words, session);
     const { profile } = session.sides.cluster;
     if (profile !== undefined && session.connection.credentials !== undefined) {
       const text = `The source sends the keys itself, so it gets the password of @${profile.name}. trib sync --once copies keys without that.`;

@@ -2,7 +2,7 @@
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, loadFlags, wholeNumber } from '../../cli/flags.ts';
-import { refuseStrayPattern } from '../../cli/words.ts';
+import { refuseStrayPattern, warnOfSecondAddress } from '../../cli/words.ts';
 import { chosenKeysOf, filterFlags } from './flags.ts';
 import { keys } from './run.ts';
 import { showKeys } from './view.ts';
@@ -48,6 +48,7 @@ export class Keys extends TribCommand {
     const { flags, words, afterPatterns } = await this.read(Keys);
     refuseStrayPattern(words, afterPatterns);
     const session = await this.readingSession(flags, words);
+    warnOfSecondAddress(words, 'To choose keys, use --match. To choose a master, use --node.', session);
     const { count, biggest, 'by-prefix': byPrefix, separator, depth, 'max-load': maxLoadPercent } = flags;
     const request = {
       ...chosenKeysOf(flags, words),

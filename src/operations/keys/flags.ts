@@ -2,7 +2,7 @@
 import { boolean, string } from '@oclif/core/flags';
 import { type FlagsOf, wholeNumber } from '../../cli/flags.ts';
 import { selectionFlags } from '../../cli/selection-flags.ts';
-import { chosenDatabase } from '../../protocol/text/addresses.ts';
+import { databaseNamedBy } from '../../cli/stray-words.ts';
 import type { ChosenKeys } from './run.ts';
 
 export const filterFlags = {
@@ -22,6 +22,5 @@ export const filterFlags = {
 /** `words`: the arguments that name the cluster. Throws a TribError ("usage"). */
 export function chosenKeysOf(flags: FlagsOf<typeof filterFlags>, words: readonly string[]): ChosenKeys {
   const { match, exclude, type, 'no-ttl': noTtl, node } = flags;
-  const cluster = words.length > 0 ? words : [process.env['TRIB_CLUSTER'] ?? ''];
-  return { match, exclude, type, noTtl, node, database: chosenDatabase(cluster, flags.database) };
+  return { match, exclude, type, noTtl, node, database: databaseNamedBy(words, flags.database) };
 }

@@ -27,7 +27,7 @@ import { refuseMore, wrongWords } from '../../cli/words.ts';
 import { commandLine } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { homeFolder } from '../../core/home-folders.ts';
-import { formatAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
+import { chosenDatabase, formatAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
 
 const { pass: _, askpass: __, ...settingFlags } = connectionFlags;
 
@@ -80,6 +80,11 @@ async function profileOf(name: string, words: readonly string[], given: Settings
   if (wrongName !== undefined) throw wrongWords(`${capital(wrongName)}.`, ProfileCommand.usage);
   if (words.length === 0) throw wrongWords('Missing HOST:PORT, a node of the cluster.', ProfileCommand.usage);
   const addresses = parseEndpoints(words);
+  // Otherwise delete-keys would delete in all databases.
+  if (chosenDatabase(words, undefined))
+    throw new TribError('usage', 'A profile cannot keep the database of a URL.', {
+      hint: 'Leave it out of the URL, and give --database or --from-db to the commands that need it.',
+    });
   const byUrl = addresses.some(({ tls }) => tls) && { tls: true };
   const profile = {
     name,

@@ -6,6 +6,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { clusterOf, isProfileName } from '../../cli/seeds.ts';
 import { selectionFlags, selectionOf } from '../../cli/selection-flags.ts';
+import { warnOfTargetDatabase } from '../../cli/stray-words.ts';
 import { warnOfStrayPattern } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { parseRanges } from '../../plan/slot-ranges.ts';
@@ -64,6 +65,7 @@ export class Restore extends TribCommand {
     const ranges = flags.range?.flatMap(parseRanges);
     const session = await this.session(flags, cluster);
     warnOfStrayPattern(nodes, afterPatterns, session);
+    warnOfTargetDatabase(nodes, session);
     await this.operate(session, { output, flags, question: 'Do you want to restore these keys?' }, restore, {
       dir,
       replace: flags.replace,

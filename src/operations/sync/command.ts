@@ -10,6 +10,7 @@ import { rateFlag } from '../../cli/move-flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { clusterOf, noCluster } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
+import { warnOfTargetDatabase } from '../../cli/stray-words.ts';
 import { scopeOf, sourceOf, syncFlags } from '../../cli/sync-flags.ts';
 import { warnOfStray, warnOfStrayPattern } from '../../cli/words.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
@@ -75,6 +76,7 @@ export class Sync extends TribCommand {
     const given = { source: source.seeds, fromMaster: flags['from-master'] };
     const session = await this.session(flags, cluster, { source });
     if (words.length > 1) warnOfStray(afterFrom, session);
+    warnOfTargetDatabase(words, session);
     warnOfStrayPattern(words, afterPatterns, session);
     const ownDir = flags['state-dir'] ? resolve(flags['state-dir']) : undefined;
     const stateDir = ownDir ?? new Journal().syncDir;

@@ -5,6 +5,7 @@ import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, loadFlags, milliseconds } from '../../cli/flags.ts';
 import { clusterOf, isProfileName } from '../../cli/seeds.ts';
+import { warnOfTargetDatabase } from '../../cli/stray-words.ts';
 import { scopeOf, sourceOf, syncFlags } from '../../cli/sync-flags.ts';
 import { warnOfStray, warnOfStrayPattern } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
@@ -60,6 +61,7 @@ export class Verify extends TribCommand {
     };
     const session = await this.session(flags, cluster, { source });
     if (words.length > 1) warnOfStray(afterFrom, session);
+    warnOfTargetDatabase(words, session);
     warnOfStrayPattern(words, afterPatterns, session);
     await this.operate(session, { output, flags }, verify, request);
   }
