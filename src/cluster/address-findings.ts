@@ -1,6 +1,8 @@
 /** Reports addresses of nodes that their peers or clients cannot use. Pure. */
 import { isRoutable } from '../protocol/text/ips.ts';
+import { clientFaults } from './client-faults.ts';
 import { describeValues } from './drift.ts';
+import { networkOf } from './endpoints.ts';
 import { type Finding, finding } from './finding.ts';
 import { addressMismatches, knownIp, listedIp } from './listed-addresses.ts';
 import { busFaults, loopbackFault, type PathFault, pathEndOf, sourceFault } from './paths.ts';
@@ -24,7 +26,23 @@ export function findAddressProblems(topology: Topology): Finding[] {
     return fault ? { ...found, remedies: [inspect(`${fault.cause}. ${fault.remedy}`)] } : found;
   });
   const ofAll = busFaults(nodes.flatMap((node) => pathEndOf(node) ?? []));
-  return [...mismatches, ...ofAll.map((fault) => unusableAddress(fault, nodes)), ...unreachedNodes(topology)];
+  const ofClients = clientFaults(
+    viewsOf(topology).map((view) => ({ view, network: networkOf(view.settings) })),
+  );
+  return [
+    ...mismatches,
+    ...ofAll.map((fault) => unusableAddress(fault, nodes)),
+    ...unreachedNodes(topology),
+    ...wrongForClients(ofClients, topology),
+  ];
+}
+
+/** `faults`: by ID. */
+export function wrongForClients(faults: ReadonlyMap<string, PathFault>, { nodes }: Topology): Finding[] {
+  return nodes.flatMap((node) => {
+    const fault = faults.get(node.id);
+    return fault ? unusableAddress(fault, [node], 'Clients get a wrong address') : [];
+  });
 }
 
 /** Nodes whose settings explain why no peer is connected to them. */
@@ -45,7 +63,7 @@ function unreachedNodes(topology: Topology): Finding[] {
   });
 }
 
-export function unusableAddress(
+function unusableAddress(
   { cause, remedy }: PathFault,
   nodes: readonly ClusterNode[],
   effect = 'Links of the cluster bus cannot be opened',

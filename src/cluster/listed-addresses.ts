@@ -54,7 +54,9 @@ export function addressMismatches(topology: Topology): AddressMismatch[] {
     ({ id }) => new Set(distinct.flatMap((view) => listedIp(view, id) ?? [])).size > 1,
   );
   if (disputed.length === 0) return [];
-  const ipsOf = ({ id }: ClusterNode): string[] => byFrequency(ipsAtPeers(views, id)).filter(isRoutable);
+  // The node's own line decides between addresses that are equally frequent.
+  const ipsOf = ({ id, ip }: ClusterNode): string[] =>
+    byFrequency(ipsAtPeers(views, id).sort((a, b) => Number(b === ip) - Number(a === ip))).filter(isRoutable);
   const usual = nodes.flatMap((node) => ipsOf(node).slice(0, 1));
   const areAllTranslated = nodes.every((node) => !ipsOf(node).includes(node.ip));
   return disputed.flatMap((node) => {

@@ -109,6 +109,13 @@ export function migrateFault(source: PathEnd, target: PathEnd): PathFault | unde
   return dataFault(source, target, source.network.bus, 'tls-cluster');
 }
 
+/** For slots that go from one node to another. */
+export function tlsClientFault(from: PathEnd, to: PathEnd): PathFault | undefined {
+  const hasPort = ({ network }: PathEnd): boolean => network.ports.tls + network.announcedPorts.tls > 0;
+  if (!hasPort(from) || hasPort(to)) return undefined;
+  return { cause: 'that node has no tls-port', remedy: 'If clients use TLS, give it one first' };
+}
+
 export function replicationFault(replica: PathEnd, master: PathEnd): PathFault | undefined {
   const { replication, bus } = replica.network;
   // An announced port may lead to either listener.

@@ -55,7 +55,12 @@ export function remediesFor(
       ];
     }
     case 'broken-link':
-      return [{ action: 'connect', text: `Open port ${node.busPort} of this host to all other nodes` }];
+      return [
+        ...(Number(node.view?.settings?.get('cluster-announce-bus-port')) > 0
+          ? [inspect(`Check that its cluster-announce-bus-port ${node.busPort} leads to it`)]
+          : []),
+        { action: 'connect', text: `Open port ${node.busPort} of this host to all other nodes` },
+      ];
     case 'address-mismatch':
       return [
         fix('Make all nodes use the network that most of them use'),
@@ -182,7 +187,7 @@ function portRemedies(topology: Topology, node: ClusterNode): Remedy[] {
   const isUsual = ({ address, busPort }: ClusterNode): boolean => busPort === address.port + BUS_PORT_OFFSET;
   const port = node.busPort - BUS_PORT_OFFSET;
   if (isUsual(node) || port <= 0 || !answeringNodes(topology).every(isUsual)) return [];
-  const text = `Its bus port suggests that it listens on port ${port}. If so, correct its cluster-announce-port or cluster-announce-tls-port`;
+  const text = `Its bus port suggests that it listens on port ${port}. If so, correct its cluster-announce-port, -tls-port or -client-port`;
   return [{ ...inspect(text), nodes: [node.id] }];
 }
 
@@ -216,7 +221,7 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
         {
           action: 'connect',
           nodes,
-          text: `Run trib on a host that reaches ${name}, add --proxy, or list a forwarded port for it too. If that is not its address, correct its cluster-announce-ip. If it has just failed, check again after the node timeout${node.silence?.includes('did not answer') ? '. If it accepts connections but answers no client, it may be under CLIENT PAUSE ALL, which ends only by itself' : ''}`,
+          text: `Run trib on a host that reaches ${name}, add --proxy, or list a forwarded port for it too. If that is not its address, correct its cluster-announce-* settings. If it has just failed, check again after the node timeout${node.silence?.includes('did not answer') ? '. If it accepts connections but answers no client, it may be under CLIENT PAUSE ALL, which ends only by itself' : ''}`,
         },
       ];
     case 'down': {

@@ -7,12 +7,14 @@
  */
 
 import { missingAmong } from '../cluster/links.ts';
+import { usesFormerAddress } from '../cluster/sync-failure.ts';
 import type { NodeView } from '../cluster/topology.ts';
 import { joinLimits, type Outcome, type StepContext } from '../context/context.ts';
 import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import type { Reconnect } from '../plan/steps/reconnect.ts';
+import type { NodeRef } from '../plan/steps/step-kind.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
@@ -43,7 +45,22 @@ export async function reconnect({ nodes, forgotten }: Reconnect, context: StepCo
     await connectAll({ nodes: masters, hasMoved }, 0, prolonged),
     await connectAll({ nodes, hasMoved }, mayBeBanned ? banShowsWithinMs : 0, prolonged),
   ];
+  if (hasMoved) await pointReplicasAnew(nodes, context);
   return outcomes.includes('done') ? 'done' : 'already';
+}
+
+/**
+ * A replica of Redis that learns the new address of its master from gossip keeps replicating from the old one. One that has more
+ * keys than its master is left alone: it may have the only copy.
+ */
+async function pointReplicasAnew(nodes: readonly NodeRef[], { pool }: StepContext): Promise<void> {
+  const views = await tryAskNodes(pool, nodes);
+  if (typeof views === 'string') return;
+  for (const view of views.filter(usesFormerAddress)) {
+    const master = views.find(({ id }) => id === ownLineOf(view.lines)?.masterId);
+    if (master !== undefined && master.masterLinkUp === undefined && master.keyCount >= view.keyCount)
+      await pool.at(view).callOrFail(['CLUSTER', 'REPLICATE', master.id], { repeatable: true });
+  }
 }
 
 /** `holdMs`: how long the nodes must stay connected. */

@@ -62,6 +62,23 @@ describe('Paths between servers', () => {
     expect(faultsOf(endOf(tls, 443))).toEqual([]);
   });
 
+  it('explain a replica that tries a former address', () => {
+    const source = { host: '10.0.0.1', port: 7001 };
+    const replication = { offset: 0, syncing: false, silentSeconds: undefined, source };
+    const findings = findProblems(clusterOf(threeAndThree, { masterLinkUp: false, replication }));
+    expect(findings.find(({ kind }) => kind === 'replica-without-link')?.cure).toContain('cluster replicate');
+  });
+
+  it('need a hostname on each node if clients are redirected to hostnames', () => {
+    const settings = settingsOf(
+      'port 1, cluster-preferred-endpoint-type hostname, cluster-announce-hostname a',
+    );
+    const found = findProblems(clusterOf(threeMasters, { settings })).find(
+      ({ kind }) => kind === 'unusable-address',
+    );
+    expect(found?.cure).toContain('Set its cluster-announce-hostname');
+  });
+
   it('explain a replica without a link', () => {
     const settings = settingsOf('port 0, tls-port 2, tls-cluster yes');
     const findings = findProblems(

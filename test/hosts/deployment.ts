@@ -140,6 +140,6 @@ export class Deployment {
   }
 
   #nodesFile(place: Place): string {
-    return readFileSync(join(this.#folderOf(place), 'nodes.conf'), 'utf8');
+    return readFileSync(join(this.#folderOf(place), 'nodes.conf'), { encoding: 'utf8', flag: 'a+' });
   }
 }

@@ -213,6 +213,56 @@ export const scenes: readonly Scene[] = [
     },
   ],
   [
+    'mistake: the source of an import behind a firewall',
+    {},
+    async (it) => {
+      await it.create(masters);
+      await it.start([added], '--cluster-enabled no');
+      it.call(added, ...Array.from({ length: 50 }, (_, index) => `SET new${index} 1`));
+      firewall(it, 'add', added, second);
+      const words = ['import', it.address(seed), '--from', it.address(added), '--yes'];
+      fails(it, words, /cannot send keys to 10.9.0.2:7000.*No key was sent/s);
+      firewall(it, 'del', added, second);
+      assert.match(it.succeed(...words), /50 sent, 50 found/);
+    },
+  ],
+  [
+    'mistake: a failover to a replica behind a firewall',
+    {},
+    async (it) => {
+      const replica = { host: 2, port: 7001 };
+      await it.create();
+      for (const place of masters) firewall(it, 'add', place, replica);
+      assert.match(
+        it.succeed('failover', it.address(seed), it.address(replica), '--yes'),
+        /unable to replicate.*firewalls/,
+      );
+    },
+  ],
+  [
+    'mistake: a copied address for clients',
+    layouts['addresses for clients'] ?? {},
+    async (it) => {
+      await it.create(masters);
+      await it.start([added], layouts['addresses for clients']?.settings?.(second, it.engine));
+      assert.match(it.succeed('add-node', it.address(added), it.address(seed)), /both announce/);
+      assert.match(it.trib('check', it.address(added)).output, /both announce/);
+      fails(it, reshard(it, added, 'auto').with(1, it.address(added)), /both announce/);
+    },
+  ],
+  [
+    'repair: an address that was announced for a while',
+    { settings: () => '--cluster-node-timeout 5000' },
+    async (it) => {
+      await it.create(masters);
+      it.call(seed, 'CONFIG SET cluster-announce-ip 10.8.0.1');
+      await eventually(() => assert.equal(it.call(seed, 'CLUSTER NODES').match(/ 10\.8\./g)?.length, 3));
+      it.call(seed, 'CONFIG SET cluster-announce-ip ""');
+      it.succeed('fix', it.address(second), '--yes');
+      await eventually(() => it.verify('fix'));
+    },
+  ],
+  [
     'mistake: closed bus port',
     {},
     async (it) => {

@@ -3,6 +3,7 @@
 import { ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
+import { clientFaults } from '../../cluster/client-faults.ts';
 import { configuredIpOf } from '../../cluster/endpoints.ts';
 import { knownIp } from '../../cluster/listed-addresses.ts';
 import { isAlone } from '../../cluster/node-state.ts';
@@ -16,11 +17,13 @@ import {
   pathEndOf,
   replicationFault,
   sourceFault,
+  tlsClientFault,
 } from '../../cluster/paths.ts';
 import { lineIn, type NodeView, nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
 import { getOrAdd } from '../../core/collections.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
+import { idsOf, type Way } from '../../plan/steps/step-kind.ts';
 import { formatAddress, isLoopback } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
 import { announcedFaults } from '../../survey/announced-address.ts';
@@ -30,6 +33,8 @@ import { hasJoined } from './ask-setups.ts';
 import { type BrokenPath, type Facts, hasSource } from './facts.ts';
 
 type Scope = Pick<Facts, 'plan' | 'topology' | 'flows' | 'dialect'>;
+
+const givesSlots: readonly Way[] = ['migrate', 'atomic', 'take-over', 'promote'];
 
 interface AskedEnd extends PathEnd {
   readonly view: NodeView;
@@ -180,26 +185,34 @@ async function ofClients(
   ask: Ask,
   pool: ClientPool,
 ): Promise<BrokenPath[]> {
-  const owners = flows
-    .filter(({ way }) => ['migrate', 'atomic', 'take-over', 'promote'].includes(way))
-    .map(({ target }) => target);
+  const owners = flows.filter(({ way }) => givesSlots.includes(way)).map(({ target }) => target);
   const joining = [
     ...stepsOf(plan.steps, 'meet').flatMap(({ nodes }) => nodes),
     ...stepsOf(plan.steps, 'join').map(({ node }) => node),
   ];
-  const views = await Promise.all(
-    [...owners, ...joining].map(
-      async (node) => nodeById(topology, node.id)?.view ?? (await ask(node))?.view ?? [],
-    ),
+  if (owners.length + joining.length === 0) return [];
+  const peers = [
+    ...flows.flatMap(({ source }) => (source?.id ? source : [])),
+    ...stepsOf(plan.steps, 'join').flatMap(({ members }) => members),
+  ];
+  const ends = [...new Set(await Promise.all([...owners, ...joining, ...peers].map(ask)))].filter(
+    (end) => end !== undefined,
   );
-  return Array.from(
-    await announcedFaults(pool, [...new Set(views.flat())], viewsOf(topology)),
-    ([id, fault]) => ({
+  const [members, suspects] = [viewsOf(topology), new Set(idsOf([...owners, ...joining]))];
+  const asked = new Set(ends.map(({ view }) => view.id));
+  const others = members.filter(({ id }) => !asked.has(id)).map((view) => ({ view, network: undefined }));
+  const views = ends.map(({ view }) => view).filter(({ id }) => suspects.has(id));
+  const faults = new Map([
+    ...(await announcedFaults(pool, views, members)),
+    ...clientFaults([...ends, ...others]),
+  ]);
+  return [...faults]
+    .filter(([id]) => suspects.has(id))
+    .map(([id, fault]) => ({
       ...fault,
       effect: 'Clients would get a wrong address',
       isNeeded: owners.some((owner) => owner.id === id),
-    }),
-  );
+    }));
 }
 
 async function ofData({ plan, flows, dialect }: Scope, ask: Ask): Promise<BrokenPath[]> {
@@ -221,9 +234,19 @@ async function ofData({ plan, flows, dialect }: Scope, ask: Ask): Promise<Broken
       ? test(target, source, replicationFault, 'cannot import slots from')
       : test(source, target, replicationFault, 'cannot migrate slots to');
   });
+  const ofTlsClients = flows
+    .filter(hasSource)
+    .filter(({ way }) => givesSlots.includes(way))
+    .map(({ source, target }) =>
+      test(source, target, tlsClientFault, 'cannot redirect its TLS clients to', false),
+    );
   // No keys flow in a new cluster.
   const created = plan.operation === 'create' ? stepsOf(plan.steps, 'replicate') : [];
   return (
-    await Promise.all([...ofFlows, ...created.map(({ node, master }) => replicates(node, master))])
+    await Promise.all([
+      ...ofFlows,
+      ...ofTlsClients,
+      ...created.map(({ node, master }) => replicates(node, master)),
+    ])
   ).flat();
 }

@@ -4,7 +4,9 @@ import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { getOrAdd, groupBy } from '../../core/collections.ts';
+import { type StepOf, stepsOf } from '../../plan/steps/kinds.ts';
 import type { Way } from '../../plan/steps/step-kind.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { probeClientPort } from '../../transfer/migrate/probe-port.ts';
 import { type BrokenPath, type Facts, type Flow, hasSource, type WithSource } from './facts.ts';
@@ -37,8 +39,24 @@ export class PathProbe {
       }
       return [];
     });
-    return (await Promise.all(ofSources)).flat();
+    const ofFailovers = stepsOf(plan.steps, 'failover').map(async (step) => {
+      const test = () => probeFailover(step, topology, this.#pool).catch(ifFailed(undefined));
+      return (await getOrAdd(this.#results, step.replica.id, test)) ?? [];
+    });
+    return (await Promise.all([...ofSources, ...ofFailovers])).flat();
   }
+}
+
+/** Only a warning, since the host of the master may have to be vacated anyway. */
+async function probeFailover(
+  { master, replica, way }: StepOf<'failover'>,
+  topology: Topology,
+  pool: ClientPool,
+): Promise<BrokenPath | undefined> {
+  const view = way === 'manual' ? nodeById(topology, master.id)?.view : undefined;
+  const closed = view && (await probeClientPort(pool, view, replica, 'replication'));
+  const effect = `${nameOfRef(master)} will be unable to replicate ${nameOfRef(replica)}`;
+  return closed && { effect, cause: closed.cause, remedy: closed.remedy, isNeeded: false };
 }
 
 async function probe(

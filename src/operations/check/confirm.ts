@@ -1,7 +1,6 @@
 /** Finds the problems of a surveyed cluster, and asks the nodes again where one survey is no evidence. Changes nothing. */
 
-import type { ClientPool } from '../../client/pool.ts';
-import { unusableAddress } from '../../cluster/address-findings.ts';
+import { wrongForClients } from '../../cluster/address-findings.ts';
 import { isOfTemporarySetting } from '../../cluster/drift.ts';
 import type { Finding } from '../../cluster/finding.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
@@ -57,19 +56,10 @@ export async function confirmedFindings(
   const all = [
     ...misplacedKeys(topology, await askMisplacedSlots(pool, topology), 'warning'),
     ...(await indexFindings(pool, topology)),
-    ...(await wrongAddresses(pool, topology)),
+    ...wrongForClients(await announcedFaults(pool, viewsOf(topology), viewsOf(topology)), topology),
     ...findings,
   ];
   return all.sort((a, b) => Number(a.severity === 'note') - Number(b.severity === 'note'));
-}
-
-async function wrongAddresses(pool: ClientPool, topology: Topology): Promise<Finding[]> {
-  const views = viewsOf(topology);
-  const faults = await announcedFaults(pool, views, views);
-  return topology.nodes.flatMap((node) => {
-    const fault = faults.get(node.id);
-    return fault ? unusableAddress(fault, [node], 'Clients get a wrong address') : [];
-  });
 }
 
 /** A replica that loads its copy holds up a change, but is no fault of the cluster. */

@@ -96,9 +96,9 @@ class Repair {
       const { topology, findings, facts, moving } = diagnosis;
       yield { type: 'checked', topology, findings: findings.map((one) => this.#advised(one, diagnosis)) };
       const plan = besideMoves(planFix(topology, facts, this.#request(diagnosis)), moving.slots);
-      // Addresses that a setting causes return after each repair, for other nodes each time.
+      // A node that has followed its peers needs a second round. Addresses that routes cause return after each.
       const isReaddressing = plan.steps.every(({ kind }) => kind === 'readdress');
-      const steps = isReaddressing ? 'readdress' : JSON.stringify(plan.steps);
+      const steps = isReaddressing && round > 1 ? 'readdress' : JSON.stringify(plan.steps);
       if (plan.steps.length === 0 || steps === before || round > maxRounds) {
         if (leftEvidence(plan, topology, this.#context).length > 0)
           yield* runPlan({ ...plan, steps: [] }, topology, this.#context);

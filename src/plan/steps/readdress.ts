@@ -16,7 +16,8 @@ export interface Readdress {
 
 export const readdressKind: StepKind<Readdress> = {
   schema: ({ node, nodes }) => ({ node, ip: v.pipe(v.string(), v.ip()), members: nodes }),
-  describe: ({ node, ip }) => `make all nodes list ${nameOfRef(node)} at the address ${ip}`,
+  describe: ({ node, ip }) =>
+    `make all nodes list ${nameOfRef(node)} at the address ${ip}; a node that is in another network follows`,
   needs: ({ node, members }) => [node, ...members],
   rights: ({ members }) => on(members, 'cluster|meet'),
   ...changesNoShard,

@@ -3,14 +3,16 @@
  * either side, these may lead from the source to other servers.
  */
 
-import { asFailure } from '../../client/command.ts';
+import { asFailure, ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { ClientPool } from '../../client/pool.ts';
 import { OtherServer } from '../../client/proof.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress, isLoopback, sameAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
+import { isRoutable } from '../../protocol/text/ips.ts';
 import type { KeyRouter } from '../../survey/key-router.ts';
+import { probeFromOutside } from '../../transfer/migrate/probe-port.ts';
 import { askSourceInfo } from '../../transfer/source.ts';
 
 /** An announced address often leads nowhere from this host. */
@@ -51,6 +53,28 @@ export async function isInDoubt({ source, sources, masters, router, pool }: Rout
     unproven.length > 0 ||
     isLoopback(source.address.host) !== announced.some(({ address }) => isLoopback(address.host))
   );
+}
+
+/** Behind a firewall, MIGRATE would block the source for its whole timeout, with a part of its keys gone. Throws a TribError. */
+export async function refuseClosedPorts(
+  { source, sources, masters, router, pool }: Route,
+  database: number,
+): Promise<void> {
+  for (const master of masters) {
+    const listed = router.announced(master) ?? master.address;
+    if (!isRoutable(listed.host)) continue;
+    const reason = await probeFromOutside(sources.at(source).in(database), pool.at(master), listed).catch(
+      ifFailed(undefined),
+    );
+    if (reason === undefined) continue;
+    throw new TribError(
+      'timeout',
+      `${formatAddress(source.address)} cannot send keys to ${formatAddress(listed)}: ${reason}.`,
+      {
+        hint: 'No key was sent. Open that port to the source, or use trib sync --once, which carries the keys through its own connections.',
+      },
+    );
+  }
 }
 
 export function wrongRoute(evidence: string, consequence: string): TribError {

@@ -22,7 +22,7 @@ import { inspectSource, poolOfSource, refuseReplica } from '../../transfer/sourc
 import { untilReplicated } from '../until-target-serves.ts';
 import { KeyQueue } from './key-queue.ts';
 import { type KeysMigrated, keyName, type LeftKey, Migrator } from './migrator.ts';
-import { isInDoubt } from './route.ts';
+import { isInDoubt, refuseClosedPorts } from './route.ts';
 
 /**
  * Concurrent MIGRATE commands. Clients of the source wait for all queued ones, whatever the target, so use just
@@ -46,7 +46,10 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
     if (keys === 0) return 'already';
     await refuseReplica(sources, source);
     const router = await openRouter(pool, masters);
-    const triesRoute = await isInDoubt({ source, sources, router, masters, pool });
+    const route = { source, sources, router, masters, pool };
+    const triesRoute = await isInDoubt(route);
+    // Another server at an announced address would store the key of a probe.
+    if (!triesRoute) await refuseClosedPorts(route, databases[0]?.database ?? 0);
     const [judge] = masters;
     const guard = await SizeGuard.of(
       { source: sources.at(source), stream: sources.at(source, 'sizes') },

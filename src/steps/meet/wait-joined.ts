@@ -63,7 +63,8 @@ export function untilLinked(context: StepContext, { find, meet, giveUp }: Linkin
       throw new TribError('timeout', `The nodes cannot connect to each other: ${fault.cause}.`, {
         hint: `${fault.remedy}.`,
       });
-    if (hasJustStalled(missing.length, elapsedMs))
+    // A node that has failed is accepted again only after a while.
+    if (missing.some(({ why }) => why !== 'failing') && hasJustStalled(missing.length, elapsedMs))
       context.emit(
         warning(
           `${reasonsOf(missing)[0]}. ${busPortHint} trib waits up to ${Math.round(context.joinTimeoutMs / 1000)} s (--join-timeout).`,

@@ -11,13 +11,15 @@ import type { DataAddress } from '../../cluster/endpoints.ts';
 import { clientPortRemedy, type PathFault } from '../../cluster/paths.ts';
 import { lineIn, type NodeView } from '../../cluster/topology.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
+import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { isSocketFailure } from '../../protocol/text/server-replies.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 import { fetchNodes, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
 import { askNetwork, memberIp } from '../../survey/peer-address.ts';
 import { migrateCommand } from './migrate.ts';
-import { targetForSource } from './target-for-source.ts';
+import { targetForOutsider, targetForSource } from './target-for-source.ts';
 
 /** If packets are dropped, the source serves no client for this long. It allows for one lost SYN. */
 const maxTimeoutMs = 1500;
@@ -48,33 +50,55 @@ export async function probeClientPort(
   const isGuess = (await memberIp(target, seen?.ip ?? '')) === undefined;
   if (key === undefined || !isSamePath || (isGuess && use === 'replication')) return undefined;
   const timeoutMs = Math.min(maxTimeoutMs, Math.ceil(nodeTimeoutMs / 4));
-  const way = {
-    target: address,
-    credentials: target.acceptedCredentials,
-    timeoutMs,
-    copy: true,
-    replace: false,
-  };
-  const failure = async (): Promise<string | undefined> => {
-    const lines = await fetchNodes(target);
-    if (
-      ownLineOf(lines)?.importing.length !== 0 ||
-      !ownsAll(lines, source.id, [keySlot(key.toString('latin1'))])
-    )
-      return undefined;
-    const [reply] = await source.pipeline([migrateCommand(way, [key])]);
-    return reply instanceof ReplyError && isSocketFailure(reply.message) ? reply.message : undefined;
-  };
-  // A target that was merely busy has answered trib before the second attempt.
-  const reason = (await failure()) && (await failure());
+  const reason = await offer(source, target, { key, address, timeoutMs });
   if (reason === undefined) return undefined;
   return {
     address,
-    cause: reason.trim(),
+    cause: reason,
     remedy: isGuess
       ? 'Name the target by the address that other nodes use, or set its cluster-announce-ip to that: cluster-announce-client-ipv4 or -ipv6 hides it'
       : clientPortRemedy,
   };
+}
+
+/** The same for the source of an import. `listed`: the address that clients get. Returns the error of the source. */
+export async function probeFromOutside(
+  source: NodeClient,
+  target: NodeClient,
+  listed: Address,
+): Promise<string | undefined> {
+  const [keys, lines] = await Promise.all([someKeys(source), fetchNodes(target)]);
+  const key = await smallKey(source, keys.filter((one) => isRefusedBy(lines, one)).slice(0, candidates));
+  const address = await targetForOutsider(source, target, listed);
+  return key && offer(source, target, { key, address, timeoutMs: maxTimeoutMs });
+}
+
+/** True if the node with this CLUSTER NODES would not store the key. */
+function isRefusedBy(lines: readonly NodeLine[], key: Buffer): boolean {
+  const own = ownLineOf(lines);
+  return own?.importing.length === 0 && !ownsAll(lines, own.id, [keySlot(key.latin1Slice())]);
+}
+
+/** Returns the error of the source if it gets no connection. */
+async function offer(
+  source: NodeClient,
+  target: NodeClient,
+  { key, address, timeoutMs }: { key: Buffer; address: DataAddress; timeoutMs: number },
+): Promise<string | undefined> {
+  const failure = async (): Promise<string | undefined> => {
+    if (!isRefusedBy(await fetchNodes(target), key)) return undefined;
+    const way = {
+      target: address,
+      credentials: target.acceptedCredentials,
+      timeoutMs,
+      copy: true,
+      replace: false,
+    };
+    const [reply] = await source.pipeline([migrateCommand(way, [key])]);
+    return reply instanceof ReplyError && isSocketFailure(reply.message) ? reply.message.trim() : undefined;
+  };
+  // A target that was merely busy has answered trib before the second attempt.
+  return (await failure()) && failure();
 }
 
 async function smallKey(source: NodeClient, keys: readonly Buffer[]): Promise<Buffer | undefined> {
