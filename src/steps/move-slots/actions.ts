@@ -39,6 +39,7 @@ async function send(ends: Ends, action: 'import' | 'release', slots: readonly nu
 
 export async function importSlots(ends: Ends, slots: readonly number[]): Promise<void> {
   if (slots.length === 0) return;
+  for (const slot of slots) ends.requested.add(slot);
   const { commands, replies } = await send(ends, 'import', slots);
   refuseAny(ends.target, commands, replies);
 }

@@ -61,12 +61,14 @@ export interface Ends {
   readonly needsFirstSlot: boolean;
   /** IDs of nodes that have not answered in time, and are not waited for again. */
   readonly silent: Set<string>;
+  /** The slots for which any attempt of this step has sent IMPORTING. A target that hangs can execute that much later. */
+  readonly requested: SlotSet;
 }
 
 /** A master has restarted, or its slots have changed by themselves. The move goes on with a new attempt. */
 export class EndChanged extends ConnectionLost {}
 
-type Connected = Pick<Ends, 'step' | 'source' | 'target' | 'stream'>;
+type Connected = Pick<Ends, 'step' | 'source' | 'target' | 'stream' | 'requested'>;
 
 export interface Prepared {
   readonly ends: Ends;
@@ -95,13 +97,18 @@ export function closeEnds({ source, target, stream }: Connected): void {
 }
 
 /** Throws a TribError ("unsafe") if an end is not a master or a master does not know an end. */
-export async function prepareEnds(step: MoveSlots, context: StepContext): Promise<Prepared> {
+export async function prepareEnds(
+  step: MoveSlots,
+  requested: SlotSet,
+  context: StepContext,
+): Promise<Prepared> {
   const connect = (node: Peer): NodeClient => context.pool.separate(node);
   const own = {
     step,
     source: connect(step.source),
     target: connect(step.target),
     stream: connect(step.source),
+    requested,
   };
   try {
     return await prepare(own, context);

@@ -6,6 +6,7 @@ import type { StepContext } from '../../context/context.ts';
 import { within } from '../../core/clock.ts';
 import { growing, poll } from '../../core/poll.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
+import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { introduce } from '../meet/run.ts';
 import type { Ends } from './ends.ts';
 
@@ -41,11 +42,18 @@ export async function outrankFormerTarget(
   { clock, pool }: StepContext,
 ): Promise<void> {
   const bump = (node: NodeClient) => node.callOrFail(bumpEpoch).catch(ifFailed(undefined));
-  if ((await bump(source)) === undefined) return;
-  await introduce([[step.source, step.target]], { clock, pool });
-  if (!(await poll(() => isOutranked(target), { clock, timeoutMs }))) return;
-  await bump(target);
-  await introduce([[step.target, step.source]], { clock, pool });
+  const ownEpoch = async (): Promise<number> => (await fetchOwnNode(target))?.configEpoch ?? 0;
+  const goal = (await ownEpoch()) + 2;
+  // If the source has the same epoch as the successor, the first round only resolves that collision.
+  for (let round = 0; round < 2 && (await ownEpoch()) < goal; round++) {
+    const before = await ownEpoch();
+    if ((await bump(source)) === undefined) return;
+    await introduce([[step.source, step.target]], { clock, pool });
+    await poll(async () => (await isOutranked(target)) || (await ownEpoch()) > before, { clock, timeoutMs });
+    await bump(target);
+    await introduce([[step.target, step.source]], { clock, pool });
+    await poll(() => isOutranked(source), { clock, timeoutMs });
+  }
 }
 
 async function isOutranked(master: NodeClient): Promise<boolean> {

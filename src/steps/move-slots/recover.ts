@@ -81,8 +81,11 @@ export async function recover(
     await context.turn?.take('exclusive');
     await outrankFormerTarget(ends, context);
   }
+  const unconfirmed = [...ends.requested].filter((slot) => states.get(slot) === 'stable');
   const held =
-    ends.traits.takesUnclaimed && formerTargets(ends, views.target, context).length > 0 ? halfMoved : [];
+    ends.traits.takesUnclaimed && formerTargets(ends, views.target, context).length > 0
+      ? [...halfMoved, ...unconfirmed]
+      : [];
   for (const [slot, state] of states) if (state === 'released' || held.includes(slot)) states.delete(slot);
   return held;
 }

@@ -32,12 +32,13 @@ const maxReturns = 3;
 /** Returns the rest of the step after an interruption. Throws a TribError. */
 export async function moveSlots(given: MoveSlots, context: StepContext): Promise<Outcome | MoveSlots> {
   const unreported = new Map<number, number>();
+  const requested = new SlotSet();
   const emit = (event: TribEvent): void => {
     if (event.type === 'slot-moved') unreported.delete(event.slot);
     context.emit(event);
   };
   const attempt = async (step: MoveSlots, own: StepContext): Promise<Outcome | MoveSlots> => {
-    const outcome = await moveBetween(step, unreported, own).catch((error: unknown) => {
+    const outcome = await moveBetween(step, unreported, requested, own).catch((error: unknown) => {
       for (const slot of unreported.keys()) unreported.set(slot, context.evidence.get(slot)?.keys ?? 0);
       throw error;
     });
@@ -87,9 +88,10 @@ async function refuseUnlessReturned(
 async function moveBetween(
   step: MoveSlots,
   unreported: Map<number, number>,
+  requested: SlotSet,
   context: StepContext,
 ): Promise<Outcome | MoveSlots | 'again'> {
-  const { ends, views, shards } = await prepareEnds(step, context);
+  const { ends, views, shards } = await prepareEnds(step, requested, context);
   // Closing the connections ends commands that wait for the former master.
   const stopWatching = context.failovers.watch(step, shards, () => {
     ends.lost.abort();

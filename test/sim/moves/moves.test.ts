@@ -34,6 +34,10 @@ it.each([
     'the target freezes before it has announced its epoch',
     'redis-6.0, migrate, target, freezes, MEET 1, early',
   ],
+  [
+    'a frozen Valkey target begins to import late',
+    'valkey-8.1, migrate, target, freezes, IMPORTING 1, lag, early, aof',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',
