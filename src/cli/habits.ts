@@ -187,6 +187,13 @@ const falseFriends: readonly (readonly [usage: RegExp, flags: RegExp, hint: stri
     'Give the target as an argument, and the source with --from: TARGET --from SOURCE',
   ],
   [/^drain /, /^--to$/, 'drain spreads the slots over all masters. To give them to one, use trib reshard.'],
+  [/^restore /, /^--from$/, 'Give the backup as the first argument: trib restore DIR HOST:PORT'],
+  [/^restore /, /^--(db|database)$/, 'To restore one database of the files into database 0, use --from-db.'],
+  [
+    /^call /,
+    /^-[hpu]$/,
+    'Give the address as an argument, without a flag: HOST:PORT. The command then runs on every node.',
+  ],
   [/^import /, /^--keep$/, 'To keep the keys on the source too, use --copy.'],
   [/^backup /, /^-o$/, 'Give DIR as an argument, without -o. For output as JSON, use --json.'],
   [

@@ -65,9 +65,13 @@ export function translateUsageError(
   const isAboutAction =
     translated instanceof TribError && translated.message.startsWith('The first argument');
   if (isAboutAction && argv.some((word) => /^-[hpu]$/.test(word)))
-    return new TribError('usage', 'Give the address as an argument, without -h, -p or -u.', {
-      hint: `Usage: trib ${command.usage}`,
-    });
+    return new TribError(
+      'usage',
+      'Give the address as an argument, without -h, -p or -u. The command applies to every node.',
+      {
+        hint: `Usage: trib ${command.usage}`,
+      },
+    );
   const hint = phraseHint(commandId, first);
   const isAboutFirst =
     translated instanceof TribError &&

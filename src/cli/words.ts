@@ -57,7 +57,10 @@ export function requireFrom(from: string | undefined, what: string): string {
 /** In drain and failover, the address after the cluster names one node. `instead`: a sentence about this command. */
 export function warnOfSecondAddress(words: readonly string[], instead: string, session: Session): void {
   if (words.length === 2 && session.cluster.seeds.length > 1)
-    writeWarning(`The second argument is taken as another address of the cluster. ${instead}`, session);
+    writeWarning(
+      `The argument after the address is taken as another address of the cluster. ${instead}`,
+      session,
+    );
 }
 
 const severalValues = 'To give several, separate them with commas: --from A,B';

@@ -4,6 +4,7 @@ import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { takeCluster } from '../../cli/seeds.ts';
 import { wrongWords } from '../../cli/words.ts';
+import { TribError } from '../../core/errors.ts';
 import { output } from './lines.ts';
 import { backup } from './run.ts';
 
@@ -27,6 +28,11 @@ export class Backup extends TribCommand {
     const [dir, ...others] = rest;
     if (dir === undefined || dir === '' || others.length > 0)
       throw wrongWords('Expected one DIR for the backup.', Backup.usage, cluster);
+    if (/^(?:[a-z][a-z\d+]+:\/\/|[^/@]+@[^/@:]+:[/~])/i.test(dir))
+      throw new TribError(
+        'usage',
+        'DIR must be a folder on this machine: write the backup there, and then copy it.',
+      );
     const session = await this.session(flags, cluster);
     await this.operate(session, { output }, backup, { dir, partial: flags.partial });
   }

@@ -10,7 +10,7 @@ import { writeHeadline } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 import { warnOfTargetDatabase } from '../../cli/stray-words.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
-import { requireFrom, warnOfStray } from '../../cli/words.ts';
+import { requireFrom, warnOfSecondAddress, warnOfStray } from '../../cli/words.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
 import { endingEarlierSyncs } from './earlier-syncs.ts';
@@ -59,6 +59,7 @@ export class Import extends TribCommand {
     const session = await this.session(flags, cluster, { source: from, sharesTls: true });
     if (words.length > 1) warnOfStray(afterFrom, session);
     warnOfTargetDatabase(words, session);
+    if (afterFrom === undefined) warnOfSecondAddress(words, 'trib imports all keys of the source.', session);
     const { profile } = session.sides.cluster;
     if (profile !== undefined && session.connection.credentials !== undefined) {
       const text = `The source sends the keys itself, so it gets the password of @${profile.name}. trib sync --once copies keys without that.`;

@@ -7,7 +7,7 @@ import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { clusterOf, isProfileName } from '../../cli/seeds.ts';
 import { selectionFlags, selectionOf } from '../../cli/selection-flags.ts';
 import { warnOfTargetDatabase } from '../../cli/stray-words.ts';
-import { warnOfStrayPattern } from '../../cli/words.ts';
+import { warnOfSecondAddress, warnOfStrayPattern } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { parseRanges } from '../../plan/slot-ranges.ts';
 import { output } from './lines.ts';
@@ -66,6 +66,7 @@ export class Restore extends TribCommand {
     const session = await this.session(flags, cluster);
     warnOfStrayPattern(nodes, afterPatterns, session);
     warnOfTargetDatabase(nodes, session);
+    if (afterPatterns.length === 0) warnOfSecondAddress(nodes, 'To choose keys, use --match.', session);
     await this.operate(session, { output, flags, question: 'Do you want to restore these keys?' }, restore, {
       dir,
       replace: flags.replace,
