@@ -113,7 +113,9 @@ export class Deployment {
     return [...this.#places.values()].flatMap((place) =>
       [...this.#nodesFile(place).matchAll(/^(\w{40}) (\S+):\d+@/gm)]
         .filter(
-          ([, id = '', ip]) => this.#places.has(id) && ip !== prefixes.main + this.#places.get(id)?.host,
+          ([, id = '', ip]) =>
+            this.#places.has(id) &&
+            ip?.replace(/^host/, prefixes.main) !== prefixes.main + this.#places.get(id)?.host,
         )
         .map(([line]) => `${this.address(place)} lists ${line}`),
     );

@@ -60,6 +60,10 @@ export const layouts: Readonly<Record<string, Layout>> = {
         ? `--cluster-announce-client-ipv4 10.7.0.${host}`
         : `--cluster-announce-hostname host${host} --cluster-preferred-endpoint-type hostname`,
   },
+  'announced names': {
+    names: (host) => [`10.9.0.${host} host${host}`],
+    settings: ({ host }) => `--cluster-announce-ip host${host}`,
+  },
   'only TLS': { clientTls: true, settings: () => '--port 0 --tls-cluster yes --tls-replication yes' },
   ...Object.fromEntries(tlsMixtures),
 };

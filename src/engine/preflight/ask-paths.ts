@@ -55,6 +55,7 @@ export async function askBrokenPaths(scope: Scope, pool: ClientPool): Promise<Br
       ofHiddenBus(scope, pool).catch(ifFailed([])),
       ofData(scope, ask),
       ofClients(scope, ask, pool),
+      ofElections(scope),
     ])
   ).flat();
   // Most of a repair is of use without them.
@@ -161,7 +162,7 @@ function addressFaults(ends: readonly AskedEnd[], views: readonly NodeView[]): P
   if (remote.length === 0) return newcomers.flatMap((end) => aliasFault(end) ?? []);
   if (new Set(ends.map(({ reached }) => reached)).size === 1) return [];
   const [member] = members;
-  if (member === undefined || known.some(isRoutable))
+  if (member === undefined || known.some((host) => host !== undefined && !isLoopback(host)))
     return newcomers.flatMap((end) => loopbackFault(end) ?? []);
   return newcomers
     .filter((end) => remote.includes(end) && !members.some(({ reached }) => reached === end.reached))
@@ -177,6 +178,23 @@ function aliasFault(end: AskedEnd): PathFault | undefined {
   const isAlias = reached.startsWith('127.') && network.boundIps?.every(isLoopback) === true;
   const isAffected = process.platform === 'linux' && network.sourceIp === '' && view.isBundled !== true;
   return isAlias && isAffected ? sourceFault(end, '127.0.0.1') : undefined;
+}
+
+/** Without these links a failover times out, and its master holds the writes of clients at each attempt. */
+function ofElections({ plan, topology }: Scope): BrokenPath[] {
+  return stepsOf(plan.steps, 'failover').flatMap(({ replica, way }) => {
+    const lines = viewsOf(topology).flatMap((view) =>
+      view.id === replica.id ? [] : (lineIn(view, replica.id) ?? []),
+    );
+    if (way !== 'manual' || lines.length < 2 || lines.some(({ linkState }) => linkState === 'connected'))
+      return [];
+    return {
+      effect: `${nameOfRef(replica)} cannot be elected`,
+      cause: `no other node is connected to its bus port ${replica.busPort}`,
+      remedy: 'Check firewalls and its cluster-announce-bus-port, and do not force the failover before that',
+      isNeeded: false,
+    };
+  });
 }
 
 /** A node that only joins does no harm yet. */

@@ -51,7 +51,11 @@ async function addressOf(node: NodeRef, { views, hasMoved }: Group, pool: Client
   const ports = { port, busPort: node.busPort };
   const listed = hasMoved ? undefined : knownIp(views, node.id);
   const known = listed && (await memberIp(client, listed).catch(ifFailed(undefined)));
-  if (known) return { ...ports, ip: known, grade: isLoopback(known) ? 'known loopback' : 'known' };
+  if (known) {
+    // Servers accept a name as cluster-announce-ip, but not in a MEET. Such a node keeps its name wherever it is met.
+    const ip = ipFamily(known) === 0 ? await contactIp(client, own) : known;
+    return { ...ports, ip, grade: isLoopback(ip) ? 'known loopback' : 'known' };
+  }
   const ip = await contactIp(client, own);
   return { ...ports, ip, grade: listed === undefined || isLoopback(ip) ? gradeOf(ip) : 'hidden' };
 }
