@@ -6,11 +6,12 @@
  * a connection; there a node that takes slots announces them itself.
  */
 
-import { ifThrown, reasonToWait } from '../../client/command.ts';
+import { ifFailed, ifThrown, reasonToWait } from '../../client/command.ts';
 import { describeLink, missingAmong } from '../../cluster/links.ts';
 import { allAgreeAboutSlots, lineIn, type NodeView, slotSignature } from '../../cluster/topology.ts';
 import { type Outcome, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
+import { filterAsync } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -62,8 +63,11 @@ async function queryRelevant(
   const asked = all.map((node) => ({ node, view: askNode(pool, node, { parser, waitMs: 0 }) }));
   // A node that does not answer may take long to time out; the first that answers already knows which have failed.
   const first = await Promise.any(asked.map(({ view }) => view)).catch(ifThrown(AggregateError, undefined));
-  const counting = asked.filter(({ node }) => {
+  const counting = await filterAsync(asked, async ({ node, view }) => {
     const line = first && lineIn(first, node.id);
+    // It has died, and was removed after the plan was made.
+    if (first !== undefined && first.lines.length > 1 && line === undefined)
+      return view.then(() => true, ifFailed(false));
     return !(line?.flags.includes('fail') && line.slots.length === 0);
   });
   const views = await Promise.all(counting.map(({ view }) => view)).catch(reasonToWait);

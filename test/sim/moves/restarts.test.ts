@@ -190,6 +190,18 @@ it('resume removes a master whose replica has died during its drain', async () =
   expect(String(await source.call('CLUSTER', 'INFO'))).toContain('cluster_known_nodes:1');
 });
 
+it('resume does not wait for a dead node that has been removed since', async () => {
+  const { cluster, third, move, run } = await start();
+  const replica = cluster.replicasOf(third)[0] as Server;
+  await move([], 2, async (child) => child.kill('SIGKILL'));
+  const id = String(await replica.call('CLUSTER', 'MYID'));
+  await replica.crash();
+  await Promise.all(
+    cluster.all.filter((node) => node !== replica).map((node) => node.call('CLUSTER', 'FORGET', id)),
+  );
+  expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
+});
+
 it('check advises resume for the open slots of a move that was killed', async () => {
   const { move, run } = await start();
   await move([], 2, async (child) => child.kill('SIGKILL'));
