@@ -5,6 +5,7 @@ import { ifFailed } from '../client/command.ts';
 import { TribError } from '../core/errors.ts';
 import {
   type Address,
+  chosenDatabase,
   type Endpoint,
   formatAddress,
   parseEndpoint,
@@ -163,4 +164,9 @@ export async function clusterOfFile(
   if (named.profile !== undefined) return named;
   const implied = await impliedCluster({ nodes: nodes.map(({ address }) => formatAddress(address)) });
   return implied?.profile === undefined ? { seeds: [], passedOver: implied?.passedOver } : implied;
+}
+
+/** The database in the URLs of these arguments, or else in that of TRIB_CLUSTER. Throws a TribError ("usage"). */
+export function databaseNamedBy(words: readonly string[], given?: number): number | undefined {
+  return chosenDatabase(words.length > 0 ? words : [process.env['TRIB_CLUSTER'] ?? ''], given);
 }

@@ -1,6 +1,8 @@
-/** Warns of words of a command line that were probably meant otherwise than trib has to take them. */
+/** Warns of arguments that are valid, but were probably meant as something else. */
 
-import { chosenDatabase, formatAddress, parseEndpoint, sameAddress } from '../protocol/text/addresses.ts';
+import { TribError } from '../core/errors.ts';
+import { formatAddress, parseEndpoint, sameAddress } from '../protocol/text/addresses.ts';
+import { databaseNamedBy, isProfileName } from './seeds.ts';
 import type { Session } from './session.ts';
 import { unlessWrong } from './usage-error.ts';
 import { writeWarning } from './views/marks.ts';
@@ -38,7 +40,49 @@ export function warnOfTargetDatabase(words: readonly string[], session: Session)
     );
 }
 
-/** The database in the URLs of these arguments, or else in that of TRIB_CLUSTER. Throws a TribError ("usage"). */
-export function databaseNamedBy(words: readonly string[], given?: number): number | undefined {
-  return chosenDatabase(words.length > 0 ? words : [process.env['TRIB_CLUSTER'] ?? ''], given);
+/** In drain and failover, the address after the cluster names one node. `instead`: a sentence about this command. */
+export function warnOfSecondAddress(words: readonly string[], instead: string, session: Session): void {
+  if (words.length === 2 && session.cluster.seeds.length > 1)
+    writeWarning(
+      `The argument after the address is taken as another address of the cluster. ${instead}`,
+      session,
+    );
+}
+
+const severalValues = 'To give several, separate them with commas: --from A,B';
+
+/** `word`: the argument B of "--from A B", which is an address of the cluster. */
+export function warnOfStray(word: string | undefined, session: Session): void {
+  // A profile is no slip, and a URL may hold a password.
+  if (word === undefined || word.includes('@')) return;
+  const text = `${word} is taken as an address of the cluster, not as a value of --from. ${severalValues}`;
+  writeWarning(text, session);
+}
+
+/** Rethrows the error about the addresses of a command line, with a hint if there is such a word. */
+export function explainStray(error: unknown, word: string | undefined): never {
+  if (word === undefined || isProfileName(word) || !(error instanceof TribError)) throw error;
+  throw new TribError(error.code, error.message, { hint: `--from takes one argument. ${severalValues}` });
+}
+
+/** A sentence if one of several `addresses` may be meant as another pattern. It names none, since a URL may hold a password. */
+function strayPattern(addresses: readonly string[], afterPatterns: readonly string[]): string | undefined {
+  if (addresses.length < 2 || !addresses.some((word) => afterPatterns.includes(word))) return undefined;
+  return 'The argument after a pattern is taken as an address: repeat --match or --exclude for each pattern, and put the addresses first.';
+}
+
+/** Throws a TribError ("usage"). */
+export function refuseStrayPattern(addresses: readonly string[], afterPatterns: readonly string[]): void {
+  const text = strayPattern(addresses, afterPatterns);
+  if (text !== undefined) throw new TribError('usage', text);
+}
+
+/** For commands whose scripts may rely on addresses in that place. */
+export function warnOfStrayPattern(
+  addresses: readonly string[],
+  afterPatterns: readonly string[],
+  session: Session,
+): void {
+  const text = strayPattern(addresses, afterPatterns);
+  if (text !== undefined) writeWarning(text, session);
 }

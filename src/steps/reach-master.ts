@@ -30,7 +30,7 @@ export async function untilMasterIsReached(
   const siblings = stepsOf(context.plan.steps, 'replicate')
     .filter((step) => step.master.id === master.id && step.node.id !== node.id)
     .map((step) => step.node);
-  const isTurnedAway = watchRefusals(node, master, context);
+  const hasReached = watchAttempts(node, master, context);
   const giveUp = ({ replication }: NodeView) =>
     new TribError(
       'timeout',
@@ -47,15 +47,15 @@ export async function untilMasterIsReached(
     const isCopying = own.replication.syncing || (ofMaster.replication.copies ?? 0) >= unlinked.length;
     if (!unlinked.includes(own) || isCopying || ofMaster.masterLinkUp !== undefined) return undefined;
     if (elapsedMs < inquireAfterMs) return own;
-    if (listedIp(own, master.id) === undefined || (await isTurnedAway().catch(ifFailed(true))))
+    if (listedIp(own, master.id) === undefined || (await hasReached().catch(ifFailed(true))))
       return undefined;
     stillWaiting(context, `${nameOfRef(node)} has not reached its master yet`);
     return own;
   });
 }
 
-/** A refused login is only a warning: scripts set masterauth after they have added the node. */
-function watchRefusals(node: NodeRef, master: NodeRef, { pool, emit }: StepContext): () => Promise<boolean> {
+/** The result tells whether the master has seen the replica. A refused login is only a warning: scripts set masterauth after they have added the node. */
+function watchAttempts(node: NodeRef, master: NodeRef, { pool, emit }: StepContext): () => Promise<boolean> {
   let first: NodeView | undefined;
   return async () => {
     const ask = (one: NodeRef) => askNode(pool, one, { settings: true, waitMs: 0 });

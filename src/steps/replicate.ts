@@ -1,4 +1,4 @@
-/** Makes a node a replica with CLUSTER REPLICATE, and retries while the node does not know the master yet. */
+/** Makes a node a replica with CLUSTER REPLICATE, and waits until it has reached its master. */
 
 import { ReplyError, refusal } from '../client/command.ts';
 import { type Outcome, type StepContext, waitFor } from '../context/context.ts';

@@ -1,4 +1,4 @@
-/** Finds the connections between servers that a plan needs and their settings prevent. Only reads. */
+/** Finds the connections of servers and clients that a plan needs, and that settings or addresses prevent. Only reads. */
 
 import { ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';

@@ -1,4 +1,4 @@
-/** Tests the connections over which a plan moves keys. */
+/** Tests the connections over which a plan moves keys, and those that replicas need after its failovers. */
 
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';

@@ -4,7 +4,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { guardFlags, planFlags } from '../../cli/flags.ts';
 import { rateFlag } from '../../cli/move-flags.ts';
 import { clusterOf } from '../../cli/seeds.ts';
-import { refuseStrayPattern, warnOfSecondAddress } from '../../cli/words.ts';
+import { refuseStrayPattern, warnOfSecondAddress } from '../../cli/stray-words.ts';
 import { chosenKeysOf, filterFlags } from '../keys/flags.ts';
 import { output } from './lines.ts';
 import { deleteKeys } from './run.ts';

@@ -2,7 +2,7 @@
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, loadFlags, wholeNumber } from '../../cli/flags.ts';
-import { refuseStrayPattern, warnOfSecondAddress } from '../../cli/words.ts';
+import { refuseStrayPattern, warnOfSecondAddress } from '../../cli/stray-words.ts';
 import { chosenKeysOf, filterFlags } from './flags.ts';
 import { keys } from './run.ts';
 import { showKeys } from './view.ts';

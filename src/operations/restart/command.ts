@@ -4,7 +4,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, evictionFlags, planFlags, riskFlag } from '../../cli/flags.ts';
 import { restartFlags } from '../../cli/restart-flags.ts';
 import { clusterOf } from '../../cli/seeds.ts';
-import { warnOfSecondAddress } from '../../cli/words.ts';
+import { warnOfSecondAddress } from '../../cli/stray-words.ts';
 import { TribError } from '../../core/errors.ts';
 import { restartMeansOf } from './exec.ts';
 import { output } from './lines.ts';

@@ -54,7 +54,7 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
   });
 }
 
-/** Queries all nodes, but ignores failed ones without slots: their successors count. A string is a reason to wait. */
+/** Queries all nodes, except dead ones that have no slots or were removed. A string is a reason to wait. */
 async function queryRelevant(
   all: readonly NodeRef[],
   { pool }: StepContext,
