@@ -6,10 +6,10 @@
 import type { Topology } from '../cluster/topology.ts';
 import { type Finished, note, type TribEvent, unchanged, warning } from '../context/events.ts';
 import { JobProgress } from '../context/jobs/job-progress.ts';
-import { roughly } from '../context/jobs/job-text.ts';
 import type { SeededOptions } from '../context/options.ts';
 import { Pace } from '../context/throttle/pace.ts';
 import { systemClock } from '../core/clock.ts';
+import { roughly } from '../core/duration.ts';
 import { exitCodes } from '../core/errors.ts';
 import { outsiderWarnings } from '../engine/listed-outsiders.ts';
 import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';

@@ -18,3 +18,12 @@ export function formatDuration(ms: number): string {
   const [unit, size] = Object.entries(msPerUnit).findLast(([, size]) => ms % size === 0) ?? ['ms', 1];
   return ms === 0 ? '0' : `${ms / size}${unit}`;
 }
+
+/** "40 s", "12 min", "3 h", "2 days". The clock of another host may be ahead. */
+export function roughly(ms: number): string {
+  const seconds = Math.max(0, Math.round(ms / 1000));
+  if (seconds < 90) return `${seconds} s`;
+  if (seconds < 90 * 60) return `${Math.round(seconds / 60)} min`;
+  if (seconds < 48 * 3600) return `${Math.round(seconds / 3600)} h`;
+  return `${Math.round(seconds / 86_400)} days`;
+}

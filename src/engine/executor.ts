@@ -199,6 +199,8 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   'move-slots': moveSlots,
   'gather-keys': gatherKeys,
   'roll-back': rollBack,
+  // The audit of the next step, or of the plan's end, restores the keys.
+  'put-back': async (_, { evidence }) => evidence.allowPutBack() ?? 'done',
   'assign-slots': assignSlots,
   'activate-masters': activateMasters,
   'set-config-epoch': setConfigEpoch,

@@ -7,7 +7,8 @@
 import type { Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
 import { type Finished, type TribEvent, warning } from '../context/events.ts';
-import { beginEvidence, leftEvidence } from '../context/evidence/open.ts';
+import type { LeftEvidence } from '../context/evidence/folder.ts';
+import { beginEvidence } from '../context/evidence/open.ts';
 import { Guards } from '../context/guards/guards.ts';
 import { Claim } from '../context/jobs/claim.ts';
 import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
@@ -41,6 +42,8 @@ interface RunContext extends Context {
   readonly includeMoving?: boolean;
   /** Another plan follows, which reports what earlier runs have lost. */
   readonly hasSequel?: boolean;
+  /** The evidence of earlier runs that this one continues. */
+  readonly left?: readonly LeftEvidence[];
 }
 
 /**
@@ -69,7 +72,7 @@ export async function* runPlan(
   const { plan } = facts;
   yield { type: 'planned', plan, topology };
   if (plan.steps.length === 0) {
-    if (isDry || leftEvidence(plan, topology, context).length === 0) return tally.finished('done');
+    if (isDry || !context.left?.length) return tally.finished('done');
     return yield* runApproved(facts, [], { topology, inspector, tally }, { ...context, savePlan: undefined });
   }
   const approved = yield* preflight(facts);
@@ -116,7 +119,7 @@ async function* runApproved(
       return tally.finished('interrupted');
     }
     yield* save(plan, context);
-    const left = leftEvidence(plan, topology, context);
+    const { left = [] } = context;
     await evidence.takeOver(left);
     evidence.beginHoldings(holdingsOf(plan.steps, present.topology));
 

@@ -122,13 +122,18 @@ async function settle(
   try {
     const hasKeys = entries.some(({ fromOffset, toOffset }) => (fromOffset ?? toOffset) !== undefined);
     const isSaved = legs.every(([one]) => evidence.saved.has(one));
-    if (hasKeys && !isSaved && !(await saveTarget(target, context))) return;
+    if (hasKeys && !isSaved && !(await saveTarget(target, context)))
+      context.emit(
+        warning(
+          `${nameOfRef(leg.target)} has not saved the moved keys yet, and would lose them in a restart.`,
+        ),
+      );
   } catch (error) {
     if (!(error instanceof NotSaved) || (erasesFiles && !error.isRefused)) throw error;
     context.emit(warning(`${error.message} ${error.hint}`));
   }
   // Keys may have been put back.
-  if (leg.engine === 'durable') await guards.of(target).settle(context);
+  if (leg.engine === 'durable' || context.signal.aborted) await guards.of(target).settle(context);
   const [own, info] = await Promise.all([fetchOwnNode(target), target.info()]);
   if (!legs.every(([one]) => isSameMaster(one, info)))
     throw new EndChanged(`${nameOfRef(leg.target)} has failed over or restarted.`);

@@ -3,8 +3,8 @@
  * hours. Changes nothing.
  */
 
-import { roughly } from '../context/jobs/job-text.ts';
 import { counted } from '../core/counted.ts';
+import { roughly } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { infoVolatileKeys } from '../protocol/text/info.ts';

@@ -1,6 +1,6 @@
 /** Says when the clocks of masters differ from each other or from ours: each lets keys expire by its own. Pure. */
 
-import { roughly } from '../context/jobs/job-text.ts';
+import { roughly } from '../core/duration.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 
 export interface ClockOffset {

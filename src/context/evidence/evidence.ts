@@ -34,6 +34,7 @@ export class Evidence {
   #damage: Damage[] = [];
   readonly #reported: Damage[] = [];
   #isWritable = true;
+  #mayPutBack = false;
   #leftPaths: string[] = [];
 
   constructor(storage?: Storage) {
@@ -86,6 +87,15 @@ export class Evidence {
 
   isOwn({ id }: Leg): boolean {
     return this.#ownIds.has(id);
+  }
+
+  allowPutBack(): undefined {
+    this.#mayPutBack = true;
+  }
+
+  /** The copies of an earlier run need a step of the plan. */
+  mayPutBack(leg: Leg): boolean {
+    return this.#mayPutBack || this.isOwn(leg);
   }
 
   /** Continues the evidence of runs that have ended. */

@@ -10,7 +10,7 @@ import { EvidenceFolder, type LeftEvidence } from './folder.ts';
 
 const moving: readonly Plan['operation'][] = ['reshard', 'rebalance', 'drain', 'del-node', 'topology', 'fix'];
 
-function folderOf({ options }: Plan, { journalDir }: Context): EvidenceFolder | undefined {
+export function folderOf({ options }: Plan, { journalDir }: Context): EvidenceFolder | undefined {
   const dir = journalDir ?? (options.durable === true ? folderOfTrib('XDG_STATE_HOME') : undefined);
   return dir === undefined ? undefined : new EvidenceFolder(dir);
 }

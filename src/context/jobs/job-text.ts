@@ -1,4 +1,5 @@
 /** Describes running jobs in messages. */
+import { roughly } from '../../core/duration.ts';
 import type { RunningJob } from './messages.ts';
 
 /** "A reshard has been running since 16:40 (2 min) on web1, process 4711: 1200 of 5461 slots are moved." */
@@ -12,13 +13,4 @@ export function describeJob(job: RunningJob, nowMs: number): string {
   const article = /^[aeiou]/.test(operation) ? 'An' : 'A';
   const since = `since ${time} (${roughly(nowMs - started.getTime())})`;
   return `${article} ${operation} has been running ${since} on ${host}, process ${pid}${done}.`;
-}
-
-/** "40 s", "12 min", "3 h", "2 days". The clock of another host may be ahead. */
-export function roughly(ms: number): string {
-  const seconds = Math.max(0, Math.round(ms / 1000));
-  if (seconds < 90) return `${seconds} s`;
-  if (seconds < 90 * 60) return `${Math.round(seconds / 60)} min`;
-  if (seconds < 48 * 3600) return `${Math.round(seconds / 3600)} h`;
-  return `${Math.round(seconds / 86_400)} days`;
 }

@@ -1,10 +1,10 @@
 /** Tells before the approval how long a plan will take if it has to give way to the clients of busy masters. */
 import type { Context } from '../../context/context.ts';
 import { note, type TribEvent } from '../../context/events.ts';
-import { roughly } from '../../context/jobs/job-text.ts';
 import { Throttle } from '../../context/throttle/throttle.ts';
 import { delay } from '../../core/clock.ts';
 import { minBy, sumOf } from '../../core/collections.ts';
+import { roughly } from '../../core/duration.ts';
 import { defaultMaxLoadPercent } from '../../plan/plan.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { infoNumber } from '../../protocol/text/info.ts';

@@ -8,6 +8,7 @@ import { nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { joinLimits, stillWaiting } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
+import { folderOf, leftEvidence } from '../../context/evidence/open.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
@@ -29,6 +30,7 @@ import { kindOf, outsidersOf, stepsOf } from '../../plan/steps/kinds.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import { putBackSteps } from '../../steps/evidence/plan-put-back.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 import { surveyNow } from '../../survey/survey.ts';
 import { loginDuring } from '../config/next-password.ts';
@@ -70,7 +72,13 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
         hint: `Nothing was changed. ${remedyFor(plan, topology)}`,
       });
     }
-    const finished = yield* runPlan(withoutDoneMoves(plan, topology), topology, context);
+    const left = leftEvidence(plan, topology, context);
+    const putBacks = await putBackSteps(left, folderOf(plan, context), topology, context.clock.nowMs());
+    const { steps } = withoutDoneMoves(plan, topology);
+    const finished = yield* runPlan({ ...plan, steps: [...putBacks, ...steps] }, topology, {
+      ...context,
+      left,
+    });
     if (finished.outcome === 'done') await refuseReopened(plan, topology, context);
     yield finished;
   });

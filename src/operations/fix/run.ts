@@ -16,6 +16,7 @@ import { reportSlots } from '../../cluster/slot-report.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { type Finished, note, type TribEvent, warning } from '../../context/events.ts';
+import type { LeftEvidence } from '../../context/evidence/folder.ts';
 import { leftEvidence } from '../../context/evidence/open.ts';
 import {
   type ExternalMigrations,
@@ -100,8 +101,12 @@ class Repair {
       const isReaddressing = plan.steps.every(({ kind }) => kind === 'readdress');
       const steps = isReaddressing && round > 1 ? 'readdress' : JSON.stringify(plan.steps);
       if (plan.steps.length === 0 || steps === before || round > maxRounds) {
+        const left = this.#evidenceFor(plan, topology);
+        if (left.length > 0) yield* runPlan({ ...plan, steps: [] }, topology, { ...this.#context, left });
         if (leftEvidence(plan, topology, this.#context).length > 0)
-          yield* runPlan({ ...plan, steps: [] }, topology, this.#context);
+          yield warning(
+            `A move has left copies of its keys. This puts back lost ones: ${advice`trib resume ${seedsOf(topology)}`}`,
+          );
         yield* this.#end(diagnosis, plan);
         return;
       }
@@ -117,6 +122,13 @@ class Repair {
       }
       if (isRecovering(topology)) await untilRecovered(() => this.#survey(), this.#context);
     }
+  }
+
+  /** Only `trib resume` uses the copies of --durable. */
+  #evidenceFor(plan: Plan, topology: Topology): LeftEvidence[] {
+    return leftEvidence(plan, topology, this.#context).filter(
+      ({ records }) => !records.some((record) => record.type === 'leg' && record.leg.engine === 'durable'),
+    );
   }
 
   /** A finding that this run leaves must not advise the same run. */
@@ -190,7 +202,12 @@ class Repair {
       context.emit(event);
     };
     try {
-      return yield* runPlan(plan, topology, { ...context, emit, hasSequel: true });
+      return yield* runPlan(plan, topology, {
+        ...context,
+        emit,
+        hasSequel: true,
+        left: this.#evidenceFor(plan, topology),
+      });
     } catch (error) {
       if (!(error instanceof KeysDiffer)) throw error;
       for (const { slot, database, keys, nodes } of error.found) {

@@ -2,9 +2,9 @@
 import type { Session } from '../../cli/session.ts';
 import { tableLines } from '../../cli/views/table.ts';
 import { type Column, columns } from '../../cli/views/terminal/columns.ts';
-import { roughly } from '../../context/jobs/job-text.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
+import { roughly } from '../../core/duration.ts';
 import type { BigKey, KeyReport, PrefixRow } from '../../plan/key-reports.ts';
 import { escapedName } from './names.ts';
 import { sumOf } from './prefixes.ts';

@@ -29,7 +29,7 @@ import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { copyFilesNow, describeDamage, describeRestartedSource, fileOf, withOldCopies } from './damage.ts';
 import type { Masters } from './leg.ts';
 import { beginLeg } from './leg.ts';
-import { afterSourceFailure } from './old-copies.ts';
+import { warnOfOldCopies } from './old-copies.ts';
 import { putBack } from './put-back.ts';
 
 /** An atomic migration arrives as ordinary commands. These would count as removals. */
@@ -127,7 +127,7 @@ async function auditLeg(
   const kept = keptOffset(leg, present.targetInfo, former);
   const atRisk = new SlotSet(sent.flatMap((entry) => (isAtRisk(entry, kept) ? entry.slot : [])));
   const rewritten =
-    leg.engine === 'durable' && atRisk.size > 0
+    leg.engine === 'durable' && atRisk.size > 0 && evidence.mayPutBack(leg)
       ? await putBack(
           { leg, kept, slots: atRisk, stateOf, activity: await askActivity(leg, masters) },
           masters,
@@ -152,7 +152,7 @@ async function auditLeg(
     );
   }
   if (present.sourceInfo !== undefined && next.source.runId !== leg.source.runId && verdict === undefined)
-    await afterSourceFailure(masters, recounted, stateOf, context);
+    warnOfOldCopies(masters, recounted, stateOf, context);
 
   const toOffset = infoNumber(await masters.target.info('replication'), 'master_repl_offset');
   const renewed = recounted.map(({ slot, keys, onSource, onTarget }) => ({

@@ -3,7 +3,7 @@
  * two of them, or times that are far apart. Finding none does not prove that they are one.
  */
 import { basename } from 'node:path';
-import { roughly } from '../../context/jobs/job-text.ts';
+import { roughly } from '../../core/duration.ts';
 import type { TribError } from '../../core/errors.ts';
 import { masterIdOfFile } from '../../plan/backup-manifest.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
