@@ -5,8 +5,8 @@ import { alternative, describeRemedies, type Remedy, seedsOf } from '../cluster/
 import { countSlots, nodeById, type Topology } from '../cluster/topology.ts';
 import { type TribEvent, warning } from '../context/events.ts';
 import { advice, commandLine } from '../core/advice.ts';
+import { splitShardsOf } from '../move/recovery/plan-shards.ts';
 import { describeBarred } from '../plan/hold-followers.ts';
-import { splitShardsOf } from '../plan/mend-shards.ts';
 import type { Plan } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';

@@ -89,7 +89,7 @@ export function findSplitShards(topology: Topology): Finding[] {
   );
 }
 
-/** Dead masters that may still import the slots which this node imports. See `takesUnclaimed` in slot-protocol.ts. */
+/** Dead masters that may still import the slots which this node imports. See `takesUnclaimed` in move/protocol.ts. */
 export function deadPredecessors(topology: Topology, node: ClusterNode | undefined): ClusterNode[] {
   if (node?.view === undefined || node.importing.length === 0 || !continuesStream(node)) return [];
   if (!hasTrait(versionFrom(node.view), 'takes-unclaimed-imports')) return [];

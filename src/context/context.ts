@@ -1,6 +1,7 @@
 /** Defines the context that an operation passes down to its steps, and how they wait. */
 
 import type { ClientPool } from '../client/pool.ts';
+import type { Topology } from '../cluster/topology.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
@@ -9,7 +10,6 @@ import type { MoveOptions, Plan, Shard, Step } from '../plan/plan.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import type { TribEvent } from './events.ts';
-import type { Evidence } from './evidence/evidence.ts';
 import type { CrashWatch } from './guards/crash-watch.ts';
 import type { Guards } from './guards/guards.ts';
 import type { Job } from './jobs/job.ts';
@@ -43,7 +43,6 @@ export interface StepContext extends Context {
   readonly plan: Pick<Plan, 'operation' | 'steps' | 'shards'>;
   readonly moveOptions: MoveOptions;
   readonly guards: Guards;
-  readonly evidence: Evidence;
   readonly failovers: Failovers;
   readonly restarts: Restarts;
   /** Set if slots move by atomic migration. */
@@ -68,6 +67,8 @@ export interface Atomic {
 export interface Failovers {
   /** Calls `onReplaced` when a replica of `shards` has replaced a master of the step. The result stops watching. */
   watch(step: Step, shards: readonly Shard[], onReplaced: () => void): () => void;
+  /** The cluster once no election is expected for the masters of the step. Throws a TribError. */
+  surveyFor(step: Step, context: StepContext): Promise<Topology>;
   /** Until the plan ends, has a replica elected at once if this run of the master ends. It is to take `slots`. */
   protect(shard: Shard, runId: string, slots: SlotSet): void;
   /**

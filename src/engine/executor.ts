@@ -4,9 +4,13 @@
  */
 
 import { ConnectionBroke, ifFailed } from '../client/command.ts';
-import type { Outcome, StepContext } from '../context/context.ts';
+import type { Outcome } from '../context/context.ts';
 import { uninterruptible } from '../context/context.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
+import type { MoveContext } from '../move/context.ts';
+import { auditMoves, secureMoves } from '../move/recovery/secure.ts';
+import { moveSlots } from '../move/run.ts';
+import { auditRestarts } from '../move/verdict/restarts.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { kindOf, type StepOf, stepsOf } from '../plan/steps/kinds.ts';
@@ -18,7 +22,6 @@ import { cancelMigration } from '../steps/cancel-migration.ts';
 import { announceSlots } from '../steps/claims/announce.ts';
 import { dropClaim, takeSlots } from '../steps/claims/run.ts';
 import { copyFunctions, copyLibraries } from '../steps/copy-functions.ts';
-import { auditRestarts } from '../steps/evidence/restarts.ts';
 import { failover, takeOver } from '../steps/failover/run.ts';
 import { forget } from '../steps/forget.ts';
 import { gatherKeys } from '../steps/gather-keys.ts';
@@ -26,7 +29,6 @@ import { importKeys } from '../steps/import-keys/run.ts';
 import { join } from '../steps/join.ts';
 import { meet } from '../steps/meet/run.ts';
 import { waitJoined } from '../steps/meet/wait-joined.ts';
-import { moveSlots } from '../steps/move-slots/run.ts';
 import { closeOnReplica, closeSlots, openSlotsBetween } from '../steps/open-slots.ts';
 import { readdress } from '../steps/readdress.ts';
 import { reconnect } from '../steps/reconnect.ts';
@@ -49,8 +51,9 @@ import { waitAgreement } from '../steps/waits/wait-agreement.ts';
 import { waitServing } from '../steps/waits/wait-serving.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { MasterTracker } from './master-tracker.ts';
-import { auditMoves, type Running, secureMoves } from './secure-moves.ts';
 import { type Pair, runConcurrently } from './side-by-side.ts';
+
+type Running = MoveContext & { readonly failovers: MasterTracker };
 
 /** Limit for one step. */
 const maxFailovers = 5;
@@ -64,7 +67,7 @@ const afterMoves: readonly Step['kind'][] = ['replicate', 'release', 'forget', '
  */
 export async function execute(
   plan: Plan,
-  base: Omit<StepContext, 'failovers'>,
+  base: Omit<MoveContext, 'failovers'>,
   volatileIds: readonly string[] = [],
 ): Promise<void> {
   const pieces = inPieces(plan);
@@ -124,7 +127,7 @@ async function runGroup(group: readonly Piece[], count: number, context: Running
   const steps = group.map(({ step }) => step);
   // Steps are announced in the order in which they start, whichever master answers first.
   let earlier: Promise<unknown> = Promise.resolve();
-  const announce = async (step: Step, own: StepContext): Promise<Step[]> => {
+  const announce = async (step: Step, own: MoveContext): Promise<Step[]> => {
     const piece = group[steps.indexOf(step)] as Piece;
     const following = context.failovers.follow(step, context);
     earlier = Promise.allSettled([earlier, following]);
@@ -162,7 +165,7 @@ function wholeOf({ whole }: Piece, current: Step | undefined): Step {
 const runsOnce: readonly Step['kind'][] = ['restart', 'sentinel-failover', 'set-config', 'copy-users'];
 
 /** Repeats a step that failed because of a failover, with the promoted replica, or because a connection broke. */
-async function throughFailovers(step: Step, context: StepContext): Promise<Outcome | Step> {
+async function throughFailovers(step: Step, context: MoveContext): Promise<Outcome | Step> {
   // A move asks the tracker itself, since it keeps track of its slots across attempts.
   if (step.kind === 'move-slots') return runStep(step, context);
   for (let current: Step = step, failovers = 0; ; failovers++) {
@@ -193,7 +196,7 @@ function isPaired(step: Step): step is Step & Pair {
 }
 
 /** A runner returns the rest of its step after an interruption. */
-type Runner<S> = (step: S, context: StepContext) => Promise<Outcome | S>;
+type Runner<S> = (step: S, context: MoveContext) => Promise<Outcome | S>;
 
 const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   'move-slots': moveSlots,
@@ -249,7 +252,7 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   'keep-rules': async (step, context) => (await import('../steps/keep-rules.ts')).keepRules(step, context),
 };
 
-function runStep(step: Step, context: StepContext): Promise<Outcome | Step> {
+function runStep(step: Step, context: MoveContext): Promise<Outcome | Step> {
   // The table pairs each kind with its runner; TypeScript cannot follow that through a union.
   return (runners[step.kind] as Runner<Step>)(step, context);
 }

@@ -10,8 +10,9 @@ import type { Topology } from '../cluster/topology.ts';
 import type { Failovers, StepContext } from '../context/context.ts';
 import { note, type TribEvent } from '../context/events.ts';
 import { poll } from '../core/poll.ts';
+import { reunionSteps, splitShardsOf } from '../move/recovery/plan-shards.ts';
+import { RestartWatch } from '../move/recovery/restart-watch.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
-import { reunionSteps, splitShardsOf } from '../plan/mend-shards.ts';
 import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../plan/plan.ts';
 import { nodesOfShard, shardsIn } from '../plan/shards.ts';
 import { mastersIn } from '../plan/steps/kinds.ts';
@@ -20,7 +21,6 @@ import type { NodeLine } from '../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { survey } from '../survey/survey.ts';
 import { surveyAfterElections } from './elections.ts';
-import { RestartWatch } from './restart-watch.ts';
 
 /** A node that hangs counts as unreachable. */
 const answerTimeoutMs = 1000;
@@ -45,7 +45,6 @@ export class MasterTracker implements Failovers {
     this.#restarts.add(shard, runId, slots);
   }
 
-  /** The cluster once no election is expected for the masters of the step. Throws a TribError. */
   async surveyFor(step: Step, context: StepContext): Promise<Topology> {
     await this.#restarts.look();
     return surveyAfterElections(() => this.#survey(), [step], this.#plan, context);

@@ -12,8 +12,8 @@ import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { ActivateMasters, Activation } from '../plan/steps/activate-masters.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
+import { introduce } from '../transfer/meets.ts';
 import { failover, isServing, takeOver } from './failover/run.ts';
-import { introduce } from './meet/run.ts';
 
 /**
  * Interval of MEET commands, which make nodes exchange slots and roles at once instead of with the next regular

@@ -1,9 +1,9 @@
 /** Cancels a failed atomic migration of Redis on the ends that keep it. */
 
 import type { Outcome, StepContext } from '../context/context.ts';
+import { cancelTask, taskOf } from '../move/atomic/tasks.ts';
 import type { CancelMigration } from '../plan/steps/cancel-migration.ts';
 import { isStuck } from '../protocol/text/slot-migrations.ts';
-import { cancelTask, taskOf } from './move-slots/atomic-tasks.ts';
 
 export async function cancelMigration(
   { id, nodes }: CancelMigration,

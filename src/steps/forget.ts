@@ -81,7 +81,7 @@ async function ask(node: NodeRef, { pool }: StepContext): Promise<Answer> {
 
 /**
  * Why FORGET has to wait: the node still claims slots, or it is in a handshake with another. A MEET that arrives after
- * FORGET adds the node again, and moves of slots end with some (see redis70-stale-claims.ts).
+ * FORGET adds the node again, and moves of slots end with some (see move/migrate/stale-claims.ts).
  */
 async function whyNotYet(
   step: Forget,

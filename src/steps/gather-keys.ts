@@ -9,10 +9,12 @@
 import type { Command } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { emptyStreamBytes } from '../cluster/broken-moves.ts';
-import { setSlots, setStable } from '../cluster/slot-protocol.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import type { TribError } from '../core/errors.ts';
+import { SlotDrainer } from '../move/migrate/slot-drainer.ts';
+import { setSlots, setStable } from '../move/protocol.ts';
+import { untilReplicated } from '../move/target-waits.ts';
 import type { GatherKeys } from '../plan/steps/gather-keys.ts';
 import { nameSlots, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
@@ -26,7 +28,6 @@ import { databasesOf } from '../survey/databases.ts';
 import { countKeys } from '../survey/slot-keys.ts';
 import { differOnTwoNodes } from '../transfer/keys-differ.ts';
 import { SizeGuard } from '../transfer/migrate/size-guard.ts';
-import { SlotDrainer } from '../transfer/migrate/slot-drainer.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
 import { sendAll } from '../transfer/slot-commands.ts';
 import {
@@ -37,7 +38,6 @@ import {
   StuckSlot,
   stuckBecause,
 } from '../transfer/stuck-slot.ts';
-import { untilReplicated } from './until-target-serves.ts';
 
 const slotsAtOnce = 256;
 

@@ -1,8 +1,8 @@
 /** Opens slots between two masters, and closes slots on one, with CLUSTER SETSLOT if still necessary. */
 import { openSlotsOf } from '../cluster/replica-slots.ts';
-import { setSlots, setStable } from '../cluster/slot-protocol.ts';
 import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
+import { setSlots, setStable } from '../move/protocol.ts';
 import { type CloseOnReplica, type CloseSlots, nameOfRef, type OpenSlots } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { OpenSlot } from '../protocol/text/nodes.ts';

@@ -11,7 +11,7 @@ import { nameOfRef } from '../plan/plan.ts';
 import type { Readdress } from '../plan/steps/readdress.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { askNetwork } from '../survey/peer-address.ts';
-import { sendMeets } from './meet/run.ts';
+import { sendMeets } from '../transfer/meets.ts';
 
 const holdMs = 1500;
 const repeatAfterMs = 500;

@@ -16,7 +16,8 @@ import { hasBug } from '../protocol/text/releases.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
-import { lackingData, noFailover, presenceOf, setBack, setDirective } from './temporary-settings.ts';
+import { presenceOf } from '../survey/presence.ts';
+import { lackingData, noFailover, setBack, setDirective } from './temporary-settings.ts';
 
 export async function replicaFailover(
   { nodes, allow }: ReplicaFailover,

@@ -10,8 +10,9 @@ import type { NodeRef } from '../plan/plan.ts';
 import type { ReplicaMigration } from '../plan/steps/replica-migration.ts';
 import { askSettings } from '../survey/ask-settings.ts';
 import { fetchNodes } from '../survey/cluster-nodes.ts';
+import { presenceOf } from '../survey/presence.ts';
 import { probeRights } from '../survey/probe-rights.ts';
-import { allowMigration, presenceOf, setBack, setDirective } from './temporary-settings.ts';
+import { allowMigration, setBack, setDirective } from './temporary-settings.ts';
 
 export async function replicaMigration(
   { node, allow, emptiedId }: ReplicaMigration,

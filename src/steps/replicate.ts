@@ -2,10 +2,10 @@
 
 import { ReplyError, refusal } from '../client/command.ts';
 import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
+import { untilTrimmed } from '../move/atomic/tasks.ts';
 import type { Replicate } from '../plan/plan.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
-import { untilTrimmed } from './move-slots/atomic-tasks.ts';
 import { untilMasterIsReached } from './reach-master.ts';
 
 export async function replicate(step: Replicate, context: StepContext): Promise<Outcome> {

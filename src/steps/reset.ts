@@ -9,16 +9,16 @@ import type { Outcome, StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
+import { untilTrimmed } from '../move/atomic/tasks.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { Reset } from '../plan/steps/reset.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
+import { displacementOf, presenceOf } from '../survey/presence.ts';
 import { killCommands, noteConnectedClients } from './disconnect-clients.ts';
 import { emptyFiles } from './empty-files.ts';
-import { untilTrimmed } from './move-slots/atomic-tasks.ts';
-import { displacementOf, presenceOf } from './temporary-settings.ts';
 
 export async function reset({ node }: Reset, context: StepContext): Promise<Outcome> {
   const name = formatAddress(node.address);

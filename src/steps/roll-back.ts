@@ -8,11 +8,12 @@
 
 import { type Command, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { isTaken, readStates, setSlots, setStable } from '../cluster/slot-protocol.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
 import { advice } from '../core/advice.ts';
 import { delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { SlotDrainer } from '../move/migrate/slot-drainer.ts';
+import { isTaken, readStates, setSlots, setStable } from '../move/protocol.ts';
 import type { RollBack } from '../plan/steps/roll-back.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
@@ -20,7 +21,6 @@ import { replicatesSetSlot } from '../protocol/text/server-replies.ts';
 import { askSettings } from '../survey/ask-settings.ts';
 import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { SizeGuard } from '../transfer/migrate/size-guard.ts';
-import { SlotDrainer } from '../transfer/migrate/slot-drainer.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
 import { refuseAny, sendAll, sendInOrder } from '../transfer/slot-commands.ts';
 import { StuckSlot } from '../transfer/stuck-slot.ts';

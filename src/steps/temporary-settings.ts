@@ -1,9 +1,7 @@
 /** Manages directives that a plan changes temporarily, and restores them however the plan ends, if that is safe. */
 
 import { asFailure, ifFailed } from '../client/command.ts';
-import { isRefused } from '../client/dial.ts';
 import type { Peer } from '../client/peer.ts';
-import { OtherServer } from '../client/proof.ts';
 import type { Context, StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
@@ -13,6 +11,7 @@ import { isOfOtherShard } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
+import { displacementOf, presenceOf } from '../survey/presence.ts';
 
 export const noFailover = 'cluster-replica-no-failover';
 export const allowMigration = 'cluster-allow-replica-migration';
@@ -89,31 +88,6 @@ export async function setDirective(
   { pool }: Pick<Context, 'pool'>,
 ): Promise<void> {
   await pool.at(node).callOrFail(['CONFIG', 'SET', name, value], { repeatable: true });
-}
-
-/** "gone": nothing listens at its address, or another server does (see `displacementOf`). */
-export type Presence = 'there' | 'silent' | 'gone';
-
-/** Checks a node without waiting for one that is gone. */
-export async function presenceOf(node: NodeRef, { pool }: Pick<Context, 'pool'>): Promise<Presence> {
-  const client = pool.at(node);
-  const ask = async (): Promise<Presence> => {
-    const answer = await client.pipeline([['PING']]).catch(asFailure);
-    if (Array.isArray(answer)) return 'there';
-    return isRefused(answer) || answer instanceof OtherServer ? 'gone' : 'silent';
-  };
-  const first = await ask();
-  // The connection may have broken long ago.
-  return first === 'silent' ? ask() : first;
-}
-
-/** For a node that is gone: the error that names the server at its address, if there is one. */
-export async function displacementOf(
-  node: NodeRef,
-  { pool }: Pick<Context, 'pool'>,
-): Promise<OtherServer | undefined> {
-  const error = await pool.at(node).connect().catch(asFailure);
-  return error instanceof OtherServer ? error : undefined;
 }
 
 /**

@@ -10,7 +10,7 @@ import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { WaitReplicaSync } from '../plan/steps/waits.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
-import { presenceOf } from './temporary-settings.ts';
+import { presenceOf } from '../survey/presence.ts';
 
 export async function waitReplicaSync(
   { replica, master }: WaitReplicaSync,

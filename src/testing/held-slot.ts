@@ -1,6 +1,7 @@
 /** A slot that stays in the middle of its move until the test finishes or cancels it. */
-import { commandsOf, nextAction, nextState, type SlotState } from '../cluster/slot-protocol.ts';
+
 import { messageOf } from '../core/errors.ts';
+import { commandsOf, nextAction, nextState, type SlotState } from '../move/protocol.ts';
 import { isNotMasterError } from '../protocol/text/server-replies.ts';
 import type { TestNode } from './node.ts';
 

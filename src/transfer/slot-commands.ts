@@ -1,4 +1,4 @@
-/** Sends commands that change slots so that all take effect. cluster/slot-protocol.ts builds them, and has their order. */
+/** Sends commands that change slots so that all take effect. move/protocol.ts builds them, and has their order. */
 
 import { type Command, isBarred, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';

@@ -4,8 +4,8 @@ import { RunRecord } from '../../src/cli/run-record.ts';
 import type { Session } from '../../src/cli/session.ts';
 import { Conflict } from '../../src/context/jobs/conflict.ts';
 import { messageOf, TribError } from '../../src/core/errors.ts';
+import { MoveStopped } from '../../src/move/stop.ts';
 import { defaultMoveOptions, PLAN_VERSION, type Plan, refTo } from '../../src/plan/plan.ts';
-import { MoveStopped } from '../../src/steps/move-slots/stop.ts';
 import { KeysDiffer } from '../../src/transfer/keys-differ.ts';
 import { clusterOf, threeMasters } from '../helpers/fakes/views.ts';
 

@@ -11,6 +11,7 @@ const administrator = [
   'survey',
   'context',
   'transfer',
+  'move',
   'sync',
   'steps',
   'engine',
@@ -25,6 +26,8 @@ const orders = [
 
 /** Folders without I/O, which must not import these modules of Node. */
 const pureFolders = ['protocol', 'cluster', 'sentinel', 'plan'];
+const pureFiles =
+  /\/(?:operations|move)\/[^/]+\/plan[^/]*$|\/move\/(?:protocol|journal\/records|verdict\/(?:judge|words))\.ts$/;
 const ioModules =
   /^(?:node:)?(?:net|tls|fs|fs\/promises|child_process|http|https|dns|dgram|worker_threads|readline)$/;
 
@@ -43,7 +46,7 @@ const nodeFolders = [
 ];
 
 function isPure(file: string): boolean {
-  return pureFolders.includes(folderOf(file)) || /\/operations\/[^/]+\/plan[^/]*$/.test(file);
+  return pureFolders.includes(folderOf(file)) || pureFiles.test(file);
 }
 
 /** The imports of project files that `isWrong` rejects. */

@@ -7,7 +7,7 @@ const within = (folder: string, ...names: string[]): string[] => names.map((name
 /** The subjects of `npm run test:all`. A file belongs to the subject of the longest pattern that matches it. */
 export const subjects: Readonly<Record<string, readonly string[]>> = {
   moves: [
-    ...['context/', 'engine/', 'lives/', 'modules/', 'plan/', 'sim/', 'steps/', 'transfer/'],
+    ...['context/', 'engine/', 'lives/', 'modules/', 'move/', 'plan/', 'sim/', 'steps/', 'transfer/'],
     ...within('e2e', 'failures/', 'moves/'),
     ...within('operations', 'balance-by-load', 'both-engines', 'fix', 'rebalance', 'reshard', 'resume'),
     ...within('operations/plans', 'fix', 'rebalance', 'reshard'),
@@ -40,6 +40,7 @@ export const quick: readonly string[] = [
 export const ci: readonly string[] = [
   ...within('e2e', 'moves/main-job', 'releases/'),
   ...within('operations', 'fix.', 'rebalance', 'reshard', 'resume'),
+  'move/',
   'released/',
   'sim/',
   'steps/',

@@ -4,11 +4,11 @@ import type { ClientPool } from '../../client/pool.ts';
 import { type ClusterNode, mastersOf, nameOfNode, type Topology } from '../../cluster/topology.ts';
 import type { Atomic } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
+import { dialects } from '../../move/atomic/dialects.ts';
 import { needsMigrate, type Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { migrationList } from '../../protocol/text/slot-migrations.ts';
-import { dialects } from '../../steps/move-slots/atomic-dialects.ts';
 import type { Facts } from './facts.ts';
 import { oversized } from './request-size.ts';
 

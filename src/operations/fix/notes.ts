@@ -17,8 +17,8 @@ import {
 } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
-import { leftEvidence } from '../../context/evidence/open.ts';
 import { advice } from '../../core/advice.ts';
+import { leftEvidence } from '../../move/journal/open.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { formatRanges, nameSlots, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';

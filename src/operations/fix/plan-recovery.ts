@@ -10,7 +10,7 @@ import { isCutOff, mayHaveMoved } from '../../cluster/separation.ts';
 import { type ClusterNode, nameOfNode, namesOf, type Topology } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { promotionStep } from '../../plan/mend-shards.ts';
+import { promotionStep } from '../../move/recovery/plan-shards.ts';
 import { type NodeRef, refTo, type Step } from '../../plan/plan.ts';
 import { replicateStep } from '../../plan/steps/replicate.ts';
 

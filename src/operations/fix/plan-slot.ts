@@ -21,9 +21,9 @@ import {
   type SlotFacts,
   unreadablePair,
 } from '../../cluster/slot-facts.ts';
-import { readStates, type SlotState } from '../../cluster/slot-protocol.ts';
 import { type ClusterNode, nodeById, ownersSeenBy, type Topology } from '../../cluster/topology.ts';
 import { getOrAdd } from '../../core/collections.ts';
+import { readStates, type SlotState } from '../../move/protocol.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
 

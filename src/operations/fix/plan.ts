@@ -18,7 +18,7 @@ import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slo
 import type { ClusterNode, Topology } from '../../cluster/topology.ts';
 import { replicasOf } from '../../cluster/topology.ts';
 import { getOrAdd } from '../../core/collections.ts';
-import { reunionSteps } from '../../plan/mend-shards.ts';
+import { reunionSteps } from '../../move/recovery/plan-shards.ts';
 import { type MoveOptions, type Plan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import { shareOut } from '../../plan/share-out.ts';
 import { cancelFailedMigrations } from '../../plan/steps/cancel-migration.ts';

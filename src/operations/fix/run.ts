@@ -16,8 +16,6 @@ import { reportSlots } from '../../cluster/slot-report.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { type Finished, note, type TribEvent, warning } from '../../context/events.ts';
-import type { LeftEvidence } from '../../context/evidence/folder.ts';
-import { leftEvidence } from '../../context/evidence/open.ts';
 import {
   type ExternalMigrations,
   findExternalMigrations,
@@ -30,6 +28,8 @@ import { escapeKey } from '../../core/escape.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { outageWaitMs } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import type { LeftEvidence } from '../../move/journal/folder.ts';
+import { leftEvidence } from '../../move/journal/open.ts';
 import { defaultMoveOptions, type MoveOptions, type Plan, type Step } from '../../plan/plan.ts';
 import { withoutSlots } from '../../plan/slots-of-plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';

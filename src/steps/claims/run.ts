@@ -8,11 +8,11 @@
 
 import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
-import { setSlots } from '../../cluster/slot-protocol.ts';
 import { joinLimits, type Outcome, type StepContext } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { setSlots } from '../../move/protocol.ts';
 import type { DropClaim, TakeSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';

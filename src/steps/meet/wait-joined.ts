@@ -10,10 +10,11 @@ import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import type { WaitJoined } from '../../plan/plan.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
+import { maxExtraPairs } from '../../transfer/meets.ts';
 import type { Group } from './addresses.ts';
 import { untilClientAddressesSpread } from './client-addresses.ts';
 import { findWrongSource } from './diagnose.ts';
-import { connect, maxExtraPairs } from './run.ts';
+import { connect } from './run.ts';
 
 /** Interval after which unfinished handshakes are started again. */
 const repeatAfterMs = 1000;

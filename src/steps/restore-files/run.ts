@@ -9,6 +9,7 @@ import { allEnded } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
+import { untilReplicated } from '../../move/target-waits.ts';
 import { type RestoreFiles, selectionOfStep, type VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { takesRestoreOptions } from '../../protocol/text/server-replies.ts';
@@ -21,7 +22,6 @@ import { commonPayloadVersion, formatsOf } from '../../transfer/readable/masters
 import { clocksOf, earliestOf, latestOf } from '../../transfer/server-clock.ts';
 import { type Entry, entryFor } from '../../transfer/write/entries.ts';
 import { KeyWriter } from '../../transfer/write/key-writer.ts';
-import { untilReplicated } from '../until-target-serves.ts';
 
 /** Reading is cheaper than writing; more files would only use more memory. */
 const filesAtOnce = 3;

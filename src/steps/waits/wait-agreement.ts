@@ -17,7 +17,7 @@ import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import { askNode } from '../../survey/ask-node.ts';
-import { introduce } from '../meet/run.ts';
+import { introduce } from '../../transfer/meets.ts';
 
 /** Time before the first MEET, and between further ones. */
 const nudgeAfterMs = 30;

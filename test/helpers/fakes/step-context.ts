@@ -3,15 +3,17 @@
 import { onTestFinished } from 'vitest';
 import { type ClientOptions, defaultClientOptions } from '../../../src/client/node-client.ts';
 import { ClientPool } from '../../../src/client/pool.ts';
-import type { StepContext } from '../../../src/context/context.ts';
-import { Evidence } from '../../../src/context/evidence/evidence.ts';
 import { CrashWatch } from '../../../src/context/guards/crash-watch.ts';
 import { Guards } from '../../../src/context/guards/guards.ts';
 import { Job } from '../../../src/context/jobs/job.ts';
 import { Pace } from '../../../src/context/throttle/pace.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { seededRandom } from '../../../src/core/random.ts';
+import type { MoveContext } from '../../../src/move/context.ts';
+import { Evidence } from '../../../src/move/journal/evidence.ts';
 import { defaultMoveOptions } from '../../../src/plan/plan.ts';
+import { mastersIn } from '../../../src/plan/steps/kinds.ts';
+import { survey } from '../../../src/survey/survey.ts';
 
 /** A pool that is closed after the test. */
 export function testPool(options: Partial<ClientOptions> = {}): ClientPool {
@@ -21,7 +23,7 @@ export function testPool(options: Partial<ClientOptions> = {}): ClientPool {
 }
 
 /** The guards are real, and no master fails over. */
-export function stepContext(pool: ClientPool, given: Partial<StepContext> = {}): StepContext {
+export function stepContext(pool: ClientPool, given: Partial<MoveContext> = {}): MoveContext {
   const random = seededRandom(1);
   const jobId = 'test';
   const guards = new Guards(pool, { mayEvict: () => false, keysFor: () => 0, random });
@@ -42,7 +44,16 @@ export function stepContext(pool: ClientPool, given: Partial<StepContext> = {}):
     joinTimeoutMs: 2000,
     guards,
     evidence: new Evidence(),
-    failovers: { protect() {}, watch: () => () => {}, followFailure: async (step) => step },
+    failovers: {
+      protect() {},
+      surveyFor: (step) =>
+        survey(
+          pool,
+          mastersIn(step).map(({ address }) => address),
+        ),
+      watch: () => () => {},
+      followFailure: async (step) => step,
+    },
     restarts: { topology: { seed: { host: '', port: 0 }, nodes: [] }, vet: async () => [] },
     ...given,
   };

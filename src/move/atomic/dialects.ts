@@ -1,0 +1,56 @@
+/**
+ * Builds the commands for atomic slot migration in both dialects: Valkey 9 starts it on the source (CLUSTER
+ * MIGRATESLOTS), Redis 8.4 on the target (CLUSTER MIGRATION IMPORT). Source: valkey cluster_migrateslots.c,
+ * https://redis.io/commands/cluster-migration.
+ */
+import type { Command } from '../../client/command.ts';
+import type { MoveSlots } from '../../plan/plan.ts';
+import type { SlotRange } from '../../protocol/slots/slot-set.ts';
+import { hasNothingToCancel, type ServerVersion } from '../../protocol/text/server-replies.ts';
+import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
+import { cancelOnBothEnds, type TaskEnds } from './tasks.ts';
+
+export interface Dialect {
+  readonly brand: ServerVersion['brand'];
+  /** Name in COMMAND INFO of the command that every master must support. */
+  readonly command: string;
+  /** The node that starts, lists and cancels migrations. */
+  readonly starter: 'source' | 'target';
+  /** "exclusive": a node takes part in one migration at a time. */
+  readonly way: 'atomic' | 'exclusive';
+  start(step: MoveSlots, ranges: readonly SlotRange[]): Command;
+  /** The migration may just have ended; then there is nothing to cancel. */
+  cancel(ends: TaskEnds, migration: SlotMigration): Promise<unknown>;
+}
+
+const valkey: Dialect = {
+  brand: 'valkey',
+  command: 'cluster|migrateslots',
+  starter: 'source',
+  way: 'atomic',
+  start: ({ target }, ranges) => [
+    'CLUSTER',
+    'MIGRATESLOTS',
+    'SLOTSRANGE',
+    ...bounds(ranges),
+    'NODE',
+    target.id,
+  ],
+  // Valkey cannot cancel a single migration: this cancels all that the source exports.
+  cancel: ({ source }) => source.callUnless(['CLUSTER', 'CANCELSLOTMIGRATIONS'], hasNothingToCancel),
+};
+
+const redis: Dialect = {
+  brand: 'redis',
+  command: 'cluster|migration',
+  starter: 'target',
+  way: 'exclusive',
+  start: (_, ranges) => ['CLUSTER', 'MIGRATION', 'IMPORT', ...bounds(ranges)],
+  cancel: cancelOnBothEnds,
+};
+
+export const dialects: readonly Dialect[] = [valkey, redis];
+
+function bounds(ranges: readonly SlotRange[]): number[] {
+  return ranges.flatMap(({ first, last }) => [first, last]);
+}

@@ -1,0 +1,170 @@
+/**
+ * Explains why an atomic slot migration failed: the cause as reported by the server that knows it, a remedy, and
+ * whether MIGRATE can be used instead.
+ */
+
+import { listOf } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
+import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { infoNumber } from '../../protocol/text/info.ts';
+import {
+  brandedVersion,
+  cannotReachSource,
+  disagreesAboutOwner,
+  hidesCause,
+  isAccessDenied,
+  isLateHandOver,
+  isOutOfMemory,
+  isWrongPassword,
+  lacksPermission,
+} from '../../protocol/text/server-replies.ts';
+import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
+import { databasesOf } from '../../survey/databases.ts';
+import { readsFormatOf } from '../../transfer/readable/format.ts';
+import type { Ends } from '../ends.ts';
+
+interface Failure {
+  readonly code: TribError['code'];
+  /** State of the slots after the failure. */
+  readonly outcome: string;
+  /** Remedy for the next atomic migration; "" if unknown. */
+  readonly advice: string;
+  /** True if the slots are closed, the source has all keys, and the cause does not affect MIGRATE. */
+  readonly allowsMigrate: boolean;
+  /** Set if the cause passes. Valkey gives up at the first BUSY, if gossip has not told an end the owner yet, and if the target stalls. */
+  readonly passesWith?: 'script' | 'gossip' | 'stall';
+}
+
+export class AtomicMigrationFailed extends TribError {
+  readonly failure: Failure;
+
+  constructor(message: string, failure: Failure) {
+    super(failure.code, message, { hint: `${failure.outcome} ${failure.advice}`.trim() });
+    this.failure = failure;
+  }
+}
+
+/** `said`: message of a server. `known`: facts that override those derived from the message. */
+export function migrationFailure(
+  ends: Ends,
+  slots: readonly SlotRange[],
+  said: string,
+  known: Partial<Failure> = {},
+): AtomicMigrationFailed {
+  const [source, target] = [ends.source, ends.target].map(({ address }) => formatAddress(address));
+  const reason = said.trim().replace(/[:.\s]+$/, '');
+  const failure = {
+    code: isAccessDenied(said) ? ('auth' as const) : ('failed' as const),
+    outcome: `The slots stay with ${source}, and no key is lost.`,
+    advice: '',
+    allowsMigrate: true,
+  };
+  return new AtomicMigrationFailed(
+    `${source} did not migrate slots ${formatRanges(slots, ',')} to ${target}: ${reason}.`,
+    { ...failure, ...judge(said, source, target), ...known },
+  );
+}
+
+function judge(said: string, source = '', target = ''): Partial<Failure> {
+  if (isOutOfMemory(said))
+    return { advice: `Increase maxmemory of ${target}, or move fewer slots.`, allowsMigrate: false };
+  if (cannotReachSource(said))
+    return {
+      advice: `${target} connects to ${source} as a replica does. With TLS, set tls-replication yes on all nodes. Otherwise check firewalls and cluster-announce-port.`,
+    };
+  if (lacksPermission(said))
+    return {
+      advice: `On ${source} and ${target}, grant the user for replication what the server has refused.`,
+    };
+  if (isAccessDenied(said)) {
+    const remedy = isWrongPassword(said)
+      ? 'Correct them'
+      : 'Set primaryauth on all nodes, and primaryuser too unless it is the default user';
+    return {
+      advice: `${source} authenticates to ${target} with its primaryuser and primaryauth. ${remedy}.`,
+    };
+  }
+  if (isLateHandOver(said)) return { passesWith: 'stall' };
+  return disagreesAboutOwner(said) ? { passesWith: 'gossip' } : {};
+}
+
+/** The error if the operator's user may not run the migration commands. */
+export function migrationDenied(
+  ends: Ends,
+  slots: readonly SlotRange[],
+  said: string,
+): AtomicMigrationFailed {
+  const advice = isAccessDenied(said) ? 'Grant your user the CLUSTER subcommands for slot migration.' : '';
+  return migrationFailure(ends, slots, said, { advice });
+}
+
+/**
+ * Throws an AtomicMigrationFailed if writes would be lost. The target keeps the database selected with which the
+ * snapshot ended, but the source sends writes to database 0 without SELECT. Seen on Valkey 9.1.2 and in the source of
+ * clusterFeedSlotExportJobs.
+ */
+export async function refuseOtherDatabases(ends: Ends, slots: readonly SlotRange[]): Promise<void> {
+  const others = (await databasesOf(ends.source)).filter((database) => database !== 0);
+  if (others.length === 0) return;
+  const names = listOf('database', others);
+  throw migrationFailure(
+    ends,
+    slots,
+    `it has keys in ${names}, so writes to database 0 during the migration would be lost`,
+    { code: 'unsafe', advice: 'Use --engine migrate.' },
+  );
+}
+
+/**
+ * Throws an AtomicMigrationFailed unless the target is known to read the payloads of the source: Redis drops the keys
+ * that it cannot read and takes their slots anyway. The preflight lets empty slots pass, but clients may write to
+ * them, and a failover may have replaced an end since.
+ */
+export async function refuseOtherFormat(ends: Ends, slots: readonly SlotRange[]): Promise<void> {
+  const [from, to] = [ends.sourceInfo, ends.targetInfo].map(brandedVersion);
+  if (from === to || (await readsFormatOf(ends.source, ends.target))) return;
+  throw migrationFailure(ends, slots, `${to} would drop keys of ${from} that it cannot read`, {
+    code: 'unsafe',
+    advice: `Upgrade ${formatAddress(ends.target.address)} first.`,
+  });
+}
+
+/** Counters for causes that the message of a failed migration does not name. */
+export interface Mishaps {
+  /** Connections that the source closed because their output buffer exceeded the limit. */
+  readonly overruns: number;
+  /** Changes when an end refuses a command because it runs a script. */
+  readonly busy: string;
+}
+
+export async function askMishaps({ source, target }: Ends): Promise<Mishaps> {
+  const [stats, ...errors] = await Promise.all([
+    source.info('stats'),
+    source.info('errorstats'),
+    target.info('errorstats'),
+  ]);
+  return {
+    overruns: infoNumber(stats, 'client_output_buffer_limit_disconnections') ?? 0,
+    busy: errors.map((info) => info.get('errorstat_BUSY')).join(),
+  };
+}
+
+/** The error for a migration that failed by itself. `other`: the same migration as listed by the other node. */
+export function explainFailure(
+  ends: Ends,
+  { message, state, slots }: SlotMigration,
+  other: SlotMigration | undefined,
+  before: Mishaps,
+  after: Mishaps,
+): AtomicMigrationFailed {
+  const failure = (said: string) =>
+    migrationFailure(ends, slots, said, after.busy === before.busy ? {} : { passesWith: 'script' });
+  if (!hidesCause(message)) return failure(message === '' ? state : message);
+  if (other !== undefined && other.message !== '' && !hidesCause(other.message))
+    return failure(`${formatAddress(ends.target.address)} reports: ${other.message}`);
+  if (after.overruns === before.overruns) return failure(message);
+  return migrationFailure(ends, slots, 'its output buffer for the target exceeded the limit', {
+    advice: 'Increase client-output-buffer-limit for replicas, or move slots when clients write less.',
+  });
+}

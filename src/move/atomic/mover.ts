@@ -1,0 +1,358 @@
+/**
+ * Runs atomic slot migrations between one pair of masters: starts them, reports progress, cancels them if the
+ * operator interrupts, and explains failures.
+ */
+
+import { type Command, ifFailed, ifThrown, NotNow, type Reply, ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { isWaitedFor } from '../../client/waiting.ts';
+import { clientPortRemedy } from '../../cluster/paths.ts';
+import { uninterruptible, waitFor } from '../../context/context.ts';
+import { KeysDropped } from '../../context/guards/stops.ts';
+import { within } from '../../core/clock.ts';
+import { TribError } from '../../core/errors.ts';
+import { type Attempt, poll } from '../../core/poll.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { nameSlots, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { parseInfo } from '../../protocol/text/info.ts';
+import { isPermanentRefusal, mayHaveLostWrites, migrationLists } from '../../protocol/text/server-replies.ts';
+import {
+  isConnecting,
+  isUnderWay,
+  keysSent,
+  parseMigrations,
+  type SlotMigration,
+} from '../../protocol/text/slot-migrations.ts';
+import { fetchNodes, ownsAll } from '../../survey/cluster-nodes.ts';
+import { askInfo, askWrites } from '../../survey/removals.ts';
+import type { MoveContext } from '../context.ts';
+import type { Ends } from '../ends.ts';
+import { EndChanged } from '../ends.ts';
+import type { Dialect } from './dialects.ts';
+import {
+  AtomicMigrationFailed,
+  askMishaps,
+  explainFailure,
+  type Mishaps,
+  migrationDenied,
+  migrationFailure,
+  refuseOtherDatabases,
+  refuseOtherFormat,
+} from './failure.ts';
+import { ImportErrors } from './import-errors.ts';
+import { cancelTask, clearEarlierTasks, overlaps, untilIdle } from './tasks.ts';
+
+const shortestPauseMs = 10;
+const longestPauseMs = 100;
+/** The end of a migration is noticed late by at most this share of its time. */
+const lateShare = 0.03;
+/** Redis retries a failed migration until it is cancelled; trib cancels it after this time. */
+const retryingMs = 30_000;
+/** If packets are dropped, servers wait for the connection until repl-timeout. */
+const connectMs = 5000;
+/** A replica of the target that is behind, and receives nothing for this time, has stopped following. */
+const stalledMs = 1500;
+
+export class AtomicMover {
+  readonly #dialect: Dialect;
+  readonly #ends: Ends;
+  readonly #context: MoveContext;
+  readonly #starter: NodeClient;
+  readonly #list: Command;
+  /** Keys in the slots of the whole move, and of finished migrations. */
+  readonly #keys = { total: 0, moved: 0 };
+  #lastProgress = '';
+  #mishaps: Mishaps = { overruns: 0, busy: '' };
+  /** Set when the target cannot take all keys of the running migration, which is then cancelled. */
+  #obstacle: TribError | undefined;
+  /** Of the running migration. */
+  #errors: ImportErrors;
+
+  constructor(dialect: Dialect, ends: Ends, context: MoveContext, totalKeys: number) {
+    this.#dialect = dialect;
+    this.#ends = ends;
+    this.#context = context;
+    this.#starter = ends[dialect.starter];
+    this.#list = migrationLists[dialect.brand].command;
+    this.#keys.total = totalKeys;
+    this.#errors = new ImportErrors(ends);
+  }
+
+  /** Migrations in progress on the starting node. */
+  async underWay(): Promise<SlotMigration[]> {
+    return this.#ownOf(await this.#listAt(this.#starter)).filter(isUnderWay);
+  }
+
+  /** Starts a migration. Throws an AtomicMigrationFailed if the server refuses. */
+  async start(slots: readonly SlotRange[]): Promise<SlotMigration> {
+    if (this.#dialect.brand === 'valkey') {
+      await refuseOtherDatabases(this.#ends, slots);
+      this.#mishaps = await askMishaps(this.#ends);
+    }
+    await refuseOtherFormat(this.#ends, slots);
+    this.#obstacle = undefined;
+    this.#errors = new ImportErrors(this.#ends);
+    const obstacle = await this.#errors.check(slots);
+    if (obstacle !== undefined) throw obstacle;
+    if (this.#dialect.way === 'exclusive') await untilIdle(this.#ends, this.#context);
+    // Not repeatable: the server would refuse the repetition because of the first command.
+    const command = this.#dialect.start(this.#ends.step, slots);
+    const [before, started, after] = await this.#starter.pipeline([this.#list, command, this.#list]);
+    if (started instanceof ReplyError) throw migrationDenied(this.#ends, slots, started.message);
+    const known = new Set(this.#ownOf(before).map(({ id }) => id));
+    const listed = isWaitedFor(after) ? await this.#listAt(this.#starter) : after;
+    const migration = this.#ownOf(listed).find(
+      ({ id, slots: its }) => !known.has(id) && its[0]?.first === slots[0]?.first,
+    );
+    if (migration === undefined)
+      throw migrationFailure(this.#ends, slots, 'the server does not list the migration');
+    return migration;
+  }
+
+  /**
+   * Waits until the target owns the slots; `keys`: number of keys in them. Returns false if the migration was
+   * cancelled because the operator interrupted. Throws an AtomicMigrationFailed after a failed migration has ended.
+   */
+  async finish(started: SlotMigration, keys: number): Promise<boolean> {
+    const ended = await this.#untilEnded(started, keys);
+    this.#report(ended, ended.progress === 'done' ? keys : 0);
+    if (ended.progress !== 'done' && this.#obstacle !== undefined) {
+      if (this.#obstacle instanceof AtomicMigrationFailed) await this.#untilCleanedUp(started);
+      throw this.#obstacle;
+    }
+    if (ended.progress === 'cancelled' && this.#context.signal.aborted) return false;
+    if (ended.progress !== 'done') throw await this.#failure(ended);
+    await this.#untilOwned(started.slots);
+    this.#keys.moved += keys;
+    return true;
+  }
+
+  /** After `finish`. Throws a KeysDropped if the target has taken the slots without all writes, or another TribError. */
+  async refuseLostWrites({ id, slots }: SlotMigration): Promise<void> {
+    await this.#errors.refuseDroppedWrites(slots);
+    if (this.#dialect.starter === 'source') return;
+    // The source of Redis ends its pause after 10 s. The target still takes the slots then, and calls that a success.
+    const [list] = await this.#ends.source.pipeline([this.#list], { repeatable: true, waitMs: 0 });
+    const task = parseMigrations('redis', Array.isArray(list) ? list : []).find((one) => one.id === id);
+    if (
+      task !== undefined &&
+      task.progress !== 'done' &&
+      !isUnderWay(task) &&
+      (await this.#hasServedWrites(slots))
+    )
+      throw this.#lateHandOver(slots);
+  }
+
+  /** False if the statistics of the source show no write since the move began. */
+  async #hasServedWrites(slots: readonly SlotRange[]): Promise<boolean> {
+    const { source } = this.#ends;
+    const [leg] = this.#context.evidence.unsettled(SlotSet.fromRanges(slots)).keys();
+    const info = await askInfo(source);
+    return info === undefined || (await askWrites(source, leg?.source.counters ?? {}, info)).writes > 0;
+  }
+
+  #lateHandOver(slots: readonly SlotRange[]): KeysDropped {
+    const { source, target } = this.#ends.step;
+    return new KeysDropped(
+      target.address,
+      `Writes to ${nameSlots(SlotSet.fromRanges(slots))} may be lost: ${nameOfRef(target)} stalled at the hand-over, and took the slots after ${nameOfRef(source)} had accepted writes again.`,
+      `The log of ${nameOfRef(source)} shows when its pause ended. Only its append only file, if it has one, has the writes from then until the hand-over.`,
+    );
+  }
+
+  async #untilCleanedUp({ slots }: SlotMigration): Promise<void> {
+    await this.untilTargetIsClean(SlotSet.fromRanges(slots));
+    await clearEarlierTasks(this.#ends, this.#context);
+  }
+
+  /** Waits until the target has deleted the data of failed migrations: before that it refuses to open slots. */
+  async untilTargetIsClean(slots: SlotSet): Promise<void> {
+    if (this.#dialect.starter === 'target') return;
+    const { source, target } = this.#ends;
+    const known = new Set((await this.underWay()).map(({ id }) => id));
+    const giveUp = ({ state }: SlotMigration) =>
+      new TribError(
+        'timeout',
+        `${formatAddress(target.address)} is still cleaning up an earlier migration from ${formatAddress(source.address)} (${state}).`,
+        { hint: 'Run the command again in a minute.' },
+      );
+    await waitFor(this.#context, giveUp, async () => {
+      return parseMigrations(this.#dialect.brand, await this.#listAt(target)).find(
+        (migration) =>
+          migration.operation === 'import' &&
+          isUnderWay(migration) &&
+          !known.has(migration.id) &&
+          overlaps(migration, slots),
+      );
+    });
+  }
+
+  async #listAt(client: NodeClient): Promise<Reply> {
+    const [reply = null] = await client.pipeline([this.#list], { repeatable: true });
+    if (reply instanceof ReplyError) throw migrationDenied(this.#ends, this.#ends.step.slots, reply.message);
+    return reply;
+  }
+
+  /** Migrations in the list that this node started. */
+  #ownOf(reply: unknown): SlotMigration[] {
+    const operation = this.#dialect.starter === 'source' ? 'export' : 'import';
+    try {
+      return parseMigrations(this.#dialect.brand, reply).filter((entry) => entry.operation === operation);
+    } catch (cause) {
+      throw new TribError(
+        'failed',
+        `${formatAddress(this.#starter.address)} replied to ${this.#list.join(' ')} in an unknown format.`,
+        { cause, hint: 'Use --engine migrate.' },
+      );
+    }
+  }
+
+  #untilEnded(started: SlotMigration, keys: number): Promise<SlotMigration> {
+    const { clock, signal, emit } = this.#context;
+    let isCancelled = false;
+    let connectingSinceMs = 0;
+    let retryingSinceMs: number | undefined;
+    const isHopeless = ({ message }: SlotMigration): boolean => {
+      if (isPermanentRefusal(message)) return true;
+      if (retryingSinceMs === undefined)
+        emit({ type: 'retrying', node: this.#starter.address, reason: message });
+      retryingSinceMs ??= clock.monotonicMs();
+      return clock.monotonicMs() - retryingSinceMs > retryingMs;
+    };
+    const follow = async ({ elapsedMs }: Attempt): Promise<SlotMigration> => {
+      const migration = await this.#askProgress(started, keys);
+      if (!isUnderWay(migration)) return migration;
+      await this.#checkTarget(started, keys, pauseAfter(elapsedMs));
+      if (isCancelled) return migration;
+      if (!isConnecting(migration)) connectingSinceMs = elapsedMs;
+      else if (elapsedMs - connectingSinceMs > connectMs) this.#obstacle ??= this.#notConnected(started);
+      isCancelled = signal.aborted || this.#obstacle !== undefined;
+      const hasFailed = !isCancelled && migration.progress === 'retrying' && isHopeless(migration);
+      if (isCancelled || hasFailed) await this.#dialect.cancel(this.#ends, migration);
+      return hasFailed ? { ...migration, progress: 'failed' } : migration;
+    };
+    return poll(follow, {
+      clock,
+      pauseMs: (_, elapsedMs) => pauseAfter(elapsedMs),
+      until: (migration) => !isUnderWay(migration),
+    });
+  }
+
+  #notConnected({ slots }: SlotMigration): AtomicMigrationFailed {
+    const { starter } = this.#dialect;
+    const reason = `the ${starter} got no connection to the ${starter === 'source' ? 'target' : 'source'} within ${connectMs / 1000} s`;
+    return migrationFailure(this.#ends, slots, reason, { advice: `${clientPortRemedy}.` });
+  }
+
+  async #askProgress(started: SlotMigration, keys: number): Promise<SlotMigration> {
+    const asking = this.#starter.callAllOrFail([this.#list, ['INFO', 'persistence']], { repeatable: true });
+    const [list, persistence] = (await unlessLoading(asking)) ?? [[]];
+    const migration = this.#ownOf(list).find(({ id }) => id === started.id);
+    if (migration === undefined) {
+      // A source that gave away its last slot becomes a replica, and forgets its migrations.
+      if (await this.#isOwned(started.slots)) return { ...started, progress: 'done' };
+      throw migrationFailure(this.#ends, started.slots, 'the server no longer lists the migration');
+    }
+    const sent = isUnderWay(migration)
+      ? keysSent(migration, parseInfo(String(persistence)), keys)
+      : undefined;
+    if (sent !== undefined) this.#report(migration, sent);
+    return migration;
+  }
+
+  /** Sets `#obstacle`. */
+  async #checkTarget({ slots }: SlotMigration, keys: number, limitMs: number): Promise<void> {
+    const { clock, guards } = this.#context;
+    const guard = keys > 0 ? guards.of(this.#ends.target) : undefined;
+    // A target that is busy must not delay the cancel after Ctrl-C.
+    if (guard?.isCheckDue === true) await within(clock, limitMs, guard.check().catch(ifFailed(undefined)));
+    this.#obstacle ??= guard?.overflow ?? (await this.#errors.check(slots));
+    // The target would take the slots with keys that only it has.
+    if ((guard?.stalledMs ?? 0) > stalledMs)
+      this.#obstacle ??= migrationFailure(
+        this.#ends,
+        slots,
+        'a replica of the target has stopped following it',
+        { passesWith: 'stall' },
+      );
+  }
+
+  /** `sent`: number of this migration's keys on the target. */
+  #report(migration: SlotMigration, sent: number): void {
+    const done = this.#keys.moved + sent;
+    const { state, remainingBytes = 0 } = migration;
+    const progress = `${done} ${state} ${remainingBytes}`;
+    if (progress === this.#lastProgress) return;
+    this.#lastProgress = progress;
+    const { source, target } = this.#ends;
+    this.#context.emit({
+      type: 'progress',
+      of: `${formatAddress(source.address)} to ${formatAddress(target.address)}`,
+      unit: 'keys',
+      done,
+      total: this.#keys.total,
+      state,
+      remainingBytes,
+    });
+  }
+
+  async #failure(ended: SlotMigration): Promise<TribError> {
+    const { source, target } = this.#ends;
+    const said = ended.message === '' ? ended.state : ended.message;
+    if (mayHaveLostWrites(said)) return this.#afterLateHandOver(ended);
+    // The target has ended the migration, but the source keeps its task.
+    if (this.#dialect.starter === 'target') await cancelTask(source, ended.id);
+    if (ended.progress === 'cancelled') {
+      const advice = 'Another client cancelled the migration.';
+      return migrationFailure(this.#ends, ended.slots, said, { advice, allowsMigrate: false });
+    }
+    if (this.#dialect.starter === 'target') return migrationFailure(this.#ends, ended.slots, said);
+    await this.untilTargetIsClean(SlotSet.fromRanges(ended.slots));
+    const [reply, mishaps] = await Promise.all([this.#listAt(target), askMishaps(this.#ends)]);
+    const other = parseMigrations(this.#dialect.brand, reply).find(({ id }) => id === ended.id);
+    return explainFailure(this.#ends, ended, other, this.#mishaps, mishaps);
+  }
+
+  /** Valkey's source has let the target take the slots, and has ended its pause before it saw that happen. */
+  async #afterLateHandOver({ slots }: SlotMigration): Promise<TribError> {
+    await this.untilTargetIsClean(SlotSet.fromRanges(slots));
+    if (!(await this.#isOwned(slots)))
+      return migrationFailure(this.#ends, slots, 'the target has stalled at the hand-over', {
+        passesWith: 'stall',
+      });
+    await this.#untilOwned(slots);
+    if (await this.#hasServedWrites(slots)) return this.#lateHandOver(slots);
+    return new EndChanged(`${nameOfRef(this.#ends.step.target)} has stalled at the hand-over.`);
+  }
+
+  /** True if the target reports that it owns the slots. */
+  async #isOwned(slots: readonly SlotRange[]): Promise<boolean> {
+    const { target, step } = this.#ends;
+    return ownsAll(await fetchNodes(target), step.target.id, SlotSet.fromRanges(slots));
+  }
+
+  /** Waits until both nodes report the target as owner of the slots. */
+  async #untilOwned(slots: readonly SlotRange[]): Promise<void> {
+    const { source, target, step } = this.#ends;
+    const giveUp = (reason: string) => migrationFailure(this.#ends, slots, reason);
+    await waitFor(uninterruptible(this.#context), giveUp, async () => {
+      const views = await Promise.all([fetchNodes(target), unlessLoading(fetchNodes(source))]);
+      const lacks = views.findIndex(
+        (lines) => lines && !ownsAll(lines, step.target.id, SlotSet.fromRanges(slots)),
+      );
+      if (lacks < 0) return undefined;
+      const { address } = lacks === 0 ? target : source;
+      return `${formatAddress(address)} does not list the target as their owner`;
+    });
+  }
+}
+
+function pauseAfter(elapsedMs: number): number {
+  return Math.min(Math.max(shortestPauseMs, elapsedMs * lateShare), longestPauseMs);
+}
+
+/** Undefined if the node is loading: a source that gave away its last slot loads the data of the target. */
+function unlessLoading<T>(answer: Promise<T>): Promise<T | undefined> {
+  return answer.catch(ifThrown(NotNow, undefined));
+}

@@ -1,0 +1,123 @@
+/**
+ * Takes the spot check of an atomic migration. trib does not see its keys pass, so it draws a sample on the source, drops
+ * from it what clients delete until the slots change their owner, and then looks for the rest on the target.
+ */
+
+import { ifFailed, isBarred } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { type SpotCheck, sampleSize } from '../../context/guards/spot-check.ts';
+import type { Clock, Timer } from '../../core/clock.ts';
+import { sumOf } from '../../core/collections.ts';
+import { infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
+import { askPresence, type SeenKey, unseen } from '../../survey/key-presence.ts';
+import { keysIn, listKeys } from '../../survey/slot-keys.ts';
+import type { MoveContext } from '../context.ts';
+import type { Ends } from '../ends.ts';
+
+/** A slot lists its keys in the order in which they migrate, so whole slots are listed, and the sample drawn from those. */
+const listedPerSampled = 10;
+/** The pause between two checks on the source is a share of the time that the migration has taken, within limits. */
+const pause = { share: 0.05, shortestMs: 25, longestMs: 500 };
+/** Clients may stall after the change of owners, so one comparison could show too few deletions. */
+const comparisons = 3;
+
+/** `keys`: their number in each slot of the migration. */
+export async function withSpotCheck(
+  { source, target }: Ends,
+  keys: ReadonlyMap<number, number>,
+  { guards, clock, pace }: MoveContext,
+  migrate: () => Promise<void>,
+): Promise<void> {
+  const { spotCheck } = guards.of(target);
+  for (const end of [source, target]) pace?.throttle.noteOwn(end, ['PTTL']);
+  const changes = await askChanges(source);
+  const sample = new FollowedSample(source, clock, changes, await draw(source, keys, spotCheck, clock));
+  await migrate().finally(() => sample.stop());
+  const { missing } = await spotCheck.check(sample.keys);
+  if (missing.length === 0) return;
+  // The keys that are left have lived longer than the others, so a new sample is the fair comparison.
+  const windowMs = clock.monotonicMs() - sample.seenMs;
+  for (let count = 0; count < comparisons; count++) {
+    spotCheck.compareWith(await draw(target, keys, spotCheck, clock), windowMs);
+    await spotCheck.settle();
+  }
+}
+
+async function draw(
+  node: NodeClient,
+  keys: ReadonlyMap<number, number>,
+  spotCheck: SpotCheck,
+  clock: Clock,
+): Promise<readonly SeenKey[]> {
+  const full = [...keys].filter(([, count]) => count > 0);
+  const all = sumOf(keys.values());
+  const wanted = Math.min(sampleSize, Math.ceil(all * spotCheck.rate));
+  let left = wanted * listedPerSampled;
+  const listings = spotCheck.choose(full, left).flatMap(([slot, count]) => {
+    const listed = Math.min(count, left);
+    left -= listed;
+    return listed === 0 ? [] : [listKeys(slot, listed)];
+  });
+  const lists = await node.pipeline(listings, { repeatable: true }).catch(ifFailed([]));
+  const names = ([] as Buffer[]).concat(...lists.map(keysIn));
+  const { present, isDenied } = await askPresence(node, unseen(spotCheck.choose(names, wanted), 0), clock);
+  spotCheck.isDenied ||= isDenied || lists.some(isBarred);
+  return present;
+}
+
+const changeCounters = ['rdb_changes_since_last_save', 'rdb_saves', 'expired_keys', 'evicted_keys'];
+
+/** A text that differs after any write, expiry or eviction. Undefined if the server does not tell. */
+async function askChanges(source: NodeClient): Promise<string | undefined> {
+  const questions = ['persistence', 'stats', 'keyspace'].map((section) => ['INFO', section]);
+  const info = parseInfo((await source.pipeline(questions).catch(ifFailed([]))).join('\n'));
+  const counters = changeCounters.map((name) => info.get(name));
+  return counters.includes(undefined) ? undefined : `${counters} ${infoKeyCount(info)}`;
+}
+
+/** Keys that the source had when it last served them. */
+class FollowedSample {
+  readonly #source: NodeClient;
+  readonly #clock: Clock;
+  readonly #startMs: number;
+  /** The result of `askChanges` from before the keys were last seen. */
+  #changes: string | undefined;
+  #timer: Timer | undefined;
+  keys: readonly SeenKey[];
+  seenMs: number;
+
+  constructor(source: NodeClient, clock: Clock, changes: string | undefined, keys: readonly SeenKey[]) {
+    this.#source = source;
+    this.#clock = clock;
+    this.#changes = changes;
+    this.keys = keys;
+    this.#startMs = this.seenMs = this.#clock.monotonicMs();
+    if (keys.length > 0) this.#schedule();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #schedule(): void {
+    const pauseMs = Math.max(pause.shortestMs, (this.#clock.monotonicMs() - this.#startMs) * pause.share);
+    this.#timer = this.#clock.after(Math.min(pauseMs, pause.longestMs), () => this.#checkAgain());
+  }
+
+  async #checkAgain(): Promise<void> {
+    const askedMs = this.#clock.monotonicMs();
+    const ask = (keys: readonly SeenKey[]) => askPresence(this.#source, keys, this.#clock);
+    const [changes, first] = await Promise.all([askChanges(this.#source), ask(this.keys.slice(0, 1))]);
+    // The source redirects once the target owns the slots.
+    let isServed = first.unknown.length === 0;
+    if (isServed && (changes === undefined || changes !== this.#changes)) {
+      const { present, unknown } = await ask(this.keys);
+      if (this.#timer !== undefined) this.keys = [...present, ...unknown];
+      isServed = unknown.length === 0;
+    }
+    if (this.#timer === undefined) return;
+    if (isServed) [this.seenMs, this.#changes] = [askedMs, changes];
+    this.#schedule();
+  }
+}

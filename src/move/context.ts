@@ -1,0 +1,7 @@
+/** Defines what a move gets from the plan that runs it. */
+import type { StepContext } from '../context/context.ts';
+import type { Evidence } from './journal/evidence.ts';
+
+export interface MoveContext extends StepContext {
+  readonly evidence: Evidence;
+}

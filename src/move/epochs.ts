@@ -1,0 +1,62 @@
+/** Raises config epochs where the protocol alone would not. CLUSTER BUMPEPOCH does nothing on the node that has the highest. */
+
+import { ifFailed } from '../client/command.ts';
+import type { NodeClient } from '../client/node-client.ts';
+import type { StepContext } from '../context/context.ts';
+import { within } from '../core/clock.ts';
+import { growing, poll } from '../core/poll.ts';
+import { parseInfo } from '../protocol/text/info.ts';
+import { fetchOwnNode } from '../survey/cluster-nodes.ts';
+import { introduce } from '../transfer/meets.ts';
+import type { Ends } from './ends.ts';
+
+const bumpEpoch = ['CLUSTER', 'BUMPEPOCH'];
+const timeoutMs = 1000;
+
+/**
+ * Makes the next BUMPEPOCH of the target take effect, because nothing else lets Valkey broadcast slots that ADDSLOTS has
+ * taken. Until it has, a failover of the source would claim them, and the target would delete their keys. A replica raises
+ * the epoch for that, since it claims nothing with it. If none answers, "announce" makes up for the broadcast.
+ */
+export async function raiseCurrentEpoch(
+  { target, targetReplicas, silent }: Ends,
+  { clock }: StepContext,
+): Promise<void> {
+  for (const replica of targetReplicas.filter(({ id }) => !silent.has(id))) {
+    if (await isOutranked(target)) return;
+    const bumping = replica.callOrFail(bumpEpoch, { waitMs: 0 }).catch(ifFailed(null));
+    const reply = await within(clock, timeoutMs, bumping);
+    if (reply === undefined) silent.add(replica.id);
+    if (reply && (await poll(() => isOutranked(target), { clock, timeoutMs, pauseMs: growing(1, 50) })))
+      return;
+  }
+}
+
+/**
+ * A target that fails right after it has taken a slot can have an epoch that no other node knows of, and its successor is
+ * elected with the same one. When it returns, it may then win all its slots back, with its old data. So both masters go beyond
+ * that epoch. No slot may be "taken" meanwhile: the source would get it back.
+ */
+export async function outrankFormerTarget(
+  { step, source, target }: Ends,
+  { clock, pool }: StepContext,
+): Promise<void> {
+  const bump = (node: NodeClient) => node.callOrFail(bumpEpoch).catch(ifFailed(undefined));
+  const ownEpoch = async (): Promise<number> => (await fetchOwnNode(target))?.configEpoch ?? 0;
+  const goal = (await ownEpoch()) + 2;
+  // If the source has the same epoch as the successor, the first round only resolves that collision.
+  for (let round = 0; round < 2 && (await ownEpoch()) < goal; round++) {
+    const before = await ownEpoch();
+    if ((await bump(source)) === undefined) return;
+    await introduce([[step.source, step.target]], { clock, pool });
+    await poll(async () => (await isOutranked(target)) || (await ownEpoch()) > before, { clock, timeoutMs });
+    await bump(target);
+    await introduce([[step.target, step.source]], { clock, pool });
+    await poll(() => isOutranked(source), { clock, timeoutMs });
+  }
+}
+
+async function isOutranked(master: NodeClient): Promise<boolean> {
+  const info = parseInfo(String(await master.callOrFail(['CLUSTER', 'INFO'], { repeatable: true })));
+  return info.get('cluster_current_epoch') !== info.get('cluster_my_epoch');
+}

@@ -1,0 +1,59 @@
+/** Counts the keys of a move on its source, and records them as evidence before any of them is sent. */
+
+import type { TribEvent } from '../../context/events.ts';
+import { sumOf } from '../../core/collections.ts';
+import type { MoveSlots } from '../../plan/steps/move-slots.ts';
+import { countKeysBySlot } from '../../survey/slot-keys.ts';
+import type { MoveContext } from '../context.ts';
+import type { Ends } from '../ends.ts';
+import { isTaken, type SlotState } from '../protocol.ts';
+import { beginLeg } from './leg.ts';
+import type { Leg, SlotEvidence } from './records.ts';
+
+interface Counted {
+  readonly leg: Leg;
+  /** Keys on the source, for the slots that it still owns, without the empty ones. */
+  readonly counts: ReadonlyMap<number, number>;
+  /** The same for the target. Only counted for MIGRATE. */
+  readonly onTarget: ReadonlyMap<number, number>;
+}
+
+/** Throws a TribError. */
+export async function countAndRecord(
+  ends: Ends,
+  engine: Leg['engine'],
+  states: ReadonlyMap<number, SlotState>,
+  context: MoveContext,
+): Promise<Counted> {
+  const { source, target } = ends;
+  const { evidence, emit } = context;
+  const slots = [...states].flatMap(([slot, state]) => (isTaken(state) ? [] : slot));
+  const [leg, counts, onTarget] = await Promise.all([
+    beginLeg(ends, engine, context),
+    countKeysBySlot(source, slots),
+    engine === 'atomic' ? new Map<number, number>() : countKeysBySlot(target, slots),
+  ]);
+  const entries = slots.flatMap((slot): SlotEvidence | [] => {
+    const [here = 0, there = 0] = [counts.get(slot), onTarget.get(slot)];
+    if (states.get(slot) === 'stable') return here > 0 || evidence.get(slot) ? { slot, keys: here } : [];
+    // After a failure both masters can have the same keys, so their sum may be too high.
+    return {
+      slot,
+      keys: Math.min(here + there, evidence.get(slot)?.keys ?? Math.max(here, there)),
+      fromOffset: 0,
+    };
+  });
+  evidence.record(leg, entries);
+  await evidence.sync();
+  const numbers = {
+    emptySlots: slots.length - counts.size,
+    fullSlots: counts.size,
+    keys: sumOf(counts.values()),
+  };
+  emit({ type: 'slots-counted', source: source.address, target: target.address, ...numbers });
+  return { leg, counts, onTarget };
+}
+
+export function slotMoved({ source, target }: MoveSlots, slot: number, keys: number): TribEvent {
+  return { type: 'slot-moved', slot, source: source.address, target: target.address, keys };
+}

@@ -1,0 +1,70 @@
+/** Records who the masters of a move are at this moment. */
+
+import { ifFailed } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import type { Context } from '../../context/context.ts';
+import { within } from '../../core/clock.ts';
+import type { MoveSlots } from '../../plan/steps/move-slots.ts';
+import type { NodeRef } from '../../plan/steps/step-kind.ts';
+import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
+import { fetchNodes, replicasIn } from '../../survey/cluster-nodes.ts';
+import { askInfo, countersOf, fullInfo } from '../../survey/removals.ts';
+import type { Leg, Witness } from './records.ts';
+
+/** A replica that hangs must not delay the move. */
+const replicasWithinMs = 200;
+
+/** The present masters of the two shards. */
+export interface Masters {
+  readonly step: Pick<MoveSlots, 'source' | 'target' | 'formerIds'>;
+  readonly source: NodeClient;
+  readonly target: NodeClient;
+}
+
+/** Throws a TribError if the target does not answer. */
+export async function beginLeg(
+  { step, source, target }: Masters,
+  engine: Leg['engine'],
+  { pool, clock, random }: Context,
+): Promise<Leg> {
+  const [ofSource, ofTarget, lines] = await Promise.all([
+    askWitness(source, step.source).catch(ifFailed(undefined)),
+    askWitness(target, step.target),
+    fetchNodes(target),
+  ]);
+  const ofReplica = async (replica: NodeRef): Promise<Witness> =>
+    witnessOf(replica, await within(clock, replicasWithinMs, askInfo(pool.at(replica))));
+  return {
+    id: random.hex(12),
+    engine,
+    source: ofSource?.witness ?? witnessOf(step.source),
+    target: ofTarget.witness,
+    replicationId: ofTarget.info.get('master_replid') ?? '',
+    sourceReplicas: replicasIn(lines, step.source, pool),
+    targetReplicas: await Promise.all(replicasIn(lines, step.target, pool).map(ofReplica)),
+  };
+}
+
+async function askWitness(
+  client: NodeClient,
+  node: NodeRef,
+): Promise<{ witness: Witness; info: InfoFields }> {
+  const [replies, settings] = await Promise.all([
+    client.callAllOrFail(fullInfo, { repeatable: true }),
+    askSettings(client, ['dir', 'dbfilename']),
+  ]);
+  const info = parseInfo(replies.join('\n'));
+  const file = settings?.has('dir') ? `${settings.get('dir')}/${settings.get('dbfilename')}` : undefined;
+  return { witness: { ...witnessOf(node, info), file }, info };
+}
+
+function witnessOf({ id, address: { host, port }, busPort }: NodeRef, info: InfoFields = new Map()): Witness {
+  return {
+    id,
+    address: { host, port },
+    busPort,
+    runId: info.get('run_id') ?? '',
+    counters: countersOf(info),
+  };
+}

@@ -1,0 +1,38 @@
+/** Finds the evidence that earlier runs have left of a cluster, and begins that of this run. */
+import type { Topology } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
+import { TribError } from '../../core/errors.ts';
+import { folderOfTrib } from '../../core/home-folders.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { Evidence } from './evidence.ts';
+import { EvidenceFolder, type LeftEvidence } from './folder.ts';
+
+const moving: readonly Plan['operation'][] = ['reshard', 'rebalance', 'drain', 'del-node', 'topology', 'fix'];
+
+export function folderOf({ options }: Plan, { journalDir }: Context): EvidenceFolder | undefined {
+  const dir = journalDir ?? (options.durable === true ? folderOfTrib('XDG_STATE_HOME') : undefined);
+  return dir === undefined ? undefined : new EvidenceFolder(dir);
+}
+
+/** Empty for a plan that has nothing to do with moves. */
+export function leftEvidence(plan: Plan, { nodes }: Topology, context: Context): LeftEvidence[] {
+  return (moving.includes(plan.operation) && folderOf(plan, context)?.leftFor(nodes)) || [];
+}
+
+/** Throws a TribError ("usage") if a durable move has no place for its copies. */
+export function beginEvidence(plan: Plan, context: Context): Evidence {
+  const folder = folderOf(plan, context);
+  const isDurable = plan.options.durable === true;
+  if (folder === undefined && isDurable)
+    throw new TribError('usage', '--durable needs a folder for its copies: set XDG_STATE_HOME or HOME.');
+  const onFailure = (error: TribError): void => {
+    if (isDurable) throw error;
+    context.emit(
+      warning(`${error.message} If this run is killed, a later one cannot count what it had moved.`),
+    );
+  };
+  return new Evidence(
+    folder && { folder, path: folder.pathOfRun(context.clock.nowMs(), context.jobId), onFailure },
+  );
+}

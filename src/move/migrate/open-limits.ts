@@ -1,0 +1,109 @@
+/**
+ * Decides how many slots are open at a time. While a slot is open, a command with several keys gets TRYAGAIN if one of
+ * them is missing, and every miss is redirected. So only idle masters get a stream of open slots. Beside other clients,
+ * slots move in rounds of a few milliseconds, and trib rests between them, when none is open.
+ */
+
+import { ifFailed } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { countSlots } from '../../cluster/topology.ts';
+import type { StepContext } from '../../context/context.ts';
+import { hasServedReads, type Traffic } from '../../context/throttle/client-load.ts';
+import { within } from '../../core/clock.ts';
+import { sumOf } from '../../core/collections.ts';
+import { parseInfo } from '../../protocol/text/info.ts';
+import type { Ends } from '../ends.ts';
+
+interface Size {
+  readonly slots: number;
+  readonly keys: number;
+}
+
+type Counted = readonly { readonly keys: number }[];
+
+/** A node writes nodes.conf for each batch, which takes longer than a small MIGRATE. */
+export const slotsInBatch = 32;
+const emptySlotsInBatch = 512;
+/** Slots between "importing" and "released": enough to go on while the first ones wait for replicas. */
+export const maxUnreleased = 128;
+/** The same in MIGRATE batches of the current size: an interruption must finish all open slots. */
+const maxOpenBatches = 80;
+/** Factor for both limits while the target may not take slots yet. */
+const moreAtFirst = 3;
+
+const rounds: Readonly<Record<Exclude<Traffic, 'none'>, Size>> = {
+  'single keys': { slots: 128, keys: 500 },
+  'several keys': { slots: 32, keys: 150 },
+};
+/** Where commands fail on open slots, at most one in this many slots of a move is open at a time. */
+const slotsForEachOpen = 250;
+const distantMs = 5;
+/** A replica that hangs must not delay the move. */
+const replicasWithinMs = 200;
+
+function trafficOn({ source, target }: Ends, { pace }: StepContext): Traffic {
+  return pace?.throttle.trafficOn([source, target]) ?? 'none';
+}
+
+/** Clients may come during a pause, so that must not leave slots open either. */
+export function isIdle(ends: Ends, context: StepContext): boolean {
+  return trafficOn(ends, context) === 'none' && context.pace?.limits.paused !== true;
+}
+
+/** How many of the `waiting` slots join those that are `underWay` on idle masters. Empty slots wait first. */
+export function nextOfStream(
+  waiting: Counted,
+  underWay: Counted,
+  batchKeys: number,
+  mayTake: boolean,
+): number {
+  if (waiting[0]?.keys === 0)
+    return mayTake && underWay.length <= emptySlotsInBatch
+      ? fitting(waiting, { slots: emptySlotsInBatch, keys: 0 })
+      : 0;
+  const factor = mayTake ? 1 : moreAtFirst;
+  const slots = Math.min(slotsInBatch, factor * maxUnreleased - underWay.length);
+  const keys = factor * maxOpenBatches * batchKeys - sumOf(underWay, (slot) => slot.keys);
+  return Math.max(underWay.length === 0 ? 1 : 0, fitting(waiting, { slots, keys }));
+}
+
+/** How many of the `waiting` slots form the next round: at least one, whatever its size. */
+export function nextRound(waiting: Counted, ends: Ends, context: StepContext): number {
+  const traffic = trafficOn(ends, context);
+  const { slots, keys } = rounds[traffic === 'none' ? 'single keys' : traffic];
+  const harmless =
+    traffic === 'several keys' ? Math.floor(countSlots(ends.step.slots) / slotsForEachOpen) : slots;
+  const limit = { slots: Math.min(slots, harmless), keys: Math.min(keys, context.pace?.portionKeys ?? keys) };
+  return Math.max(1, fitting(waiting, limit));
+}
+
+/**
+ * True if a round may open while the last one closes. Its MIGRATE can delay that closing, which matters only where commands
+ * fail on open slots, and only if it is not small beside the round trips.
+ */
+export function roundsOverlap(ends: Ends, context: StepContext): boolean {
+  return trafficOn(ends, context) !== 'several keys' || ends.source.occupancy.roundTripMs > distantMs;
+}
+
+function fitting(waiting: Counted, limit: Size): number {
+  let keys = 0;
+  const beyond = waiting.findIndex((slot, index) => {
+    keys += slot.keys;
+    return index >= limit.slots || keys > limit.keys;
+  });
+  return beyond < 0 ? waiting.length : beyond;
+}
+
+/** Resolves when the traffic is known. A replica of Redis replies nil for a key that has left an open slot. */
+export async function lookAtTraffic(
+  { source, target, sourceReplicas }: Ends,
+  { pace, clock }: StepContext,
+): Promise<void> {
+  const questions = ['commandstats', 'stats'].map((section) => ['INFO', section]);
+  const ask = async (replica: NodeClient): Promise<void> => {
+    const replies = await replica.pipeline(questions, { repeatable: true }).catch(ifFailed([]));
+    if (hasServedReads(parseInfo(replies.join('\n')))) pace?.throttle.noteReaders(source);
+  };
+  const asking = Promise.all(sourceReplicas.map(ask));
+  await Promise.all([pace?.throttle.lookAt([source, target]), within(clock, replicasWithinMs, asking)]);
+}

@@ -1,0 +1,163 @@
+/** Moves slots with MIGRATE: decides their order, lets the driver move them, and checks the result. */
+
+import { ifThrown, NotNow } from '../../client/command.ts';
+import { allEnded } from '../../core/all-ended.ts';
+import { delay } from '../../core/clock.ts';
+import { minBy } from '../../core/collections.ts';
+import { outcomeIgnored } from '../../core/expected-errors.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { fetchNodes } from '../../survey/cluster-nodes.ts';
+import { databasesOf } from '../../survey/databases.ts';
+import { keysIn, listKeys } from '../../survey/slot-keys.ts';
+import type { SlotKeys } from '../../transfer/keys-differ.ts';
+import { SizeGuard } from '../../transfer/migrate/size-guard.ts';
+import type { StuckSlot } from '../../transfer/stuck-slot.ts';
+import { reclaimSlots, releaseSlots, replicateSlots } from '../actions.ts';
+import type { MoveContext } from '../context.ts';
+import { Driver, type DriverParts, type MovingSlot } from '../driver.ts';
+import { EndChanged, type Ends, refuseRestarted, refuseUnfitTarget } from '../ends.ts';
+import { closeOnReplicas, notifyOthers } from '../gossip.ts';
+import { Escrow } from '../journal/batch-log.ts';
+import { countAndRecord, slotMoved } from '../journal/count.ts';
+import { isTaken, readStates, type SlotState } from '../protocol.ts';
+import { auditSlots } from '../verdict/audit.ts';
+import { lookAtTraffic } from './open-limits.ts';
+import { SlotDrainer } from './slot-drainer.ts';
+import { chooseDecoyOwner, clearStaleBits } from './stale-claims.ts';
+import { keysRefused, whyStuck } from './stuck.ts';
+
+/** An old packet in which the source claims slots may arrive within this time, and would take a slot back (stale-claims.ts). */
+const restMs = 50;
+
+/** Returns the slots that an interruption has left. Throws a TribError. */
+export async function moveWithMigrate(
+  ends: Ends,
+  states: ReadonlyMap<number, SlotState>,
+  context: MoveContext,
+): Promise<number[]> {
+  const decoy = await chooseDecoyOwner(ends, context);
+  // This runs beside the move, unless the decoy slot itself is moved.
+  const ready = Promise.all([decoy && clearStaleBits(ends, decoy, context), delay(context.clock, restMs)]);
+  const ended = outcomeIgnored(ready);
+  let escrow: Escrow | undefined;
+  try {
+    if (decoy !== undefined && states.has(decoy.slot)) await ready;
+    const isDurable = context.moveOptions.durable === true;
+    const [{ leg, counts, onTarget }, guard] = await Promise.all([
+      countAndRecord(ends, isDurable ? 'durable' : 'migrate', states, context),
+      SizeGuard.of(ends, context),
+      lookAtTraffic(ends, context),
+    ]);
+    const slots = Array.from(states, ([slot, state]) => ({
+      slot,
+      state,
+      keys: counts.get(slot) ?? 0,
+      movedKeys: 0,
+    }));
+    if (slots.some(({ keys }) => keys > 0)) await refuseKeys(ends, slots, guard, context);
+    escrow = isDurable ? new Escrow(ends, leg, context) : undefined;
+    const isNewToTarget = (slot: number): boolean => !onTarget.has(slot);
+    // A key on a target that has restarted would pass for proof that all earlier ones have survived.
+    const verify = (): Promise<void> => refuseRestarted(ends);
+    const drainer = new SlotDrainer({ ...ends, verify, escrow, isNewToTarget }, guard, context);
+    await moveInOrder(slots, { ends, leg, drainer, ready }, context);
+    await escrow?.finish();
+    return slots.flatMap(({ slot, state }) => (state === 'released' ? [] : slot));
+  } finally {
+    escrow?.close();
+    await ended;
+  }
+}
+
+/** Throws a TribError if the keys must not move, before a slot is open. */
+async function refuseKeys(
+  ends: Ends,
+  slots: readonly MovingSlot[],
+  guard: SizeGuard,
+  context: MoveContext,
+): Promise<void> {
+  await refuseUnfitTarget(ends);
+  const found: SlotKeys[] = [];
+  for (const database of context.moveOptions.bigKeys === 'refuse' ? await databasesOf(ends.source) : []) {
+    for (const { slot, keys: count } of slots.filter(({ keys }) => keys > 0)) {
+      const listed = await ends.source.in(database).callOrFail(listKeys(slot, count), { repeatable: true });
+      const big = await guard.tooBig(keysIn(listed), database);
+      if (big.length > 0) found.push({ slot, database, keys: big });
+    }
+  }
+  if (found.length > 0) throw keysRefused(ends, found);
+  // A replica may be behind already.
+  await replicateSlots(ends, [], context);
+}
+
+async function moveInOrder(
+  slots: readonly MovingSlot[],
+  parts: Omit<DriverParts, 'onReleased'>,
+  context: MoveContext,
+): Promise<void> {
+  const { ends } = parts;
+  const released: MovingSlot[] = [];
+  const onReleased = (moved: MovingSlot): void => {
+    released.push(moved);
+    context.emit(slotMoved(ends.step, moved.slot, moved.movedKeys));
+  };
+  const stuck: StuckSlot[] = [];
+  const drive = async (some: readonly MovingSlot[], position: DriverParts['position'], mustMove = false) =>
+    stuck.push(...(await new Driver({ ...parts, onReleased, position, mustMove }, context).run(some)));
+
+  const emptiestOf = (some: readonly MovingSlot[]) =>
+    minBy(
+      some.filter(({ state }) => !isTaken(state)),
+      ({ keys }) => keys,
+    );
+  const first = ends.needsFirstSlot ? emptiestOf(slots) : undefined;
+  const last = emptiestOf(slots.filter((slot) => slot !== first));
+  const others = slots.filter((slot) => slot !== first && slot !== last);
+  if (first !== undefined) await drive([first], 'first');
+  await drive(
+    others.toSorted((one, other) => Math.sign(one.keys) - Math.sign(other.keys)),
+    undefined,
+  );
+  // If any slot was moved, the last one is moved too, even after an interruption.
+  if (last !== undefined) await drive([last], 'last', released.length > 0);
+  await verifyReleased(ends, released, context);
+  if (stuck.length > 0) throw whyStuck(ends, stuck, context.evidence.legs);
+}
+
+/** A late packet can take a slot back from the target, which deletes its keys. And the source may have one open again. */
+async function verifyReleased(
+  ends: Ends,
+  released: readonly MovingSlot[],
+  context: MoveContext,
+): Promise<void> {
+  const slots = released.map(({ slot }) => slot);
+  if (slots.length === 0) return;
+  // A source without slots may be loading as a replica.
+  const ofSource = fetchNodes(ends.source, { repeatable: true, waitMs: 0 }).catch(ifThrown(NotNow, []));
+  const [source, target] = await Promise.all([ofSource, fetchNodes(ends.target)]);
+  await refuseRestarted(ends);
+  const stateOf = readStates(ends.step, { source, target });
+  const lost = released.filter(({ slot }) => stateOf(slot) === 'unclaimed');
+  const untold = slots.filter((slot) => stateOf(slot) === 'taken');
+  await reclaimSlots(
+    ends,
+    lost.map(({ slot }) => slot),
+  );
+  if (untold.length > 0) await releaseSlots(ends, untold);
+  // A server syncs nodes.conf only for a new epoch, so a power failure could take its last slots. A refusal does no harm.
+  const saving = ends.target.pipeline([['CLUSTER', 'SAVECONFIG']], { repeatable: true });
+  await allEnded([
+    saving,
+    notifyOthers(ends, slots, context),
+    closeOnReplicas(ends, new SlotSet(slots), context),
+  ]);
+  if (lost.some(({ movedKeys }) => movedKeys > 0)) await auditSlots(ends, slots, context, latePacket(ends));
+  const returned = slots.filter((slot) => stateOf(slot) !== 'foreign' && !isTaken(stateOf(slot)));
+  if (returned.length > 0)
+    throw new EndChanged(`${nameOfRef(ends.step.source)} has ${nameSlots(returned)} again.`);
+}
+
+function latePacket({ step }: Ends): string {
+  return `a late packet of ${nameOfRef(step.source)} took the slots back from ${nameOfRef(step.target)}, which is a bug of Redis 7.0 and 7.2`;
+}

@@ -1,0 +1,375 @@
+/**
+ * Moves the keys of an open slot with MIGRATE until the source lists none. Retries after temporary errors, such as a
+ * target that loads data or a lost connection. If both nodes have a key, compares the copies and leaves different
+ * ones, unless the operator chose --replace. Source: https://redis.io/commands/migrate, cluster.c migrateCommand.
+ */
+
+import { type Command, isTemporary, NotNow, type Reply, ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import type { StepContext } from '../../context/context.ts';
+import { sumOf } from '../../core/collections.ts';
+import { messageOf, type TribError } from '../../core/errors.ts';
+import { type Attempt, retry } from '../../core/poll.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { databasesIn, keyspaceCommand } from '../../survey/databases.ts';
+import { keysIn, listKeys } from '../../survey/slot-keys.ts';
+import type { SlotKeys } from '../../transfer/keys-differ.ts';
+import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
+import {
+  cannotSend,
+  isBroken,
+  judgeMigrate,
+  transferPauseMs,
+  transferTimeoutMs,
+  type Verdict,
+} from '../../transfer/migrate/migrate.ts';
+import { Sender } from '../../transfer/migrate/sender.ts';
+import type { SizeGuard } from '../../transfer/migrate/size-guard.ts';
+import { commandsOfReading } from '../../transfer/read-copies.ts';
+import { type StuckKey, StuckSlot } from '../../transfer/stuck-slot.ts';
+import { Leftovers } from './leftovers.ts';
+
+/** The nodes between which keys move, and which of them serves the slot. */
+export interface DrainEnds {
+  readonly source: NodeClient;
+  /** Connection to the source for MIGRATE; may be the same. */
+  readonly stream: NodeClient;
+  readonly target: NodeClient;
+  /** Address of the target as seen from the source. */
+  readonly targetForSource: Address;
+  /** Aborted when nothing is to be retried. */
+  readonly lost?: AbortController;
+  /**
+   * True if the target owns the slot and serves clients. Then nothing is overwritten there; unwanted copies are
+   * deleted on the source, which imports the slot.
+   */
+  readonly targetServes?: boolean;
+  /** Throws a TribError, and aborts `lost`, if no more keys may be sent. */
+  readonly verify?: () => Promise<void>;
+  readonly escrow?: KeyEscrow | undefined;
+  /** Slots of which the target had no key when the move began. */
+  readonly isNewToTarget?: (slot: number) => boolean;
+}
+
+/** The outcome of a request, by batch. */
+export interface SentBatches {
+  /** The replies to MIGRATE. */
+  readonly replies: readonly Reply[];
+  /** Some of the keys that the slot has left. `stayed`: those of the batch among them. */
+  readonly listed: readonly Reply[];
+  readonly stayed: readonly (readonly Buffer[])[];
+  readonly prior: readonly Reply[];
+}
+
+/** Keeps a copy of the batches that `migrate` sends. That pipelines `prior` right before them. */
+export interface KeyEscrow {
+  during(
+    batches: readonly SlotKeys[],
+    migrate: (prior: readonly Command[]) => Promise<SentBatches>,
+  ): Promise<SentBatches>;
+}
+
+/** How far the keys of one slot and database have moved. */
+interface Progress extends Omit<SlotKeys, 'keys'> {
+  /** Keys that stay, by key as latin1. */
+  readonly staying: Map<string, StuckKey>;
+  moved: number;
+}
+
+/** Keys of a slot that were listed when it was opened. */
+export interface OpenedKeys {
+  /** Databases of the source with keys of any slot. */
+  readonly databases: readonly number[];
+  /** Some of the slot's keys in database 0. */
+  readonly listed: Reply | undefined;
+}
+
+/** A slot whose keys are all in database 0, with these keys. */
+export type SmallSlot = Omit<SlotKeys, 'database'>;
+
+export class SlotDrainer {
+  readonly #ends: DrainEnds;
+  readonly #context: StepContext;
+  readonly #guard: SizeGuard;
+  readonly #sender: Sender;
+  readonly #leftovers = new Leftovers();
+  /** True while keys are not to wait. */
+  #hurries = (): boolean => false;
+
+  constructor(ends: DrainEnds, guard: SizeGuard, context: StepContext) {
+    this.#ends = ends;
+    this.#guard = guard;
+    this.#context = context;
+    this.#sender = new Sender(guard, context, 1, guard.nodeTimeoutMs);
+  }
+
+  /** Number of keys for the next MIGRATE. */
+  get batchKeys(): number {
+    return Math.min(this.#sender.batchKeys, this.#guardedKeys);
+  }
+
+  /** The most keys that the guard of the target accepts at once. */
+  get #guardedKeys(): number {
+    return this.#context.guards.of(this.#ends.target).maxBatchKeys;
+  }
+
+  /** Lets keys move without a rest, a rate limit or a pause for `ms` of the source's time, from when `begins` is true. */
+  hurry(ms: number, begins = (): boolean => true): void {
+    const { occupancy } = this.#ends.source;
+    let untilMs: number | undefined;
+    this.#hurries = () => {
+      if (untilMs === undefined && begins()) untilMs = occupancy.waitedMs + ms;
+      return untilMs !== undefined && occupancy.waitedMs < untilMs;
+    };
+  }
+
+  /** Gives way to other clients now, so that keys can `hurry` once their slots are open. Throws a TribError. */
+  async restBefore(hurryMs: number): Promise<void> {
+    await this.#sender.giveWay(this.#ends);
+    const guard = this.#context.guards.of(this.#ends.target);
+    if (guard.isOutdatedAt()) await guard.check();
+    this.hurry(hurryMs);
+  }
+
+  /** True if `drainSmall` may take these slots together. */
+  fitTogether(slots: readonly SmallSlot[]): boolean {
+    const counts = slots.map(({ keys }) => keys.length);
+    return (
+      Math.max(...counts) <= this.batchKeys &&
+      sumOf(counts) <= this.#guardedKeys &&
+      (slots.length === 1 || this.#sender.fitTogether(counts))
+    );
+  }
+
+  /**
+   * Moves the keys of several slots in one round trip, which takes less processor time than one for each. Calls `onMoved`
+   * with the number of moved keys. A slot of which not all have moved needs `drain`. Throws a TribError.
+   */
+  async drainSmall(
+    slots: readonly SmallSlot[],
+    onMoved: (small: SmallSlot, keys: number) => void,
+  ): Promise<void> {
+    const { moveOptions, pace, signal, emit } = this.#context;
+    const report = (small: SmallSlot, keys: number): void => {
+      if (keys > 0) emit({ type: 'keys-moved', slot: small.slot, keys });
+      onMoved(small, keys);
+    };
+    const send = async ({ count }: Attempt): Promise<void> => {
+      // After a failure and its pause, `drain` finds out what is left of each slot.
+      if (count > 1) return;
+      const batches = slots.map((small) => ({ ...small, database: 0 }));
+      const all = ([] as Buffer[]).concat(...slots.map(({ keys }) => keys));
+      const { now, neededMs } = await this.#guard.fit(all);
+      if (now.length < all.length) return;
+      await pace?.pass(all.length, signal, this.#hurries);
+      const { replies } = await this.#send(batches, moveOptions.replace, { neededMs });
+      const refused: [SmallSlot, ReplyError][] = [];
+      for (const [index, small] of slots.entries()) {
+        const reply = replies[index] ?? null;
+        if (reply instanceof ReplyError) refused.push([small, reply]);
+        else if (this.#judge(reply) === 'moved') report(small, small.keys.length);
+      }
+      for (const [small, reply] of refused) {
+        // This throws unless the target has some of the keys already.
+        this.#judge(reply);
+        report(small, small.keys.length - (await this.#settleCopies({ ...small, database: 0 })).length);
+      }
+    };
+    await this.#retry(send, Number.POSITIVE_INFINITY);
+  }
+
+  /** Command that lists keys of a slot for the next MIGRATE, plus `staying` keys that are listed again. */
+  listKeys(slot: number, staying = 0): Command {
+    return listKeys(slot, this.batchKeys + staying);
+  }
+
+  /**
+   * Moves every key of the slot in every database, and returns their number. Throws a StuckSlot if some keys must
+   * stay, after moving the others, or a TribError if a node refuses or does not answer.
+   */
+  async drain(slot: number, known?: OpenedKeys): Promise<number> {
+    const staying: StuckKey[] = [];
+    let moved = 0;
+    for (const database of known?.databases ?? (await this.#databases())) {
+      const listed = database === 0 ? known?.listed : undefined;
+      const progress = await this.#drainDatabase(slot, database, listed);
+      moved += progress.moved;
+      staying.push(...progress.staying.values());
+    }
+    if (staying.length > 0) throw new StuckSlot(slot, staying);
+    if (this.#ends.targetServes !== true)
+      await this.#leftovers.warnOfDeleted(slot, this.#ends.target, this.#context);
+    return moved;
+  }
+
+  #databases(): Promise<number[]> {
+    return this.#retry(async () => {
+      const [reply] = await this.#ends.source.pipeline([keyspaceCommand], { repeatable: true });
+      if (reply instanceof ReplyError) this.#judge(reply);
+      return databasesIn(reply);
+    });
+  }
+
+  async #drainDatabase(slot: number, database: number, listed: Reply | undefined): Promise<Progress> {
+    const progress: Progress = { slot, database, staying: new Map(), moved: 0 };
+    const first = listed === undefined ? undefined : this.#keysOf(listed);
+    await this.#retry(async ({ count, renew }) => {
+      // After a failure, keys that arrived are no longer listed; those on both nodes are found by the next attempt.
+      let keys: readonly Buffer[] | undefined = count === 1 ? first : undefined;
+      for (const { staying } = progress; ; ) {
+        keys ??= await this.#list(slot, database, staying.size);
+        if (staying.size > 0) keys = keys.filter((key) => !staying.has(key.latin1Slice()));
+        if (keys.length === 0) return;
+        keys = await this.#moveSome(keys, progress, renew);
+      }
+    });
+    return progress;
+  }
+
+  /** Sends one MIGRATE. Returns the next keys, or undefined if they must be listed. */
+  async #moveSome(
+    keys: readonly Buffer[],
+    progress: Progress,
+    renew: () => void,
+  ): Promise<Buffer[] | undefined> {
+    const { moveOptions, pace, signal, emit } = this.#context;
+    const { slot, database, staying } = progress;
+    const replace = moveOptions.replace && this.#ends.targetServes !== true;
+    const { now, stays, neededMs } = await this.#guard.fit(keys.slice(0, this.batchKeys), database);
+    if (stays !== undefined) staying.set(stays.key.latin1Slice(), { ...stays, database });
+    if (now.length === 0) return undefined;
+    // After an interruption, open slots are finished without a rate limit.
+    if (await pace?.pass(now.length, signal, this.#hurries)) renew();
+    const { replies, listed } = await this.#send([{ slot, database, keys: now }], replace, {
+      neededMs,
+      staying: staying.size,
+    });
+    const verdict = this.#judge(replies[0] ?? null);
+    const differing = verdict === 'busy' ? await this.#settleCopies({ slot, database, keys: now }) : [];
+    for (const key of differing) staying.set(key.latin1Slice(), { key, database, why: 'differs' });
+    const gone = now.length - differing.length;
+    if (verdict !== 'gone' && gone > 0) {
+      progress.moved += gone;
+      emit({ type: 'keys-moved', slot, keys: gone });
+    }
+    renew();
+    return verdict === 'busy' ? undefined : this.#keysOf(listed[0] ?? null);
+  }
+
+  async #list(slot: number, database: number, staying: number): Promise<readonly Buffer[]> {
+    const question = this.listKeys(slot, staying);
+    const [reply = null] = await this.#ends.stream.in(database).pipeline([question], { repeatable: true });
+    return this.#keysOf(reply);
+  }
+
+  /** The batches are of one database. `staying`: how many other keys of the slot cannot move. */
+  async #send(
+    batches: readonly SlotKeys[],
+    replace: boolean,
+    { neededMs, staying = 0 }: { neededMs?: number | undefined; staying?: number } = {},
+  ): Promise<SentBatches> {
+    const { source, stream, target, targetForSource, lost, targetServes, escrow } = this.#ends;
+    const database = batches[0]?.database ?? 0;
+    const credentials = target.acceptedCredentials;
+    const way = { target: targetForSource, credentials, database, replace };
+    const ends = {
+      source: stream.in(database),
+      target,
+      lost,
+      sourceImports: targetServes,
+      hurries: this.#hurries,
+      verify: this.#ends.verify,
+      sendsAlone: (this.#context.pace?.throttle.trafficOn([source, target]) ?? 'none') !== 'none',
+    };
+    const migrate = async (prior: readonly Command[] = []): Promise<SentBatches> => {
+      // Listing the remaining keys in the same request saves a round trip, and shows which have stayed after a failure.
+      const next = batches.map(({ slot, keys }) =>
+        listKeys(slot, Math.max(keys.length, this.batchKeys) + staying),
+      );
+      const all = await this.#sender.send(
+        ends,
+        way,
+        batches.map(({ keys }) => keys),
+        { next, prior, neededMs },
+      );
+      const [replies, listed] = [all.splice(0, batches.length), all.splice(0, batches.length)];
+      const stayed = batches.map((batch, index) =>
+        this.#leftovers.afterMigrate(batch, replies[index], listed[index]),
+      );
+      // A large key that the sample has missed needs a longer timeout.
+      if (replies.some(isBroken)) this.#guard.askSizes();
+      return { replies, listed, stayed, prior: all };
+    };
+    return escrow?.during(batches, migrate) ?? migrate();
+  }
+
+  /** Throws NotNow for temporary errors, a TribError for others. */
+  #judge(reply: Reply): Verdict {
+    return judgeMigrate(reply, this.#ends.source.address, this.#ends.target.address);
+  }
+
+  /**
+   * Handles keys that the target already has, from an earlier attempt or from a client. Returns those that differ,
+   * which stay.
+   */
+  async #settleCopies(batch: SlotKeys): Promise<readonly Buffer[]> {
+    const { source, target, targetServes = false } = this.#ends;
+    const ends = { source: source.in(batch.database), target: target.in(batch.database) };
+    for (const end of [source, target])
+      this.#context.pace?.throttle.noteOwn(end, [...commandsOfReading, 'DEL']);
+    const compared = await compareCopies(
+      { ...ends, sourceImports: targetServes },
+      batch.keys,
+      this.#context.clock,
+    );
+    const { missing } = compared;
+    // Clients use the source's copy as long as there is one, so a copy that a broken MIGRATE has left is only older.
+    const isOutdated = (key: Buffer): boolean =>
+      this.#ends.isNewToTarget?.(batch.slot) === true && this.#leftovers.has(batch, key);
+    const equal = [...compared.equal, ...compared.differing.filter(isOutdated)];
+    // Where the target serves, --replace keeps its values.
+    const keepsTarget = targetServes && this.#context.moveOptions.replace;
+    const differing = keepsTarget ? [] : compared.differing.filter((key) => !isOutdated(key));
+    if (targetServes)
+      await deleteImported(ends.source, keepsTarget ? [...equal, ...compared.differing] : equal);
+    else await this.#sendAgain({ ...batch, keys: equal }, true);
+    await this.#sendAgain({ ...batch, keys: missing }, false);
+    return differing;
+  }
+
+  async #sendAgain(batch: SlotKeys, replace: boolean): Promise<void> {
+    if (batch.keys.length === 0) return;
+    const [reply = null] = (await this.#send([batch], replace)).replies;
+    // Busy again only if a client writes there at present; then the next round compares again.
+    if (this.#judge(reply) === 'busy') throw new NotNow(messageOf(reply));
+  }
+
+  #keysOf(reply: Reply): Buffer[] {
+    if (reply instanceof ReplyError) this.#judge(reply);
+    return keysIn(reply);
+  }
+
+  #retry<Result>(work: (attempt: Attempt) => Promise<Result>, usualMs?: number): Promise<Result> {
+    const { source, targetForSource, lost, targetServes } = this.#ends;
+    const { clock, emit } = this.#context;
+    return retry<Result, TribError>(work, {
+      clock,
+      pauseMs: transferPauseMs,
+      timeoutMs: ({ cause }) => transferTimeoutMs(this.#context, cause, usualMs),
+      isTemporary: (error): error is TribError => isTemporary(error) && lost?.signal.aborted !== true,
+      onWait: ({ message }) => emit({ type: 'retrying', node: source.address, reason: message }),
+      giveUp: (error, waitedMs) => {
+        if (!(error instanceof NotNow)) return error;
+        const state = targetServes ? 'Its keys were not moved.' : 'The source keeps these keys.';
+        const hint = `Check whether it can reach ${formatAddress(targetForSource)}, and whether that node is at its maxclients. ${state}`;
+        return cannotSend(source.address, targetForSource, waitedMs, error.message, hint);
+      },
+    });
+  }
+}
+
+/** Deletes keys of a slot that the node imports. */
+export async function deleteImported(node: NodeClient, keys: readonly Buffer[]): Promise<void> {
+  const commands = keys.flatMap((key): Command[] => [['ASKING'], ['DEL', key]]);
+  if (commands.length > 0) await node.callAllOrFail(commands, { repeatable: true });
+}

@@ -1,0 +1,144 @@
+/**
+ * Works around stale `owner_not_claiming_slot` bits in Redis 7.0.13 to 7.2.3. If SETSLOT tells a node of a slot's new
+ * owner before gossip does, it takes that owner's next outdated packet for a sign that the slot is unclaimed, and sets one. If the target
+ * has such a bit for a slot of the source, it returns the slot with the source's next packet after taking it, and
+ * deletes its keys. An earlier move of the slot to the source left the bit there. It stays until a packet of the
+ * source contains news, and cannot be queried.
+ *
+ * A node clears all bits about the sender of a packet when the packet differs from its own view. So for about a tenth
+ * of a second, SETSLOT tells the target that a third master, the decoy, owns one slot of the source. Then CLUSTER
+ * MEET makes the source send the target a packet, which works even among nodes that know each other. This packet
+ * returns the slot to the source and clears the bits, so the return of the slot proves success. Meanwhile a client
+ * that asks the target for this slot is redirected to the third master, which redirects it to the source.
+ *
+ * In a cluster of two masters the target itself is the decoy, with the slot migrating to the source, and redirects
+ * clients there with ASK; its epoch must be lower then. If trib is killed in between, the source's next packet
+ * corrects the target.
+ *
+ * Source: cluster.c clusterProcessPacket, clusterUpdateSlotsConfigWith. Since 7.2.4 the bits are cleared when a slot
+ * changes its owner.
+ */
+
+import { peerOfLine } from '../../client/peer.ts';
+import { isFailing } from '../../cluster/merge.ts';
+import type { StepContext } from '../../context/context.ts';
+import { TribError } from '../../core/errors.ts';
+import { type Attempt, poll } from '../../core/poll.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { hasBug } from '../../protocol/text/releases.ts';
+import { versionOf } from '../../protocol/text/server-replies.ts';
+import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
+import { introduce } from '../../transfer/meets.ts';
+import { sendAll, sendAtomically } from '../../transfer/slot-commands.ts';
+import type { Ends } from '../ends.ts';
+import { setSlots, setStable } from '../protocol.ts';
+
+/** A packet follows within a tenth of a second after CLUSTER MEET; repeat the command in case one was lost. */
+const askAgainMs = 250;
+const pauseMs = 5;
+/** How long to wait for a packet from the source. */
+const packetTimeoutMs = 20_000;
+
+/** A slot of the source, and the master that the target is made to see as its owner. */
+export interface DecoyOwner {
+  readonly slot: number;
+  /** The target itself if there is no third master. */
+  readonly owner: NodeLine;
+  /** True if the owner's epoch is higher than the source's. */
+  readonly ownerHigher: boolean;
+}
+
+/** How long to wait for a third master whose link or epoch has just changed. */
+const choiceTimeoutMs = 5000;
+
+/** Undefined if the target has no such bits, or if there is no suitable decoy. Throws a TribError. */
+export async function chooseDecoyOwner(
+  ends: Ends,
+  { clock }: Pick<StepContext, 'clock'>,
+): Promise<DecoyOwner | undefined> {
+  const polling = { clock, timeoutMs: choiceTimeoutMs, pauseMs: askAgainMs };
+  const choice = await poll(() => chooseNow(ends), { ...polling, until: (now) => now !== 'not yet' });
+  return choice === 'not yet' ? undefined : choice;
+}
+
+async function chooseNow(ends: Ends): Promise<DecoyOwner | undefined | 'not yet'> {
+  const { source, target, targetInfo, step } = ends;
+  if (!hasBug(versionOf(targetInfo), 'doubts-slot-owners')) return undefined;
+  const [ofTarget, ofSource] = await Promise.all([fetchNodes(target), fetchNodes(source)]);
+  const [giver, taker] = [step.source, step.target].map((end) => ofTarget.find(({ id }) => id === end.id));
+  if (giver === undefined || taker === undefined) return undefined;
+  // Prefer a slot that does not move: an importing slot would not return.
+  const moving = SlotSet.fromRanges(step.slots);
+  const open = new Set(taker.importing.map((entry) => entry.slot));
+  // Another move may be using a decoy on the target at present, so the source's own view counts.
+  const claimed = SlotSet.fromRanges(ofSource.find(({ id }) => id === giver.id)?.slots ?? []);
+  const slots = [...SlotSet.fromRanges(giver.slots)].filter(
+    (candidate) => claimed.has(candidate) && !open.has(candidate),
+  );
+  const slot = slots.find((candidate) => !moving.has(candidate)) ?? slots.at(-1);
+  // The target informs the source about the decoy's epoch if the source does not know it yet.
+  const known = new Map(ofSource.map(({ id, configEpoch }) => [id, configEpoch]));
+  const others = ofTarget.filter((line) => isMaster(line) && line.id !== giver.id && line.id !== taker.id);
+  const [third] = others
+    .filter(
+      (line) =>
+        !isFailing(line) &&
+        line.linkState === 'connected' &&
+        line.configEpoch !== giver.configEpoch &&
+        (known.get(line.id) ?? 0) >= line.configEpoch,
+    )
+    .sort((a, b) => a.configEpoch - b.configEpoch);
+  // A target without slots would interpret the loss of one as a failover. Both nodes must agree about their slots.
+  const targetCanBeDecoy = taker.slots.length > 0 && sameSlots(giver, ofSource) && sameSlots(taker, ofSource);
+  const owner = third ?? (others.length === 0 && targetCanBeDecoy ? taker : undefined);
+  if (slot === undefined) return undefined;
+  if (owner === undefined) return others.some((line) => !isFailing(line)) ? 'not yet' : undefined;
+  return { slot, owner, ownerHigher: owner.configEpoch >= giver.configEpoch };
+}
+
+function sameSlots(line: NodeLine, lines: readonly NodeLine[]): boolean {
+  const seen = lines.find(({ id }) => id === line.id);
+  return seen !== undefined && SlotSet.fromRanges(line.slots).equals(SlotSet.fromRanges(seen.slots));
+}
+
+/**
+ * Resolves when the target has no stale bits about the source. The decoy slot must not be importing meanwhile. Throws
+ * a TribError ("unsafe") if the target receives no packets from the source.
+ */
+export async function clearStaleBits(
+  { source, target, step }: Ends,
+  { slot, owner, ownerHigher }: DecoyOwner,
+  { clock, pool }: StepContext,
+): Promise<void> {
+  const own = owner.id === step.target.id;
+  // The target must not win the slot.
+  if (own && ownerHigher) await source.callOrFail(['CLUSTER', 'BUMPEPOCH']);
+  await sendAtomically(target, [
+    ...setSlots([slot], 'NODE', owner.id),
+    ...(own ? setSlots([slot], 'MIGRATING', step.source.id) : []),
+  ]);
+  // If the third master has a higher epoch, the target must first learn from it that it does not own the slot.
+  const senders = ownerHigher && !own ? [peerOfLine(owner), step.source] : [step.source];
+  let nextRequestMs = 0;
+  const hasReturned = async ({ elapsedMs }: Attempt): Promise<boolean> => {
+    if (elapsedMs >= nextRequestMs) {
+      nextRequestMs = elapsedMs + askAgainMs;
+      await introduce(
+        senders.map((sender) => [sender, step.target]),
+        { clock, pool },
+      );
+    }
+    const sourceSeen = (await fetchNodes(target)).find(({ id }) => id === step.source.id);
+    return SlotSet.fromRanges(sourceSeen?.slots ?? []).has(slot);
+  };
+  const returned = await poll(hasReturned, { clock, timeoutMs: packetTimeoutMs, pauseMs });
+  if (!returned) await sendAll(target, setSlots([slot], 'NODE', step.source.id));
+  if (own) await sendAll(target, setStable([slot]));
+  if (returned) return;
+  const [from, to] = [source, target].map(({ address }) => formatAddress(address));
+  throw new TribError('unsafe', `${to} receives nothing from ${from} on the cluster bus.`, {
+    hint: 'Slots cannot be moved safely. Open the bus ports between the two nodes.',
+  });
+}

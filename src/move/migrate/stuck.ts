@@ -1,0 +1,80 @@
+/** Builds the errors for keys that were not moved. */
+
+import { TribError } from '../../core/errors.ts';
+import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import {
+  differOnTwoNodes,
+  type KeysDiffer,
+  keyLines,
+  keysOfSlots,
+  type SlotKeys,
+} from '../../transfer/keys-differ.ts';
+import {
+  allowMore,
+  keysSkipped,
+  keysTooLarge,
+  raiseTimeout,
+  type StuckSlot,
+  stuckBecause,
+} from '../../transfer/stuck-slot.ts';
+import type { Ends } from '../ends.ts';
+import type { Leg } from '../journal/records.ts';
+
+const chooseCopies =
+  'Delete the wrong copies, or move the slots again with --replace to keep the values of the source.';
+const afterFailover =
+  'After a failover or a restart, the source may have old copies of these keys, or clients may have created them anew there. --replace would destroy the contents on the target: merge the two copies of each key, and delete one.';
+
+/** The error for slots that stay open. Differing keys are reported before others. */
+export function whyStuck(ends: Ends, stuck: readonly StuckSlot[], legs: readonly Leg[]): TribError {
+  const [differing, large] = [stuckBecause(stuck, 'differs'), stuckBecause(stuck, 'too large')];
+  if (differing.length > 0) return keysDiffer(ends, differing, legs);
+  const { source, step } = ends;
+  if (large.length > 0)
+    return keysTooLarge(source.address, large, `${stayOpen(large)} ${raiseTimeout}, then move again.`);
+  const skipped = stuckBecause(stuck, 'skipped');
+  const way = `from ${formatAddress(source.address)} to ${formatAddress(step.target.address)}`;
+  return keysSkipped(
+    skipped,
+    `${stayOpen(skipped)} Move the slots ${way} again with ${allowMore}, or reduce the size of the keys.`,
+  );
+}
+
+function keysDiffer(
+  { step, source, sourceInfo, target }: Ends,
+  stuck: readonly SlotKeys[],
+  legs: readonly Leg[],
+): KeysDiffer {
+  const hasRestarted = legs.some(
+    (leg) =>
+      leg.source.id === source.id && leg.source.runId !== (sourceInfo.get('run_id') ?? leg.source.runId),
+  );
+  const mayReplace = step.formerIds === undefined && !hasRestarted;
+  return differOnTwoNodes(
+    source.address,
+    target.address,
+    stuck.map((keys) => ({ ...keys, nodes: [source.address, target.address] })),
+    `${stayOpen(stuck)} ${mayReplace ? chooseCopies : afterFailover}`,
+    mayReplace,
+  );
+}
+
+/** For keys found before anything was moved. */
+export function keysRefused(ends: Ends, found: readonly SlotKeys[]): TribError {
+  return new TribError(
+    'unsafe',
+    [
+      `*** ${formatAddress(ends.source.address)} has key(s) too large for the allowed pause:`,
+      ...keyLines(keysOfSlots(found)),
+    ].join('\n'),
+    {
+      hint: 'None of its slots were moved. Increase --max-pause, use --big-keys alone to send each such key alone, or use --big-keys skip to leave them.',
+    },
+  );
+}
+
+function stayOpen(stuck: readonly SlotKeys[]): string {
+  const slots = rangesOf(stuck.map(({ slot }) => slot).sort((a, b) => a - b));
+  return `Slots ${formatRanges(slots, ',')} stay open, and no key is lost.`;
+}

@@ -1,0 +1,98 @@
+/** Plans the steps that give the shard of a failed target one master again, so that its move can continue. Pure. */
+import {
+  deadPredecessors,
+  orphanedTargets,
+  type Replacement,
+  slotsTowards,
+  splitShards,
+} from '../../cluster/broken-moves.ts';
+import { type ClusterNode, mastersOf, nodeById, type Topology } from '../../cluster/topology.ts';
+import { groupBy } from '../../core/collections.ts';
+import { type Plan, refTo, type Step } from '../../plan/plan.ts';
+import { nodesOfShard, shardsIn } from '../../plan/shards.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import { replicateStep } from '../../plan/steps/replicate.ts';
+import { idsOf } from '../../plan/steps/step-kind.ts';
+import { agreementOf } from '../../plan/steps/waits.ts';
+import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+
+/** Empty if the targets of the plan need no repair. */
+export function mendingSteps(plan: Plan, topology: Topology): Step[] {
+  const isTarget = (node: ClusterNode): boolean => slotsFor(node, plan).size > 0;
+  return [
+    ...orphanedTargets(topology, isTarget).map(promotionStep),
+    ...splitShardsOf(plan, topology).flatMap((pair) => reunionSteps(pair, topology)),
+  ];
+}
+
+export function splitShardsOf(plan: Plan, topology: Topology): Replacement[] {
+  const shards = shardsIn(plan).map((shard) => idsOf(nodesOfShard(shard)));
+  return splitShards(topology, ({ former, successor }) => {
+    if (!shards.some((ids) => ids.includes(former.id) && ids.includes(successor.id))) return false;
+    const planned = slotsFor(former, plan);
+    return planned.size > 0 && planned.within(former.slots).size === former.slotCount;
+  });
+}
+
+function slotsFor({ id }: ClusterNode, { steps }: Plan): SlotSet {
+  return SlotSet.fromRanges(
+    stepsOf(steps, 'move-slots').flatMap(({ target, slots }) => (target.id === id ? slots : [])),
+  );
+}
+
+export function promotionStep({ former, successor }: Replacement): Step {
+  return { kind: 'failover', replica: refTo(successor), master: refTo(former), way: 'takeover' };
+}
+
+/** Clients may have written to the former master since its return, so its keys are merged with those of the successor. */
+export function reunionSteps({ former, successor }: Replacement, topology: Topology): Step[] {
+  const [source, target] = [refTo(former), refTo(successor)];
+  const owned = SlotSet.fromRanges(former.slots);
+  const others = mastersOf(topology).filter((node) => node !== former);
+  const closes = others.flatMap((node) =>
+    (['migrating', 'importing'] as const).flatMap((state) =>
+      Array.from(
+        groupBy(
+          node[state].filter(({ slot }) => owned.has(slot)),
+          ({ nodeId }) => nodeId,
+        ),
+        ([otherId, open]): Step => ({
+          kind: 'close-slots',
+          node: refTo(node),
+          state,
+          otherId,
+          slots: rangesOf(open.map(({ slot }) => slot)),
+        }),
+      ),
+    ),
+  );
+  const towards = new SlotSet(slotsTowards(topology, former).filter((slot) => !owned.has(slot)));
+  const opens = others
+    .filter((node) => node !== successor)
+    .map(
+      (node): Step => ({
+        kind: 'open-slots',
+        source: refTo(node),
+        target,
+        slots: towards.within(node.slots).ranges(),
+      }),
+    );
+  // Only an empty master can be made a replica.
+  if (former.slotCount === 0) for (const { slot } of former.importing) towards.add(slot);
+  const steps: Step[] = [
+    ...closes,
+    ...opens,
+    { kind: 'gather-keys', source, target, slots: towards.ranges() },
+    { kind: 'move-slots', source, target, slots: former.slots },
+    { ...replicateStep(former, successor), drainedBefore: true },
+    agreementOf(topology, { roles: true }),
+  ];
+  return steps.filter((step) => !('slots' in step && Array.isArray(step.slots) && step.slots.length === 0));
+}
+
+/** Names the dead masters for which a move must keep its slots open. A plan that was made after their failure lacks them. */
+export function withPredecessors(step: Step, topology: Topology): Step {
+  if (step.kind !== 'move-slots' || step.formerIds !== undefined) return step;
+  const formerIds = deadPredecessors(topology, nodeById(topology, step.target.id)).map(({ id }) => id);
+  return formerIds.length === 0 ? step : { ...step, formerIds };
+}

@@ -1,0 +1,158 @@
+/** Takes up slots that an earlier attempt has left between two states: makes their keys reachable, and finds out what was lost. */
+
+import { peerOfLine } from '../../client/peer.ts';
+import { stillWaiting } from '../../context/context.ts';
+import { type TribEvent, warning } from '../../context/events.ts';
+import { advice } from '../../core/advice.ts';
+import { poll } from '../../core/poll.ts';
+import { isOfOtherShard, nodesOfShard, shardsIn } from '../../plan/shards.ts';
+import type { MoveSlots } from '../../plan/steps/move-slots.ts';
+import { idsOf, nameOfRef } from '../../plan/steps/step-kind.ts';
+import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { infoNumber } from '../../protocol/text/info.ts';
+import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { countKeysBySlot } from '../../survey/slot-keys.ts';
+import { sendAll } from '../../transfer/slot-commands.ts';
+import { importSlots, openSlots, releaseSlots } from '../actions.ts';
+import { clearEarlierTasks } from '../atomic/tasks.ts';
+import type { MoveContext } from '../context.ts';
+import type { Ends } from '../ends.ts';
+import { outrankFormerTarget } from '../epochs.ts';
+import { announceTaken } from '../gossip.ts';
+import {
+  type Action,
+  isHalfMoved,
+  nextAction,
+  nextState,
+  type SlotState,
+  setSlots,
+  type Views,
+} from '../protocol.ts';
+import { MoveStopped } from '../stop.ts';
+import { auditSlots } from '../verdict/audit.ts';
+
+/** A supervisor starts a server again within this time. After that, the operator has to act. */
+const returnWithinMs = 15_000;
+
+/**
+ * Afterwards each slot of `states` is "stable", "open" or "refilled". Takes those out that are released now, and those that
+ * must stay open for a former target, which it returns. Throws a TribError.
+ */
+export async function recover(
+  ends: Ends,
+  views: Views,
+  states: Map<number, SlotState>,
+  context: MoveContext,
+): Promise<number[]> {
+  const { step, target } = ends;
+  const needing = (action: Action): number[] =>
+    [...states].flatMap(([slot, state]) => (state !== 'stable' && nextAction(state) === action ? slot : []));
+  /** `work` returns the slots of which the source has keys. */
+  const perform = async (action: Action, work: (slots: number[]) => Promise<unknown>): Promise<void> => {
+    const slots = needing(action);
+    const result = slots.length > 0 && (await work(slots));
+    for (const slot of slots)
+      states.set(
+        slot,
+        nextState(states.get(slot) as SlotState, Array.isArray(result) && result.includes(slot)),
+      );
+  };
+  const halfMoved = [...states].flatMap(([slot, state]) => (isHalfMoved(state) ? slot : []));
+  if ([...states.values()].some((state) => state !== 'stable')) {
+    await context.turn?.take('migrate');
+    await clearEarlierTasks(ends, context);
+  }
+  // Gossip does not change the owner of an importing slot. If that has failed, the target considers the cluster down.
+  const seenAtSource = SlotSet.fromRanges(views.target.find(({ id }) => id === step.source.id)?.slots ?? []);
+  const outdated = halfMoved.filter((slot) => !seenAtSource.has(slot));
+  if (outdated.length > 0) await sendAll(target, setSlots(outdated, 'NODE', step.source.id));
+
+  await perform('import', (slots) => importSlots(ends, slots));
+  // Before the source redirects clients to the target, where they would create lost keys anew.
+  await auditSlots(ends, SlotSet.fromRanges(step.slots), context);
+  await perform('open', (slots) => openSlots(ends, slots));
+  await perform('announce', (slots) => announceTaken(ends, slots, false, context));
+  await perform('release', (slots) => releaseSlots(ends, slots));
+  await warnOfHiddenKeys(ends, views, halfMoved, context);
+
+  const hasFormer = formerMasters(step, views.target).length > 0;
+  if (hasFormer && states.size > 0 && ![...states.values()].includes('refilled')) {
+    await context.turn?.take('exclusive');
+    await outrankFormerTarget(ends, context);
+  }
+  const unconfirmed = [...ends.requested].filter((slot) => states.get(slot) === 'stable');
+  const held =
+    ends.traits.takesUnclaimed && formerTargets(ends, views.target, context).length > 0
+      ? [...halfMoved, ...unconfirmed]
+      : [];
+  for (const [slot, state] of states) if (state === 'released' || held.includes(slot)) states.delete(slot);
+  return held;
+}
+
+/** Replaced masters that have not become replicas yet. */
+function formerMasters({ formerIds = [] }: MoveSlots, lines: readonly NodeLine[]): NodeLine[] {
+  return lines.filter(
+    (line) => formerIds.includes(line.id) && isMaster(line) && !line.flags.includes('noaddr'),
+  );
+}
+
+/** Those of them that may still import slots of this move. A plan does not always know from which shard they are. */
+function formerTargets(
+  { step, targetInfo }: Ends,
+  lines: readonly NodeLine[],
+  { plan }: MoveContext,
+): NodeLine[] {
+  const ofSource = shardsIn(plan)
+    .map((shard) => idsOf(nodesOfShard(shard)))
+    .filter((ids) => ids.includes(step.source.id))
+    .flat();
+  const isPromoted = (infoNumber(targetInfo, 'second_repl_offset') ?? -1) >= 0;
+  const isOfTarget = (line: NodeLine): boolean =>
+    !ofSource.includes(line.id) && (isPromoted || !isOfOtherShard(line, step.target.id, plan));
+  return formerMasters(step, lines).filter(isOfTarget);
+}
+
+/** See `takesUnclaimed` in move/protocol.ts. False after an interruption. Throws a TribError after the timeout. */
+export async function untilFormerTargetFollows(
+  ends: Ends,
+  held: readonly number[],
+  context: MoveContext,
+): Promise<boolean> {
+  const { clock, signal, joinTimeoutMs } = context;
+  const nameOf = (line: NodeLine): string => formatAddress(peerOfLine(line).address);
+  const former = await poll(async () => formerTargets(ends, await fetchNodes(ends.target), context)[0], {
+    ...{ clock, signal, timeoutMs: Math.min(joinTimeoutMs, returnWithinMs) },
+    until: (line) => line === undefined,
+    onWait: (line) => line && stillWaiting(context, `${nameOf(line)} has not returned as a replica yet`),
+  });
+  if (former === undefined || signal.aborted) return former === undefined;
+  const name = nameOf(former);
+  throw new MoveStopped(
+    'timeout',
+    `The move of ${nameSlots(held)} cannot end while the former target ${name} is down.`,
+    {
+      hint: `Clients can use all keys meanwhile. If the slots were closed now, Valkey could make ${name} the master again when it returns, with its old data.\nStart ${name} as it is. If it is gone for good, remove it instead, and never start it with its old nodes.conf: ${advice`trib del-node ${nameOfRef(ends.step.target)} ${name}`}`,
+    },
+  );
+}
+
+/** A source that has lost MIGRATING, as in a failover of Redis, has served these slots without the keys that had moved. */
+async function warnOfHiddenKeys(
+  { source, target }: Ends,
+  views: Views,
+  halfMoved: readonly number[],
+  { emit }: MoveContext,
+): Promise<void> {
+  const migrating = new Set(ownLineOf(views.source)?.migrating.map(({ slot }) => slot));
+  const closed = halfMoved.filter((slot) => !migrating.has(slot));
+  const hidden = closed.length === 0 ? [] : [...(await countKeysBySlot(target, closed)).keys()];
+  if (hidden.length > 0) emit(servedWithoutKeys(source.address, hidden));
+}
+
+function servedWithoutKeys(source: Address, slots: readonly number[]): TribEvent {
+  return warning(
+    `${formatAddress(source)} has served ${nameSlots(slots)} without the keys that had moved. If a client has deleted such a key meanwhile, it is back.`,
+  );
+}

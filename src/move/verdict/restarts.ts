@@ -1,0 +1,100 @@
+/**
+ * Finds the keys that a master of a move has lost by restarting from old files. The evidence of single slots misses those
+ * that stay, those whose step has not begun, and those that an atomic migration has copied after the restart.
+ */
+
+import { ifFailed } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { isUp } from '../../cluster/node-state.ts';
+import {
+  type ClusterNode,
+  mastersOf,
+  nodeById,
+  replicasOf,
+  slotOwners,
+  type Topology,
+} from '../../cluster/topology.ts';
+import { sumOf } from '../../core/collections.ts';
+import { type Step, stepsOf } from '../../plan/steps/kinds.ts';
+import { distinctNodes, idsOf, refTo } from '../../plan/steps/step-kind.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
+import { countKeysBySlot } from '../../survey/slot-keys.ts';
+import { survey } from '../../survey/survey.ts';
+import type { Holding } from '../journal/records.ts';
+import type { Auditing } from './audit.ts';
+import { judgeHolding } from './judge.ts';
+import { describeRestartedMaster } from './words.ts';
+
+const answering = { timeoutMs: 1000 };
+
+/** What the masters of the moves in these steps have now. */
+export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[] {
+  return distinctNodes(
+    stepsOf(steps, 'move-slots').flatMap(({ source, target }) => [source, target]),
+  ).flatMap(({ id }) => holdingOf(nodeById(topology, id), topology) ?? []);
+}
+
+function holdingOf(node: ClusterNode | undefined, topology: Topology): Holding | undefined {
+  // The count of a node includes the keys of slots that it imports. The run that opened those has recorded it.
+  if (node?.view?.runId === undefined || node.role !== 'master' || node.importing.length > 0)
+    return undefined;
+  const replicas = replicasOf(topology, node.id).map(refTo);
+  return { ...refTo(node), runId: node.view.runId, keys: node.view.keyCount, slots: node.slots, replicas };
+}
+
+/** For all masters of the move that answer. Throws a TribError. */
+export async function auditRestarts(context: Auditing): Promise<void> {
+  const { evidence, pool } = context;
+  const holdings = evidence.holdings.filter(({ keys }) => keys > 0);
+  const infos = await Promise.all(
+    holdings.map((node) => pool.at(node).info('default', answering).catch(ifFailed(undefined))),
+  );
+  for (const [at, { id }] of holdings.entries()) await auditRestart(id, infos[at], context);
+}
+
+/** `info`: the present INFO of the master. Throws a TribError. */
+export async function auditRestart(
+  id: string,
+  info: InfoFields | undefined,
+  { evidence, pool }: Auditing,
+): Promise<void> {
+  const before = evidence.holdings.find((holding) => holding.id === id);
+  if (before === undefined || info === undefined || (info.get('run_id') ?? before.runId) === before.runId)
+    return;
+  const quickPool = pool.withoutRetries();
+  const topology = await survey(quickPool, [before.address]).finally(() => quickPool.close());
+  const isReplaced = before.replicas.some((replica) => nodeById(topology, replica.id)?.role === 'master');
+  const found = isReplaced ? undefined : await countWherever(before, evidence.holdings, topology, pool);
+  // Another step may have examined it meanwhile.
+  if (found === undefined || !evidence.holdings.includes(before)) return;
+  const verdict = judgeHolding(before, found, evidence.damage, hasAppendOnlyFile(info));
+  // Old copies in open slots can hide a small loss, so it is counted again at the end.
+  if (verdict === undefined) return;
+  evidence.addDamage(describeRestartedMaster(verdict, before));
+  evidence.setHoldings([{ ...before, runId: info.get('run_id') ?? '', keys: found }]);
+}
+
+/** The keys in the slots of a holding, on their present masters. Undefined if one of these does not answer. */
+async function countWherever(
+  holding: Holding,
+  all: readonly Holding[],
+  topology: Topology,
+  pool: ClientPool,
+): Promise<number | undefined> {
+  const slots = [...SlotSet.fromRanges(holding.slots)];
+  const owners = slotOwners(topology);
+  const ids = new Set([
+    ...slots.map((slot) => owners[slot]?.id),
+    ...idsOf(all.flatMap((one) => [one, ...one.replicas])),
+  ]);
+  const others = mastersOf(topology).filter(
+    ({ id, view, slotCount }) => id !== holding.id && ids.has(id) && (view || slotCount > 0),
+  );
+  if (!others.every(isUp)) return undefined;
+  // Keys that are on their way are counted twice rather than never. Old copies in slots that have moved do not count.
+  const owned = slots.filter((slot) => owners[slot]?.id === holding.id);
+  const here = await countKeysBySlot(pool.at(holding), owned);
+  const there = await Promise.all(others.map((node) => countKeysBySlot(pool.at(node), slots)));
+  return sumOf([here, ...there], (counts) => sumOf(counts.values()));
+}

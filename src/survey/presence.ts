@@ -1,0 +1,31 @@
+/** Finds out whether a node answers, is silent, or is gone from its address. */
+import { asFailure } from '../client/command.ts';
+import { isRefused } from '../client/dial.ts';
+import type { ClientPool } from '../client/pool.ts';
+import { OtherServer } from '../client/proof.ts';
+import type { NodeRef } from '../plan/plan.ts';
+
+/** "gone": nothing listens at its address, or another server does (see `displacementOf`). */
+export type Presence = 'there' | 'silent' | 'gone';
+
+/** Checks a node without waiting for one that is gone. */
+export async function presenceOf(node: NodeRef, { pool }: { readonly pool: ClientPool }): Promise<Presence> {
+  const client = pool.at(node);
+  const ask = async (): Promise<Presence> => {
+    const answer = await client.pipeline([['PING']]).catch(asFailure);
+    if (Array.isArray(answer)) return 'there';
+    return isRefused(answer) || answer instanceof OtherServer ? 'gone' : 'silent';
+  };
+  const first = await ask();
+  // The connection may have broken long ago.
+  return first === 'silent' ? ask() : first;
+}
+
+/** For a node that is gone: the error that names the server at its address, if there is one. */
+export async function displacementOf(
+  node: NodeRef,
+  { pool }: { readonly pool: ClientPool },
+): Promise<OtherServer | undefined> {
+  const error = await pool.at(node).connect().catch(asFailure);
+  return error instanceof OtherServer ? error : undefined;
+}
