@@ -5,6 +5,7 @@ import { alternative, describeRemedies, type Remedy, seedsOf } from '../cluster/
 import { countSlots, nodeById, type Topology } from '../cluster/topology.ts';
 import { type TribEvent, warning } from '../context/events.ts';
 import { advice, commandLine } from '../core/advice.ts';
+import { unfinishedMove } from '../move/journal/open.ts';
 import { splitShardsOf } from '../move/recovery/plan-shards.ts';
 import { describeBarred } from '../plan/hold-followers.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -67,11 +68,8 @@ export class EarlierRuns {
     const topology = this.#seen.checked;
     if (topology === undefined || !this.#journal.hasEvidenceOf(topology.nodes)) return [];
     const plans = this.#movesOf(topology);
-    const command = advice`trib ${plans.length > 0 ? 'resume' : 'fix'} ${seedsOf(topology)}`;
-    return [
-      ...plans.flatMap((plan) => splitShardsOf(plan, topology)).map(describeSplit),
-      `A move from this machine did not finish. This finishes it, and counts its keys: ${command}`,
-    ].map(warning);
+    const splits = plans.flatMap((plan) => splitShardsOf(plan, topology));
+    return [...splits.map(describeSplit).map(warning), unfinishedMove(topology)];
   }
 
   /** A command that is repeated finds the slots and roles in place, and would not mention these settings. */

@@ -17,11 +17,14 @@ import { makeFolder } from '../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
 import { tryParseJson } from '../core/schema.ts';
 import { EvidenceFolder } from '../move/journal/folder.ts';
+import { legsIn, membersOf } from '../move/journal/records.ts';
 import { nodesInPlan } from '../plan/assess.ts';
 import type { Plan } from '../plan/plan.ts';
+import { plainPlan, type Step } from '../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
-import { slotsOfPlan } from '../plan/slots-of-plan.ts';
+import { countMovedSlots, slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
+import { idsOf } from '../plan/steps/step-kind.ts';
 import { sameAddress } from '../protocol/text/addresses.ts';
 import { unmovedSlots } from './left-of-plan.ts';
 import { removeParts, writeWhole } from './plan-store.ts';
@@ -77,7 +80,30 @@ export class Journal {
   }
 
   forgetEvidenceOf(nodes: readonly { readonly id: string }[]): void {
-    if (this.dir !== undefined) new EvidenceFolder(this.dir).forget(nodes);
+    const folder = this.dir === undefined ? undefined : new EvidenceFolder(this.dir);
+    folder?.forget(folder.leftFor(nodes));
+  }
+
+  /** A repair for each cluster that has the evidence of a move, but no plan that would use it. */
+  movesWithoutPlan(): Unfinished[] {
+    const moves = this.unfinished().filter(({ plan }) => countMovedSlots(plan) > 0);
+    const covered = new Set(moves.flatMap(({ plan }) => idsOf(nodesInPlan(plan))));
+    return (this.dir === undefined ? [] : new EvidenceFolder(this.dir).left()).flatMap(
+      ({ path, records }) => {
+        const legs = legsIn(records);
+        const members = legs.flatMap(membersOf);
+        if (legs[0] === undefined || members.some(({ id }) => covered.has(id))) return [];
+        for (const { id } of members) covered.add(id);
+        // These steps only name the nodes. The run derives its own.
+        const unknown = { legIds: [], keys: 0, isExact: false, mayBeDeleted: true, ageMs: 0 };
+        const steps = members.map((node): Step => ({ kind: 'put-back', node, ...unknown }));
+        return {
+          file: path,
+          plan: plainPlan('fix', legs[0].source.address, steps),
+          begunMs: legs[0].begunMs,
+        };
+      },
+    );
   }
 
   /** True for a file in the folder of the journal. */

@@ -6,7 +6,7 @@ import type { Finished, TribEvent } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
 import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
-import { TribError } from '../core/errors.ts';
+import { isCausedBy, TribError } from '../core/errors.ts';
 import { AtomicMigrationFailed } from '../move/atomic/failure.ts';
 import { MoveStopped } from '../move/stop.ts';
 import type { Plan, Step } from '../plan/plan.ts';
@@ -20,11 +20,6 @@ import type { Journal } from './journal.ts';
 import { isWorthResuming, slotsAtTarget, slotsLeft, stepsLeft } from './left-of-plan.ts';
 import type { Session } from './session.ts';
 import type { StopTexts } from './views/output.ts';
-
-function isCausedBy(error: unknown, kinds: readonly (new (...args: never[]) => Error)[]): boolean {
-  if (!(error instanceof Error)) return false;
-  return kinds.some((kind) => error instanceof kind) || isCausedBy(error.cause, kinds);
-}
 
 /** A move that could still ask both masters has said which slots are open. */
 const namingOpenSlots = [MoveStopped, KeysDiffer, KeysStay, AtomicMigrationFailed];

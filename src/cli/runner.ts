@@ -10,7 +10,7 @@ import type { SeededOptions } from '../context/options.ts';
 import { Pace } from '../context/throttle/pace.ts';
 import { systemClock } from '../core/clock.ts';
 import { roughly } from '../core/duration.ts';
-import { exitCodes } from '../core/errors.ts';
+import { exitCodes, messageOf } from '../core/errors.ts';
 import { outsiderWarnings } from '../engine/listed-outsiders.ts';
 import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -73,7 +73,7 @@ export class Runner {
   #hasGivenWay = false;
   #hasSurveyed = false;
   /** Shown last, where a success would be read. */
-  readonly #doubts: string[] = [];
+  #doubts: string[] = [];
   #howToContinue: readonly string[] = [];
 
   constructor(session: Session, setup: Setup) {
@@ -141,6 +141,8 @@ export class Runner {
           view.show(shown);
       }
     } catch (error) {
+      // After a failure, the doubt is part of the error.
+      this.#doubts = this.#doubts.filter((doubt) => !messageOf(error).includes(doubt));
       throw withFields(record.explain(error), view.reports);
     } finally {
       for (const doubt of this.#doubts) view.show(warning(doubt));
@@ -187,7 +189,7 @@ export class Runner {
     if (this.#session.mode !== 'human') return [event];
     if (event.type === 'preflight') return preflightNotes(event, this.options.dryRun === true);
     if (event.type === 'accounted') {
-      if (event.doubt !== undefined) this.#doubts.push(event.doubt);
+      if (event.doubt !== undefined) this.#doubts.push(...event.doubt.split('\n'));
       return accountNotes(event, this.#session.isTerminal);
     }
     if (this.#hasGivenWay || this.#pace.throttle.slowedOn.length === 0) return [event];

@@ -53,29 +53,43 @@ export function isPromotedOver(node: ClusterNode, former: ClusterNode): boolean 
   );
 }
 
+/** What shows, beside the topology, that two masters were one shard. */
+interface ShardFacts {
+  /** From a plan. If given, it decides alone. */
+  wereOneShard?(pair: Replacement): boolean;
+  /** True if the node has keys of the slot. */
+  hasKeys?(node: ClusterNode, slot: number): boolean;
+}
+
 /**
  * Targets that have returned as masters beside their promoted replicas. A master follows its successor only when it loses its
  * last slot to it, which it does not if it had none, or took some that the replica had not heard of.
  */
-export function splitShards(topology: Topology, wereOneShard: (pair: Replacement) => boolean): Replacement[] {
+export function splitShards(topology: Topology, facts: ShardFacts = {}): Replacement[] {
   const masters = mastersOf(topology).filter(isUp);
   const promoted = masters.filter(({ view }) => view?.replication.former !== undefined);
+  const isSplit = facts.wereOneShard ?? ((pair: Replacement) => looksSplit(topology, pair, facts));
   return masters.flatMap((former) => {
     const successor = promoted.find(
-      (node) => isPromotedOver(node, former) && wereOneShard({ former, successor: node }),
+      (node) => isPromotedOver(node, former) && isSplit({ former, successor: node }),
     );
     return successor === undefined ? [] : { former, successor };
   });
 }
 
-/** Without a journal: both continue the same replication stream, and the one that has restarted is the target of a move. */
-export function looksSplit(topology: Topology, { former, successor }: Replacement): boolean {
+/** The former master is the target of a move. The other has keys of that move, or continues the stream of its snapshot. */
+function looksSplit(
+  topology: Topology,
+  { former, successor }: Replacement,
+  { hasKeys }: ShardFacts,
+): boolean {
+  const towards = slotsTowards(topology, former);
+  if (towards.length < Math.max(1, former.slotCount)) return false;
+  if (replicasOf(topology, former.id).length + successor.migrating.length > 0) return false;
   return (
-    former.view?.replication.former?.id === successor.view?.replication.former?.id &&
-    (former.view?.uptimeSeconds ?? 0) < (successor.view?.uptimeSeconds ?? 0) &&
-    replicasOf(topology, former.id).length === 0 &&
-    successor.migrating.length === 0 &&
-    slotsTowards(topology, former).length >= Math.max(1, former.slotCount)
+    (continuesStream(successor) && towards.some((slot) => hasKeys?.(successor, slot))) ||
+    (former.view?.replication.former?.id === successor.view?.replication.former?.id &&
+      (former.view?.uptimeSeconds ?? 0) < (successor.view?.uptimeSeconds ?? 0))
   );
 }
 
@@ -84,7 +98,7 @@ export function describeSplit({ former, successor }: Replacement): string {
 }
 
 export function findSplitShards(topology: Topology): Finding[] {
-  return splitShards(topology, (pair) => looksSplit(topology, pair)).map((pair) =>
+  return splitShards(topology).map((pair) =>
     finding('split-shard', 'warning', describeSplit(pair), [pair.former, pair.successor], pair.former.slots),
   );
 }

@@ -55,3 +55,8 @@ export class Interrupted extends Error {
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
+
+export function isCausedBy(error: unknown, kinds: readonly (new (...args: never[]) => Error)[]): boolean {
+  if (!(error instanceof Error)) return false;
+  return kinds.some((kind) => error instanceof kind) || isCausedBy(error.cause, kinds);
+}

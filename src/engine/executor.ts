@@ -8,8 +8,10 @@ import type { Outcome } from '../context/context.ts';
 import { uninterruptible } from '../context/context.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import type { MoveContext } from '../move/context.ts';
-import { auditMoves, secureMoves } from '../move/recovery/secure.ts';
+import { deleteOldCopies } from '../move/recovery/old-copies.ts';
+import { putBack, secureMoves } from '../move/recovery/secure.ts';
 import { moveSlots } from '../move/run.ts';
+import { auditMoves } from '../move/verdict/audit.ts';
 import { auditRestarts } from '../move/verdict/restarts.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
@@ -202,8 +204,8 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   'move-slots': moveSlots,
   'gather-keys': gatherKeys,
   'roll-back': rollBack,
-  // The audit of the next step, or of the plan's end, restores the keys.
-  'put-back': async (_, { evidence }) => evidence.allowPutBack() ?? 'done',
+  'put-back': putBack,
+  'delete-old-copies': deleteOldCopies,
   'assign-slots': assignSlots,
   'activate-masters': activateMasters,
   'set-config-epoch': setConfigEpoch,

@@ -10,6 +10,7 @@ import type { Topology } from '../cluster/topology.ts';
 import type { Failovers, StepContext } from '../context/context.ts';
 import { note, type TribEvent } from '../context/events.ts';
 import { poll } from '../core/poll.ts';
+import type { MoveContext } from '../move/context.ts';
 import { reunionSteps, splitShardsOf } from '../move/recovery/plan-shards.ts';
 import { RestartWatch } from '../move/recovery/restart-watch.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
@@ -35,10 +36,10 @@ export class MasterTracker implements Failovers {
   readonly #reported = new Set<string>();
   readonly #restarts: RestartWatch;
 
-  constructor(plan: Plan, { pool, emit }: Pick<StepContext, 'pool' | 'emit'>) {
+  constructor(plan: Plan, { pool, emit, evidence }: Pick<MoveContext, 'pool' | 'emit' | 'evidence'>) {
     this.#plan = plan;
     this.#pool = pool.withoutRetries();
-    this.#restarts = new RestartWatch({ pool: this.#pool, clock: pool.clock, emit });
+    this.#restarts = new RestartWatch({ pool: this.#pool, clock: pool.clock, emit, evidence });
   }
 
   protect(shard: Shard, runId: string, slots: SlotSet): void {

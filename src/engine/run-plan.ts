@@ -12,9 +12,11 @@ import { Claim } from '../context/jobs/claim.ts';
 import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
 import { RulesInTransit } from '../context/rules-in-transit.ts';
 import type { LeftEvidence } from '../move/journal/folder.ts';
-import { beginEvidence } from '../move/journal/open.ts';
+import { beginEvidence, leftEvidence, unfinishedMove } from '../move/journal/open.ts';
+import { legsIn } from '../move/journal/records.ts';
+import { isSuperseded } from '../move/recovery/earlier-runs.ts';
 import { holdingsOf } from '../move/verdict/restarts.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { NodeRef, Plan } from '../plan/plan.ts';
 import type { RuleResult } from '../plan/reports.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
@@ -42,8 +44,10 @@ interface RunContext extends Context {
   readonly includeMoving?: boolean;
   /** Another plan follows, which reports what earlier runs have lost. */
   readonly hasSequel?: boolean;
-  /** The evidence of earlier runs that this one continues. */
+  /** The evidence of earlier runs that this one continues. Without it, such evidence is only mentioned. */
   readonly left?: readonly LeftEvidence[];
+  /** The masters to which an earlier run of the plan has moved slots. */
+  readonly earlierTargets?: readonly NodeRef[];
 }
 
 /**
@@ -71,6 +75,8 @@ export async function* runPlan(
   const facts = await withSetups(ready, inspector, context);
   const { plan } = facts;
   yield { type: 'planned', plan, topology };
+  const others = context.left === undefined ? leftEvidence(plan, topology, context) : [];
+  if (!others.every((left) => isSuperseded(left, plan, topology))) yield unfinishedMove(topology);
   if (plan.steps.length === 0) {
     if (isDry || !context.left?.length) return tally.finished('done');
     return yield* runApproved(facts, [], { topology, inspector, tally }, { ...context, savePlan: undefined });
@@ -119,8 +125,15 @@ async function* runApproved(
       return tally.finished('interrupted');
     }
     yield* save(plan, context);
-    const { left = [] } = context;
+    // Another run may have used the evidence while this one waited for its approval.
+    const found = context.left?.length === 0 ? [] : leftEvidence(plan, topology, context);
+    const left = found.filter(({ path }) => context.left?.some((given) => given.path === path));
+    const superseded = context.left ? [] : found.filter((one) => isSuperseded(one, plan, present.topology));
     await evidence.takeOver(left);
+    evidence.earlierTargets.push(
+      ...(context.earlierTargets ?? []),
+      ...superseded.flatMap(({ records }) => legsIn(records).map(({ target }) => target)),
+    );
     evidence.beginHoldings(holdingsOf(plan.steps, present.topology));
 
     const staying = await sampleStayingKeys(present, context.pool);
@@ -150,6 +163,8 @@ async function* runApproved(
     // The keys are counted before an error is thrown.
     await execute(plan, running, volatileIds).catch((error: unknown) => (tally.failure = error));
     yield* unsettledRules(rulesInTransit?.pending ?? [], plan).map(warning);
+
+    if (tally.isComplete) evidence.folder?.forget(superseded);
 
     const defers = context.hasSequel === true && left.length > 0 && tally.isComplete;
     const { damage, reported } = evidence;

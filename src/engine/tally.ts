@@ -2,7 +2,9 @@
 
 import type { Finished, TribEvent } from '../context/events.ts';
 import type { Clock } from '../core/clock.ts';
+import { sumOf } from '../core/collections.ts';
 import type { Plan } from '../plan/plan.ts';
+import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 
 export class Tally {
@@ -30,6 +32,11 @@ export class Tally {
   /** Keys that targets have acknowledged. */
   get sentKeys(): number {
     return [...this.sentBySlot.values()].reduce((sum, keys) => sum + keys, this.#writtenKeys);
+  }
+
+  /** The same for the slots of these steps. */
+  sentIn(steps: Plan['steps']): number {
+    return sumOf(slotsOfPlan({ steps }), (slot) => this.sentBySlot.get(slot) ?? 0);
   }
 
   get tookMs(): number {

@@ -1,7 +1,6 @@
 /** Carries out the actions of move/protocol.ts on both masters, for a batch of slots each. All throw a TribError. */
 
 import { type Command, type Reply, ReplyError, refusal } from '../client/command.ts';
-import type { NodeClient } from '../client/node-client.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
@@ -16,7 +15,6 @@ import {
   lacksReplicas,
   onlyOnMaster,
   refuseAny,
-  sendAll,
   sendAtomically,
   sendSetSlots,
   sendUntilReplicated,
@@ -24,7 +22,7 @@ import {
 import type { MoveContext } from './context.ts';
 import { type Ends, fetchViews, refuseRestarted } from './ends.ts';
 import { raiseCurrentEpoch } from './epochs.ts';
-import type { Move, Obstacle } from './protocol.ts';
+import type { Obstacle } from './protocol.ts';
 import { commandsOf, takeCommands, type Views, whyNotTake } from './protocol.ts';
 
 /** A new epoch may still be propagating, so an obstacle counts only if it persists. */
@@ -61,15 +59,16 @@ export async function openSlots(
   return replies.slice(slots.length);
 }
 
-/** Waits until the replicas of the target have all that it has now, and records that as the evidence for these slots. */
+/** Waits until the replicas of the target have all that it has now, and records that offset for these slots. */
 export async function replicateSlots(
   ends: Ends,
   slots: readonly number[],
   context: MoveContext,
-): Promise<void> {
+): Promise<number | undefined> {
   const offset = await context.guards.of(ends.target).settle({ ...context, lost: ends.lost });
   await refuseRestarted(ends);
   if (offset !== undefined) context.evidence.recordArrival(slots, offset);
+  return offset;
 }
 
 /** Lets the target take those of the slots that are empty on the source. Returns the number of keys in each. */
@@ -153,13 +152,6 @@ export async function giveToTarget(
   // Outside a transaction, a slot that is stable on the target would send clients round in a circle if trib is killed.
   if (traits.takesBy === 'SETSLOT in a transaction') return sendAtomically(target, together, commands);
   return sendAtomically(target, together, together, onlyOnMaster);
-}
-
-export async function reclaimSlots(
-  { step, target }: { step: Move; target: NodeClient },
-  slots: readonly number[],
-): Promise<void> {
-  if (slots.length > 0) await sendAll(target, commandsOf('reclaim', step, slots).commands);
 }
 
 /** Returns the slots in which the source has keys again; it keeps these until they are moved. */

@@ -24,9 +24,9 @@ import { fetchNodes, isMaster, ownLineOf, replicasIn } from '../survey/cluster-n
 import { databasesOf, lackingDatabases } from '../survey/databases.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
 import { readsFormatOf } from '../transfer/readable/format.ts';
-import { sendAll } from '../transfer/slot-commands.ts';
 import type { MoveContext } from './context.ts';
-import { commandsOf, readStates, type SlotState, type Traits, traitsOf, type Views } from './protocol.ts';
+import { readStates, type SlotState, type Traits, traitsOf, type Views } from './protocol.ts';
+import { reclaimSlots } from './recovery/reclaim.ts';
 
 /**
  * Source and target. Their connections belong to this move alone, so that closing them aborts commands that wait for
@@ -148,18 +148,18 @@ async function prepare(own: Connected, context: MoveContext): Promise<Prepared> 
 }
 
 /** `obstacle`: why slots cannot move yet. Lets the target take the slots that its former master has left unclaimed. */
-async function surveyEnds({ step, source, target }: Connected, { pool }: MoveContext) {
+async function surveyEnds({ step, source, target }: Connected, context: MoveContext) {
   const [ofSource, ofTarget, sourceInfo, targetInfo] = await Promise.all([
     fetchNodes(source),
     fetchNodes(target),
     source.info(),
     target.info(),
   ]);
-  const others = otherMasters(step, ofSource).map((node) => pool.at(node));
+  const others = otherMasters(step, ofSource).map((node) => context.pool.at(node));
   const found = { views: { source: ofSource, target: ofTarget }, infos: { sourceInfo, targetInfo }, others };
   const unclaimed = unclaimedSlots(step, found.views);
   if (unclaimed.length > 0) {
-    await sendAll(target, commandsOf('reclaim', step, unclaimed).commands);
+    await reclaimSlots({ step, target }, unclaimed, context);
     return {
       ...found,
       obstacle: `${formatAddress(target.address)} did not serve all slots of its former master`,

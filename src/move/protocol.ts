@@ -10,7 +10,9 @@
  * 2. No node deletes a key. A master that loses a slot deletes its keys, so the target claims only an empty one.
  * 3. A replica can replace the target. It has the keys before the target claims, and the claim before the source lets go.
  *
- * An atomic migration goes from "stable" to "taken" inside the servers.
+ * An atomic migration happens inside the servers, which wait for no replica:
+ *
+ *     stable -> migrated -> announced -> released
  */
 
 import { isFailing } from '../cluster/merge.ts';
@@ -39,35 +41,45 @@ const transitions = {
   /** The replicas of the target know of that claim. */
   known: { action: 'release', to: 'released' },
 
+  /** An atomic migration has given it to the target, and the source has let go. */
+  migrated: { action: 'announce', to: 'announced' },
+  /** The replicas of the target know of that, but may lack its keys. */
+  announced: { action: 'replicate', to: 'released' },
+
   // Only failures lead to the following states.
 
   /** A failover has left it open towards a former master, or on the source alone. */
   'half-open': { action: 'import', to: 'importing' },
   /** The target claims it, but the source has got a key at the last moment, as from a script with an undeclared key. */
   refilled: { action: 'drain', to: 'known' },
-  /** The source has let go, but the target does not claim it: it has missed or lost that claim. */
-  unclaimed: { action: 'reclaim', to: 'taken' },
 } as const;
 
-/** "released": the source has let go, and the move is over. "foreign": a third master owns it or has it open. */
-export type SlotState = keyof typeof transitions | 'released' | 'foreign';
+/**
+ * "released": the source has let go, and the move is over. "foreign": a third master owns it or has it open. "unclaimed": the
+ * source has let go, but the target has missed or lost its claim; see recovery/reclaim.ts.
+ */
+export type SlotState = keyof typeof transitions | 'released' | 'foreign' | 'unclaimed';
 export type Action = (typeof transitions)[keyof typeof transitions]['action'];
 
 /** Undefined if there is nothing to do. */
 export function nextAction(state: SlotState): Action | undefined {
-  return state === 'released' || state === 'foreign' ? undefined : transitions[state].action;
+  return hasAction(state) ? transitions[state].action : undefined;
+}
+
+function hasAction(state: SlotState): state is keyof typeof transitions {
+  return state in transitions;
 }
 
 /** The state after `nextAction` has run. `sourceHasKeys`: the action has found keys on the source, and changed nothing. */
 export function nextState(state: SlotState, sourceHasKeys = false): SlotState {
-  if (state === 'released' || state === 'foreign') return state;
+  if (!hasAction(state)) return state;
   if (sourceHasKeys) return isTaken(state) ? 'refilled' : 'open';
   return transitions[state].to;
 }
 
 /** True from when the target has claimed the slot. Its move can then only be finished. */
 export function isTaken(state: SlotState): boolean {
-  return ['taken', 'known', 'refilled', 'unclaimed', 'released'].includes(state);
+  return ['taken', 'known', 'refilled', 'migrated', 'announced', 'unclaimed', 'released'].includes(state);
 }
 
 /** True while the source owns the slot, and the target may have keys of it. Its move can still be rolled back. */

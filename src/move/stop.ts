@@ -25,7 +25,7 @@ export function refuseToEmptyAfterLoss(
   views: Views,
   { evidence, plan }: MoveContext,
 ): void {
-  if (evidence.damage.every(({ is }) => is === 'doubt')) return;
+  if (evidence.damage.length === 0) return;
   const planned = stepsOf(plan.steps, 'move-slots').flatMap(({ slots }) => slots);
   const owned = SlotSet.fromRanges(ownLineOf(views.source)?.slots ?? []);
   if (owned.within(planned).size < owned.size) return;

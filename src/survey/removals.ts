@@ -1,7 +1,6 @@
 /** Bounds, by the statistics of a server, how many of its keys can have gone for a legitimate reason. */
 import { ifFailed } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { sumOf } from '../core/collections.ts';
 import { commandStats, type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
 
 export interface Removals {
@@ -29,6 +28,7 @@ const keepKeys = new Set([
 ]);
 /** The commands of modules have a dot in their names. */
 const removeSeveral = /^(?:del|unlink|flushall|flushdb|sflush|swapdb|trimslots|debug|.*\..*)$/;
+const onlyRemove = wordsOf('del unlink getdel flushall flushdb expire pexpire expireat pexpireat');
 const counters = ['expired_keys', 'expired_subkeys', 'expired_fields', 'evicted_keys'];
 
 /** INFO with the statistics of commands. Undefined if the node does not answer in time. */
@@ -78,34 +78,28 @@ export function countersOf(info: InfoFields): Counters {
 }
 
 /**
- * How many requests since `before` were writes, and how many of these and of the expiries can have removed a key. Infinite
- * after a flush or CONFIG RESETSTAT. `ignored`: commands that do not count.
+ * Whether any request since `before` was a write, and whether a key can have been created or removed. After CONFIG RESETSTAT,
+ * anything can have happened. `ignored`: commands that do not count.
  */
 export async function askWrites(
   client: NodeClient,
   before: Counters,
   info: InfoFields,
   ignored: readonly string[] = [],
-): Promise<{ readonly writes: number; readonly removals: number }> {
+): Promise<Record<'hasWrites' | 'mayHaveCreated' | 'mayHaveRemoved', boolean>> {
   const now = countersOf(info);
-  const growthOf = (name: string): number => {
-    const growth = (now[name] ?? 0) - (before[name] ?? 0);
-    return growth < 0 || (growth > 0 && name.includes('flush')) ? Number.POSITIVE_INFINITY : growth;
-  };
-  const grown = Object.keys({ ...before, ...now }).filter(
-    (name) => growthOf(name) > 0 && !ignored.includes(name),
-  );
-  const commands = grown.filter((name) => !counters.includes(name));
+  const growthOf = (name: string): number => (now[name] ?? 0) - (before[name] ?? 0);
+  const changed = Object.keys({ ...before, ...now }).filter((name) => growthOf(name) !== 0);
+  if (changed.some((name) => growthOf(name) < 0))
+    return { hasWrites: true, mayHaveCreated: true, mayHaveRemoved: true };
+  const commands = changed.filter((name) => !counters.includes(name) && !ignored.includes(name));
   const reading = await askReading(client, commands);
+  const writes = commands.filter((name) => !reading.includes(name));
   return {
-    writes: sumOf(
-      commands.filter((name) => !reading.includes(name)),
-      growthOf,
-    ),
-    removals: sumOf(
-      grown.filter((name) => !reading.includes(name) && !keepKeys.has(name)),
-      growthOf,
-    ),
+    hasWrites: writes.length > 0,
+    mayHaveCreated: writes.some((name) => !onlyRemove.includes(name)),
+    mayHaveRemoved:
+      writes.some((name) => !keepKeys.has(name)) || changed.some((name) => counters.includes(name)),
   };
 }
 

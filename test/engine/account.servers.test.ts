@@ -101,7 +101,7 @@ describeOn(['redis-8.8'], (engine) => {
     await scene.target.call('CONFIG', 'SET', 'min-replicas-to-write', 2);
     const { code, text } = await running;
     expect(code, text).not.toBe(0);
-    expect(text).toContain('no key is lost');
+    expect(text).toContain('with all their keys');
     expect(await scene.lostKeys()).toEqual([]);
   });
 });

@@ -163,7 +163,7 @@ export const scenes: readonly Scene[] = [
       firewall(it, 'add', second, seed);
       // Only the target of Redis's atomic migration connects in this direction.
       if (it.engine.startsWith('redis-8.'))
-        fails(it, reshard(it, second, 'atomic'), /got no connection.*no key is lost.*firewalls/s);
+        fails(it, reshard(it, second, 'atomic'), /got no connection.*with all their keys.*firewalls/s);
       it.succeed(...reshard(it, second, 'auto'));
       firewall(it, 'add', seed, second);
       fails(it, reshard(it, second, 'auto'), /cannot send keys.*firewalls/s);

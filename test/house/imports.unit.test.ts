@@ -27,7 +27,7 @@ const orders = [
 /** Folders without I/O, which must not import these modules of Node. */
 const pureFolders = ['protocol', 'cluster', 'sentinel', 'plan'];
 const pureFiles =
-  /\/(?:operations|move)\/[^/]+\/plan[^/]*$|\/move\/(?:protocol|journal\/records|verdict\/(?:judge|words))\.ts$/;
+  /\/(?:operations|move)\/[^/]+\/plan[^/]*$|\/move\/(?:protocol|journal\/records|verdict\/(?:judge|verdict|words))\.ts$/;
 const ioModules =
   /^(?:node:)?(?:net|tls|fs|fs\/promises|child_process|http|https|dns|dgram|worker_threads|readline)$/;
 

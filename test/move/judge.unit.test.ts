@@ -1,8 +1,18 @@
-import { expect, it } from 'vitest';
-import type { Leg } from '../../src/move/journal/records.ts';
-import { isAtRisk, judgeCounts, judgeRestartedSource, keptOffset } from '../../src/move/verdict/judge.ts';
+import { describe, expect, it } from 'vitest';
+import {
+  type Activity,
+  type Batch,
+  type Found,
+  type History,
+  historyOf,
+  judgeBatch,
+  judgeCount,
+  judgeKeys,
+  type Sighting,
+  Survivors,
+} from '../../src/move/verdict/judge.ts';
 
-const leg = { target: { runId: 'run' }, replicationId: 'old' } as Leg;
+const at = (offset: number, replicationId = 'old') => ({ runId: 'run', replicationId, offset });
 const info = (fields: Record<string, string>) => new Map(Object.entries(fields));
 const promoted = info({
   run_id: 'other',
@@ -12,39 +22,108 @@ const promoted = info({
 });
 const former = (role: string, offset: string) =>
   info({ run_id: 'run', role, master_replid: 'old', master_repl_offset: offset });
-const all = Number.POSITIVE_INFINITY;
+const restarted = (keys: string, aof = '0') =>
+  info({
+    run_id: 'other',
+    rdb_last_load_keys_loaded: keys,
+    rdb_last_load_keys_expired: '0',
+    aof_enabled: aof,
+  });
+const cut: History = { has: 'cut', replicationId: 'old', offset: 100 };
 
 it.each([
-  ['the same master', former('master', '500'), undefined, all],
-  ['a promoted replica', promoted, undefined, 100],
-  ['one whose master has handed over', promoted, former('slave', '100'), all],
-  ['one whose master has written more', promoted, former('slave', '150'), 100],
-  ['one whose master can still write', promoted, former('master', '100'), 100],
-  ['a master that has restarted', info({ run_id: 'other', master_replid: 'new' }), undefined, undefined],
-])('knows how much %s has kept', (_, master, before, kept) => {
-  expect(keptOffset(leg, master, before)).toBe(kept);
-});
-
-const slot = { slot: 7, keys: 10, fromOffset: 50, toOffset: 100, onSource: 0, onTarget: 10, isAtRisk: true };
-
-it('has no doubt about a slot that the offsets cover', () => {
-  expect([100, 99, undefined].map((kept) => isAtRisk(slot, kept))).toEqual([false, true, true]);
+  ['the same master', former('master', '500'), undefined, { has: 'all' }],
+  [
+    'one that has got its first replica',
+    info({ run_id: 'run', master_replid: 'new' }),
+    undefined,
+    { has: 'all' },
+  ],
+  ['a promoted replica', promoted, undefined, cut],
+  ['one whose master has handed over', promoted, former('slave', '100'), { has: 'all' }],
+  ['one whose master has written more', promoted, former('slave', '150'), cut],
+  ['one whose master can still write', promoted, former('master', '100'), cut],
+  ['the same master after a failback', new Map([...promoted, ['run_id', 'run']]), undefined, cut],
+  ['a master that has loaded a snapshot', restarted('5'), undefined, { has: 'unknown' }],
+  ['one that has started without data', restarted('0'), undefined, { has: 'empty' }],
+  ['one that has loaded an append only file', restarted('0', '1'), undefined, { has: 'unknown' }],
+])('knows how much %s has kept', (_, master, before, history) => {
+  expect(historyOf(at(0), master, before)).toEqual(history);
 });
 
 it.each([
-  ['all keys are there', {}, 0, undefined],
-  ['keys are missing on an idle cluster', { onTarget: 6 }, 0, 'lost'],
-  ['clients may have deleted the missing keys', { onTarget: 6 }, 5, 'missing'],
-  ['the successor has never received them', { onTarget: 0, fromOffset: 90 }, 50, 'lost'],
-  ['clients may have created them anew', {}, 5, 'doubt'],
-  ['clients have deleted keys that were safe', { onTarget: 6, isAtRisk: false }, 5, undefined],
-])('judges the counts if %s', (_, change, removals, verdict) => {
-  expect(judgeCounts([{ ...slot, ...change }], 80, { removals, hasWrites: removals > 0 })?.is).toBe(verdict);
+  ['ends at the cut', at(50), at(100), 'kept'],
+  ['ends right after it', at(50), at(101), 'unknown'],
+  ['has no closing reading', at(99), undefined, 'unknown'],
+  ['begins at the cut', at(100), at(150), 'lost'],
+  ['is of another stream, before the cut', at(10, 'other'), at(20, 'other'), 'unknown'],
+  ['is of another stream, beyond the cut', at(110, 'other'), at(120, 'other'), 'unknown'],
+])('judges a batch that %s', (_, from, to, fate) => {
+  expect(judgeBatch({ from, to }, cut)).toBe(fate);
 });
 
-it('judges a source that has restarted', () => {
-  const verdicts = [10, 9, 0].map(
-    (onSource) => judgeRestartedSource([{ ...slot, onSource, onTarget: 0 }])?.is,
-  );
-  expect(verdicts).toEqual([undefined, 'doubt', 'lost']);
+const idle: Activity = { mayHaveRemoved: false, hasWrites: false, sinceFailure: 'nothing' };
+const deleting: Activity = { mayHaveRemoved: true, hasWrites: true, sinceFailure: 'deletions' };
+const writing: Activity = { ...deleting, sinceFailure: 'writes' };
+
+function sighting(found: Found[], given: Partial<Sighting> = {}, batch: Partial<Batch> = {}): Sighting {
+  return {
+    ...{ found, fate: 'unknown', activity: deleting, isServed: true, isOfFailedRun: true, isReloaded: false },
+    batch: { legId: 'a', slot: 1, database: 0, position: 0, keys: [], isSent: true, ...batch },
+    ...given,
+  };
+}
+
+it.each<[string, Found, Partial<Sighting>, Partial<Batch>, string]>([
+  ['is absent where nothing removes keys', 'absent', { activity: idle }, {}, 'lost'],
+  ['may have been deleted', 'absent', {}, {}, 'unknown'],
+  ['is absent beyond the cut', 'absent', { fate: 'lost' }, {}, 'lost'],
+  ['may have been deleted on its source', 'absent', { fate: 'lost' }, { isSent: false }, 'unknown'],
+  ['has stayed on its source', 'on the source', { fate: 'lost' }, {}, 'kept'],
+  ['is there', 'present', {}, {}, 'kept'],
+  ['may have been created anew', 'present', { activity: writing }, {}, 'unknown'],
+  ['is there, out of the reach of clients', 'present', { activity: writing, isServed: false }, {}, 'kept'],
+  ['is from an older snapshot', 'present', { fate: 'lost', isReloaded: true, activity: idle }, {}, 'lost'],
+  ['cannot be looked up', 'unseen', { activity: idle }, {}, 'unknown'],
+])('judges a key that %s', (_, found, given, batch, fate) => {
+  expect(judgeKeys(sighting([found], given, batch), new Survivors())).toEqual([fate]);
+});
+
+describe('a surviving key', () => {
+  const fatesOf = (judged: Sighting, ...others: Sighting[]): string => {
+    const survivors = new Survivors();
+    for (const one of [judged, ...others]) survivors.add(one);
+    return judgeKeys(judged, survivors).join(' ');
+  };
+  const absent = sighting(['absent'], {}, { begunMs: 10, answeredMs: 20 });
+
+  it('acquits only the keys before it', () => {
+    expect(fatesOf(sighting(['absent', 'same', 'absent']))).toBe('kept kept unknown');
+  });
+
+  it('proves nothing if it may have arrived after the restart', () => {
+    expect(fatesOf(absent, sighting(['same'], { isOfFailedRun: false }, { position: 1 }))).toBe('unknown');
+  });
+
+  it('acquits a batch of another connection only if that was answered before', () => {
+    const later = (begunMs: number) => sighting(['same'], {}, { legId: 'b', position: 5, begunMs });
+    expect([fatesOf(absent, later(15)), fatesOf(absent, later(21))]).toEqual(['unknown', 'kept']);
+  });
+
+  it('needs others beside it if clients have written since', () => {
+    const equal = (count: number) =>
+      sighting(Array(count).fill('same'), { activity: writing }, { position: 1 });
+    expect([fatesOf(absent, equal(7)), fatesOf(absent, equal(8))]).toEqual(['unknown', 'kept']);
+  });
+});
+
+it.each([
+  ['all keys are there', 'unknown', 10, idle, 'kept'],
+  ['keys are missing on an idle cluster', 'unknown', 6, idle, 'lost'],
+  ['clients may have deleted the missing keys', 'unknown', 6, deleting, 'unknown'],
+  ['the successor has never received them', 'lost', 0, deleting, 'lost'],
+  ['new keys may hide a loss', 'unknown', 12, writing, 'unknown'],
+  ['keys are missing that were not at risk', 'kept', 6, idle, 'kept'],
+] as const)('judges a count if %s', (_, ofReadings, found, activity, fate) => {
+  expect(judgeCount({ keys: 10 }, ofReadings, found, activity).fate).toBe(fate);
 });

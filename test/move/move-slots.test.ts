@@ -302,7 +302,7 @@ describe('moveSlots', () => {
       const error: unknown = await moveSlots(step, running({ bigKeys: 'skip' }).context).catch((e) => e);
       expect(error).toMatchObject({
         code: 'unsafe',
-        hint: expect.stringContaining('Slots 2 stay open, and no key is lost. Move'),
+        hint: expect.stringContaining('Slots 2 stay open, and both masters keep their keys. Move'),
       });
       expect(String(error)).toContain('- k:2:1 (slot 2)');
       expect(String(error)).toContain('- k:2:3 (slot 2)');

@@ -24,9 +24,11 @@ export class ReplicasBehind extends GaveUp {
   }
 }
 
+export class KeysEvicted extends TribError {}
+
 export function keysEvicted(target: Address, keys: number, { limitBytes, policy }: Memory): TribError {
   const limit = Number.isFinite(limitBytes) ? ` of ${byteCount(limitBytes)} (${policy})` : '';
-  return new TribError(
+  return new KeysEvicted(
     'failed',
     `${formatAddress(target)} has evicted ${counted(keys, 'key')} at its maxmemory${limit}.`,
     {

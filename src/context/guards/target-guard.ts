@@ -15,8 +15,9 @@ import type { Random } from '../../core/random.ts';
 import { Semaphore } from '../../core/semaphore.ts';
 import { defaultReplicaTimeoutMs, type SafetyOptions } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import { parseNodes } from '../../protocol/text/nodes.ts';
+import { type Reading, readingOf } from '../../protocol/text/reading.ts';
 import { clusterNodes } from '../../survey/cluster-nodes.ts';
 import { note, type TribEvent } from '../events.ts';
 import { confirmedBy, type LiveReplica, ReplicaOffsets } from './replica-offsets.ts';
@@ -53,10 +54,17 @@ export interface Caller {
   readonly lost?: AbortController | undefined;
 }
 
+/** Gets the readings between which a batch reaches the master. */
+export interface BatchWatcher {
+  opened(reading: Reading): void;
+  closed(reading: Reading): void;
+}
+
 export interface KeyBatch {
   readonly database: number;
   /** Strings are latin1. Undefined for an atomic migration. */
   readonly keys: readonly (Buffer | string)[] | undefined;
+  readonly watcher?: BatchWatcher | undefined;
 }
 
 interface Pending extends KeyBatch {
@@ -80,7 +88,7 @@ export class TargetGuard {
   /** Batches that hold no others back, but that a successor of the master may lack. */
   #unconfirmed: Pending[] = [];
   /** The state at the last check at which the node was a master. */
-  #info: InfoFields | undefined;
+  #reading: Reading | undefined;
   #memory: Memory = memoryOf(new Map());
   #replicas: readonly LiveReplica[] = [];
   #lagBytes = 0;
@@ -118,7 +126,7 @@ export class TargetGuard {
 
   /** The replication offset of the master at the last check. */
   get offset(): number {
-    return (this.#info && infoNumber(this.#info, 'master_repl_offset')) ?? 0;
+    return this.#reading?.offset ?? 0;
   }
 
   /** For how long the replicas had been behind without progress at the last check. */
@@ -138,7 +146,7 @@ export class TargetGuard {
   /** Batches that no replica is known to have, and the ID of the replication stream to which their offsets belong. */
   get inFlight(): { readonly batches: readonly Pending[]; readonly replicationId: string | undefined } {
     const batches = [...this.#unconfirmed, ...this.#pending];
-    return { batches, replicationId: this.#info?.get('master_replid') };
+    return { batches, replicationId: this.#reading?.replicationId };
   }
 
   /** The error if the master has evicted keys without the operator's consent. */
@@ -164,7 +172,7 @@ export class TargetGuard {
   /** Calls `transmit` when the master may receive the batch. Throws a TribError if it never may. */
   async send<T>(batch: KeyBatch, caller: Caller, transmit: () => Promise<T>): Promise<T> {
     const count = batch.keys?.length ?? 0;
-    const pending: Pending = { database: batch.database, keys: batch.keys, isSent: false };
+    const pending: Pending = { ...batch, isSent: false };
     const startMs = this.#nowMs;
     await this.#until(caller, () => {
       if (this.isOutdatedAt(startMs)) return false;
@@ -175,6 +183,7 @@ export class TargetGuard {
       return true;
     });
     try {
+      batch.watcher?.opened(this.#reading ?? readingOf(new Map()));
       return await transmit();
     } catch (error) {
       // The source may still wait for the master, and deletes the keys if that answers after its failover.
@@ -217,7 +226,7 @@ export class TargetGuard {
   get #maxPendingKeys(): number {
     const isLimited = Number.isFinite(this.#memory.limitBytes) && !this.#options.mayEvict(this.id);
     if (isLimited && isNearLimit(this.#memory)) return maxPendingKeysNearLimit;
-    const isFree = this.#info !== undefined && !isLimited && this.#replicas.length === 0;
+    const isFree = this.#reading !== undefined && !isLimited && this.#replicas.length === 0;
     return isFree ? Number.POSITIVE_INFINITY : maxPendingKeys;
   }
 
@@ -291,9 +300,13 @@ export class TargetGuard {
 
   /** Forgets the batches that a replica has. `sent`: those that the master had before it reported `info`. */
   async #confirm(sent: readonly Pending[], info: InfoFields): Promise<void> {
-    const offset = infoNumber(info, 'master_repl_offset') ?? 0;
-    const isNewStream = info.get('master_replid') !== this.#info?.get('master_replid');
-    for (const batch of sent) if (isNewStream || batch.offset === undefined) batch.offset = offset;
+    const reading = readingOf(info, (await this.#pool.at(this).runId()) ?? '');
+    const { offset } = reading;
+    const isNewStream = reading.replicationId !== this.#reading?.replicationId;
+    for (const batch of sent) {
+      if (batch.offset === undefined) batch.watcher?.closed(reading);
+      if (isNewStream || batch.offset === undefined) batch.offset = offset;
+    }
     const replicas = await this.#offsets.ask(info);
     const isAlone = replicas.length === 0;
     const confirmed = isAlone ? offset : confirmedBy(replicas);
@@ -303,7 +316,7 @@ export class TargetGuard {
       this.#unconfirmed.push(...this.#pending);
     }
     this.wasUnreplicated ||= isAlone && sent.some(({ keys }) => keys?.length !== 0);
-    this.#info = info;
+    this.#reading = reading;
     this.#replicas = replicas;
     this.#lagBytes = offset - confirmed;
     if (this.#stall?.offset !== confirmed)

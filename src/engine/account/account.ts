@@ -11,12 +11,12 @@ import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { TribEvent } from '../../context/events.ts';
 import { warning } from '../../context/events.ts';
 import type { Guards } from '../../context/guards/guards.ts';
-import { keysEvicted } from '../../context/guards/stops.ts';
-import type { KeyBatch } from '../../context/guards/target-guard.ts';
+import { KeysDropped, KeysEvicted, keysEvicted } from '../../context/guards/stops.ts';
+import type { KeyBatch, TargetGuard } from '../../context/guards/target-guard.ts';
 import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
-import { TribError } from '../../core/errors.ts';
+import { isCausedBy, TribError } from '../../core/errors.ts';
 import type { Damage } from '../../move/journal/records.ts';
 import type { Account } from '../../plan/reports.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -50,15 +50,13 @@ export async function* accountForKeys(
 ): AsyncGenerator<TribEvent, TribError[]> {
   const { tally, guards, reported } = records;
   for (const { message } of reported)
-    yield warning(
-      `An earlier run has reported a loss, which this one does not repair: ${message.replace(/^\*+ /, '')}`,
-    );
+    yield warning(`An earlier run has reported this, and this one does not repair it: ${message}`);
   // A master that was not replaced has sent nothing.
   const flows = facts.flows.filter(
     (flow) => isWritten(flow) || (flow.way === 'take-over' && tally.isComplete),
   );
   if (flows.length === 0) {
-    const { losses, ...found } = lossesIn(records.damage, []);
+    const { losses, ...found } = lossesIn(records.damage);
     if (records.damage.length > 0)
       yield { type: 'accounted', sent: 0, found: null, evicted: 0, leftOnSource: null, ...found };
     return [...losses];
@@ -106,43 +104,82 @@ type Losses = Pick<Account, 'missing' | 'doubt' | 'lost' | 'lostSlots'> & {
   readonly losses: readonly TribError[];
 };
 
-/** `missing`: the names of some lost keys. */
-function lossesIn(damage: readonly Damage[], missing: readonly string[]): Losses {
-  const certain = damage.filter(({ is }) => is !== 'doubt');
-  const doubt = damage.flatMap(({ is, message }) => (is === 'doubt' ? message : [])).join('\n');
-  const names = missing.length === 0 ? [] : ['These were in flight:', ...keyLines(missing)];
-  const losses = certain.map(
-    ({ message, hint }, index) =>
-      new TribError('failed', [message, ...(index === 0 ? names : [])].join('\n'), { hint }),
-  );
-  const lostSlots = SlotSet.fromRanges(certain.flatMap(({ slots }) => slots)).ranges();
+/** The verdict of the moves, as errors and fields of the account. */
+function lossesIn(damage: readonly Damage[]): Losses {
+  const lost = damage.filter(({ is }) => is === 'lost');
+  const doubt = damage.flatMap(({ is, message }) => (is === 'unknown' ? message : [])).join('\n');
+  const losses = damage.map(({ is, message, names, keys, hint }) => {
+    const lines = is === 'lost' ? [`*** ${message}`] : [message];
+    const listed =
+      names.length === 0
+        ? []
+        : [
+            is === 'lost' ? 'The lost keys:' : 'The keys in question:',
+            ...keyLines(names, Math.max(keys, names.length)),
+          ];
+    return new TribError('failed', [...lines, ...listed].join('\n'), { hint });
+  });
+  const lostSlots = SlotSet.fromRanges(lost.flatMap(({ slots }) => slots)).ranges();
   return {
-    ...{ losses, missing: [], ...(doubt !== '' && { doubt }) },
-    ...(certain.length > 0 && { missing, lost: sumOf(certain, ({ keys }) => keys), lostSlots }),
+    ...{
+      losses,
+      missing: damage.flatMap(({ keys, names }) => (keys > 0 ? names : [])),
+      ...(doubt !== '' && { doubt }),
+    },
+    ...(lost.length > 0 && { lost: sumOf(lost, ({ keys }) => keys), lostSlots }),
   };
 }
 
+/** Each target is judged alone: by the verdict of its move if it has failed, and otherwise by counts and samples. */
 async function findLosses(ended: Ended): Promise<Losses> {
-  const { flows, counts, tally, guards, staying, recount } = ended;
+  const { flows, guards, damage, recount, tally } = ended;
   const failures = await findFailures(ended);
-  if (ended.damage.length > 0) return lossesIn(ended.damage, await missingAfter(failures, recount));
-  const isAudited = flows.every(({ step }) => step.kind === 'move-slots');
-  if (isAudited && failures.length > 0 && guards.all.every(({ loss }) => loss === undefined))
-    return { losses: [], missing: [] };
-  const ofFailures = await lossesOfFailures(failures, ended);
+  const damaged = SlotSet.fromRanges(damage.flatMap(({ slots }) => slots));
+  const hasVerdict = ({ step, target }: Flow): boolean =>
+    ('slots' in step && damaged.within(step.slots).size > 0) ||
+    (step.kind === 'move-slots' && failures.some(({ name }) => name === target.name));
+  const judged = new Set(flows.filter(hasVerdict).map(({ target }) => target.name));
+  if (judged.size + damage.length === 0) return findOtherLosses(ended, failures, guards.all);
+  const others = flows.filter(({ target }) => !judged.has(target.name));
+  const verdict = lossesIn(damage);
+  if (others.length === 0) return verdict;
+  const counts = {
+    ...(await recount.count(others, tally)),
+    sent: tally.sentIn(others.map(({ step }) => step)),
+  };
+  const rest = await findOtherLosses(
+    { ...ended, flows: others, counts },
+    failures.filter(({ name }) => !judged.has(name)),
+    guards.all.filter(({ id }) => others.some(({ target }) => target.id === id)),
+  );
+  const doubt = [verdict.doubt, rest.doubt].filter(Boolean).join('\n');
+  return {
+    ...verdict,
+    ...{ losses: [...verdict.losses, ...rest.losses], missing: [...verdict.missing, ...rest.missing] },
+    ...(doubt !== '' && { doubt }),
+  };
+}
+
+async function findOtherLosses(
+  ended: Ended,
+  failures: readonly Failure[],
+  guards: readonly TargetGuard[],
+): Promise<Losses> {
+  const { flows, counts, tally, staying, recount } = ended;
+  const ofFailures = await lossesOfFailures(failures, ended, guards);
   if (ofFailures.losses.length > 0 || counts.sent === 0 || !flows.some(isWritten)) return ofFailures;
-  const isAbsent = guards.all.every(({ spotCheck }) => spotCheck.present.length <= spotCheck.missing.length);
+  const isAbsent = guards.every(({ spotCheck }) => spotCheck.present.length <= spotCheck.missing.length);
   if (isAbsent && (await wentElsewhere(ended))) return { losses: [sentElsewhere(counts.sent)], missing: [] };
 
   const written = {
     flows: flows.filter(isWritten),
     counts,
-    guards: guards.all,
+    guards,
     staying,
     tookMs: tally.tookMs,
   };
   const { verdict, missing } = await examineKeys(written, recount);
-  const dropped = guards.all.flatMap(({ loss }) => loss ?? []);
+  const dropped = guards.flatMap(({ loss }) => loss ?? []);
   if (dropped.length === 0 && verdict.is === 'complete') return ofFailures;
   if (dropped.length === 0 && verdict.is !== 'lost' && 'why' in verdict) {
     const examples = missing.length === 0 ? '' : ` Check, for example: ${missing.slice(0, 3).join(', ')}`;
@@ -154,19 +191,22 @@ async function findLosses(ended: Ended): Promise<Losses> {
   ];
   const names = missing.length === 0 ? [] : ['The sample lacks these keys:', ...keyLines(missing)];
   const hint = dropped[0]?.hint ?? remedyFor(flows);
-  return { losses: [new TribError('failed', [...messages, ...names].join('\n'), { hint })], missing };
-}
-
-async function missingAfter(failures: readonly Failure[], recount: Recount): Promise<string[]> {
-  const batches = failures.flatMap((failure) => failure.batches);
-  return batches.length === 0 ? [] : findMissing(batches, await recount.topology(), recount.pool);
+  return {
+    losses: [new TribError('failed', [...messages, ...names].join('\n'), { hint, cause: dropped[0] })],
+    missing,
+  };
 }
 
 /** For imports, restores and repairs, which have no evidence by slot. */
-async function lossesOfFailures(failures: readonly Failure[], ended: Ended): Promise<Losses> {
-  const { facts, flows, counts, evicted, tally, guards, recount } = ended;
+async function lossesOfFailures(
+  failures: readonly Failure[],
+  ended: Ended,
+  guards: readonly TargetGuard[],
+): Promise<Losses> {
+  const { facts, flows, counts, evicted, tally, recount } = ended;
   const batches = failures.flatMap((failure) => failure.batches);
-  const missing = await missingAfter(failures, recount);
+  const missing =
+    batches.length === 0 ? [] : await findMissing(batches, await recount.topology(), recount.pool);
   const failed = failures.map(({ name }) => name).join(', ');
   const unnamed = counts.shortfall - evicted - missing.length;
   const losses: TribError[] = [];
@@ -187,7 +227,7 @@ async function lossesOfFailures(failures: readonly Failure[], ended: Ended): Pro
   if (losses.length > 0) return { losses, missing };
   const mayStillFail = failures.length === 0 && tally.failure !== undefined && flows.some(isMove);
   const doubts = mayStillFail
-    ? await Promise.all(guards.all.map((guard) => doubtAfterStop(guard, recount.pool.clock)))
+    ? await Promise.all(guards.map((guard) => doubtAfterStop(guard, recount.pool.clock)))
     : [doubtAbout(batches, failed)];
   const doubt = doubts.find(Boolean);
   return { losses, missing, ...(doubt !== undefined && { doubt }) };
@@ -293,16 +333,15 @@ function unverified(failed: string, { plan }: Facts): TribError {
 export function withLosses(failure: unknown, losses: readonly TribError[]): unknown {
   if (losses.length === 0) return failure;
   // A guard that stopped the plan has reported the same loss, with an older count.
-  const isRepeated = (error: TribError): boolean =>
-    losses.some(({ hint = '' }) => error.hint?.startsWith(hint));
+  const isRepeated = [KeysDropped, KeysEvicted].some(
+    (kind) => isCausedBy(failure, [kind]) && losses.some((loss) => isCausedBy(loss, [kind])),
+  );
   const stops = failure instanceof TribError ? [failure] : [];
-  const messages = [...stops.filter((stop) => !isRepeated(stop)), ...losses].map(({ message }) => message);
-  // Each loss keeps its own list of files beside its own command.
-  const ofLosses = [...new Set(losses.flatMap(({ hint }) => hint ?? []))].flatMap((hint) => hint.split('\n'));
-  // The step that stopped knew of no loss.
-  const ofStop = stops
-    .flatMap(({ hint }) => hint?.replaceAll(', and no key is lost', '').split('\n') ?? [])
-    .filter((line) => !ofLosses.includes(line));
-  const hints = stops.some(isRepeated) ? [...ofLosses, ...ofStop] : [...ofStop, ...ofLosses];
-  return new TribError('failed', messages.join('\n'), { hint: hints.join('\n'), cause: failure });
+  const messages = [...(isRepeated ? [] : stops), ...losses].map(({ message }) => message);
+  // The hint of that stop begins with the one of its loss.
+  const hints = [...stops, ...losses].map(({ hint = '' }) => hint);
+  const distinct = hints.filter(
+    (hint, at) => hint !== '' && hints.findIndex((other) => other.startsWith(hint)) === at,
+  );
+  return new TribError('failed', messages.join('\n'), { hint: distinct.join('\n'), cause: failure });
 }

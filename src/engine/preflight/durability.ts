@@ -20,6 +20,10 @@ export const durabilityRule: Rule = {
         (names) => `If the process of a target ends, trib has its replica elected at once: ${names}.`,
       ),
       ...about(targets.filter(savesSnapshots), (names) => `At the end, trib runs BGSAVE on ${names}.`),
+      ...about(
+        facts.plan.options.durable === true ? moves.map(({ target }) => target) : [],
+        (names) => `If a failure of ${names} loses moved keys, trib puts them back from its copies.`,
+      ),
       ...(facts.plan.options.durable === true ? moves.flatMap((move) => whyNotDurable(move, facts)) : []),
     ];
   },

@@ -56,7 +56,7 @@ export function migrationFailure(
   const reason = said.trim().replace(/[:.\s]+$/, '');
   const failure = {
     code: isAccessDenied(said) ? ('auth' as const) : ('failed' as const),
-    outcome: `The slots stay with ${source}, and no key is lost.`,
+    outcome: `The slots stay with ${source}, with all their keys.`,
     advice: '',
     allowsMigrate: true,
   };

@@ -147,9 +147,9 @@ export class AtomicMover {
   /** False if the statistics of the source show no write since the move began. */
   async #hasServedWrites(slots: readonly SlotRange[]): Promise<boolean> {
     const { source } = this.#ends;
-    const [leg] = this.#context.evidence.unsettled(SlotSet.fromRanges(slots)).keys();
+    const leg = this.#context.evidence.legsOf(SlotSet.fromRanges(slots)).at(-1);
     const info = await askInfo(source);
-    return info === undefined || (await askWrites(source, leg?.source.counters ?? {}, info)).writes > 0;
+    return info === undefined || (await askWrites(source, leg?.source.counters ?? {}, info)).hasWrites;
   }
 
   #lateHandOver(slots: readonly SlotRange[]): KeysDropped {

@@ -8,7 +8,6 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { note } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
-import { allEnded } from '../../core/all-ended.ts';
 import { minBy, sumOf } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
@@ -20,9 +19,9 @@ import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { replicateSlots } from '../actions.ts';
 import type { MoveContext } from '../context.ts';
+import { Driver, type MovingSlot } from '../driver.ts';
 import type { Ends } from '../ends.ts';
 import { refuseRestarted } from '../ends.ts';
-import { announceTaken } from '../gossip.ts';
 import { countAndRecord, slotMoved } from '../journal/count.ts';
 import type { SlotState } from '../protocol.ts';
 import { type Dialect, dialects } from './dialects.ts';
@@ -78,29 +77,32 @@ export async function moveAtomically(
   const mover = new AtomicMover(dialect, ends, context, sumOf(keys.values()));
   const left = new SlotSet(states.keys());
   const isFirst = (): boolean => ends.needsFirstSlot && left.size === states.size;
+  const record = (slots: readonly number[], fromOffset: number | undefined): void =>
+    context.evidence.record(
+      leg,
+      slots.flatMap((slot) => (keys.has(slot) ? { slot, keys: keys.get(slot) ?? 0, fromOffset } : [])),
+    );
   const finish = async (migration: SlotMigration): Promise<void> => {
     const moving = [...SlotSet.fromRanges(migration.slots)].filter((slot) => left.has(slot));
     const isMoved = await mover.finish(migration, sumOf(moving.map((slot) => keys.get(slot) ?? 0)));
     if (!isMoved) return;
-    const toAll = isFirst();
+    const position = isFirst() ? 'first' : undefined;
     for (const slot of moving) {
       left.delete(slot);
       context.emit(slotMoved(ends.step, slot, keys.get(slot) ?? 0));
     }
     await mover.refuseLostWrites(migration);
-    // The servers wait for no replica, so these two actions come after the source has let go.
-    const hasKeys = moving.some((slot) => keys.has(slot));
-    await allEnded([
-      announceTaken(ends, moving, toAll, context),
-      ...(hasKeys ? [replicateSlots(ends, moving, context)] : []),
-    ]);
+    const slots = moving.map((slot): MovingSlot => ({ slot, state: 'migrated' }));
+    await new Driver({ ends, position }, context).drive(slots);
   };
 
-  for (const migration of await mover.underWay()) {
-    if (!overlaps(migration, left)) continue;
-    if (migration.targetId === ends.step.target.id) await finish(migration);
-    else await endMigrationElsewhere(ends, dialect, migration);
-  }
+  const takeUp = (migration: SlotMigration): Promise<unknown> => {
+    if (migration.targetId !== ends.step.target.id) return endMigrationElsewhere(ends, dialect, migration);
+    record([...left.within(migration.slots)], 0);
+    return finish(migration);
+  };
+
+  for (const migration of await mover.underWay()) if (overlaps(migration, left)) await takeUp(migration);
   await mover.untilTargetIsClean(left);
   const { dataBytes, bytesOfKey } = await askSizes(source);
   const bytesOf = (slot: number): number => (keys.get(slot) ?? 0) * bytesOfKey;
@@ -118,25 +120,19 @@ export async function moveAtomically(
     const leftToOthers = 1 - (throttle?.shareOn([source, target]) ?? 1);
     const next = isFirst() ? [minBy(left, bytesOf) as number] : left;
     const portion = firstPortion(next, bytesOf, Math.min(bytesAtOnce, busyBytes / leftToOthers), maxRanges);
-    const fromOffset = guard?.offset;
-    context.evidence.record(
-      leg,
-      portion
-        .filter((slot) => keys.has(slot))
-        .map((slot) => ({ slot, keys: keys.get(slot) ?? 0, fromOffset })),
-    );
     const run = (): Promise<void> =>
       withSpotCheck(ends, new Map(portion.map((slot) => [slot, keys.get(slot) ?? 0])), context, () =>
         whenBothAreReady(context, async ({ count }) => {
           if (count > 1) await replicateSlots(ends, [], context);
-          if (!context.signal.aborted) await finish(await mover.start(rangesOf(portion)));
+          if (context.signal.aborted) return;
+          record(portion, guard?.offset);
+          await finish(await mover.start(rangesOf(portion)));
         }),
       );
     // A small migration mostly waits for timers of the servers.
     const weight = Math.min(1, sumOf(portion.map(bytesOf)) / leastBytesAtOnce);
     const migrate = (): Promise<void> => throttle?.duringMigration([source, target], weight, run) ?? run();
     await (guard?.send({ database: 0, keys: undefined }, caller, migrate) ?? migrate());
-    await guard?.settle(caller);
     await refuseRestarted(ends);
     const stop = guard?.overflow ?? guard?.loss;
     if (stop !== undefined) throw stop;

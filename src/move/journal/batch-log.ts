@@ -1,12 +1,12 @@
 /**
- * Implements --durable: a batch is on this machine's disk before MIGRATE takes it from its source, and stays there until the
- * target's replicas and files have it. evidence/put-back.ts reads the copies after a failure.
+ * Records each batch before MIGRATE takes it from its source: its names, or with --durable its copies, and the readings of the
+ * target around it.
  */
 
 import { type Command, type Reply, ReplyError } from '../../client/command.ts';
-import { expectSystemError } from '../../core/expected-errors.ts';
 import { Semaphore } from '../../core/semaphore.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { Reading } from '../../protocol/text/reading.ts';
 import { isRedirection } from '../../protocol/text/server-replies.ts';
 import { transferToleranceMs } from '../../transfer/copy-difference.ts';
 import type { SlotKeys } from '../../transfer/keys-differ.ts';
@@ -15,93 +15,152 @@ import { refuseAny } from '../../transfer/slot-commands.ts';
 import { replicateSlots } from '../actions.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged, type Ends } from '../ends.ts';
-import type { KeyEscrow, SentBatches } from '../migrate/slot-drainer.ts';
+import type { BatchKeeper, SendBatches, SentBatches } from '../migrate/slot-drainer.ts';
 import { saveTarget } from '../recovery/save-target.ts';
-import { isSameMaster } from '../verdict/audit.ts';
-import type { BatchCopy, CopyRecord, KeyCopy } from './batches.ts';
-import { cannotWrite } from './evidence.ts';
-import type { EvidenceFolder } from './folder.ts';
-import { RecordFile } from './record-file.ts';
+import { isIntact } from '../verdict/judge.ts';
+import type { BatchRecord, Begun, Contents, KeyCopy } from './batches.ts';
 import type { Leg } from './records.ts';
 
-/** When the copies of a move take this much, the target saves, and they are deleted. */
-const maxEscrowBytes = 2 ** 30;
+/** When the copies take this much, the target saves, and they are deleted. */
+const maxCopyBytes = 2 ** 30;
+/** When the names do, those that the replicas have confirmed are dropped. Only the counts of their slots remain. */
+const maxNameBytes = { onDisk: 2 ** 25, inMemory: 2 ** 22 };
 /** Requests run beside each other, and a checkpoint takes all places. */
 const places = 64;
 
-export class Escrow implements KeyEscrow {
+export class BatchLog implements BatchKeeper {
   readonly #ends: Ends;
   readonly #leg: Leg;
   readonly #context: MoveContext;
-  readonly #folder: EvidenceFolder;
-  readonly #file: RecordFile<CopyRecord>;
   readonly #turns = new Semaphore(places);
-  readonly #maxBytes: number;
+  /** The slots with recorded batches, and the offset of the target before the first. */
+  readonly #slots = new Map<number, number>();
   #batches = 0;
+  #isClosed = false;
 
   constructor(ends: Ends, leg: Leg, context: MoveContext) {
     this.#ends = ends;
     this.#leg = leg;
     this.#context = context;
-    this.#folder = context.evidence.folder as EvidenceFolder;
-    this.#file = new RecordFile(
-      this.#folder.pathOfCopies(leg.target.id, `${context.clock.nowMs()}-${leg.id}`),
-    );
-    this.#maxBytes = context.maxCopyBytes ?? maxEscrowBytes;
   }
 
-  async during(
-    batches: readonly SlotKeys[],
-    migrate: (prior: readonly Command[]) => Promise<SentBatches>,
-  ): Promise<SentBatches> {
-    const isFull = (): boolean => this.#file.bytes >= this.#maxBytes;
+  async during(batches: readonly SlotKeys[], migrate: SendBatches): Promise<SentBatches> {
+    const isFull = (): boolean => this.#store.bytes >= this.#maxBytes;
     if (isFull()) await this.#turns.run(async () => isFull() && this.#checkpoint(), places);
-    return this.#turns.run(async () => {
-      const copies = await this.#copy(batches);
-      await this.#write({ batches: copies }, true);
-      // Clients can change a key until MIGRATE, so the same request reads it again. Without clients, only whether it exists.
-      const rereads = this.#context.pace?.throttle.isUnused(this.#ends.source) !== true;
-      const sent = await migrate(batches.flatMap(({ keys }) => questionsFor(keys, rereads)));
-      const replies = [...sent.prior];
-      const outcomes = batches.map(({ keys }, index) => {
-        const copy = copies[index] as BatchCopy;
-        const now = this.#copiesIn(
-          keys,
-          replies.splice(0, keys.length * (rereads ? 2 : 1)),
-          rereads ? undefined : copy.keys,
-        );
-        const stayed = new Set(sent.stayed[index]?.map((key) => key.toString('base64')));
-        const left = now.filter(([key]) => !stayed.has(key));
-        return { id: copy.id, keys: areAlike(left, copy.keys) ? undefined : left };
-      });
-      await this.#write({ sent: outcomes }, false);
-      return sent;
-    });
+    return this.#turns.run(() =>
+      this.#leg.engine === 'durable' ? this.#withCopies(batches, migrate) : this.#withNames(batches, migrate),
+    );
   }
 
-  /** At the end of the move. Throws a TribError. */
+  /** At the end of the move, so that the records of many moves do not add up. Throws a TribError. */
   async finish(): Promise<void> {
-    if (this.#file.bytes > 0 && (await this.#checkpoint())) this.#context.evidence.saved.add(this.#leg);
+    if (this.#slots.size > 0 && this.#context.evidence.batchBytes >= this.#maxBytes) await this.#checkpoint();
   }
 
   close(): void {
-    this.#file.close();
+    this.#isClosed = true;
+    if (this.#batches > 0) this.#store.close();
   }
 
-  /** False after an interruption. */
-  async #checkpoint(): Promise<boolean> {
-    if (!(await saveTarget(this.#ends.target, this.#context))) return false;
-    await replicateSlots(this.#ends, [], this.#context);
-    if (!isSameMaster(this.#leg, await this.#ends.target.info()))
-      throw new EndChanged(`${formatAddress(this.#ends.target.address)} has failed over.`);
-    this.#file.remove();
-    return true;
+  get #store() {
+    return this.#context.evidence.batchesOf(this.#leg);
   }
 
-  async #copy(batches: readonly SlotKeys[]): Promise<BatchCopy[]> {
-    const { source, target } = this.#ends;
-    const { pace, guards } = this.#context;
-    pace?.throttle.noteOwn(source, commandsOfReading);
+  get #maxBytes(): number {
+    if (this.#leg.engine === 'durable') return this.#context.maxCopyBytes ?? maxCopyBytes;
+    return maxNameBytes[this.#store.path === undefined ? 'inMemory' : 'onDisk'];
+  }
+
+  async #withNames(batches: readonly SlotKeys[], migrate: SendBatches): Promise<SentBatches> {
+    const begun = batches.map((batch) => ({ ...this.#begin(batch), names: namesOf(batch.keys) }));
+    const sent = await migrate([], this.#watcher(begun, { batches: begun }));
+    this.#recordReplies(begun, sent, ({ id, names }, stayed) => {
+      if (stayed.length === 0) return { id };
+      const left = new Set(namesOf(stayed));
+      return { id, names: names.filter((name) => !left.has(name)) };
+    });
+    return sent;
+  }
+
+  async #withCopies(batches: readonly SlotKeys[], migrate: SendBatches): Promise<SentBatches> {
+    const begun = await this.#copy(batches);
+    this.#write({ batches: begun });
+    await this.#store.sync().catch((error: unknown) => this.#context.evidence.fail(error));
+    // Clients can change a key until MIGRATE, so the same request reads it again. Without clients, only whether it exists.
+    const rereads = this.#context.pace?.throttle.isUnused(this.#ends.source) !== true;
+    const questions = batches.flatMap(({ keys }) => questionsFor(keys, rereads));
+    const sent = await migrate(questions, this.#watcher(begun, {}));
+    const replies = [...sent.prior];
+    this.#recordReplies(begun, sent, ({ id, keys: copies }, stayed, index) => {
+      const { keys } = batches[index] as SlotKeys;
+      const answers = replies.splice(0, keys.length * (rereads ? 2 : 1));
+      const staying = new Set(stayed.map((key) => key.toString('base64')));
+      const left = this.#copiesIn(keys, answers, rereads ? undefined : copies).filter(
+        ([key]) => !staying.has(key),
+      );
+      return areAlike(left, copies) ? { id } : { id, keys: left };
+    });
+    return sent;
+  }
+
+  #begin({ slot, database, keys }: SlotKeys): Begun {
+    const { evidence } = this.#context;
+    // It was empty when the move began.
+    if (evidence.get(slot) === undefined) evidence.record(this.#leg, [{ slot, keys: keys.length }]);
+    return { id: this.#batches++, slot, database };
+  }
+
+  /** `ahead`: what is written with the opening reading. */
+  #watcher(batches: readonly Begun[], ahead: BatchRecord) {
+    const ids = batches.map(({ id }) => id);
+    return {
+      opened: (reading: Reading): void => {
+        for (const { slot } of batches) if (!this.#slots.has(slot)) this.#slots.set(slot, reading.offset);
+        this.#write({ ...ahead, opened: { ids, reading } });
+      },
+      closed: (reading: Reading): void => this.#write({ closed: { ids, reading } }),
+    };
+  }
+
+  #recordReplies<Given extends Begun>(
+    batches: readonly Given[],
+    { replies, stayed }: SentBatches,
+    contentsOf: (batch: Given, stayed: readonly Buffer[], index: number) => Contents,
+  ): void {
+    const sent = batches.map((batch, index) => {
+      const reply = replies[index];
+      if (String(reply) === 'NOKEY') return { ...contentsOf(batch, [], index), keys: [] };
+      const contents = contentsOf(batch, stayed[index] ?? [], index);
+      return reply instanceof ReplyError ? { ...contents, hasFailed: true } : contents;
+    });
+    this.#write({ sent });
+  }
+
+  #write(record: BatchRecord): void {
+    const { evidence, clock } = this.#context;
+    if (this.#isClosed) return;
+    try {
+      this.#store.append({ atMs: clock.nowMs(), ...record });
+    } catch (error) {
+      evidence.fail(error);
+      evidence.dropBatches(this.#leg, this.#slots, undefined);
+    }
+  }
+
+  async #checkpoint(): Promise<void> {
+    const { target } = this.#ends;
+    const isDurable = this.#leg.engine === 'durable';
+    if (isDurable && !(await saveTarget(target, this.#context))) return;
+    const offset = await replicateSlots(this.#ends, [], this.#context);
+    if (!isIntact(this.#leg.target, await target.info()))
+      throw new EndChanged(`${formatAddress(target.address)} has failed over.`);
+    this.#context.evidence.dropBatches(this.#leg, isDurable ? new Map() : this.#slots, offset);
+    this.#slots.clear();
+  }
+
+  async #copy(batches: readonly SlotKeys[]): Promise<(Begun & { readonly keys: KeyCopy[] })[]> {
+    const { source } = this.#ends;
+    this.#context.pace?.throttle.noteOwn(source, commandsOfReading);
     const questions = batches.flatMap(({ keys }) => questionsFor(keys, true));
     const replies = await source.in(batches[0]?.database ?? 0).pipeline(questions, { repeatable: true });
     // The source redirects for a key that it no longer has.
@@ -110,10 +169,9 @@ export class Escrow implements KeyEscrow {
       questions,
       replies.map((reply) => (reply instanceof ReplyError && isRedirection(reply.message) ? null : reply)),
     );
-    const position = { replicationId: this.#leg.replicationId, fromOffset: guards.of(target).offset };
-    return batches.map(({ slot, database, keys }) => ({
-      ...{ id: this.#batches++, slot, database, ...position },
-      keys: this.#copiesIn(keys, replies.splice(0, 2 * keys.length)),
+    return batches.map((batch) => ({
+      ...this.#begin(batch),
+      keys: this.#copiesIn(batch.keys, replies.splice(0, 2 * batch.keys.length)),
     }));
   }
 
@@ -130,16 +188,10 @@ export class Escrow implements KeyEscrow {
     }
     return copies;
   }
+}
 
-  async #write(record: CopyRecord, syncs: boolean): Promise<void> {
-    try {
-      this.#file.append(record);
-      if (syncs) await this.#file.sync();
-    } catch (error) {
-      expectSystemError(error);
-      throw cannotWrite(this.#folder, error);
-    }
-  }
+function namesOf(keys: readonly Buffer[]): string[] {
+  return keys.map((key) => key.latin1Slice());
 }
 
 function questionsFor(keys: readonly Buffer[], withValues: boolean): Command[] {

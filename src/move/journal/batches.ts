@@ -1,61 +1,126 @@
-/** Defines the files in which --durable keeps a copy of each batch, and reads them. */
+/** Defines the records of the batches that a leg sends with MIGRATE, and reads them. */
 import * as v from 'valibot';
-import type { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { readRecords } from './record-file.ts';
+import { tryParseJson } from '../../core/schema.ts';
+import type { Reading } from '../../protocol/text/reading.ts';
+import type { Batch, JournalKey } from '../verdict/judge.ts';
+import type { RecordStore } from './record-file.ts';
+import { type Leg, readingSchema } from './records.ts';
 
 /** The name and the DUMP payload in base64, and when it expires by the clock of this machine; 0 for never. */
 export type KeyCopy = readonly [key: string, payload: string, expireAtMs: number];
 
-export interface BatchCopy {
+/** Names in latin1, or with --durable copies. */
+export interface Contents {
   readonly id: number;
+  readonly names?: readonly string[] | undefined;
+  readonly keys?: readonly KeyCopy[] | undefined;
+}
+
+export interface Begun extends Contents {
   readonly slot: number;
   readonly database: number;
-  /** The target had none of these keys at this offset of this stream. */
-  readonly replicationId: string;
-  readonly fromOffset: number;
-  readonly keys: readonly KeyCopy[];
+  /** The opening reading, as trib 0.4 wrote it. It took no closing one. */
+  readonly replicationId?: string | undefined;
+  readonly fromOffset?: number | undefined;
 }
 
-export interface CopyRecord {
-  /** Before the MIGRATE commands of one request. */
-  readonly batches?: readonly BatchCopy[] | undefined;
-  /** After them. `keys`: what has left the source, if that is not what was copied. */
-  readonly sent?:
-    | readonly { readonly id: number; readonly keys?: readonly KeyCopy[] | undefined }[]
-    | undefined;
+interface Read {
+  readonly ids: readonly number[];
+  readonly reading: Reading;
 }
 
-function copySchema(): v.GenericSchema<unknown, CopyRecord> {
+/** The parts of one request, in this order. */
+export interface BatchRecord {
+  readonly atMs?: number | undefined;
+  readonly batches?: readonly Begun[] | undefined;
+  readonly opened?: Read | undefined;
+  /** The source has replied. With contents if other keys have left it than were recorded. */
+  readonly sent?: readonly (Contents & { readonly hasFailed?: boolean | undefined })[] | undefined;
+  readonly closed?: Read | undefined;
+}
+
+function batchSchema(): v.GenericSchema<unknown, BatchRecord> {
   const [number, text] = [v.number(), v.string()];
-  const keys = v.array(v.tuple([text, text, number]));
-  const batch = v.object({
+  const contents = {
     id: number,
-    slot: number,
-    database: number,
-    replicationId: text,
-    fromOffset: number,
-    keys,
+    names: v.optional(v.array(text)),
+    keys: v.optional(v.array(v.tuple([text, text, number]))),
+  };
+  const ofOlder = { replicationId: v.optional(text), fromOffset: v.optional(number) };
+  const read = v.optional(v.object({ ids: v.array(number), reading: readingSchema() }));
+  return v.object({
+    atMs: v.optional(number),
+    batches: v.optional(v.array(v.object({ ...contents, ...ofOlder, slot: number, database: number }))),
+    opened: read,
+    sent: v.optional(v.array(v.object({ ...contents, hasFailed: v.optional(v.boolean()) }))),
+    closed: read,
   });
-  const sent = v.object({ id: number, keys: v.optional(keys) });
-  return v.object({ batches: v.optional(v.array(batch)), sent: v.optional(v.array(sent)) });
 }
 
-/** The batches of these slots in the order in which they were sent, and then those whose MIGRATE had no reply. */
-export async function* readBatches(
-  paths: readonly string[],
-  slots: SlotSet,
-): AsyncGenerator<BatchCopy & { readonly isSent: boolean }> {
-  const unanswered = new Map<string, BatchCopy>();
-  for (const path of paths) {
-    for await (const { batches = [], sent = [] } of readRecords(path, copySchema())) {
-      for (const batch of batches.filter(({ slot }) => slots.has(slot)))
-        unanswered.set(`${path} ${batch.id}`, batch);
-      for (const { id, keys } of sent) {
-        const batch = unanswered.get(`${path} ${id}`);
-        unanswered.delete(`${path} ${id}`);
-        if (batch !== undefined) yield { ...batch, keys: keys ?? batch.keys, isSent: true };
-      }
-    }
+interface Merged extends Begun, Pick<Batch, 'begunMs' | 'answeredMs' | 'from' | 'to'> {
+  readonly hasFailed?: boolean | undefined;
+}
+
+/** In the order in which the source has executed them, and then those without a reply. Throws the errors of the system. */
+export async function* readBatches(leg: Leg, store: RecordStore<BatchRecord>): AsyncGenerator<Batch> {
+  let position = 0;
+  for await (const { slot, database, names, keys, hasFailed, from, to, ...times } of merged(leg, store)) {
+    const isAnswered = times.answeredMs !== undefined;
+    const all = keys?.map(copyOf) ?? names?.map((name) => ({ name: Buffer.from(name, 'latin1') })) ?? [];
+    yield {
+      ...{ legId: leg.id, slot, database, position, keys: all },
+      isSent: isAnswered && hasFailed !== true,
+      // Without a reply, the source may send the keys at any later time.
+      ...(leg.isContinued === true
+        ? { to: leg.target }
+        : { begunMs: times.begunMs, answeredMs: times.answeredMs, from, to: isAnswered ? to : undefined }),
+    };
+    position += all.length;
   }
-  for (const batch of unanswered.values()) yield { ...batch, isSent: false };
+}
+
+function copyOf([name, payload, expireAtMs]: KeyCopy): JournalKey {
+  return { name: Buffer.from(name, 'base64'), copy: { payload: Buffer.from(payload, 'base64'), expireAtMs } };
+}
+
+/** Joins the records of each batch. Keeps only those in flight in memory. */
+async function* merged(leg: Leg, store: RecordStore<BatchRecord>): AsyncGenerator<Merged> {
+  const schema = batchSchema();
+  const [unanswered, unclosed] = [new Map<number, Merged>(), new Map<number, Merged>()];
+  const update = (id: number, change: object): void => {
+    for (const batches of [unanswered, unclosed]) {
+      const batch = batches.get(id);
+      if (batch !== undefined) batches.set(id, { ...batch, ...change });
+    }
+  };
+  const answer = (outcome: Contents, answeredMs: number): void => {
+    const batch = unanswered.get(outcome.id);
+    if (unanswered.delete(outcome.id))
+      unclosed.set(outcome.id, { ...(batch as Merged), ...outcome, answeredMs });
+  };
+  for await (const line of store.lines()) {
+    const { atMs, batches = [], opened, sent = [], closed } = tryParseJson(line, schema) ?? {};
+    for (const batch of batches)
+      unanswered.set(batch.id, { ...batch, ...readingsOfOlder(batch, leg), begunMs: atMs });
+    for (const id of opened?.ids ?? []) update(id, { from: opened?.reading });
+    for (const outcome of sent) answer(outcome, atMs ?? Number.POSITIVE_INFINITY);
+    for (const id of closed?.ids ?? []) update(id, { to: closed?.reading });
+    yield* takeClosed(unclosed);
+  }
+  yield* unclosed.values();
+  yield* unanswered.values();
+}
+
+function* takeClosed(batches: Map<number, Merged>): Generator<Merged> {
+  for (const [id, batch] of batches) {
+    if (batch.to === undefined) return;
+    batches.delete(id);
+    yield batch;
+  }
+}
+
+function readingsOfOlder({ replicationId, fromOffset }: Begun, { target }: Leg): Pick<Batch, 'from' | 'to'> {
+  if (replicationId === undefined || fromOffset === undefined) return {};
+  const from = { runId: target.runId, replicationId, offset: fromOffset };
+  return { from, to: { ...from, offset: Number.POSITIVE_INFINITY } };
 }

@@ -1,65 +1,134 @@
-/** Keeps what is known about moved slots from before any failure: in memory, and in the journal for a later run. */
+/** Keeps what is known about moved keys from before any failure: in memory, and in the journal for a later run. */
 import { renameSync } from 'node:fs';
-import { groupBy } from '../../core/collections.ts';
+import { getOrAdd, groupBy, sumOf } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { expectSystemError, unlessSystemError } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
+import { Semaphore } from '../../core/semaphore.ts';
+import type { NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { Survivors } from '../verdict/judge.ts';
+import type { BatchRecord } from './batches.ts';
 import type { EvidenceFolder, LeftEvidence } from './folder.ts';
-import { RecordFile } from './record-file.ts';
+import { RecordFile, type RecordStore, RecordsInMemory } from './record-file.ts';
 import type { Damage, EvidenceRecord, Holding, Leg, SlotEvidence } from './records.ts';
 
 export interface Entry extends SlotEvidence {
-  readonly leg: Leg;
+  readonly legId: string;
+}
+
+/** What the records say of one leg. */
+interface LegState {
+  leg: Leg;
+  readonly slots: SlotSet;
+  readonly unclaimed: SlotSet;
+  /** See the record "put-back". */
+  position: number;
+  isEnded: boolean;
 }
 
 interface Storage {
+  /** Undefined: the evidence is only read. */
+  readonly path: string | undefined;
   readonly folder: EvidenceFolder;
-  readonly path: string;
-  /** Gets the error if the file cannot be written. The move goes on without it, unless this throws. */
-  onFailure(error: TribError): void;
+  /** Gets the error if a file cannot be written. The move goes on without files, unless this throws. */
+  onFailure?(error: TribError): void;
 }
 
 export class Evidence {
   readonly folder: EvidenceFolder | undefined;
-  /** The legs whose keys are in the files of their target. */
-  readonly saved = new Set<Leg>();
+  /** Lets one failure be examined at a time. */
+  readonly auditing = new Semaphore();
+  /** For each failure. They must be found before any key is put back. */
+  readonly survivors = new Map<string, Survivors>();
+  /** The IDs of the legs whose lost keys this run may put back: its own, and those of the steps that say so. */
+  readonly restorable = new Set<string>();
+  /** What this run has found, but has left to `trib resume`, by the ID of each leg. It is not written. */
+  readonly unresolved = new Map<string, readonly Damage[]>();
+  /** Targets of earlier runs that may not have saved their keys. */
+  readonly earlierTargets: NodeRef[] = [];
+  /** Set if a later run needs the evidence although all legs have ended. */
+  isNeeded = false;
   readonly #storage: Storage | undefined;
-  readonly #file: RecordFile<EvidenceRecord> | undefined;
-  readonly #legs = new Map<string, Leg>();
-  /** Of the legs that this run has begun. */
+  #file: RecordFile<EvidenceRecord> | undefined;
+  readonly #legs = new Map<string, LegState>();
   readonly #ownIds = new Set<string>();
+  readonly #stores = new Map<string, RecordStore<BatchRecord>>();
   readonly #entries = new Map<number, Entry>();
   readonly #holdings = new Map<string, Holding>();
-  #damage: Damage[] = [];
+  readonly #damage: Damage[] = [];
   readonly #reported: Damage[] = [];
-  #isWritable = true;
-  #mayPutBack = false;
+  /** The files that were taken over, until this one has their records. */
   #leftPaths: string[] = [];
 
   constructor(storage?: Storage) {
     this.#storage = storage;
     this.folder = storage?.folder;
-    this.#file = storage && new RecordFile(storage.path);
+    this.#file = storage?.path === undefined ? undefined : new RecordFile(storage.path);
   }
 
   /** Not reported yet. */
   get damage(): readonly Damage[] {
-    return this.#damage;
+    return [...this.#damage, ...new Set([...this.unresolved.values()].flat())];
   }
 
-  /** The losses that earlier runs have reported before they stopped. */
+  /** What earlier runs have reported before they stopped. */
   get reported(): readonly Damage[] {
     return this.#reported;
   }
 
-  /** Also those whose slots are settled. */
+  /** Those that have not ended, oldest first. */
   get legs(): Leg[] {
-    return [...this.#legs.values()];
+    return [...this.#legs.values()].flatMap(({ leg, isEnded }) => (isEnded ? [] : leg));
+  }
+
+  get allLegs(): Leg[] {
+    return Array.from(this.#legs.values(), ({ leg }) => leg);
   }
 
   get holdings(): Holding[] {
     return [...this.#holdings.values()];
+  }
+
+  /** The size of the batch records that this run has written and kept. */
+  get batchBytes(): number {
+    return sumOf(this.#stores.values(), ({ bytes }) => bytes);
+  }
+
+  legsOf(slots: SlotSet): Leg[] {
+    return this.legs.filter((leg) => this.stateOf(leg).slots.within(slots.ranges()).size > 0);
+  }
+
+  stateOf({ id }: Pick<Leg, 'id'>): Readonly<LegState> {
+    return this.#legs.get(id) as LegState;
+  }
+
+  isOwn({ id }: Leg): boolean {
+    return this.#ownIds.has(id);
+  }
+
+  /** False if the leg has sent no key that its target may have to save. */
+  hasSent(leg: Leg): boolean {
+    return !this.isOwn(leg) || this.#stores.has(leg.id) || this.unnamedOf(leg).length > 0;
+  }
+
+  get(slot: number): Entry | undefined {
+    return this.#entries.get(slot);
+  }
+
+  /** The slots with keys that the leg has sent without recording their names. */
+  unnamedOf({ id }: Leg): Entry[] {
+    return [...this.#entries.values()].filter(
+      ({ legId, fromOffset }) => legId === id && fromOffset !== undefined,
+    );
+  }
+
+  batchesOf(leg: Leg): RecordStore<BatchRecord> {
+    return getOrAdd(this.#stores, leg.id, () => {
+      if (!this.#legs.has(leg.id)) this.#begin(leg);
+      const path = this.#file && this.folder?.pathOfBatches(leg);
+      return path === undefined ? new RecordsInMemory() : new RecordFile(path);
+    });
   }
 
   /** Keeps what an earlier run knew of a master that has restarted since. */
@@ -70,115 +139,142 @@ export class Evidence {
   /** They are written with the first leg: a run that has moved nothing leaves no file. */
   setHoldings(holdings: readonly Holding[]): void {
     if (this.#legs.size === 0) this.#apply({ type: 'holdings', holdings });
-    else this.#add({ type: 'holdings', holdings });
-  }
-
-  get(slot: number): Entry | undefined {
-    return this.#entries.get(slot);
-  }
-
-  /** The slots that are not settled, by their leg. Default: all. */
-  unsettled(slots: Iterable<number> = this.#entries.keys()): Map<Leg, Entry[]> {
-    return groupBy(
-      [...slots].flatMap((slot) => this.#entries.get(slot) ?? []),
-      ({ leg }) => leg,
-    );
-  }
-
-  isOwn({ id }: Leg): boolean {
-    return this.#ownIds.has(id);
-  }
-
-  allowPutBack(): undefined {
-    this.#mayPutBack = true;
-  }
-
-  /** The copies of an earlier run need a step of the plan. */
-  mayPutBack(leg: Leg): boolean {
-    return this.#mayPutBack || this.isOwn(leg);
+    else this.add({ type: 'holdings', holdings });
   }
 
   /** Continues the evidence of runs that have ended. */
   async takeOver(left: readonly LeftEvidence[]): Promise<void> {
     if (left.length === 0) return;
     this.#leftPaths = left.map(({ path }) => path);
-    for (const record of left.flatMap(({ records }) => records)) this.#add(record);
+    for (const record of left.flatMap(({ records }) => records)) this.add(record);
+    for (const leg of this.allLegs)
+      if (this.folder !== undefined) this.#stores.set(leg.id, new RecordFile(this.folder.pathOfBatches(leg)));
     await this.sync();
-    if (this.#isWritable) this.folder?.remove(this.#leftPaths);
+    if (this.#file !== undefined) this.folder?.remove(this.#leftPaths.splice(0));
   }
 
   record(leg: Leg, slots: readonly SlotEvidence[]): void {
     if (slots.length === 0) return;
-    if (!this.#legs.has(leg.id)) {
-      this.#ownIds.add(leg.id);
-      this.#add({ type: 'leg', leg });
-      if (this.#legs.size === 1) this.setHoldings(this.holdings);
-    }
+    if (!this.#legs.has(leg.id)) this.#begin(leg);
     const plain = slots.map(({ slot, keys, fromOffset, toOffset }) => ({ slot, keys, fromOffset, toOffset }));
-    this.#add({ type: 'slots', legId: leg.id, slots: plain });
+    this.add({ type: 'slots', legId: leg.id, slots: plain });
   }
 
-  /** Records that the target had all keys of these slots at the offset. */
+  /** Records that the target had all unnamed keys of these slots at the offset. */
   recordArrival(slots: readonly number[], toOffset: number): void {
-    for (const [leg, entries] of this.unsettled(slots))
+    const entries = slots.flatMap((slot) => this.#entries.get(slot) ?? []);
+    const open = entries.filter((entry) => entry.fromOffset !== undefined && entry.toOffset === undefined);
+    for (const [id, some] of groupBy(open, ({ legId }) => legId))
       this.record(
-        leg,
-        entries.map((entry) => ({ ...entry, toOffset })),
+        this.stateOf({ id }).leg,
+        some.map((entry) => ({ ...entry, toOffset })),
       );
   }
 
-  settle(entries: readonly SlotEvidence[]): void {
-    if (entries.length > 0)
-      this.#add({ type: 'settled', slots: new SlotSet(entries.map(({ slot }) => slot)).ranges() });
+  /** Deletes the batches of the leg. `unnamed`: the slots that are judged by their counts from now on, with their first offsets. */
+  dropBatches(leg: Leg, unnamed: ReadonlyMap<number, number>, toOffset: number | undefined): void {
+    const entries = Array.from(unnamed, ([slot, offset]) => {
+      const { keys = 0, fromOffset = offset } = this.#entries.get(slot) ?? {};
+      return { slot, keys, fromOffset, toOffset };
+    });
+    this.record(leg, entries);
+    unlessSystemError(() => this.#stores.get(leg.id)?.remove());
+    this.#stores.delete(leg.id);
   }
 
-  addDamage(damage: Damage): void {
-    this.#add({ type: 'damage', damage });
+  end(leg: Leg): void {
+    this.add({ type: 'ended', legId: leg.id });
+    this.dropBatches(leg, new Map(), undefined);
+  }
+
+  add(record: EvidenceRecord): void {
+    this.#apply(record);
+    try {
+      this.#file?.append(record);
+    } catch (error) {
+      this.fail(error);
+    }
   }
 
   /** Afterwards the records outlast a power failure of this machine. */
   async sync(): Promise<void> {
-    if (this.#isWritable) await this.#file?.sync().catch((error: unknown) => this.#fail(error));
+    await this.#file?.sync().catch((error: unknown) => this.fail(error));
   }
+
+  /** For an error of the system in writing a file. Throws a TribError if the move cannot go on without files. */
+  fail(cause: unknown): void {
+    expectSystemError(cause);
+    const file = this.#file;
+    if (file === undefined) return;
+    this.#storage?.onFailure?.(
+      new TribError('failed', `Cannot write to ${this.folder?.dir}: ${reasonOf(cause)}.`, {
+        hint: 'No key has moved without its copy. Make room there, or make it writable.',
+        cause,
+      }),
+    );
+    this.#file = undefined;
+    // A later run must not take it for complete, but needs the copies of earlier ones.
+    if (this.legs.every(({ engine }) => engine !== 'durable')) unlessSystemError(() => file.remove());
+  }
+
+  /** For `catch`: turns an error of the system into a TribError. */
+  readonly unreadable = (cause: unknown): never => {
+    if (cause instanceof TribError) throw cause;
+    expectSystemError(cause);
+    throw new TribError('failed', `Cannot use the journal in ${this.folder?.dir}: ${reasonOf(cause)}.`, {
+      cause,
+    });
+  };
 
   /** Deletes the files, unless a later run needs them. `isReported`: the operator is told of the damage. */
   close(isReported: boolean, isPlanDone: boolean): void {
     const [file, folder] = [this.#file, this.folder];
-    if (file === undefined || folder === undefined || this.#legs.size + this.#damage.length === 0) return;
-    if (isReported) unlessSystemError(() => file.append({ type: 'reported' }));
-    file.close();
-    const isOpen = this.#entries.size > 0 || (!isReported && this.#damage.length > 0);
-    if (!isOpen) folder.remove(folder.copiesFor(this.legs.map(({ target }) => target)));
+    if (this.#legs.size === 0 || folder === undefined) return;
+    if (isReported) unlessSystemError(() => file?.append({ type: 'reported' }));
+    for (const store of [file, ...this.#stores.values()]) store?.close();
     // The run that finishes the move must not say that there is no sign of a loss.
-    const hasLoss = [...this.#reported, ...this.#damage].some(({ is }) => is !== 'doubt');
-    // A later run finds the file by its legs.
-    if (this.#legs.size > 0 && (isOpen || (hasLoss && !(isReported && isPlanDone))))
+    const hasNews = this.#reported.length + this.#damage.length > 0 && !(isReported && isPlanDone);
+    const isKept = this.legs.length > 0 || this.isNeeded || hasNews;
+    if (!isKept) folder.remove([...this.#leftPaths, ...(file === undefined ? [] : [file.path])]);
+    else if (file !== undefined)
       unlessSystemError(() => renameSync(file.path, folder.pathAfterEnd(file.path)));
-    else folder.remove([...this.#leftPaths, file.path]);
   }
 
-  #add(record: EvidenceRecord): void {
-    this.#apply(record);
-    try {
-      if (this.#isWritable) this.#file?.append(record);
-    } catch (error) {
-      this.#fail(error);
-    }
+  #begin(leg: Leg): void {
+    this.#ownIds.add(leg.id);
+    this.restorable.add(leg.id);
+    this.add({ type: 'leg', leg });
+    if (this.#legs.size === 1) this.setHoldings(this.holdings);
   }
 
   #apply(record: EvidenceRecord): void {
     switch (record.type) {
-      case 'leg':
-        this.#legs.set(record.leg.id, record.leg);
+      case 'leg': {
+        const slots = this.#legs.get(record.leg.id)?.slots ?? new SlotSet();
+        this.#legs.set(record.leg.id, {
+          leg: record.leg,
+          slots,
+          unclaimed: new SlotSet(),
+          position: 0,
+          isEnded: false,
+        });
         break;
+      }
       case 'holdings':
         for (const holding of record.holdings) this.#holdings.set(holding.id, holding);
         break;
-      case 'slots': {
-        const leg = this.#legs.get(record.legId);
-        if (leg !== undefined) for (const one of record.slots) this.#entries.set(one.slot, { ...one, leg });
+      case 'slots':
+        this.#applySlots(record.legId, record.slots);
         break;
-      }
+      case 'unclaimed':
+        for (const { slots, unclaimed } of this.#legs.values()) unclaimed.addAll(slots.within(record.slots));
+        break;
+      case 'put-back':
+        Object.assign(this.#legs.get(record.legId) ?? {}, { position: record.position });
+        break;
+      case 'ended':
+        Object.assign(this.#legs.get(record.legId) ?? {}, { isEnded: true });
+        break;
       case 'settled':
         for (const slot of SlotSet.fromRanges(record.slots)) this.#entries.delete(slot);
         break;
@@ -186,21 +282,15 @@ export class Evidence {
         this.#damage.push(record.damage);
         break;
       case 'reported':
-        this.#reported.push(...this.#damage.filter(({ is }) => is !== 'doubt'));
-        this.#damage = [];
+        this.#reported.push(...this.#damage.splice(0));
     }
   }
 
-  #fail(error: unknown): void {
-    expectSystemError(error);
-    this.#isWritable = false;
-    this.#storage?.onFailure(cannotWrite(this.#storage.folder, error));
+  #applySlots(legId: string, entries: readonly SlotEvidence[]): void {
+    const state = this.#legs.get(legId);
+    for (const entry of state === undefined ? [] : entries) {
+      state?.slots.add(entry.slot);
+      this.#entries.set(entry.slot, { ...entry, legId });
+    }
   }
-}
-
-export function cannotWrite({ dir }: EvidenceFolder, cause: unknown): TribError {
-  return new TribError('failed', `Cannot write to ${dir}: ${reasonOf(cause)}.`, {
-    hint: 'No key has moved without its copy. Make room there, or make it writable.',
-    cause,
-  });
 }

@@ -1,13 +1,15 @@
 /**
- * Names the files in the folder "moves" of the journal. A run has one with its evidence, and with --durable one for the
- * copies of each leg. They belong to a cluster, not to a plan: whichever run changes its slots next takes them over.
+ * Names the files in the folder "moves" of the journal: one with the evidence of each run, and one with the batches of each
+ * leg. They belong to a cluster, not to a plan.
  */
 import { readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
+import { uptime } from 'node:os';
 import { basename, join } from 'node:path';
+import { systemClock } from '../../core/clock.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { startIdOf, stillRuns } from '../../core/platform.ts';
 import { tryParseJson } from '../../core/schema.ts';
-import { type EvidenceRecord, recordSchema } from './records.ts';
+import { type EvidenceRecord, type Leg, legsIn, membersOf, recordSchema } from './records.ts';
 
 /** What a run that has ended has left behind. */
 export interface LeftEvidence {
@@ -32,8 +34,10 @@ export class EvidenceFolder {
     return join(this.dir, [time, 'ended', '', ...rest].join('.'));
   }
 
-  pathOfCopies(targetId: string, name: string): string {
-    return join(this.dir, `${name}.${targetId}.copies`);
+  /** trib 0.4 began the name with a time. */
+  pathOfBatches({ id, engine }: Leg): string {
+    const older = engine === 'durable' && this.#paths().find((path) => path.includes(`-${id}.`));
+    return older || join(this.dir, `${id}.${engine === 'durable' ? 'copies' : 'names'}`);
   }
 
   /** Only the operator deletes such a file. */
@@ -41,28 +45,26 @@ export class EvidenceFolder {
     return join(this.dir, `not-put-back-${name}.rdb`);
   }
 
-  /** The files with copies of keys that were sent to one of these nodes, oldest first. */
-  copiesFor(nodes: readonly { readonly id: string }[]): string[] {
-    return this.#paths().filter((path) => nodes.some(({ id }) => path.endsWith(`.${id}.copies`)));
-  }
-
   /** Of the cluster that has one of these nodes, oldest first. */
   leftFor(nodes: readonly { readonly id: string }[]): LeftEvidence[] {
     const ids = new Set(nodes.map(({ id }) => id));
-    const concerns = (record: EvidenceRecord): boolean =>
-      record.type === 'leg' && (ids.has(record.leg.source.id) || ids.has(record.leg.target.id));
-    return this.#paths()
-      .filter((path) => path.endsWith('.evidence') && !isUnderWay(path))
-      .map((path) => ({ path, records: recordsIn(path) }))
-      .filter(({ records }) => records.some(concerns));
+    return this.left().filter(({ records }) =>
+      legsIn(records)
+        .flatMap(membersOf)
+        .some(({ id }) => ids.has(id)),
+    );
   }
 
-  /** Deletes what `leftFor` finds, with its copies. */
-  forget(nodes: readonly { readonly id: string }[]): void {
-    for (const { path, records } of this.leftFor(nodes)) {
-      const targets = records.flatMap((record) => (record.type === 'leg' ? record.leg.target : []));
-      this.remove([...this.copiesFor(targets), path]);
-    }
+  left(): LeftEvidence[] {
+    return this.#paths()
+      .filter((path) => path.endsWith('.evidence') && !isUnderWay(path))
+      .map((path) => ({ path, records: recordsIn(path) }));
+  }
+
+  /** Deletes the evidence with its batches. */
+  forget(left: readonly LeftEvidence[]): void {
+    for (const { path, records } of left)
+      this.remove([...legsIn(records).map((leg) => this.pathOfBatches(leg)), path]);
   }
 
   /** A file that cannot be deleted is only examined again. */
@@ -84,7 +86,20 @@ function isUnderWay(path: string): boolean {
 
 /** Without a last line that a crash has left incomplete. */
 function recordsIn(path: string): EvidenceRecord[] {
-  const schema = recordSchema();
+  const schema = recordSchema(Number.parseInt(basename(path), 10) || 0);
   const text = unlessSystemError(() => readFileSync(path, 'utf8')) ?? '';
-  return text.split('\n').flatMap((line) => tryParseJson(line, schema) ?? []);
+  const records = text.split('\n').flatMap((line) => tryParseJson(line, schema) ?? []);
+  const legs = new Map(legsIn(records).map((leg) => [leg.id, leg]));
+  const bootMs = systemClock.nowMs() - uptime() * 1000;
+  return records.map((record) => {
+    const leg = record.type === 'slots' ? legs.get(record.legId) : undefined;
+    if (record.type !== 'slots' || leg === undefined) return record;
+    // trib 0.4 wrote offsets although it had the copies.
+    if (leg.engine === 'durable')
+      return { ...record, slots: record.slots.map(({ slot, keys }) => ({ slot, keys })) };
+    // Only the counts are synced, so a power failure of this machine can have taken the rest.
+    if (leg.begunMs < bootMs)
+      return { ...record, slots: record.slots.map((slot) => ({ fromOffset: 0, ...slot })) };
+    return record;
+  });
 }

@@ -7,6 +7,7 @@ import { within } from '../../core/clock.ts';
 import type { MoveSlots } from '../../plan/steps/move-slots.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
+import { readingOf } from '../../protocol/text/reading.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchNodes, replicasIn } from '../../survey/cluster-nodes.ts';
 import { askInfo, countersOf, fullInfo } from '../../survey/removals.ts';
@@ -20,6 +21,8 @@ export interface Masters {
   readonly step: Pick<MoveSlots, 'source' | 'target' | 'formerIds'>;
   readonly source: NodeClient;
   readonly target: NodeClient;
+  /** The target has neither returned nor a successor. */
+  readonly isGone?: boolean;
 }
 
 /** Throws a TribError if the target does not answer. */
@@ -38,25 +41,22 @@ export async function beginLeg(
   return {
     id: random.hex(12),
     engine,
-    source: ofSource?.witness ?? witnessOf(step.source),
-    target: ofTarget.witness,
-    replicationId: ofTarget.info.get('master_replid') ?? '',
+    begunMs: Math.floor(clock.nowMs()),
+    source: ofSource ?? witnessOf(step.source),
+    target: ofTarget,
     sourceReplicas: replicasIn(lines, step.source, pool),
     targetReplicas: await Promise.all(replicasIn(lines, step.target, pool).map(ofReplica)),
   };
 }
 
-async function askWitness(
-  client: NodeClient,
-  node: NodeRef,
-): Promise<{ witness: Witness; info: InfoFields }> {
+async function askWitness(client: NodeClient, node: NodeRef): Promise<Witness> {
   const [replies, settings] = await Promise.all([
     client.callAllOrFail(fullInfo, { repeatable: true }),
     askSettings(client, ['dir', 'dbfilename']),
   ]);
   const info = parseInfo(replies.join('\n'));
   const file = settings?.has('dir') ? `${settings.get('dir')}/${settings.get('dbfilename')}` : undefined;
-  return { witness: { ...witnessOf(node, info), file }, info };
+  return { ...witnessOf(node, info), file };
 }
 
 function witnessOf({ id, address: { host, port }, busPort }: NodeRef, info: InfoFields = new Map()): Witness {
@@ -64,7 +64,7 @@ function witnessOf({ id, address: { host, port }, busPort }: NodeRef, info: Info
     id,
     address: { host, port },
     busPort,
-    runId: info.get('run_id') ?? '',
+    ...readingOf(info),
     counters: countersOf(info),
   };
 }

@@ -1,7 +1,10 @@
 /** Finds the evidence that earlier runs have left of a cluster, and begins that of this run. */
+
+import { seedsOf } from '../../cluster/remedy.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
+import { type TribEvent, warning } from '../../context/events.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -34,5 +37,11 @@ export function beginEvidence(plan: Plan, context: Context): Evidence {
   };
   return new Evidence(
     folder && { folder, path: folder.pathOfRun(context.clock.nowMs(), context.jobId), onFailure },
+  );
+}
+
+export function unfinishedMove(topology: Topology): TribEvent {
+  return warning(
+    `A move from this machine did not finish. This finishes it, and checks its keys: ${advice`trib resume ${seedsOf(topology)}`}`,
   );
 }

@@ -1,20 +1,55 @@
-/** A file of JSON lines that only grows, and that only its owner can read. Everything here throws the errors of the system. */
+/** Stores records as JSON lines: in a file that only its owner can read, or in memory. Files throw the errors of the system. */
 import {
   appendFileSync,
   closeSync,
   createReadStream,
+  existsSync,
   fdatasync,
   ftruncateSync,
   openSync,
   rmSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
-import type * as v from 'valibot';
 import { makeFolder } from '../../core/make-folder.ts';
 import { syncFolder } from '../../core/platform.ts';
-import { tryParseJson } from '../../core/schema.ts';
 
-export class RecordFile<Item> {
+export interface RecordStore<Item> {
+  /** Undefined in memory. */
+  readonly path: string | undefined;
+  /** What this process has appended. */
+  readonly bytes: number;
+  append(record: Item): void;
+  sync(): Promise<void>;
+  lines(): AsyncIterable<string> | Iterable<string>;
+  close(): void;
+  remove(): void;
+}
+
+export class RecordsInMemory<Item> implements RecordStore<Item> {
+  readonly path = undefined;
+  bytes = 0;
+  #lines: string[] = [];
+
+  append(record: Item): void {
+    const line = JSON.stringify(record);
+    this.#lines.push(line);
+    this.bytes += line.length;
+  }
+
+  async sync(): Promise<void> {}
+
+  lines(): Iterable<string> {
+    return this.#lines;
+  }
+
+  close(): void {}
+
+  remove(): void {
+    [this.#lines, this.bytes] = [[], 0];
+  }
+}
+
+export class RecordFile<Item> implements RecordStore<Item> {
   readonly path: string;
   #bytes = 0;
   #file: number | undefined;
@@ -54,6 +89,18 @@ export class RecordFile<Item> {
     });
   }
 
+  /** Without a last line that a crash has left incomplete. */
+  async *lines(): AsyncGenerator<string> {
+    if (!existsSync(this.path)) return;
+    let begun = '';
+    for await (const chunk of createReadStream(this.path, 'utf8')) {
+      const [first = '', ...others] = String(chunk).split('\n');
+      const lines = [begun + first, ...others];
+      begun = lines.pop() ?? '';
+      yield* lines;
+    }
+  }
+
   close(): void {
     if (this.#file !== undefined) closeSync(this.#file);
     this.#file = undefined;
@@ -63,23 +110,5 @@ export class RecordFile<Item> {
     this.close();
     rmSync(this.path, { force: true });
     this.#bytes = 0;
-  }
-}
-
-/** Skips a line that a crash has left incomplete. */
-export async function* readRecords<Item>(
-  path: string,
-  schema: v.GenericSchema<unknown, Item>,
-): AsyncGenerator<Item> {
-  let parts: string[] = [];
-  for await (const chunk of createReadStream(path, 'utf8')) {
-    const lines = String(chunk).split('\n');
-    const rest = lines.pop() ?? '';
-    for (const line of lines) {
-      const record = tryParseJson([...parts, line].join(''), schema);
-      parts = [];
-      if (record !== undefined) yield record;
-    }
-    parts.push(rest);
   }
 }

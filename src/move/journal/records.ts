@@ -3,79 +3,106 @@ import * as v from 'valibot';
 import { fieldSchemas } from '../../plan/field-schemas.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
+import type { Reading } from '../../protocol/text/reading.ts';
 
 /** One run of a server. */
-export interface Witness extends NodeRef {
-  readonly runId: string;
-  /** The requests so far by command, and the expired and evicted keys. They show later whether clients have changed keys. */
+export interface Witness extends NodeRef, Reading {
+  /** The requests so far by command, and the expired and evicted keys. They show later whether clients have changed any key. */
   readonly counters: Readonly<Record<string, number>>;
   /** The path of its RDB file, if it has told it. */
   readonly file?: string | undefined;
 }
 
-/** A part of a move during which neither master has restarted or was replaced. */
+/** One attempt to move slots between two masters. Its batches are in a file of their own (batches.ts). */
 export interface Leg {
   readonly id: string;
   /** "durable": with MIGRATE, and a copy of each batch. */
   readonly engine: 'migrate' | 'durable' | 'atomic';
+  readonly begunMs: number;
   readonly source: Witness;
   readonly target: Witness;
-  /** The stream of the target to which the offsets belong. */
-  readonly replicationId: string;
   readonly sourceReplicas: readonly NodeRef[];
   readonly targetReplicas: readonly Witness[];
+  /** The leg was judged after a failure. `target` is the master since then, which had all its remaining keys at that reading. */
+  readonly isContinued?: boolean | undefined;
 }
 
 /** What a master of a move had when the plan began. */
-export interface Holding extends NodeRef {
-  readonly runId: string;
+export interface Holding extends NodeRef, Reading {
   readonly keys: number;
   readonly slots: readonly SlotRange[];
   readonly replicas: readonly NodeRef[];
 }
 
+/**
+ * The offsets are those of the leg's target. They are set only if the journal lacks the names of sent keys: after an atomic
+ * migration, and for names that it has dropped.
+ */
 export interface SlotEvidence {
   readonly slot: number;
   /** Counted before they were sent. */
   readonly keys: number;
-  /** An offset of the target before it had any of them. Undefined until the slot is open. */
+  /** The target had none of the unnamed keys yet. */
   readonly fromOffset?: number | undefined;
-  /** An offset at which it had all of them. */
+  /** It had all of them. */
   readonly toOffset?: number | undefined;
 }
 
-/** What a failure has cost, or may have. */
+/** A verdict in words. */
 export interface Damage {
-  /** "missing": keys are missing, but clients may have deleted them. "doubt": none is, but clients may have created them anew. */
-  readonly is: 'lost' | 'missing' | 'doubt';
+  readonly is: 'lost' | 'unknown';
+  /** How many are lost, or for "unknown" are missing. */
   readonly keys: number;
   readonly slots: readonly SlotRange[];
+  /** Escaped names of some of them. */
+  readonly names: readonly string[];
   readonly message: string;
   readonly hint: string;
 }
 
 export type EvidenceRecord =
+  /** Replaces an earlier record of this leg. */
   | { readonly type: 'leg'; readonly leg: Leg }
   /** Replaces earlier records of these masters. */
   | { readonly type: 'holdings'; readonly holdings: readonly Holding[] }
   /** Replaces earlier records of these slots. */
   | { readonly type: 'slots'; readonly legId: string; readonly slots: readonly SlotEvidence[] }
-  /** The keys of these slots are accounted for, and as safe as any others. */
+  /** The source had let go of these slots, but the target did not claim them. */
+  | { readonly type: 'unclaimed'; readonly slots: readonly SlotRange[] }
+  /** The keys of the leg before this position must not be put back again. */
+  | { readonly type: 'put-back'; readonly legId: string; readonly position: number }
+  /** The keys of the leg are accounted for, and as safe as any others. */
+  | { readonly type: 'ended'; readonly legId: string }
+  /** The same for slots. Only trib 0.4 wrote this. */
   | { readonly type: 'settled'; readonly slots: readonly SlotRange[] }
   | { readonly type: 'damage'; readonly damage: Damage }
   /** The operator has been told of all damage so far. */
   | { readonly type: 'reported' };
 
-export function recordSchema(): v.GenericSchema<unknown, EvidenceRecord> {
-  const { text, count, node, nodes, slots } = fieldSchemas();
-  const witness = v.object({
-    ...node.entries,
-    runId: text,
-    counters: v.record(text, count),
-    file: v.optional(text),
-  });
-  const holding = v.object({ ...node.entries, runId: text, keys: count, slots, replicas: nodes });
-  const ends = { source: witness, target: witness, sourceReplicas: nodes, targetReplicas: v.array(witness) };
+export function readingSchema() {
+  const { text, count } = fieldSchemas();
+  return v.object({ runId: text, replicationId: v.optional(text, ''), offset: v.optional(count, 0) });
+}
+
+/** Also reads the records of trib 0.4. `begunMs`: when the file was begun. */
+export function recordSchema(begunMs: number): v.GenericSchema<unknown, EvidenceRecord> {
+  const { text, texts, flag, count, node, nodes, slots } = fieldSchemas();
+  const server = { ...node.entries, ...readingSchema().entries };
+  const witness = v.object({ ...server, counters: v.record(text, count), file: v.optional(text) });
+  const leg = v.pipe(
+    v.object({
+      id: text,
+      engine: v.picklist(['migrate', 'durable', 'atomic']),
+      begunMs: v.optional(count, begunMs),
+      ...{ source: witness, target: witness, sourceReplicas: nodes, targetReplicas: v.array(witness) },
+      isContinued: v.optional(flag),
+      replicationId: v.optional(text),
+    }),
+    v.transform(({ replicationId, target, ...rest }) => ({
+      ...rest,
+      target: { ...target, replicationId: replicationId ?? target.replicationId },
+    })),
+  );
   const slot = v.object({
     slot: count,
     keys: count,
@@ -83,26 +110,38 @@ export function recordSchema(): v.GenericSchema<unknown, EvidenceRecord> {
     toOffset: v.optional(count),
   });
   const damage = v.object({
-    is: v.picklist(['lost', 'missing', 'doubt']),
+    is: v.pipe(
+      text,
+      v.transform((is): Damage['is'] => (is === 'lost' ? is : 'unknown')),
+    ),
     keys: count,
     slots,
-    message: text,
+    names: v.optional(texts, []),
+    message: v.pipe(
+      text,
+      v.transform((message) => message.replace(/^\*+ /, '')),
+    ),
     hint: text,
   });
+  const holding = v.object({ ...server, keys: count, slots, replicas: nodes });
   return v.variant('type', [
-    v.object({
-      type: v.literal('leg'),
-      leg: v.object({
-        id: text,
-        engine: v.picklist(['migrate', 'durable', 'atomic']),
-        replicationId: text,
-        ...ends,
-      }),
-    }),
+    v.object({ type: v.literal('leg'), leg }),
     v.object({ type: v.literal('holdings'), holdings: v.array(holding) }),
     v.object({ type: v.literal('slots'), legId: text, slots: v.array(slot) }),
+    v.object({ type: v.literal('unclaimed'), slots }),
+    v.object({ type: v.literal('put-back'), legId: text, position: count }),
+    v.object({ type: v.literal('ended'), legId: text }),
     v.object({ type: v.literal('settled'), slots }),
     v.object({ type: v.literal('damage'), damage }),
     v.object({ type: v.literal('reported') }),
   ]);
+}
+
+export function legsIn(records: readonly EvidenceRecord[]): Leg[] {
+  return records.flatMap((record) => (record.type === 'leg' ? record.leg : []));
+}
+
+/** The members of both shards. */
+export function membersOf({ source, target, sourceReplicas, targetReplicas }: Leg): NodeRef[] {
+  return [source, target, ...sourceReplicas, ...targetReplicas];
 }

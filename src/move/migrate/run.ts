@@ -13,15 +13,16 @@ import { keysIn, listKeys } from '../../survey/slot-keys.ts';
 import type { SlotKeys } from '../../transfer/keys-differ.ts';
 import { SizeGuard } from '../../transfer/migrate/size-guard.ts';
 import type { StuckSlot } from '../../transfer/stuck-slot.ts';
-import { reclaimSlots, releaseSlots, replicateSlots } from '../actions.ts';
+import { releaseSlots, replicateSlots } from '../actions.ts';
 import type { MoveContext } from '../context.ts';
-import { Driver, type DriverParts, type MovingSlot } from '../driver.ts';
 import { EndChanged, type Ends, refuseRestarted, refuseUnfitTarget } from '../ends.ts';
 import { closeOnReplicas, notifyOthers } from '../gossip.ts';
-import { Escrow } from '../journal/batch-log.ts';
+import { BatchLog } from '../journal/batch-log.ts';
 import { countAndRecord, slotMoved } from '../journal/count.ts';
 import { isTaken, readStates, type SlotState } from '../protocol.ts';
+import { reclaimSlots } from '../recovery/reclaim.ts';
 import { auditSlots } from '../verdict/audit.ts';
+import { type DrainedSlot, MigrateDriver, type MigrateParts } from './driver.ts';
 import { lookAtTraffic } from './open-limits.ts';
 import { SlotDrainer } from './slot-drainer.ts';
 import { chooseDecoyOwner, clearStaleBits } from './stale-claims.ts';
@@ -40,7 +41,7 @@ export async function moveWithMigrate(
   // This runs beside the move, unless the decoy slot itself is moved.
   const ready = Promise.all([decoy && clearStaleBits(ends, decoy, context), delay(context.clock, restMs)]);
   const ended = outcomeIgnored(ready);
-  let escrow: Escrow | undefined;
+  let log: BatchLog | undefined;
   try {
     if (decoy !== undefined && states.has(decoy.slot)) await ready;
     const isDurable = context.moveOptions.durable === true;
@@ -56,16 +57,15 @@ export async function moveWithMigrate(
       movedKeys: 0,
     }));
     if (slots.some(({ keys }) => keys > 0)) await refuseKeys(ends, slots, guard, context);
-    escrow = isDurable ? new Escrow(ends, leg, context) : undefined;
+    log = new BatchLog(ends, leg, context);
     const isNewToTarget = (slot: number): boolean => !onTarget.has(slot);
-    // A key on a target that has restarted would pass for proof that all earlier ones have survived.
     const verify = (): Promise<void> => refuseRestarted(ends);
-    const drainer = new SlotDrainer({ ...ends, verify, escrow, isNewToTarget }, guard, context);
-    await moveInOrder(slots, { ends, leg, drainer, ready }, context);
-    await escrow?.finish();
+    const drainer = new SlotDrainer({ ...ends, verify, log, isNewToTarget }, guard, context);
+    await moveInOrder(slots, { ends, drainer, ready }, context);
+    await log.finish();
     return slots.flatMap(({ slot, state }) => (state === 'released' ? [] : slot));
   } finally {
-    escrow?.close();
+    log?.close();
     await ended;
   }
 }
@@ -73,7 +73,7 @@ export async function moveWithMigrate(
 /** Throws a TribError if the keys must not move, before a slot is open. */
 async function refuseKeys(
   ends: Ends,
-  slots: readonly MovingSlot[],
+  slots: readonly DrainedSlot[],
   guard: SizeGuard,
   context: MoveContext,
 ): Promise<void> {
@@ -92,21 +92,21 @@ async function refuseKeys(
 }
 
 async function moveInOrder(
-  slots: readonly MovingSlot[],
-  parts: Omit<DriverParts, 'onReleased'>,
+  slots: readonly DrainedSlot[],
+  parts: Omit<MigrateParts, 'onReleased'>,
   context: MoveContext,
 ): Promise<void> {
   const { ends } = parts;
-  const released: MovingSlot[] = [];
-  const onReleased = (moved: MovingSlot): void => {
+  const released: DrainedSlot[] = [];
+  const onReleased = (moved: DrainedSlot): void => {
     released.push(moved);
     context.emit(slotMoved(ends.step, moved.slot, moved.movedKeys));
   };
   const stuck: StuckSlot[] = [];
-  const drive = async (some: readonly MovingSlot[], position: DriverParts['position'], mustMove = false) =>
-    stuck.push(...(await new Driver({ ...parts, onReleased, position, mustMove }, context).run(some)));
+  const drive = async (some: readonly DrainedSlot[], position: MigrateParts['position'], mustMove = false) =>
+    stuck.push(...(await new MigrateDriver({ ...parts, onReleased, position, mustMove }, context).run(some)));
 
-  const emptiestOf = (some: readonly MovingSlot[]) =>
+  const emptiestOf = (some: readonly DrainedSlot[]) =>
     minBy(
       some.filter(({ state }) => !isTaken(state)),
       ({ keys }) => keys,
@@ -122,13 +122,13 @@ async function moveInOrder(
   // If any slot was moved, the last one is moved too, even after an interruption.
   if (last !== undefined) await drive([last], 'last', released.length > 0);
   await verifyReleased(ends, released, context);
-  if (stuck.length > 0) throw whyStuck(ends, stuck, context.evidence.legs);
+  if (stuck.length > 0) throw whyStuck(ends, stuck, context.evidence.allLegs);
 }
 
 /** A late packet can take a slot back from the target, which deletes its keys. And the source may have one open again. */
 async function verifyReleased(
   ends: Ends,
-  released: readonly MovingSlot[],
+  released: readonly DrainedSlot[],
   context: MoveContext,
 ): Promise<void> {
   const slots = released.map(({ slot }) => slot);
@@ -138,12 +138,9 @@ async function verifyReleased(
   const [source, target] = await Promise.all([ofSource, fetchNodes(ends.target)]);
   await refuseRestarted(ends);
   const stateOf = readStates(ends.step, { source, target });
-  const lost = released.filter(({ slot }) => stateOf(slot) === 'unclaimed');
   const untold = slots.filter((slot) => stateOf(slot) === 'taken');
-  await reclaimSlots(
-    ends,
-    lost.map(({ slot }) => slot),
-  );
+  const lost = slots.filter((slot) => stateOf(slot) === 'unclaimed');
+  await reclaimSlots(ends, lost, context);
   if (untold.length > 0) await releaseSlots(ends, untold);
   // A server syncs nodes.conf only for a new epoch, so a power failure could take its last slots. A refusal does no harm.
   const saving = ends.target.pipeline([['CLUSTER', 'SAVECONFIG']], { repeatable: true });
@@ -152,12 +149,8 @@ async function verifyReleased(
     notifyOthers(ends, slots, context),
     closeOnReplicas(ends, new SlotSet(slots), context),
   ]);
-  if (lost.some(({ movedKeys }) => movedKeys > 0)) await auditSlots(ends, slots, context, latePacket(ends));
+  if (lost.length > 0) await auditSlots(ends, new SlotSet(lost), context);
   const returned = slots.filter((slot) => stateOf(slot) !== 'foreign' && !isTaken(stateOf(slot)));
   if (returned.length > 0)
     throw new EndChanged(`${nameOfRef(ends.step.source)} has ${nameSlots(returned)} again.`);
-}
-
-function latePacket({ step }: Ends): string {
-  return `a late packet of ${nameOfRef(step.source)} took the slots back from ${nameOfRef(step.target)}, which is a bug of Redis 7.0 and 7.2`;
 }

@@ -7,6 +7,7 @@
 import { type Command, isTemporary, NotNow, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
+import type { BatchWatcher } from '../../context/guards/target-guard.ts';
 import { sumOf } from '../../core/collections.ts';
 import { messageOf, type TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
@@ -46,7 +47,7 @@ export interface DrainEnds {
   readonly targetServes?: boolean;
   /** Throws a TribError, and aborts `lost`, if no more keys may be sent. */
   readonly verify?: () => Promise<void>;
-  readonly escrow?: KeyEscrow | undefined;
+  readonly log?: BatchKeeper | undefined;
   /** Slots of which the target had no key when the move began. */
   readonly isNewToTarget?: (slot: number) => boolean;
 }
@@ -61,12 +62,12 @@ export interface SentBatches {
   readonly prior: readonly Reply[];
 }
 
-/** Keeps a copy of the batches that `migrate` sends. That pipelines `prior` right before them. */
-export interface KeyEscrow {
-  during(
-    batches: readonly SlotKeys[],
-    migrate: (prior: readonly Command[]) => Promise<SentBatches>,
-  ): Promise<SentBatches>;
+/** Sends the batches of one request. `prior` is pipelined right before them. */
+export type SendBatches = (prior?: readonly Command[], watcher?: BatchWatcher) => Promise<SentBatches>;
+
+/** Records the batches that `migrate` sends. */
+export interface BatchKeeper {
+  during(batches: readonly SlotKeys[], migrate: SendBatches): Promise<SentBatches>;
 }
 
 /** How far the keys of one slot and database have moved. */
@@ -268,7 +269,7 @@ export class SlotDrainer {
     replace: boolean,
     { neededMs, staying = 0 }: { neededMs?: number | undefined; staying?: number } = {},
   ): Promise<SentBatches> {
-    const { source, stream, target, targetForSource, lost, targetServes, escrow } = this.#ends;
+    const { source, stream, target, targetForSource, lost, targetServes, log } = this.#ends;
     const database = batches[0]?.database ?? 0;
     const credentials = target.acceptedCredentials;
     const way = { target: targetForSource, credentials, database, replace };
@@ -281,7 +282,7 @@ export class SlotDrainer {
       verify: this.#ends.verify,
       sendsAlone: (this.#context.pace?.throttle.trafficOn([source, target]) ?? 'none') !== 'none',
     };
-    const migrate = async (prior: readonly Command[] = []): Promise<SentBatches> => {
+    const migrate: SendBatches = async (prior = [], watcher = undefined) => {
       // Listing the remaining keys in the same request saves a round trip, and shows which have stayed after a failure.
       const next = batches.map(({ slot, keys }) =>
         listKeys(slot, Math.max(keys.length, this.batchKeys) + staying),
@@ -290,7 +291,7 @@ export class SlotDrainer {
         ends,
         way,
         batches.map(({ keys }) => keys),
-        { next, prior, neededMs },
+        { next, prior, neededMs, watcher },
       );
       const [replies, listed] = [all.splice(0, batches.length), all.splice(0, batches.length)];
       const stayed = batches.map((batch, index) =>
@@ -300,7 +301,7 @@ export class SlotDrainer {
       if (replies.some(isBroken)) this.#guard.askSizes();
       return { replies, listed, stayed, prior: all };
     };
-    return escrow?.during(batches, migrate) ?? migrate();
+    return log?.during(batches, migrate) ?? migrate();
   }
 
   /** Throws NotNow for temporary errors, a TribError for others. */

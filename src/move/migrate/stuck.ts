@@ -76,5 +76,5 @@ export function keysRefused(ends: Ends, found: readonly SlotKeys[]): TribError {
 
 function stayOpen(stuck: readonly SlotKeys[]): string {
   const slots = rangesOf(stuck.map(({ slot }) => slot).sort((a, b) => a - b));
-  return `Slots ${formatRanges(slots, ',')} stay open, and no key is lost.`;
+  return `Slots ${formatRanges(slots, ',')} stay open, and both masters keep their keys.`;
 }

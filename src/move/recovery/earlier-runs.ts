@@ -1,30 +1,86 @@
-/** Counts the copies that an earlier run has left for targets which have failed since. Changes nothing. */
-
-import { basename } from 'node:path';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
-import { masterNow } from '../../plan/shards.ts';
-import type { PutBack } from '../../plan/steps/recovery.ts';
-import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { readBatches } from '../journal/batches.ts';
-import type { EvidenceFolder, LeftEvidence } from '../journal/folder.ts';
+import type { Context } from '../../context/context.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import type { DeleteOldCopies, PutBack } from '../../plan/steps/recovery.ts';
+import type { NodeRef } from '../../plan/steps/step-kind.ts';
+import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { Evidence } from '../journal/evidence.ts';
+import type { LeftEvidence } from '../journal/folder.ts';
+import { folderOf } from '../journal/open.ts';
+import { type Leg, legsIn, type Witness } from '../journal/records.ts';
+import { byShards, failedLegs, mastersOf } from '../verdict/audit.ts';
+import { examine } from '../verdict/examine.ts';
+import { Scene } from '../verdict/scene.ts';
+import { findOldCopies } from './old-copies.ts';
 
-export async function putBackSteps(
+export function slotsOf({ records }: LeftEvidence): SlotSet {
+  return new SlotSet(
+    records.flatMap((record) => (record.type === 'slots' ? record.slots.map(({ slot }) => slot) : [])),
+  );
+}
+
+/** True if the evidence is from a run of these moves. */
+export function isOfPlan(left: LeftEvidence, { steps }: Plan): boolean {
+  const [legs, slots] = [legsIn(left.records), slotsOf(left)];
+  const has = (nodes: readonly NodeRef[], { id }: NodeRef): boolean => nodes.some((node) => node.id === id);
+  return stepsOf(steps, 'move-slots').some(
+    (step) =>
+      slots.within(step.slots).size > 0 &&
+      legs.some(
+        (leg) =>
+          has([leg.source, ...leg.sourceReplicas], step.source) &&
+          has([leg.target, ...leg.targetReplicas], step.target),
+      ),
+  );
+}
+
+/** True if the plan moves slots of the evidence again, and nothing has failed since: then no later run has a use for it. */
+export function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology): boolean {
+  const stands = ({ id, runId, replicationId }: Witness): boolean => {
+    const { role, view } = nodeById(topology, id) ?? {};
+    const isSameStream = view?.replication.id === replicationId || view?.replication.former === undefined;
+    return role === 'master' && view?.runId === runId && isSameStream;
+  };
+  return (
+    slotsOf(left).within(slotsOfPlan(plan).ranges()).size > 0 &&
+    left.records.every(({ type }) => type !== 'damage' && type !== 'unclaimed') &&
+    legsIn(left.records).every(({ source, target }) => stands(source) && stands(target))
+  );
+}
+
+/** The steps that the evidence calls for. `spared`: slots that others are moving. Throws a TribError. */
+export async function recoverySteps(
   left: readonly LeftEvidence[],
-  folder: EvidenceFolder | undefined,
+  plan: Plan,
   topology: Topology,
-  nowMs: number,
-): Promise<PutBack[]> {
-  const steps: PutBack[] = [];
-  for (const record of left.flatMap(({ records }) => records)) {
-    if (record.type !== 'leg') continue;
-    const { id, source, target, targetReplicas } = record.leg;
-    const now = masterNow(target, topology, [{ master: target, replicas: targetReplicas }]);
-    const path = folder?.copiesFor([target]).find((one) => one.includes(id));
-    if (path === undefined || nodeById(topology, now.id)?.view?.runId === target.runId) continue;
-    let keys = 0;
-    for await (const batch of readBatches([path], new SlotSet().complement())) keys += batch.keys.length;
-    const ageMs = Math.max(0, nowMs - Number.parseInt(basename(path), 10));
-    steps.push({ kind: 'put-back', source, target: now, keys, ageMs });
+  context: Context,
+  spared: readonly SlotRange[] = [],
+): Promise<{ putBacks: PutBack[]; deletions: DeleteOldCopies[] }> {
+  const folder = folderOf(plan, context);
+  if (left.length === 0 || folder === undefined) return { putBacks: [], deletions: [] };
+  const evidence = new Evidence({ folder, path: undefined });
+  await evidence.takeOver(left);
+  const { pool, clock } = context;
+  const [putBacks, doubtful]: [PutBack[], SlotRange[]] = [[], [...spared]];
+  const slotsIn = (legs: readonly Leg[]) => legs.flatMap((leg) => evidence.stateOf(leg).slots.ranges());
+  for (const legs of byShards(await failedLegs(evidence.legs, { evidence, pool }))) {
+    const masters = mastersOf(legs[0], topology, pool);
+    if (masters === undefined) {
+      doubtful.push(...slotsIn(legs));
+      continue;
+    }
+    const scenes = await Promise.all(
+      legs.map((leg) => Scene.of(leg, masters, { ...context, isPreview: true })),
+    );
+    const verdict = await examine(scenes, evidence).catch(evidence.unreadable);
+    doubtful.push(...[verdict.of('lost'), verdict.of('unknown')].flatMap((share) => share?.slots ?? []));
+    const { oldestMs, ...copies } = verdict.copies;
+    const node = masters.step[masters.isGone === true ? 'source' : 'target'];
+    const ageMs = Math.max(0, Math.round(clock.nowMs() - oldestMs));
+    if (copies.keys > 0)
+      putBacks.push({ kind: 'put-back', node: node, legIds: legs.map(({ id }) => id), ...copies, ageMs });
   }
-  return steps;
+  return { putBacks, deletions: await findOldCopies(evidence, doubtful, topology, pool) };
 }

@@ -1,25 +1,134 @@
-/** Warns of the old copies of moved keys that a source has after a restart from a snapshot, or after a failover to a replica that was behind. */
+/** Handles the old copies of moved keys that a source has after a restart from a snapshot, or after a failover to a replica that was behind. */
 
-import type { Context } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
-import { nameSlots } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { Masters } from '../journal/leg.ts';
-import type { SlotState } from '../protocol.ts';
-import type { Recounted } from '../verdict/judge.ts';
+import { isTemporary } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { migrationsIn } from '../../cluster/migrations.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
+import type { Outcome, StepContext } from '../../context/context.ts';
+import { note } from '../../context/events.ts';
+import { advice } from '../../core/advice.ts';
+import { sumOf } from '../../core/collections.ts';
+import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
+import { retry } from '../../core/poll.ts';
+import type { DeleteOldCopies } from '../../plan/steps/recovery.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { nameSlots, rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { fetchOwnNode, isMaster } from '../../survey/cluster-nodes.ts';
+import { databasesOf } from '../../survey/databases.ts';
+import { countKeysBySlot, keysIn, listKeys } from '../../survey/slot-keys.ts';
+import { sendAll } from '../../transfer/slot-commands.ts';
+import type { Evidence } from '../journal/evidence.ts';
+import { deleteImported } from '../migrate/slot-drainer.ts';
+import { setSlots, setStable } from '../protocol.ts';
+import { byShards, mastersOf } from '../verdict/audit.ts';
 
-/** In open slots, the source serves its copies again. */
-export function warnOfOldCopies(
-  { source }: Masters,
-  slots: readonly Recounted[],
-  stateOf: (slot: number) => SlotState,
-  { emit }: Context,
-): void {
-  const shared = slots.flatMap(({ slot }) => (stateOf(slot) === 'open' ? slot : []));
-  if (shared.length > 0)
-    emit(
-      warning(
-        `${formatAddress(source.address)} may have old copies of moved keys in ${nameSlots(shared)}. If a client has deleted such a key, it can be back.`,
-      ),
+const keysAtOnce = 500;
+const slotsAtOnce = 32;
+
+type Slots = Pick<NodeLine, 'slots' | 'migrating'>;
+
+/** Those that the owner serves alone. In any other slot, a key on the holder may be the only one. */
+function settledOf(slots: Iterable<number>, holder: Slots, owner: Slots): number[] {
+  const [owned, claimed] = [SlotSet.fromRanges(owner.slots), SlotSet.fromRanges(holder.slots)];
+  const moving = new Set([...owner.migrating, ...holder.migrating].map(({ slot }) => slot));
+  return [...slots].filter((slot) => owned.has(slot) && !claimed.has(slot) && !moving.has(slot));
+}
+
+/**
+ * Only for slots of which the target has kept all keys: clients may have deleted some there since. `spared`: further slots to
+ * leave alone. Changes nothing, and throws a TribError.
+ */
+export async function findOldCopies(
+  evidence: Evidence,
+  spared: readonly SlotRange[],
+  topology: Topology,
+  pool: ClientPool,
+): Promise<DeleteOldCopies[]> {
+  const doubtful = [...evidence.reported, ...evidence.damage, ...(migrationsIn(topology) ?? [])];
+  const free = SlotSet.fromRanges([...spared, ...doubtful.flatMap(({ slots }) => slots)]).complement();
+  const steps: DeleteOldCopies[] = [];
+  for (const legs of byShards(evidence.allLegs)) {
+    const { source, target } = mastersOf(legs[0], topology, pool)?.step ?? {};
+    const [holder, owner] = [source, target].map((node) => node && nodeById(topology, node.id));
+    if (
+      !source ||
+      !target ||
+      holder?.role !== 'master' ||
+      holder.view === undefined ||
+      owner?.view === undefined
+    )
+      continue;
+    const earlier = legs.filter((leg) => leg.source.runId !== holder.view?.runId);
+    const moved = free.within(earlier.flatMap((leg) => evidence.stateOf(leg).slots.ranges()));
+    const slots = settledOf(moved, holder, owner);
+    if (slots.length === 0) continue;
+    const counts = await countKeysBySlot(pool.at(source), slots);
+    // Redis marks such slots as importing when it starts.
+    const stale = slots.filter(
+      (slot) => counts.has(slot) || holder.importing.some((open) => open.slot === slot),
     );
+    for (const slot of stale) free.delete(slot);
+    if (stale.length > 0)
+      steps.push({
+        kind: 'delete-old-copies',
+        node: source,
+        owner: target,
+        slots: rangesOf(stale),
+        keys: sumOf(counts.values()),
+      });
+  }
+  return steps;
+}
+
+/** For a run whose plan has no step for them. */
+export function oldCopiesLeft(steps: readonly DeleteOldCopies[]): TribError {
+  const lines = steps.map(
+    ({ node, owner, slots, keys }) =>
+      `${nameOfRef(node)} has old copies of ${counted(keys, 'moved key')} in ${nameSlots(SlotSet.fromRanges(slots))}, which ${nameOfRef(owner)} serves.`,
+  );
+  const seeds = steps.slice(0, 1).map(({ owner }) => nameOfRef(owner));
+  return new TribError('failed', lines.join('\n'), {
+    hint: `Clients do not see these copies. To delete them: ${advice`trib resume ${seeds} --yes`}`,
+  });
+}
+
+/** Throws a TribError. */
+export async function deleteOldCopies(step: DeleteOldCopies, context: StepContext): Promise<Outcome> {
+  const { pool, clock, joinTimeoutMs, emit } = context;
+  const [holder, owner] = [pool.at(step.node), pool.at(step.owner)];
+  const stillSettled = async (slots: Iterable<number>): Promise<number[]> => {
+    const [own, ofOwner] = await Promise.all([fetchOwnNode(holder), fetchOwnNode(owner)]);
+    return isMaster(own) && isMaster(ofOwner) ? settledOf(slots, own, ofOwner) : [];
+  };
+  const slots = await stillSettled(SlotSet.fromRanges(step.slots));
+  if (slots.length === 0) return 'already';
+  await sendAll(holder, setSlots(slots, 'IMPORTING', owner.id));
+  let deleted = 0;
+  // A move opens its slot before it sends a key. So what was listed before the slot was seen closed is old.
+  const deleteSome = async (client: NodeClient, some: readonly number[]): Promise<number[]> => {
+    const lists = await client.callAllOrFail(
+      some.map((slot) => listKeys(slot, keysAtOnce)),
+      { repeatable: true },
+    );
+    const keysOf = new Map(some.map((slot, index) => [slot, keysIn(lists[index])]));
+    const settled = await stillSettled(some);
+    const keys = settled.flatMap((slot) => keysOf.get(slot) ?? []);
+    await deleteImported(client, keys);
+    deleted += keys.length;
+    return settled.filter((slot) => keysOf.get(slot)?.length === keysAtOnce);
+  };
+  for (const client of (await databasesOf(holder)).map((database) => holder.in(database)))
+    for (const left = [...slots]; left.length > 0; ) {
+      const some = left.splice(0, slotsAtOnce);
+      // A master refuses commands for two seconds after its start.
+      left.push(
+        ...(await retry(() => deleteSome(client, some), { clock, timeoutMs: joinTimeoutMs, isTemporary })),
+      );
+    }
+  await sendAll(holder, setStable(await stillSettled(slots)));
+  emit(note(`Deleted the old copies that ${nameOfRef(step.node)} had of ${counted(deleted, 'moved key')}.`));
+  return 'done';
 }

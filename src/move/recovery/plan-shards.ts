@@ -27,11 +27,12 @@ export function mendingSteps(plan: Plan, topology: Topology): Step[] {
 
 export function splitShardsOf(plan: Plan, topology: Topology): Replacement[] {
   const shards = shardsIn(plan).map((shard) => idsOf(nodesOfShard(shard)));
-  return splitShards(topology, ({ former, successor }) => {
+  const wereOneShard = ({ former, successor }: Replacement): boolean => {
     if (!shards.some((ids) => ids.includes(former.id) && ids.includes(successor.id))) return false;
     const planned = slotsFor(former, plan);
     return planned.size > 0 && planned.within(former.slots).size === former.slotCount;
-  });
+  };
+  return splitShards(topology, { wereOneShard });
 }
 
 function slotsFor({ id }: ClusterNode, { steps }: Plan): SlotSet {

@@ -15,23 +15,15 @@ import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
-import { importSlots, openSlots, releaseSlots } from '../actions.ts';
 import { clearEarlierTasks } from '../atomic/tasks.ts';
 import type { MoveContext } from '../context.ts';
+import { Driver } from '../driver.ts';
 import type { Ends } from '../ends.ts';
 import { outrankFormerTarget } from '../epochs.ts';
-import { announceTaken } from '../gossip.ts';
-import {
-  type Action,
-  isHalfMoved,
-  nextAction,
-  nextState,
-  type SlotState,
-  setSlots,
-  type Views,
-} from '../protocol.ts';
+import { isHalfMoved, type SlotState, setSlots, type Views } from '../protocol.ts';
 import { MoveStopped } from '../stop.ts';
-import { auditSlots } from '../verdict/audit.ts';
+import { auditMoves, auditSlots, failedIn } from '../verdict/audit.ts';
+import { askHistory } from '../verdict/scene.ts';
 
 /** A supervisor starts a server again within this time. After that, the operator has to act. */
 const returnWithinMs = 15_000;
@@ -47,17 +39,10 @@ export async function recover(
   context: MoveContext,
 ): Promise<number[]> {
   const { step, target } = ends;
-  const needing = (action: Action): number[] =>
-    [...states].flatMap(([slot, state]) => (state !== 'stable' && nextAction(state) === action ? slot : []));
-  /** `work` returns the slots of which the source has keys. */
-  const perform = async (action: Action, work: (slots: number[]) => Promise<unknown>): Promise<void> => {
-    const slots = needing(action);
-    const result = slots.length > 0 && (await work(slots));
-    for (const slot of slots)
-      states.set(
-        slot,
-        nextState(states.get(slot) as SlotState, Array.isArray(result) && result.includes(slot)),
-      );
+  const drive = async (...from: SlotState[]): Promise<void> => {
+    const slots = Array.from(states, ([slot, state]) => ({ slot, state }));
+    await new Driver({ ends, from }, context).drive(slots);
+    for (const { slot, state } of slots) states.set(slot, state);
   };
   const halfMoved = [...states].flatMap(([slot, state]) => (isHalfMoved(state) ? slot : []));
   if ([...states.values()].some((state) => state !== 'stable')) {
@@ -69,12 +54,12 @@ export async function recover(
   const outdated = halfMoved.filter((slot) => !seenAtSource.has(slot));
   if (outdated.length > 0) await sendAll(target, setSlots(outdated, 'NODE', step.source.id));
 
-  await perform('import', (slots) => importSlots(ends, slots));
+  await drive('half-open');
   // Before the source redirects clients to the target, where they would create lost keys anew.
   await auditSlots(ends, SlotSet.fromRanges(step.slots), context);
-  await perform('open', (slots) => openSlots(ends, slots));
-  await perform('announce', (slots) => announceTaken(ends, slots, false, context));
-  await perform('release', (slots) => releaseSlots(ends, slots));
+  const open = halfMoved.filter((slot) => states.get(slot) === 'open');
+  await drive('importing', 'taken', 'known');
+  await warnOfOldCopies(ends, open, context);
   await warnOfHiddenKeys(ends, views, halfMoved, context);
 
   const hasFormer = formerMasters(step, views.target).length > 0;
@@ -82,6 +67,8 @@ export async function recover(
     await context.turn?.take('exclusive');
     await outrankFormerTarget(ends, context);
   }
+  // The failure may also have cost keys of earlier steps.
+  if (failedIn(ends, context.evidence.legs, context).length > 0) await auditMoves(context, 'finished');
   const unconfirmed = [...ends.requested].filter((slot) => states.get(slot) === 'stable');
   const held =
     ends.traits.takesUnclaimed && formerTargets(ends, views.target, context).length > 0
@@ -135,6 +122,21 @@ export async function untilFormerTargetFollows(
     {
       hint: `Clients can use all keys meanwhile. If the slots were closed now, Valkey could make ${name} the master again when it returns, with its old data.\nStart ${name} as it is. If it is gone for good, remove it instead, and never start it with its old nodes.conf: ${advice`trib del-node ${nameOfRef(ends.step.target)} ${name}`}`,
     },
+  );
+}
+
+/** A source that has lost its latest writes has the moved keys of open slots again, and serves them. */
+async function warnOfOldCopies(
+  { source, sourceInfo }: Ends,
+  open: readonly number[],
+  context: MoveContext,
+): Promise<void> {
+  const leg = context.evidence.legsOf(new SlotSet(open)).at(-1);
+  if (leg === undefined || (await askHistory(leg.source, source, sourceInfo, context)).has === 'all') return;
+  context.emit(
+    warning(
+      `${formatAddress(source.address)} may have old copies of moved keys in ${nameSlots(open)}. If a client has deleted such a key, it can be back.`,
+    ),
   );
 }
 

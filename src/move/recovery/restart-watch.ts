@@ -2,10 +2,10 @@
  * Has a replica elected as soon as the process of a target has ended. A supervisor starts it again long before the node timeout.
  * It would return as the master with its last snapshot, and its replicas would drop all keys that have moved since.
  */
+
 import { asFailure, ifFailed } from '../../client/command.ts';
 import { isRefused } from '../../client/dial.ts';
 import { peerOfLine } from '../../client/peer.ts';
-import type { Context } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
 import { getOrAdd, minBy } from '../../core/collections.ts';
 import { poll } from '../../core/poll.ts';
@@ -13,7 +13,8 @@ import { type NodeRef, nameOfRef, type Shard } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
-import { commandsOf } from '../protocol.ts';
+import type { MoveContext } from '../context.ts';
+import { reclaimSlots } from './reclaim.ts';
 
 const pauseMs = 50;
 const answering = { timeoutMs: 500 };
@@ -32,11 +33,11 @@ interface Watched {
 
 export class RestartWatch {
   /** Its requests fail at once if a node is unreachable. */
-  readonly #context: Pick<Context, 'pool' | 'clock' | 'emit'>;
+  readonly #context: Pick<MoveContext, 'pool' | 'clock' | 'emit' | 'evidence'>;
   readonly #watched = new Map<string, Watched>();
   #timer: { cancel(): void } | undefined;
 
-  constructor(context: Pick<Context, 'pool' | 'clock' | 'emit'>) {
+  constructor(context: Pick<MoveContext, 'pool' | 'clock' | 'emit' | 'evidence'>) {
     this.#context = context;
   }
 
@@ -123,7 +124,6 @@ export class RestartWatch {
     const views = await Promise.all(voters.map((voter) => fetchNodes(voter, answering).catch(ifFailed([]))));
     const claimed = views.flat().flatMap(({ id, slots }) => (id === master.id ? slots : []));
     const missed = [...SlotSet.fromRanges(own.slots).complement().within(claimed).within(planned.ranges())];
-    if (missed.length > 0)
-      await client.callAllOrFail(commandsOf('reclaim', { source: master, target: replica }, missed).commands);
+    await reclaimSlots({ step: { source: master, target: replica }, target: client }, missed, this.#context);
   }
 }

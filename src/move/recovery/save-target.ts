@@ -31,7 +31,7 @@ export class NotSaved extends TribError {
 
 /**
  * Writes a snapshot if the target has save points and no append only file. With --durable, also waits for the disk of an append
- * only file. Returns false after an interruption. Throws a NotSaved or another TribError.
+ * only file. Returns false if that is needed, but the operator has interrupted. Throws a NotSaved or another TribError.
  */
 export function saveTarget(target: NodeClient, context: StepContext): Promise<boolean> {
   return context.guards.of(target).saving.run(async () => {
@@ -57,7 +57,7 @@ async function writeFile(
   context: StepContext,
 ): Promise<boolean> {
   // A save that is running lacks the latest keys.
-  for (;;) {
+  while (!context.signal.aborted) {
     const [reply] = await target.pipeline([[command]], { repeatable: true });
     const isBusy = hasOtherChild(reply instanceof ReplyError ? reply.message : String(reply));
     if (reply instanceof ReplyError && !isBusy)
@@ -71,6 +71,7 @@ async function writeFile(
       return true;
     else throw new NotSaved(target, `${command} failed`);
   }
+  return false;
 }
 
 /** Takes as long as the server needs. Returns its INFO persistence, or undefined after an interruption. */

@@ -1,145 +1,155 @@
-/** Ends the evidence of moved slots: finds out whether a failure has cost keys, and has the targets save the others. */
-
+/** Ends the evidence of a run: finds out whether a failure has cost keys, and has the targets save the others. */
 import { ConnectionLost, ifFailed } from '../../client/command.ts';
-import { slotsTowards } from '../../cluster/broken-moves.ts';
-import { nodeById, type Topology } from '../../cluster/topology.ts';
+import { type Outcome, uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
-import { groupBy } from '../../core/collections.ts';
+import { filterAsync, groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
-import { nameOfRef } from '../../plan/plan.ts';
-import { masterNow } from '../../plan/shards.ts';
+import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
+import type { PutBack } from '../../plan/steps/recovery.ts';
+import { distinctNodes } from '../../plan/steps/step-kind.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged } from '../ends.ts';
-import type { Entry } from '../journal/evidence.ts';
 import type { Leg } from '../journal/records.ts';
-import { auditSlots, isSameMaster } from '../verdict/audit.ts';
+import { auditMoves } from '../verdict/audit.ts';
+import { isIntact } from '../verdict/judge.ts';
 import { auditRestarts } from '../verdict/restarts.ts';
-import { describeGone } from '../verdict/words.ts';
+import { findOldCopies, oldCopiesLeft } from './old-copies.ts';
 import { NotSaved, saveTarget } from './save-target.ts';
 
 /** A target can fail while it saves. Then its successor is examined, and saves. */
 const maxRounds = 3;
 const answering = { timeoutMs: 1000 };
 
+/** The keys of open slots follow when their move continues, right before the source sends clients there. Throws a TribError. */
+export async function putBack({ legIds }: PutBack, context: MoveContext): Promise<Outcome> {
+  for (const id of legIds) context.evidence.restorable.add(id);
+  await auditMoves(context, 'finished');
+  return 'done';
+}
+
 /** `erasesFiles`: the plan is about to empty a node, whose files may be the last copy. Throws a TribError. */
 export async function secureMoves(context: MoveContext, erasesFiles: boolean): Promise<void> {
   const { evidence } = context;
-  for (let round = 1; evidence.unsettled().size > 0; round++) {
+  let unjudged: Leg[] = [];
+  for (let round = 1; evidence.legs.length + evidence.earlierTargets.length > 0; round++) {
     try {
-      await auditMoves(context);
-      const own = [...evidence.unsettled()].filter(([leg]) => evidence.isOwn(leg));
-      // Each save takes memory and the disk of its host.
-      const saveInTurn = async (ofHost: typeof own): Promise<void> => {
-        for (const legs of groupBy(ofHost, ([leg]) => leg.target.id).values())
-          await settle(legs, erasesFiles, context);
-      };
-      await allEnded(Array.from(groupBy(own, ([leg]) => leg.target.address.host).values(), saveInTurn));
+      unjudged = await auditMoves(context);
+      await settleAll(context, unjudged, erasesFiles);
       break;
     } catch (error) {
       if (!(error instanceof ConnectionLost) || round === maxRounds) throw error;
     }
   }
   await auditRestarts(context);
-  if (erasesFiles && evidence.damage.some(({ is }) => is !== 'doubt'))
+  if (erasesFiles && evidence.damage.length > 0)
     throw new TribError(
       'failed',
       'No node was removed, because its files may have keys that are missing now.',
     );
+  await refuseOldCopies(context, unjudged);
 }
 
-/** Compares all unsettled slots with their evidence. Throws a TribError. */
-export async function auditMoves(context: MoveContext): Promise<void> {
-  const { evidence, failovers, pool } = context;
-  const legs = [...evidence.unsettled()];
-  const intact = await Promise.all(legs.map(([leg]) => evidence.isOwn(leg) && isIntact(leg, context)));
-  for (const [leg, entries] of legs.filter((_, index) => !intact[index])) {
-    const shards = [
-      { master: leg.source, replicas: leg.sourceReplicas },
-      { master: leg.target, replicas: leg.targetReplicas },
-    ];
-    const topology = await failovers.surveyFor(
-      { kind: 'move-slots', source: leg.source, target: leg.target, slots: [] },
-      context,
-    );
-    const [giver, target] = [
-      masterNow(leg.source, topology, shards),
-      masterNow(leg.target, topology, shards),
-    ];
-    // A source without slots follows the target.
-    const source = giver.id === target.id ? leg.source : giver;
-    const masters = { step: { source, target }, source: pool.at(source), target: pool.at(target) };
-    if (nodeById(topology, target.id)?.view === undefined) withoutTarget(leg, entries, topology, context);
-    else
-      await auditSlots(
-        masters,
-        entries.map(({ slot }) => slot),
+async function settleAll(
+  context: MoveContext,
+  unjudged: readonly Leg[],
+  erasesFiles: boolean,
+): Promise<void> {
+  const { evidence } = context;
+  // A repair may still have to give that target a successor.
+  if (unjudged[0] !== undefined && context.plan.operation !== 'fix') throw notCounted(unjudged[0]);
+  const legs = evidence.legs.filter((leg) => !evidence.unresolved.has(leg.id) && !unjudged.includes(leg));
+  const targets = distinctNodes([...evidence.earlierTargets, ...legs.map(({ target }) => target)]);
+  // Each save takes memory and the disk of its host.
+  const saveInTurn = async (ofHost: readonly NodeRef[]): Promise<void> => {
+    for (const target of ofHost)
+      await settle(
+        target,
+        legs.filter((leg) => leg.target.id === target.id),
+        erasesFiles,
         context,
       );
-  }
+  };
+  await allEnded(Array.from(groupBy(targets, ({ address }) => address.host).values(), saveInTurn));
+  evidence.earlierTargets.length = 0;
 }
 
-async function isIntact(leg: Leg, { pool }: MoveContext): Promise<boolean> {
-  const [source, target] = await Promise.all(
-    [leg.source, leg.target].map((node) =>
-      pool.at(node).info('default', answering).catch(ifFailed(undefined)),
-    ),
+function notCounted({ source, target }: Leg): TribError {
+  return new TribError(
+    'failed',
+    `${nameOfRef(target)} has failed, and the keys that it received cannot be counted yet.`,
+    {
+      hint: `Start it again if it is down. Then this counts them: ${advice`trib resume ${nameOfRef(source)} --yes`}`,
+    },
   );
-  return (source?.get('run_id') ?? leg.source.runId) === leg.source.runId && isSameMaster(leg, target);
 }
 
-/** The evidence waits for a target that is down, until a repair has given it up. */
-function withoutTarget(
-  leg: Leg,
-  entries: readonly Entry[],
-  topology: Topology,
-  { evidence }: MoveContext,
-): void {
-  const node = nodeById(topology, leg.target.id);
-  if (node === undefined || node.slotCount + slotsTowards(topology, node).length === 0) {
-    const sent = entries.filter(({ fromOffset }) => fromOffset !== undefined);
-    if (sent.length > 0) evidence.addDamage(describeGone(leg, sent));
-    evidence.settle(entries);
-  } else if (evidence.isOwn(leg))
-    throw new TribError(
-      'failed',
-      `${nameOfRef(leg.target)} no longer answers, so the keys that it received cannot be counted.`,
-      {
-        hint: `Start it again. Then this counts them: ${advice`trib resume ${nameOfRef(leg.source)}`}`,
-      },
-    );
-}
-
-/** For the legs of one target. */
 async function settle(
-  legs: readonly [Leg, Entry[]][],
+  node: NodeRef,
+  legs: readonly Leg[],
   erasesFiles: boolean,
   context: MoveContext,
 ): Promise<void> {
   const { evidence, pool, guards } = context;
-  const [leg] = legs[0] as [Leg, Entry[]];
-  const target = pool.at(leg.target);
-  const entries = legs.flatMap(([, some]) => some);
+  const target = pool.at(node);
+  if (legs.some((leg) => evidence.hasSent(leg)) || evidence.earlierTargets.some(({ id }) => id === node.id))
+    await save(node, erasesFiles, context);
+  if (legs.length === 0) return;
+  // The keys of other legs were confirmed before their slots closed.
+  if (legs.some((leg) => leg.isContinued === true || !evidence.isOwn(leg)))
+    await guards.of(target).settle(context);
+  const [own, info] = await Promise.all([fetchOwnNode(target), target.info()]);
+  if (!legs.every((leg) => isIntact(leg.target, info)))
+    throw new EndChanged(`${nameOfRef(node)} has failed over or restarted.`);
+  for (const leg of legs)
+    if (!own?.importing.some(({ slot }) => evidence.stateOf(leg).slots.has(slot))) evidence.end(leg);
+}
+
+async function save(node: NodeRef, erasesFiles: boolean, context: MoveContext): Promise<void> {
+  const { pool, plan, moveOptions, emit } = context;
+  // After Ctrl-C, only --durable is worth the wait. Nobody has approved a repair without steps.
+  const { signal } = moveOptions.durable === true ? uninterruptible(context) : context;
+  const isUnapproved = plan.operation === 'fix' && plan.steps.length === 0;
   try {
-    const hasKeys = entries.some(({ fromOffset, toOffset }) => (fromOffset ?? toOffset) !== undefined);
-    const isSaved = legs.every(([one]) => evidence.saved.has(one));
-    if (hasKeys && !isSaved && !(await saveTarget(target, context)))
-      context.emit(
-        warning(
-          `${nameOfRef(leg.target)} has not saved the moved keys yet, and would lose them in a restart.`,
-        ),
-      );
+    if (await saveTarget(pool.at(node), { ...context, signal: isUnapproved ? AbortSignal.abort() : signal }))
+      return;
+    emit(
+      warning(
+        `${nameOfRef(node)} has not saved the moved keys yet, and would lose them in a crash. To save them, run BGSAVE there.`,
+      ),
+    );
   } catch (error) {
     if (!(error instanceof NotSaved) || (erasesFiles && !error.isRefused)) throw error;
-    context.emit(warning(`${error.message} ${error.hint}`));
+    emit(warning(`${error.message} ${error.hint}`));
   }
-  // Keys may have been put back.
-  if (leg.engine === 'durable' || context.signal.aborted) await guards.of(target).settle(context);
-  const [own, info] = await Promise.all([fetchOwnNode(target), target.info()]);
-  if (!legs.every(([one]) => isSameMaster(one, info)))
-    throw new EndChanged(`${nameOfRef(leg.target)} has failed over or restarted.`);
-  const open = new Set(own?.importing.map(({ slot }) => slot));
-  evidence.settle(entries.filter(({ slot }) => !open.has(slot)));
+}
+
+/** Only a step of a later plan may delete them. */
+async function refuseOldCopies(context: MoveContext, unjudged: readonly Leg[]): Promise<void> {
+  const { evidence, pool, failovers } = context;
+  const legs = evidence.allLegs;
+  const hasFailed = async (source: NodeRef): Promise<boolean> => {
+    const runId = (await pool.at(source).info('server', answering).catch(ifFailed(undefined)))?.get('run_id');
+    return legs.some(
+      (leg) =>
+        (leg.source.id === source.id && leg.source.runId !== (runId ?? '')) ||
+        leg.sourceReplicas.some(({ id }) => id === source.id),
+    );
+  };
+  const [source] = await filterAsync(distinctNodes(legs.map((leg) => leg.source)), hasFailed);
+  if (source === undefined) return;
+  const topology = await failovers.surveyFor(
+    { kind: 'move-slots', source, target: source, slots: [] },
+    context,
+  );
+  const found = await findOldCopies(
+    evidence,
+    unjudged.flatMap((leg) => evidence.stateOf(leg).slots.ranges()),
+    topology,
+    pool,
+  );
+  evidence.isNeeded = found.length > 0;
+  if (found.length > 0) throw oldCopiesLeft(found);
 }

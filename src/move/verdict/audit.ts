@@ -1,221 +1,196 @@
-/**
- * Compares moved slots with the evidence from before a failure. Puts back the keys of which trib has copies, records what is
- * lost, and begins new evidence with the present masters.
- */
+/** Judges the legs whose targets have failed, records the verdict, and continues their evidence with the present masters. */
 
 import { ifFailed } from '../../client/command.ts';
-import type { Context } from '../../context/context.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { slotsTowards } from '../../cluster/broken-moves.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { warning } from '../../context/events.ts';
-import { within } from '../../core/clock.ts';
-import { sumOf } from '../../core/collections.ts';
-import { idsOf } from '../../plan/steps/step-kind.ts';
+import { groupBy, sumOf } from '../../core/collections.ts';
+import { masterNow } from '../../plan/shards.ts';
+import { type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { hasAppendOnlyFile, type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
-import { fetchNodes } from '../../survey/cluster-nodes.ts';
-import { askInfo, askWrites, fullInfo } from '../../survey/removals.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
-import type { Entry } from '../journal/evidence.ts';
-import type { Masters } from '../journal/leg.ts';
-import { beginLeg } from '../journal/leg.ts';
-import type { Damage, Leg } from '../journal/records.ts';
-import { isTaken, readStates, type SlotState, type Views } from '../protocol.ts';
-import { warnOfOldCopies } from '../recovery/old-copies.ts';
-import { putBack } from '../recovery/put-back.ts';
-import type { Activity } from './judge.ts';
-import {
-  isAtRisk,
-  judgeAfterPutBack,
-  judgeCounts,
-  judgeRestartedSource,
-  keptOffset,
-  type Recounted,
-} from './judge.ts';
-import { copyFilesNow, describeDamage, describeRestartedSource, fileOf, withOldCopies } from './words.ts';
+import type { Ends } from '../ends.ts';
+import type { Evidence } from '../journal/evidence.ts';
+import { beginLeg, type Masters } from '../journal/leg.ts';
+import type { Leg } from '../journal/records.ts';
+import { isTaken, type SlotState } from '../protocol.ts';
+import { Restorer } from '../recovery/put-back.ts';
+import { examine } from './examine.ts';
+import { isIntact } from './judge.ts';
+import { Scene } from './scene.ts';
+import type { Verdict } from './verdict.ts';
+import { copyFilesNow, describeVerdict, type Failure } from './words.ts';
 
-/** An atomic migration arrives as ordinary commands. These would count as removals. */
-const ofAtomicImports = ['pexpireat', 'hpexpireat', 'hsetex', 'xgroup', 'xsetid', 'xclaim'];
-/** A former master that hangs must not delay the move. */
-const formerWithinMs = 500;
+const answering = { timeoutMs: 1000 };
 
-export type Auditing = Context & Pick<MoveContext, 'evidence'>;
+/** Servers hide or refuse the keys of slots in these states. Their legs wait until the move continues. */
+const isVisible = (state: SlotState): boolean => state !== 'half-open' && state !== 'unclaimed';
 
-interface Present {
-  readonly sourceInfo: InfoFields | undefined;
-  readonly targetInfo: InfoFields;
-  readonly views: Views;
+/** For a move that is about to continue, or has ended. Clients are waiting, so this asks no other node. Throws a TribError. */
+export async function auditSlots(ends: Ends, slots: SlotSet, context: MoveContext): Promise<void> {
+  const legs = failedIn(ends, context.evidence.legsOf(slots), context);
+  if (legs.length > 0) await audit(legs, ends, () => true, context);
 }
 
-/** Does nothing for slots that this run has moved without a failure, unless `cause` names another. Throws a TribError. */
-export async function auditSlots(
-  masters: Masters,
-  slots: Iterable<number>,
-  context: Auditing,
-  cause?: string,
-): Promise<void> {
-  const legs = context.evidence.unsettled(slots);
-  if (legs.size === 0) return;
-  const { source, target } = masters;
-  const [sourceInfo, replies, ofSource, ofTarget] = await Promise.all([
-    askInfo(source),
-    target.callAllOrFail(fullInfo, { repeatable: true }),
-    fetchNodes(source, { repeatable: true, waitMs: 0 }).catch(ifFailed([])),
-    fetchNodes(target),
-  ]);
-  const present = {
-    sourceInfo,
-    targetInfo: parseInfo(replies.join('\n')),
-    views: { source: ofSource, target: ofTarget },
-  };
-  for (const [leg, entries] of legs) {
-    const isUnchanged =
-      sourceInfo?.get('run_id') === leg.source.runId && isSameMaster(leg, present.targetInfo);
-    if (!isUnchanged || !context.evidence.isOwn(leg) || cause !== undefined)
-      await auditLeg(leg, entries, masters, present, context, cause);
-  }
-}
-
-/** True if the target of the leg has been a master ever since. */
-export function isSameMaster(leg: Leg, info: InfoFields | undefined): boolean {
-  return (
-    info?.get('run_id') === leg.target.runId &&
-    info.get('role') !== 'slave' &&
-    keptOffset(leg, info) === Number.POSITIVE_INFINITY
+/** Those of the legs that have gone to the shard of this target, and need a verdict. */
+export function failedIn({ step, targetInfo }: Ends, legs: readonly Leg[], { evidence }: MoveContext): Leg[] {
+  const isMember = ({ id }: NodeRef): boolean =>
+    id === step.target.id || step.formerIds?.includes(id) === true;
+  return legs.filter(
+    (leg) => [leg.target, ...leg.targetReplicas].some(isMember) && needsVerdict(leg, targetInfo, evidence),
   );
 }
 
-async function auditLeg(
-  leg: Leg,
-  entries: readonly Entry[],
-  masters: Masters,
-  present: Present,
-  context: Auditing,
-  cause?: string,
-): Promise<void> {
-  const { evidence, pool, clock } = context;
-  // A replica may have been the master for a moment.
-  const members = [leg.source, leg.target, ...leg.sourceReplicas, ...leg.targetReplicas];
-  const formerIds = [...idsOf(members), ...(masters.step.formerIds ?? [])];
-  const stateOf = readStates({ ...masters.step, formerIds }, present.views);
-  const wasSent = ({ slot, fromOffset }: Entry): boolean =>
-    stateOf(slot) === 'stable'
-      ? leg.engine !== 'atomic' && fromOffset !== undefined
-      : stateOf(slot) !== 'foreign';
-  // Servers can hide the keys of slots that they neither own nor import. These slots wait for the move to continue.
-  const isCountable = ({ slot }: Entry): boolean => !['half-open', 'unclaimed'].includes(stateOf(slot));
-  const sent = entries.filter((entry) => wasSent(entry) && isCountable(entry));
-  const hasRestarted =
-    masters.source.id === leg.source.id &&
-    (present.sourceInfo?.get('run_id') ?? leg.source.runId) !== leg.source.runId;
-  if (hasRestarted) {
-    // If the target has failed too, the slots that were open are judged below.
-    const isTargetIntact = isSameMaster(leg, present.targetInfo);
-    const owned = entries.filter(
-      ({ slot }) =>
-        stateOf(slot) === 'stable' || (isTargetIntact && ['importing', 'open'].includes(stateOf(slot))),
-    );
-    const ofSource = judgeRestartedSource(await recount(owned, masters, stateOf, new SlotSet()));
-    if (ofSource !== undefined) evidence.addDamage(describeRestartedSource(ofSource, leg));
+function needsVerdict(leg: Leg, targetInfo: InfoFields | undefined, evidence: Evidence): boolean {
+  if (evidence.unresolved.has(leg.id)) return false;
+  return !isIntact(leg.target, targetInfo) || evidence.stateOf(leg).unclaimed.size > 0;
+}
+
+/** For all legs, or for those whose slots have all changed their owner. Returns those that cannot be judged yet. Throws a TribError. */
+export async function auditMoves(context: MoveContext, which: 'all' | 'finished' = 'all'): Promise<Leg[]> {
+  const { evidence, failovers } = context;
+  const isReady = (state: SlotState): boolean => isVisible(state) && (which === 'all' || isTaken(state));
+  const failed = await failedLegs(evidence.legs, context);
+  for (const legs of byShards(failed)) {
+    const [{ source, target }] = legs;
+    const topology = await failovers.surveyFor({ kind: 'move-slots', source, target, slots: [] }, context);
+    const masters = mastersOf(legs[0], topology, context.pool);
+    if (masters !== undefined) await audit(legs, masters, isReady, context);
   }
-  evidence.settle(entries.filter((entry) => !wasSent(entry)));
-  if (sent.length === 0) return;
-
-  const next = await beginLeg(masters, leg.engine, context);
-  const former =
-    leg.target.id === masters.target.id
-      ? undefined
-      : await within(clock, formerWithinMs, askInfo(pool.at(leg.target)));
-  const kept = keptOffset(leg, present.targetInfo, former);
-  const atRisk = new SlotSet(sent.flatMap((entry) => (isAtRisk(entry, kept) ? entry.slot : [])));
-  const rewritten =
-    leg.engine === 'durable' && atRisk.size > 0 && evidence.mayPutBack(leg)
-      ? await putBack(
-          { leg, kept, slots: atRisk, stateOf, activity: await askActivity(leg, masters) },
-          masters,
-          context,
-        )
-      : undefined;
-  const recounted = await recount(sent, masters, stateOf, atRisk);
-  // The statistics must be newer than the counts.
-  const activity = await askActivity(leg, masters);
-  const verdict = rewritten
-    ? judgeAfterPutBack(recounted, rewritten, activity)
-    : judgeCounts(recounted, kept, activity);
-  if (verdict !== undefined) {
-    const moved = [...SlotSet.fromRanges(verdict.slots)].filter((slot) => isTaken(stateOf(slot)));
-    const copies = hasRestarted ? sumOf((await countKeysBySlot(masters.source, moved)).values()) : 0;
-    report(
-      withOldCopies(describeDamage(verdict, leg, next, cause), leg, copies),
-      leg,
-      next,
-      present.targetInfo,
-      context,
-    );
-  }
-  if (present.sourceInfo !== undefined && next.source.runId !== leg.source.runId && verdict === undefined)
-    warnOfOldCopies(masters, recounted, stateOf, context);
-
-  const toOffset = infoNumber(await masters.target.info('replication'), 'master_repl_offset');
-  const renewed = recounted.map(({ slot, keys, onSource, onTarget }) => ({
-    ...{ slot, keys: Math.min(keys, onSource + onTarget), fromOffset: 0 },
-    toOffset: isTaken(stateOf(slot)) ? toOffset : undefined,
-  }));
-  evidence.record(next, renewed);
+  return failed.filter((leg) => isOpen(leg, context));
 }
 
-function report(
-  found: Damage,
-  leg: Leg,
-  now: Leg,
-  targetInfo: InfoFields,
-  { evidence, emit }: Auditing,
-): void {
-  // A snapshot can hardly have all moved keys, even if new ones fill up the counts.
-  const isFromSnapshot =
-    now.target.id === leg.target.id &&
-    now.target.runId !== leg.target.runId &&
-    !hasAppendOnlyFile(targetInfo);
-  const damage: Damage =
-    found.is === 'doubt' && isFromSnapshot && leg.engine !== 'durable' ? { ...found, is: 'missing' } : found;
-  const isTold = evidence.damage.some(({ is, hint }) => is !== 'doubt' && hint.includes(fileOf(leg.source)));
-  if (damage.is !== 'doubt' && !isTold) emit(warning(copyFilesNow(leg)));
-  evidence.addDamage(damage);
+/** False once it was judged. */
+function isOpen(leg: Leg, { evidence }: MoveContext): boolean {
+  return evidence.legs.includes(leg) && !evidence.unresolved.has(leg.id);
 }
 
-async function recount(
-  entries: readonly Entry[],
-  { source, target }: Masters,
-  stateOf: (slot: number) => SlotState,
-  atRisk: SlotSet,
-): Promise<Recounted[]> {
-  const slots = entries.map(({ slot }) => slot);
-  const owned = slots.filter((slot) => !isTaken(stateOf(slot)));
-  // In this order, a MIGRATE that is still queued cannot hide keys from both counts.
-  const onSource = owned.length === 0 ? undefined : await countKeysBySlot(source, owned);
-  const onTarget = await countKeysBySlot(target, slots);
-  return entries.map((entry) => ({
-    ...entry,
-    onSource: onSource?.get(entry.slot) ?? 0,
-    onTarget: onTarget.get(entry.slot) ?? 0,
-    isAtRisk: atRisk.has(entry.slot),
-  }));
+export function byShards(legs: readonly Leg[]): [Leg, ...Leg[]][] {
+  return [...groupBy(legs, ({ source, target }) => `${source.id} ${target.id}`).values()] as [
+    Leg,
+    ...Leg[],
+  ][];
 }
 
-/** The statistics of a replica include the writes of its master. Those of a target that has restarted begin at 0. */
-async function askActivity(leg: Leg, { source, target }: Masters): Promise<Activity> {
-  const [sourceInfo, targetInfo] = await Promise.all([askInfo(source), askInfo(target)]);
-  if (sourceInfo?.get('run_id') !== leg.source.runId || targetInfo === undefined)
-    return { removals: Number.POSITIVE_INFINITY, hasWrites: true };
-  const before = [leg.target, ...leg.targetReplicas].find(({ runId }) => runId === targetInfo.get('run_id'));
-  const isAtomic = leg.engine === 'atomic';
-  const [here, there] = await Promise.all([
-    askWrites(source, leg.source.counters, sourceInfo),
-    askWrites(target, before?.counters ?? {}, targetInfo, isAtomic ? ofAtomicImports : []),
-  ]);
-  // An append only file has kept the deletions from before a restart, but no statistics show them.
-  const hidesRemovals = before === undefined && target.id === leg.target.id && hasAppendOnlyFile(targetInfo);
-  return {
-    removals: hidesRemovals ? Number.POSITIVE_INFINITY : here.removals + there.removals,
-    hasWrites: here.writes + (isAtomic ? 0 : there.writes) > 0,
+/** The present masters of its shards. Undefined while the target is down, until a repair has given it up. */
+export function mastersOf(leg: Leg, topology: Topology, pool: ClientPool): Masters | undefined {
+  const shards = [
+    { master: leg.source, replicas: leg.sourceReplicas },
+    { master: leg.target, replicas: leg.targetReplicas },
+  ];
+  const now = (witness: NodeRef): NodeRef => {
+    const { id, address, busPort } = masterNow(witness, topology, shards);
+    const found = nodeById(topology, id);
+    return found?.view === undefined ? { id, address, busPort } : refTo(found);
   };
+  const [giver, target] = [now(leg.source), now(leg.target)];
+  // A master without slots follows the one that has taken them.
+  const source =
+    giver.id === target.id && [leg.target, ...leg.targetReplicas].some(({ id }) => id === target.id)
+      ? leg.source
+      : giver;
+  const node = nodeById(topology, target.id);
+  const isGone = node?.view === undefined || node.role !== 'master' || target.id === source.id;
+  if (
+    node !== undefined &&
+    node.view === undefined &&
+    node.slotCount + slotsTowards(topology, node).length > 0
+  )
+    return undefined;
+  return { step: { source, target }, source: pool.at(source), target: pool.at(target), isGone };
+}
+
+/** Those that need a verdict. */
+export async function failedLegs(
+  legs: readonly Leg[],
+  { evidence, pool }: Pick<MoveContext, 'evidence' | 'pool'>,
+): Promise<Leg[]> {
+  const targets = new Map(legs.map(({ target }) => [target.id, pool.at(target)]));
+  const infos = new Map(
+    await Promise.all(
+      Array.from(
+        targets,
+        async ([id, client]) =>
+          [id, await client.info('default', answering).catch(ifFailed(undefined))] as const,
+      ),
+    ),
+  );
+  return legs.filter((leg) => needsVerdict(leg, infos.get(leg.target.id), evidence));
+}
+
+function audit(
+  given: readonly Leg[],
+  masters: Masters,
+  isReady: (state: SlotState) => boolean,
+  context: MoveContext,
+): Promise<void> {
+  const { evidence } = context;
+  return evidence.auditing.run(async () => {
+    // Another step may have judged them meanwhile.
+    const legs = given.filter((leg) => isOpen(leg, context));
+    const scenes = (await Promise.all(legs.map((leg) => Scene.of(leg, masters, context)))).filter(
+      ({ leg, stateOf }) => [...evidence.stateOf(leg).slots].every((slot) => isReady(stateOf(slot))),
+    );
+    const scene = scenes.find(({ shown }) => shown.history.has !== 'all') ?? scenes[0];
+    if (scene === undefined) return;
+    const restorer = new Restorer(context);
+    const verdict = await examine(scenes, evidence, restorer.restore)
+      .finally(() => restorer.end(masters))
+      .catch(evidence.unreadable);
+    const oldCopies = await countOldCopies(verdict, scene);
+    const damage = describeVerdict(verdict, failureOf(scene, oldCopies));
+    if (verdict.copies.keys > 0) {
+      for (const { leg } of scenes) evidence.unresolved.set(leg.id, damage);
+      return;
+    }
+    if (damage.some(({ keys }) => keys > 0) && context.plan.steps.length > 0)
+      context.emit(warning(copyFilesNow(scene.leg)));
+    for (const one of damage) evidence.add({ type: 'damage', damage: one });
+    for (const one of scenes) await continueLeg(one, context);
+  });
+}
+
+function failureOf({ leg, masters, shown }: Scene, oldCopies: number): Failure {
+  const { step, isGone } = masters;
+  const failure = { leg, master: isGone === true ? step.source : step.target, oldCopies };
+  if (isGone === true) return { ...failure, event: 'gone' };
+  if (step.target.id !== leg.target.id) return { ...failure, event: 'replaced' };
+  if (isIntact(leg.target, shown.targetInfo)) return { ...failure, event: 'unclaimed' };
+  return {
+    ...failure,
+    event: shown.targetInfo?.get('run_id') === leg.target.runId ? 'elected again' : 'restarted',
+  };
+}
+
+/** Of missing keys, on a source that has restarted too. */
+async function countOldCopies(verdict: Verdict, { leg, masters, shown, stateOf }: Scene): Promise<number> {
+  if ((shown.sourceInfo?.get('run_id') ?? leg.source.runId) === leg.source.runId) return 0;
+  const slots = SlotSet.fromRanges(
+    [verdict.of('lost'), verdict.of('unknown')].flatMap((share) => share?.slots ?? []),
+  );
+  const moved = [...slots].filter((slot) => isTaken(stateOf(slot)));
+  return moved.length === 0 ? 0 : sumOf((await countKeysBySlot(masters.source, moved)).values());
+}
+
+/** The present master can fail too before it has saved. */
+async function continueLeg(scene: Scene, context: MoveContext): Promise<void> {
+  const { evidence } = context;
+  const { leg, masters } = scene;
+  if (masters.isGone === true) return evidence.end(leg);
+  const entries = evidence.unnamedOf(leg).filter(({ slot }) => !scene.isAway(slot));
+  const counts = await scene.count(entries.map(({ slot }) => slot));
+  const { target, targetReplicas } = await beginLeg(masters, leg.engine, context);
+  const continued = { ...leg, target, targetReplicas, isContinued: true };
+  evidence.add({ type: 'leg', leg: continued });
+  const renewed = evidence
+    .unnamedOf(leg)
+    .map(({ slot, keys }) =>
+      scene.isAway(slot)
+        ? { slot, keys }
+        : { slot, keys: Math.min(keys, counts.get(slot) ?? 0), fromOffset: 0, toOffset: target.offset },
+    );
+  evidence.record(continued, renewed);
 }

@@ -1,136 +1,195 @@
-/** Decides from the evidence of a move and the present counts whether a failure has cost keys. Pure. */
-import { sumOf } from '../../core/collections.ts';
-import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
-import type { Damage, Holding, Leg, SlotEvidence } from '../journal/records.ts';
-
-/** One call can remove several keys, so a few more missing keys than calls prove nothing. */
-export const keysPerRemoval = 4;
-
 /**
- * The offset up to which the present master has the writes of a leg's target: infinite if it has all, and undefined if no
- * server shows it. Takes the INFO of that master, and of the target itself if that answers.
+ * Decides what a failure of its target has done to each batch of a move: kept, lost or unknown. Pure.
  *
- * A promoted replica, and since Redis 7.0 a master that has loaded a snapshot, report the stream that they continue as
- * master_replid2, and the first byte that they lack as second_repl_offset.
+ * A failure loses only the end of a master's writes. A promoted replica, and since Redis 7.0 a master that has loaded a
+ * snapshot, report where that end begins: the stream that they continue is master_replid2, and the first byte that they lack is
+ * second_repl_offset. The readings around a batch place it before or beyond that cut. Where they do not, its keys are looked up.
  */
-export function keptOffset(
-  { target, replicationId }: Leg,
-  master: InfoFields,
-  former?: InfoFields,
-): number | undefined {
-  const forkOf = (info: InfoFields): number => infoNumber(info, 'second_repl_offset') ?? -1;
-  const continues = (info: InfoFields): boolean => info.get('master_replid2') === replicationId;
-  const isSameStream = (info: InfoFields): boolean => (info.get('master_replid') ?? '') === replicationId;
+import { getOrAdd } from '../../core/collections.ts';
+import { hasAppendOnlyFile, type InfoFields, infoNumber } from '../../protocol/text/info.ts';
+import type { Reading } from '../../protocol/text/reading.ts';
+import type { SlotEvidence } from '../journal/records.ts';
+
+export type Fate = 'kept' | 'lost' | 'unknown';
+
+/** What the present master of a shard has of the writes of an earlier one. "empty": it has started without data. */
+export type History =
+  | { readonly has: 'all' | 'empty' | 'unknown' }
+  | { readonly has: 'cut'; readonly replicationId: string; readonly offset: number };
+
+export interface JournalKey {
+  readonly name: Buffer;
+  /** With --durable. The time is by the clock of this machine; 0 for never. */
+  readonly copy?: { readonly payload: Buffer; readonly expireAtMs: number };
+}
+
+export interface Batch {
+  readonly legId: string;
+  readonly slot: number;
+  readonly database: number;
+  /** How many keys of its leg come before it. */
+  readonly position: number;
+  readonly keys: readonly JournalKey[];
+  /** The target has acknowledged all its keys. */
+  readonly isSent: boolean;
+  readonly begunMs?: number | undefined;
+  readonly answeredMs?: number | undefined;
+  /** Of the target: before it had any of the keys, and after it had all. */
+  readonly from?: Reading | undefined;
+  readonly to?: Reading | undefined;
+}
+
+/** True if the server has been a master ever since the reading. Takes its INFO. */
+export function isIntact({ runId, replicationId }: Reading, info: InfoFields | undefined): boolean {
+  if (info === undefined || (info.get('run_id') ?? '') !== runId || info.get('role') === 'slave')
+    return false;
   // A master takes a new ID for its first replica, without a fork.
-  if (master.get('run_id') === target.runId && (isSameStream(master) || forkOf(master) < 0))
-    return Number.POSITIVE_INFINITY;
-  if (!continues(master)) return undefined;
-  const kept = forkOf(master) - 1;
+  return (info.get('master_replid') ?? '') === replicationId || forkOf(info) < 0;
+}
+
+/** Takes the INFO of the present master, and of the server of the reading if that is another one and answers. */
+export function historyOf(before: Reading, master: InfoFields | undefined, former?: InfoFields): History {
+  if (isIntact(before, master)) return { has: 'all' };
+  if (master === undefined || master.get('role') === 'slave') return { has: 'unknown' };
+  if (forkOf(master) < 0) {
+    const loaded = ['rdb_last_load_keys_loaded', 'rdb_last_load_keys_expired'].map((field) =>
+      infoNumber(master, field),
+    );
+    return { has: loaded.every((keys) => keys === 0) && !hasAppendOnlyFile(master) ? 'empty' : 'unknown' };
+  }
+  const cut = {
+    has: 'cut',
+    replicationId: master.get('master_replid2') ?? '',
+    offset: forkOf(master) - 1,
+  } as const;
   // One that still takes itself for the master may yet acknowledge a MIGRATE.
-  if (former?.get('run_id') !== target.runId || former.get('role') === 'master') return kept;
-  // After a manual failover, the former master follows without a new copy, or has written nothing beyond the fork.
+  if (
+    cut.replicationId !== before.replicationId ||
+    former?.get('run_id') !== before.runId ||
+    former.get('role') === 'master'
+  )
+    return cut;
+  // After a manual failover, the former master follows without a new copy, or has written nothing beyond the cut.
   const hasNoMore =
-    continues(former) || (isSameStream(former) && (infoNumber(former, 'master_repl_offset') ?? 0) <= kept);
-  return hasNoMore ? Number.POSITIVE_INFINITY : kept;
+    former.get('master_replid2') === cut.replicationId ||
+    (former.get('master_replid') === cut.replicationId &&
+      (infoNumber(former, 'master_repl_offset') ?? 0) <= cut.offset);
+  return hasNoMore ? { has: 'all' } : cut;
 }
 
-/** False if the offsets prove that the present master has received every key of the slot that was sent. */
-export function isAtRisk({ keys, toOffset }: SlotEvidence, kept: number | undefined): boolean {
-  return keys > 0 && (kept === undefined || (toOffset ?? Number.POSITIVE_INFINITY) > kept);
+function forkOf(info: InfoFields): number {
+  return infoNumber(info, 'second_repl_offset') ?? -1;
 }
 
-export interface Recounted extends SlotEvidence {
-  readonly onSource: number;
-  readonly onTarget: number;
-  readonly isAtRisk: boolean;
+/** What has become of the writes between the readings of a batch. */
+export function judgeBatch({ from, to }: Pick<Batch, 'from' | 'to'>, history: History): Fate {
+  if (history.has !== 'cut')
+    return ({ all: 'kept', empty: 'lost', unknown: 'unknown' } as const)[history.has];
+  if (to?.replicationId === history.replicationId && to.offset <= history.offset) return 'kept';
+  return from?.replicationId === history.replicationId && from.offset >= history.offset ? 'lost' : 'unknown';
 }
 
-/** What has happened on both shards since the keys were counted. */
+/** What clients can have done. Only its absence proves anything, so it never says how much. */
 export interface Activity {
-  /** Expiries, evictions, and requests that can remove keys. Infinite if that is unknown. */
-  readonly removals: number;
+  /** On either shard, since the leg began. Expiries and evictions count. */
+  readonly mayHaveRemoved: boolean;
   readonly hasWrites: boolean;
+  /** On the present master of the target's shard, since the failure. */
+  readonly sinceFailure: 'nothing' | 'deletions' | 'writes';
 }
 
-export interface Verdict extends Pick<Damage, 'is' | 'keys' | 'slots'> {
-  readonly isExact: boolean;
+/** "same": equal to its copy. "unseen": the node has refused to tell. */
+export type Found = 'on the source' | 'expired' | 'same' | 'present' | 'absent' | 'unseen';
+
+/** A batch that was not kept for sure, with what the nodes show of its keys. */
+export interface Sighting {
+  readonly batch: Batch;
+  readonly fate: Fate;
+  readonly found: readonly Found[];
+  /** From after the keys were looked up. */
+  readonly activity: Activity;
+  /** Clients can reach its slot on the present master. */
+  readonly isServed: boolean;
+  /** It has reached the run of the target that has failed. Another batch may have arrived after a restart. */
+  readonly isOfFailedRun: boolean;
+  /** The target itself has returned from its files. */
+  readonly isReloaded: boolean;
+}
+
+/** The fate of each key of a batch. */
+export function judgeKeys(sighting: Sighting, survivors: Survivors): Fate[] {
+  const { batch, fate, found } = sighting;
+  return found.map((place, index) =>
+    fate === 'unknown' && survivors.follow(batch, index) ? 'kept' : judgeKey(place, sighting),
+  );
+}
+
+function judgeKey(
+  found: Found,
+  { batch, fate, activity, isServed, isOfFailedRun, isReloaded }: Sighting,
+): Fate {
+  const isLost = fate === 'lost' && batch.isSent;
+  switch (found) {
+    case 'absent':
+      return isLost || !activity.mayHaveRemoved ? 'lost' : 'unknown';
+    case 'unseen':
+      return isLost ? 'lost' : 'unknown';
+    case 'present':
+      // A client has created it anew, or the snapshot is from a time when the target had the slot before.
+      if (isLost && isOfFailedRun && isReloaded) return 'lost';
+      return activity.sinceFailure === 'writes' && (isServed || fate === 'lost') ? 'unknown' : 'kept';
+    default:
+      return 'kept';
+  }
+}
+
+/** Beside writes, only this many equal keys in a row show an arrival: a client may have written one anew with the same value. */
+const runOfKeys = 8;
+
+/** The last keys that have survived the failure of one run of a target. All that arrived before them were kept. */
+export class Survivors {
+  /** Only one connection, which serves one leg and database, has an order of its own. */
+  readonly #connections = new Map<string, { last: number; equal: number }>();
+  #begunMs = Number.NEGATIVE_INFINITY;
+
+  /** In the order of the batches of each leg. */
+  add({ batch, found, activity, isServed, isOfFailedRun }: Sighting): void {
+    if (!batch.isSent || !isOfFailedRun) return;
+    const isUntouched = activity.sinceFailure !== 'writes' || !isServed;
+    const order = getOrAdd(this.#connections, connectionOf(batch), () => ({ last: -1, equal: 0 }));
+    for (const [index, place] of found.entries()) {
+      if (place === 'absent' || place === 'same') order.equal = place === 'same' ? order.equal + 1 : 0;
+      const isProof = isUntouched
+        ? place === 'same' || place === 'present'
+        : place === 'same' && order.equal >= runOfKeys;
+      if (!isProof) continue;
+      order.last = batch.position + index;
+      this.#begunMs = Math.max(this.#begunMs, batch.begunMs ?? this.#begunMs);
+    }
+  }
+
+  /** True if the key at this index of the batch is a survivor, or has arrived before one. */
+  follow(batch: Batch, index: number): boolean {
+    const last = this.#connections.get(connectionOf(batch))?.last ?? -1;
+    return batch.position + index <= last || (batch.answeredMs ?? Number.POSITIVE_INFINITY) < this.#begunMs;
+  }
+}
+
+function connectionOf({ legId, database }: Batch): string {
+  return `${legId} ${database}`;
 }
 
 /**
- * Every copy has been looked for, so missing keys were deleted, unless they are too many for that. `rewritten`: the slots in
- * which clients have written a key before its copy could be put back.
+ * For the keys of a slot whose names are not known. `found`: how many the slot has now, or that are accounted for by name. New
+ * keys can make up for lost ones, so the count acquits only a slot that no client has written.
  */
-export function judgeAfterPutBack(
-  slots: readonly Recounted[],
-  rewritten: SlotSet,
-  activity: Activity,
-): Verdict | undefined {
-  const verdict = judgeCounts(slots, undefined, activity);
-  if (verdict?.is === 'lost') return verdict;
-  return activity.hasWrites && rewritten.size > 0
-    ? { is: 'doubt', keys: 0, slots: rewritten.ranges(), isExact: false }
-    : undefined;
-}
-
-/**
- * For the slots that a source still owned when it restarted. Its statistics are gone, so a few missing keys may have been
- * deleted. Undefined if none is missing.
- */
-export function judgeRestartedSource(slots: readonly Recounted[]): Verdict | undefined {
-  const short = slots.filter((slot) => lackOf(slot) > 0);
-  const keys = sumOf(short, lackOf);
-  if (keys === 0) return undefined;
-  const isMost = keys * 2 > sumOf(slots, (slot) => slot.keys);
-  return {
-    is: isMost ? 'lost' : 'doubt',
-    keys,
-    slots: new SlotSet(short.map(({ slot }) => slot)).ranges(),
-    isExact: false,
-  };
-}
-
-/**
- * For a master that has restarted, and that no replica has replaced. `found`: the keys that its former slots have now.
- * Undefined if `known` explains all that are missing. An append only file keeps the deletions of clients, and loses little.
- */
-export function judgeHolding(
-  { keys: before, slots }: Holding,
+export function judgeCount(
+  { keys }: Pick<SlotEvidence, 'keys'>,
+  fate: Fate,
   found: number,
-  known: readonly Damage[],
-  hasAof: boolean,
-): Verdict | undefined {
-  const held = SlotSet.fromRanges(slots);
-  const told = known.filter((damage) => damage.is !== 'doubt' && held.within(damage.slots).size > 0);
-  const keys = before - found - sumOf(told, (damage) => damage.keys);
-  if (keys <= 0) return undefined;
-  return { is: hasAof && found * 2 >= before ? 'doubt' : 'missing', keys, slots, isExact: false };
-}
-
-function lackOf({ keys, onSource, onTarget }: Recounted): number {
-  return Math.max(0, keys - onSource - onTarget);
-}
-
-/** Undefined if no key is lost. */
-export function judgeCounts(
-  slots: readonly Recounted[],
-  kept: number | undefined,
-  { removals, hasWrites }: Activity,
-): Verdict | undefined {
-  // If nothing else removes keys, the counts also show losses that the offsets do not.
-  const short = slots.filter((slot) => lackOf(slot) > 0 && (slot.isAtRisk || removals === 0));
-  // New keys can make up for lost ones.
-  const named = [...short, ...slots.filter((slot) => slot.isAtRisk && hasWrites)];
-  if (named.length === 0) return undefined;
-  const keys = sumOf(short, lackOf);
-  const isBeyondKept = ({ fromOffset = -1, onSource }: Recounted): boolean =>
-    kept !== undefined && fromOffset >= kept && onSource === 0;
-  const isProven = keys > removals * keysPerRemoval || short.some(isBeyondKept);
-  const unproven = keys > 0 ? 'missing' : 'doubt';
-  return {
-    is: isProven ? 'lost' : unproven,
-    keys,
-    slots: new SlotSet(named.map(({ slot }) => slot)).ranges(),
-    isExact: removals === 0 && !hasWrites,
-  };
+  { mayHaveRemoved, hasWrites }: Omit<Activity, 'sinceFailure'>,
+): { readonly fate: Fate; readonly missing: number } {
+  const missing = fate === 'kept' ? 0 : Math.max(0, keys - found);
+  if (missing > 0) return { fate: fate === 'lost' || !mayHaveRemoved ? 'lost' : 'unknown', missing };
+  return { fate: fate !== 'kept' && hasWrites ? 'unknown' : 'kept', missing };
 }

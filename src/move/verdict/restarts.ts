@@ -1,6 +1,6 @@
 /**
- * Finds the keys that a master of a move has lost by restarting from old files. The evidence of single slots misses those
- * that stay, those whose step has not begun, and those that an atomic migration has copied after the restart.
+ * Finds the keys that a master had before the move, and has lost by restarting from old files. The move is not the cause, but
+ * must not hide it, nor overwrite the last files that have them.
  */
 
 import { ifFailed } from '../../client/command.ts';
@@ -19,12 +19,13 @@ import { type Step, stepsOf } from '../../plan/steps/kinds.ts';
 import { distinctNodes, idsOf, refTo } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
+import { readingOf } from '../../protocol/text/reading.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { survey } from '../../survey/survey.ts';
+import type { MoveContext } from '../context.ts';
 import type { Holding } from '../journal/records.ts';
-import type { Auditing } from './audit.ts';
-import { judgeHolding } from './judge.ts';
-import { describeRestartedMaster } from './words.ts';
+import { historyOf, judgeBatch, judgeCount } from './judge.ts';
+import { describeRestart } from './words.ts';
 
 const answering = { timeoutMs: 1000 };
 
@@ -40,11 +41,13 @@ function holdingOf(node: ClusterNode | undefined, topology: Topology): Holding |
   if (node?.view?.runId === undefined || node.role !== 'master' || node.importing.length > 0)
     return undefined;
   const replicas = replicasOf(topology, node.id).map(refTo);
-  return { ...refTo(node), runId: node.view.runId, keys: node.view.keyCount, slots: node.slots, replicas };
+  const { runId, keyCount, replication } = node.view;
+  const reading = { runId, replicationId: replication.id ?? '', offset: replication.offset ?? 0 };
+  return { ...refTo(node), ...reading, keys: keyCount, slots: node.slots, replicas };
 }
 
 /** For all masters of the move that answer. Throws a TribError. */
-export async function auditRestarts(context: Auditing): Promise<void> {
+export async function auditRestarts(context: MoveContext): Promise<void> {
   const { evidence, pool } = context;
   const holdings = evidence.holdings.filter(({ keys }) => keys > 0);
   const infos = await Promise.all(
@@ -57,22 +60,29 @@ export async function auditRestarts(context: Auditing): Promise<void> {
 export async function auditRestart(
   id: string,
   info: InfoFields | undefined,
-  { evidence, pool }: Auditing,
+  { evidence, pool }: MoveContext,
 ): Promise<void> {
   const before = evidence.holdings.find((holding) => holding.id === id);
   if (before === undefined || info === undefined || (info.get('run_id') ?? before.runId) === before.runId)
     return;
+  const ofReadings = judgeBatch({ to: before }, historyOf(before, info));
+  if (ofReadings === 'kept') return;
   const quickPool = pool.withoutRetries();
   const topology = await survey(quickPool, [before.address]).finally(() => quickPool.close());
   const isReplaced = before.replicas.some((replica) => nodeById(topology, replica.id)?.role === 'master');
   const found = isReplaced ? undefined : await countWherever(before, evidence.holdings, topology, pool);
   // Another step may have examined it meanwhile.
   if (found === undefined || !evidence.holdings.includes(before)) return;
-  const verdict = judgeHolding(before, found, evidence.damage, hasAppendOnlyFile(info));
+  // An append only file has all but the latest writes, which any failure can cost.
+  if (hasAppendOnlyFile(info) && found > 0) return;
+  const held = SlotSet.fromRanges(before.slots);
+  const told = [...evidence.reported, ...evidence.damage].filter(({ slots }) => held.within(slots).size > 0);
+  const unseen = { mayHaveRemoved: true, hasWrites: false };
+  const { fate, missing } = judgeCount(before, ofReadings, found + sumOf(told, ({ keys }) => keys), unseen);
   // Old copies in open slots can hide a small loss, so it is counted again at the end.
-  if (verdict === undefined) return;
-  evidence.addDamage(describeRestartedMaster(verdict, before));
-  evidence.setHoldings([{ ...before, runId: info.get('run_id') ?? '', keys: found }]);
+  if (fate === 'kept') return;
+  evidence.add({ type: 'damage', damage: describeRestart(fate, missing, before) });
+  evidence.setHoldings([{ ...before, ...readingOf(info), keys: found }]);
 }
 
 /** The keys in the slots of a holding, on their present masters. Undefined if one of these does not answer. */

@@ -145,6 +145,7 @@ export async function applyPlan(
   { file, plan }: Pick<Unfinished, 'file' | 'plan'>,
   flags: ChangeFlags & RestartFlags,
   session: Session,
+  recoversAll = false,
 ): Promise<void> {
   if (plan.operation !== 'restart' && (flags.exec ?? flags['restart-timeout']) !== undefined)
     throw new TribError(
@@ -155,11 +156,12 @@ export async function applyPlan(
   await refuseOtherCluster([{ address: plan.seed }, ...nodesInPlan(plan)], nameOfFile(file), session);
   const runner = new Runner(session, {
     output: await outputOf(plan),
-    planOrigin: file,
+    // The evidence of a move stands for its plan, but is none.
+    planOrigin: file.endsWith('.evidence') ? undefined : file,
     flags,
     question: 'Do you want to run this plan?',
   });
   const secret = stepsOf(plan.steps, 'set-config').find(({ value }) => value === undefined);
   const options = { ...runner.options, ...means, secretValue: secret && (await askSecret(secret.name)) };
-  await runner.run(endingEarlierSyncs(withSlotsLeft(apply({ ...options, plan }))));
+  await runner.run(endingEarlierSyncs(withSlotsLeft(apply({ ...options, plan, recoversAll }))));
 }

@@ -7,6 +7,7 @@ import type { TribEvent } from '../../context/events.ts';
 import { counted } from '../../core/counted.ts';
 import type { Plan, PlanOperation, Step } from '../../plan/plan.ts';
 import { countMovedSlots, withoutSlots } from '../../plan/slots-of-plan.ts';
+import { isRecoveryStep } from '../../plan/steps/recovery.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 
 const outputs: Record<PlanOperation, () => Promise<{ output: Output }>> = {
@@ -39,7 +40,9 @@ export async function outputOf(whole: Plan): Promise<Output> {
   // The preview of the operation describes the cluster before the first move.
   const preview = (plan: Plan, topology: Topology): Preview => {
     const [left, all] = [countMovedSlots(plan), countMovedSlots(whole)];
-    if (left === all && ofWhole !== undefined) return ofWhole(plan, topology);
+    if (left === all && ofWhole !== undefined && !plan.steps.some(isRecoveryStep))
+      return ofWhole(plan, topology);
+    if (all === 0) return { heading: 'Finish the plan', steps: 'always' };
     return { heading: `Finish the plan: ${left} of ${counted(all, 'slot')} left to move`, steps: 'always' };
   };
   return {

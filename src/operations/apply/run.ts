@@ -7,7 +7,7 @@ import { seedsOf } from '../../cluster/remedy.ts';
 import { nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { joinLimits, stillWaiting } from '../../context/context.ts';
-import { type TribEvent, warning } from '../../context/events.ts';
+import { type Finished, type TribEvent, warning } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
@@ -18,16 +18,18 @@ import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { membersOf, withContext } from '../../engine/with-context.ts';
-import { folderOf, leftEvidence } from '../../move/journal/open.ts';
-import { putBackSteps } from '../../move/recovery/earlier-runs.ts';
+import type { LeftEvidence } from '../../move/journal/folder.ts';
+import { leftEvidence } from '../../move/journal/open.ts';
+import { isOfPlan, recoverySteps } from '../../move/recovery/earlier-runs.ts';
 import { mendingSteps } from '../../move/recovery/plan-shards.ts';
 import { nodesInPlan, remedyFor, whyStale } from '../../plan/assess.ts';
 import { followFailovers, successionsIn, withSuccessions } from '../../plan/follow-failovers.ts';
 import { describeBarred } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { plainPlan } from '../../plan/plan.ts';
+import { type NodeRef, plainPlan } from '../../plan/plan.ts';
 import { relocate } from '../../plan/relocate.ts';
 import { kindOf, outsidersOf, stepsOf } from '../../plan/steps/kinds.ts';
+import { isRecoveryStep } from '../../plan/steps/recovery.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
@@ -39,6 +41,8 @@ export interface ApplyOptions extends OperationOptions, WaitForNodesOptions {
   readonly plan: Plan;
   /** Further addresses of the nodes, if those in the plan no longer lead to them. */
   readonly seeds?: readonly Address[] | undefined;
+  /** Also recover what the journal has of other moves in this cluster, as `trib resume` does. */
+  readonly recoversAll?: boolean | undefined;
 }
 
 /** Ends with a "finished" event. Throws a TribError ("unsafe") before any change if the plan is stale. */
@@ -47,7 +51,8 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
   const createsUsers = options.plan.steps.some(({ kind }) => kind === 'copy-users' || kind === 'copy-setup');
   const client = { ...options.client, ...(createsUsers && { createsUsers }) };
   return withContext({ ...membersOf(options), client, ...login }, async function* (context) {
-    const { plan: saved, seeds = [] } = options;
+    const { seeds = [] } = options;
+    const saved = { ...options.plan, steps: options.plan.steps.filter((step) => !isRecoveryStep(step)) };
     await waitForNodes(seeds.length > 0 ? seeds : nodesInPlan(saved).map(({ address }) => address), context);
     const located = await relocated(saved, seeds, context.pool);
     let found = await surveyFor(located, context);
@@ -56,7 +61,7 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
     const mending = mendingSteps(given, found);
     if (mending.length > 0) {
       const repair = plainPlan('fix', found.seed, mending, { ...given.options, engine: 'migrate' });
-      const finished = yield* runPlan(repair, found, { ...context, savePlan: undefined, hasSequel: true });
+      const finished = yield* runPlan(repair, found, { ...context, savePlan: undefined, left: [] });
       if (finished.outcome !== 'done') return void (yield finished);
       found = await surveyFor(given, context);
     }
@@ -64,23 +69,52 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
     for (const succession of successions) yield successionNote(succession);
     const topology = withSuccessions(found, successions);
     const plan = followFailovers(given, topology);
-    const reasons = whyStale(plan, topology);
-    if (reasons.length > 0) {
-      const barred = describeBarred(plan, topology);
-      if (barred !== undefined) yield warning(barred);
-      throw new TribError('unsafe', `The plan no longer fits the cluster:\n  ${reasons.join('\n  ')}`, {
-        hint: `Nothing was changed. ${remedyFor(plan, topology)}`,
-      });
-    }
-    const left = leftEvidence(plan, topology, context);
-    const putBacks = await putBackSteps(left, folderOf(plan, context), topology, context.clock.nowMs());
+    const left = leftEvidence(plan, topology, context).filter(
+      (one) => options.recoversAll === true || isOfPlan(one, given),
+    );
+    const finished = yield* runRest(plan, topology, { ...context, left });
+    yield finished;
+  });
+}
+
+/** Begins with the steps that the evidence of earlier runs calls for. */
+async function* runRest(
+  plan: Plan,
+  topology: Topology,
+  context: Context & { readonly left: readonly LeftEvidence[] },
+): AsyncGenerator<TribEvent, Finished> {
+  const { putBacks, deletions } = await recoverySteps(context.left, plan, topology, context);
+  const recovery = [...putBacks, ...deletions];
+  const reasons = whyStale(plan, topology);
+  if (reasons.length === 0) {
     const { steps } = withoutDoneMoves(plan, topology);
-    const finished = yield* runPlan({ ...plan, steps: [...putBacks, ...steps] }, topology, {
+    const hasWork = steps.some((step) => kindOf(step).isAuxiliary !== true);
+    const earlierTargets = hasWork ? targetsWithSlots(plan, topology) : [];
+    const finished = yield* runPlan({ ...plan, steps: [...recovery, ...steps] }, topology, {
       ...context,
-      left,
+      earlierTargets,
     });
     if (finished.outcome === 'done') await refuseReopened(plan, topology, context);
-    yield finished;
+    return finished;
+  }
+  // The keys of the journal do not depend on the rest of the plan.
+  if (context.left.length > 0) {
+    const repair = plainPlan('fix', topology.seed, recovery, plan.options);
+    const finished = yield* runPlan(repair, topology, { ...context, savePlan: undefined });
+    if (finished.outcome !== 'done') return finished;
+  }
+  const barred = describeBarred(plan, topology);
+  if (barred !== undefined) yield warning(barred);
+  throw new TribError('unsafe', `The plan no longer fits the cluster:\n  ${reasons.join('\n  ')}`, {
+    hint: `Nothing ${recovery.length > 0 ? 'else ' : ''}was changed. ${remedyFor(plan, topology)}`,
+  });
+}
+
+/** A run that the operator has interrupted has not had them save. */
+function targetsWithSlots({ steps }: Plan, topology: Topology): NodeRef[] {
+  return stepsOf(steps, 'move-slots').flatMap(({ target, slots }) => {
+    const node = nodeById(topology, target.id);
+    return node?.view?.keyCount && SlotSet.fromRanges(node.slots).within(slots).size > 0 ? target : [];
   });
 }
 

@@ -5,18 +5,11 @@
  * slot changes its owner only when that cannot lose keys.
  */
 
-import {
-  continuesStream,
-  looksSplit,
-  type Replacement,
-  slotsTowards,
-  splitShards,
-} from '../../cluster/broken-moves.ts';
+import { splitShards } from '../../cluster/broken-moves.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
 import { slotsLeftOnReplicas } from '../../cluster/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../../cluster/topology.ts';
-import { replicasOf } from '../../cluster/topology.ts';
 import { getOrAdd } from '../../core/collections.ts';
 import { reunionSteps } from '../../move/recovery/plan-shards.ts';
 import { type MoveOptions, type Plan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
@@ -54,15 +47,8 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   // Slots can be judged only when each shard has its master, and the nodes reach each other.
   if (recovering.length > 0) return { ...planOf(topology, [], request), steps: recovering };
   const picture = new Picture(topology, facts);
-  const hasKeysOf = ({ former, successor }: Replacement): boolean =>
-    replicasOf(topology, former.id).length === 0 &&
-    continuesStream(successor) &&
-    successor.migrating.length === 0 &&
-    slotsTowards(topology, former).length >= former.slotCount &&
-    slotsTowards(topology, former).some((slot) => picture.keysOn(slot, successor) > 0);
-  const split = request.leave?.size
-    ? []
-    : splitShards(topology, (pair) => looksSplit(topology, pair) || hasKeysOf(pair));
+  const hasKeys = (node: ClusterNode, slot: number): boolean => picture.keysOn(slot, node) > 0;
+  const split = request.leave?.size ? [] : splitShards(topology, { hasKeys });
   if (split.length > 0)
     return planOf(
       topology,

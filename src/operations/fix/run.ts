@@ -30,7 +30,8 @@ import { outageWaitMs } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { LeftEvidence } from '../../move/journal/folder.ts';
 import { leftEvidence } from '../../move/journal/open.ts';
-import { defaultMoveOptions, type MoveOptions, type Plan, type Step } from '../../plan/plan.ts';
+import { recoverySteps, slotsOf } from '../../move/recovery/earlier-runs.ts';
+import { defaultMoveOptions, type MoveOptions, type Plan, plainPlan, type Step } from '../../plan/plan.ts';
 import { withoutSlots } from '../../plan/slots-of-plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
@@ -94,19 +95,15 @@ class Repair {
     let before = '';
     for (let round = 1; ; round++) {
       const diagnosis = await this.#diagnose();
-      const { topology, findings, facts, moving } = diagnosis;
+      const { topology, findings } = diagnosis;
       yield { type: 'checked', topology, findings: findings.map((one) => this.#advised(one, diagnosis)) };
-      const plan = besideMoves(planFix(topology, facts, this.#request(diagnosis)), moving.slots);
+      const left = this.#evidenceBeside(diagnosis);
+      const plan = await this.#plan(diagnosis, left);
       // A node that has followed its peers needs a second round. Addresses that routes cause return after each.
       const isReaddressing = plan.steps.every(({ kind }) => kind === 'readdress');
       const steps = isReaddressing && round > 1 ? 'readdress' : JSON.stringify(plan.steps);
       if (plan.steps.length === 0 || steps === before || round > maxRounds) {
-        const left = this.#evidenceFor(plan, topology);
         if (left.length > 0) yield* runPlan({ ...plan, steps: [] }, topology, { ...this.#context, left });
-        if (leftEvidence(plan, topology, this.#context).length > 0)
-          yield warning(
-            `A move has left copies of its keys. This puts back lost ones: ${advice`trib resume ${seedsOf(topology)}`}`,
-          );
         yield* this.#end(diagnosis, plan);
         return;
       }
@@ -115,7 +112,7 @@ class Repair {
         yield* [...lossNotes(topology), ...unknownLossNotes(plan, topology, this.#context)];
       else refuseEscalation(plan, this.#approved, topology);
       this.#approved ??= topology;
-      const finished = yield* this.#carryOut(plan, diagnosis, round === 1);
+      const finished = yield* this.#carryOut(plan, diagnosis, left, round === 1);
       if (finished !== undefined && finished.outcome !== 'done') {
         yield { ...finished, ...this.#sums() };
         return;
@@ -124,11 +121,25 @@ class Repair {
     }
   }
 
-  /** Only `trib resume` uses the copies of --durable. */
-  #evidenceFor(plan: Plan, topology: Topology): LeftEvidence[] {
-    return leftEvidence(plan, topology, this.#context).filter(
-      ({ records }) => !records.some((record) => record.type === 'leg' && record.leg.engine === 'durable'),
+  /** That of slots which others are moving would not show what a failure has cost. */
+  #evidenceBeside({ topology, moving }: Diagnosis): LeftEvidence[] {
+    return leftEvidence(this.#bare(topology), topology, this.#context).filter(
+      (left) => slotsOf(left).within(moving.slots.ranges()).size === 0,
     );
+  }
+
+  #bare({ seed }: Topology): Plan {
+    return plainPlan('fix', seed, [], this.#context.moveOptions);
+  }
+
+  /** Old copies would bring deleted keys back, so they are never gathered. Only an approved plan may delete them. */
+  async #plan(diagnosis: Diagnosis, left: readonly LeftEvidence[]): Promise<Plan> {
+    const { topology, facts, moving } = diagnosis;
+    const known = isRecovering(topology) ? [] : left;
+    const { deletions } = await recoverySteps(known, this.#bare(topology), topology, this.#context);
+    const request = this.#request(diagnosis, SlotSet.fromRanges(deletions.flatMap(({ slots }) => slots)));
+    const plan = besideMoves(planFix(topology, facts, request), moving.slots);
+    return this.#approved === undefined ? { ...plan, steps: [...deletions, ...plan.steps] } : plan;
   }
 
   /** A finding that this run leaves must not advise the same run. */
@@ -147,14 +158,14 @@ class Repair {
     return { ...finding, cure: describeRemedies(remedies ?? [remedy]), ...(remedies && { remedies }) };
   }
 
-  #request({ moving }: Diagnosis): FixRequest {
+  #request({ moving }: Diagnosis, ofOldCopies: SlotSet): FixRequest {
     return {
       searchOwners: this.#context.searchOwners ?? false,
       withUnreachable: this.#context.withUnreachable ?? false,
       rollBack: this.#context.rollBack ?? false,
       options: this.#context.moveOptions ?? defaultMoveOptions,
       wereOpen: new SlotSet(this.#approved?.nodes.flatMap(openSlotsOf)),
-      leave: new SlotSet([...this.#left, ...moving.slots]),
+      leave: new SlotSet([...this.#left, ...moving.slots, ...ofOldCopies]),
     };
   }
 
@@ -188,6 +199,7 @@ class Repair {
   async *#carryOut(
     plan: Plan,
     { topology }: Diagnosis,
+    left: readonly LeftEvidence[],
     first: boolean,
   ): AsyncGenerator<TribEvent, Finished | undefined> {
     const context = first
@@ -206,7 +218,7 @@ class Repair {
         ...context,
         emit,
         hasSequel: true,
-        left: this.#evidenceFor(plan, topology),
+        left,
       });
     } catch (error) {
       if (!(error instanceof KeysDiffer)) throw error;

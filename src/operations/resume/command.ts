@@ -31,6 +31,7 @@ import { nodesInPlan } from '../../plan/assess.ts';
 import { describeStep, type Plan } from '../../plan/plan.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
+import { isRecoveryStep } from '../../plan/steps/recovery.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { applyPlan, clustersOfPlan, refuseOtherDatabase } from '../apply/command.ts';
 import {
@@ -83,7 +84,7 @@ export class Resume extends TribCommand {
     const clustersOf = (plan: Plan) => clustersOfPlan(plan, { ...cluster, origin: undefined });
     const accessFor = async (plan: Plan): Promise<Access> =>
       hasOwnAccess(plan) ? accessOf(flags, ...(await clustersOf(plan))) : session;
-    const all = journal.unfinished();
+    const all = [...journal.unfinished(), ...journal.movesWithoutPlan()];
     for (const file of journal.unreadable())
       session.writeError(
         `Skipping ${file}, which this trib cannot read as a plan. For the reason: ${commandLine`trib apply ${file} --dry-run`}\n`,
@@ -110,7 +111,7 @@ export class Resume extends TribCommand {
     const own = hasOwnAccess(chosen.plan)
       ? await this.session(flags, ...(await clustersOf(chosen.plan)))
       : session;
-    await applyPlan(chosen, flags, own);
+    await applyPlan(chosen, flags, own, true);
   }
 }
 
@@ -121,8 +122,8 @@ function forget(
   session: Session,
 ): void {
   for (const { file, plan } of found) {
-    journal.forget(file);
     journal.forgetEvidenceOf(nodesInPlan(plan));
+    journal.forget(file);
   }
   const deleted = found.map(({ plan }) => plan.operation);
   if (session.mode === 'human')
@@ -206,6 +207,8 @@ function describe(candidate: Candidate): string {
   const [deletion] = stepsOf(plan.steps, 'delete-keys');
   if (deletion)
     return `${nameOf(candidate)}: ${describeStep(deletion)} in the cluster of ${formatAddress(plan.seed)}`;
+  if (left !== undefined && plan.steps.every(isRecoveryStep))
+    return `${nameOf(candidate)}: the keys of a move are not checked yet`;
   if (left === undefined)
     return `${nameOf(candidate)}: ${candidate.failure?.replace(/\.$/, '') ?? 'its progress is unknown'}`;
   const { slots, slotsOfPlan, steps } = left;

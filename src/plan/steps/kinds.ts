@@ -21,7 +21,7 @@ import { moveSlotsKind } from './move-slots.ts';
 import { closeOnReplicaKind, closeSlotsKind, openSlotsKind } from './open-slots.ts';
 import { readdressKind } from './readdress.ts';
 import { reconnectKind } from './reconnect.ts';
-import { putBackKind } from './recovery.ts';
+import { deleteOldCopiesKind, putBackKind } from './recovery.ts';
 import { releaseKind } from './release.ts';
 import { replicaFailoverKind } from './replica-failover.ts';
 import { replicaMigrationKind } from './replica-migration.ts';
@@ -80,6 +80,7 @@ export const stepKinds = {
   'gather-keys': gatherKeysKind,
   'roll-back': rollBackKind,
   'put-back': putBackKind,
+  'delete-old-copies': deleteOldCopiesKind,
   'load-functions': loadFunctionsKind,
   'restore-files': restoreFilesKind,
   'delete-keys': deleteKeysKind,

@@ -1,29 +1,67 @@
-/** Plans the steps that change keys because of the journal of a move. Each run derives them anew, and none reads them from a file. */
+/** Plans the steps that change keys because of the journal of a move. Each run derives them anew: those of a plan file are dropped. */
 import { counted } from '../../core/counted.ts';
 import { roughly } from '../../core/duration.ts';
+import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 import { changesOnlyKeys } from './traits.ts';
 
 export interface PutBack {
   readonly kind: 'put-back';
-  /** The present masters of the move's two shards. */
-  readonly source: NodeRef;
-  readonly target: NodeRef;
-  /** At most this many. */
+  /** The master that lacks the keys. */
+  readonly node: NodeRef;
+  /** The legs of the journal whose copies it may use. */
+  readonly legIds: readonly string[];
   readonly keys: number;
+  /** False if the master does not show them yet. Then `keys` is an upper limit. */
+  readonly isExact: boolean;
+  /** No server shows whether they were lost or deleted. */
+  readonly mayBeDeleted: boolean;
   /** Of the oldest copy. */
   readonly ageMs: number;
 }
 
-export const putBackKind: StepKind<PutBack> = {
-  schema: ({ node, count }) => ({ source: node, target: node, keys: count, ageMs: count }),
-  describe: ({ target, keys, ageMs }) =>
-    `put back up to ${counted(keys, 'key')} that ${nameOfRef(target)} lacks, from copies that are ${roughly(ageMs)} old; keys that clients have deleted can be among them`,
-  needs: ({ source, target }) => [source, target],
-  rights: ({ target }) => on([target], 'dump', 'asking', 'restore-asking'),
+export interface DeleteOldCopies {
+  readonly kind: 'delete-old-copies';
+  /** The former source, which has them. */
+  readonly node: NodeRef;
+  readonly owner: NodeRef;
+  readonly slots: readonly SlotRange[];
+  readonly keys: number;
+}
+
+const changesItsNode = {
   routes: none,
-  changes: ({ target }) => [target.id],
+  changes: ({ node }: { readonly node: NodeRef }) => [node.id],
   ...changesOnlyKeys,
   runs: 'alone',
   pacing: 'none',
+} as const;
+
+export const putBackKind: StepKind<PutBack> = {
+  schema: ({ node, texts, count, flag }) => ({
+    node,
+    legIds: texts,
+    keys: count,
+    isExact: flag,
+    mayBeDeleted: flag,
+    ageMs: count,
+  }),
+  describe: ({ node, keys, isExact, mayBeDeleted, ageMs }) =>
+    `put back ${isExact ? '' : 'up to '}${counted(keys, 'key')} that ${nameOfRef(node)} lacks, from copies that are ${roughly(ageMs)} old${mayBeDeleted ? '; keys that clients have deleted can be among them' : ''}`,
+  needs: ({ node }) => [node],
+  rights: ({ node }) => on([node], 'dump', 'asking', 'restore-asking'),
+  ...changesItsNode,
 };
+
+export const deleteOldCopiesKind: StepKind<DeleteOldCopies> = {
+  schema: ({ node, slots, count }) => ({ node, owner: node, slots, keys: count }),
+  describe: ({ node, owner, slots, keys }) =>
+    `delete the old copies that ${nameOfRef(node)} has of ${counted(keys, 'key')} in slots ${formatRanges(slots, ',')}, which have moved to ${nameOfRef(owner)}`,
+  needs: ({ node, owner }) => [node, owner],
+  rights: ({ node }) => on([node], 'cluster|setslot', 'cluster|getkeysinslot', 'asking', 'del'),
+  ...changesItsNode,
+};
+
+export function isRecoveryStep({ kind }: { readonly kind: string }): boolean {
+  return kind === 'put-back' || kind === 'delete-old-copies';
+}

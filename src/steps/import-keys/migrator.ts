@@ -45,7 +45,7 @@ import { wrongRoute } from './route.ts';
 /** Shorter limit before the first success: the source may be unable to reach the cluster at all. */
 const firstTimeoutMs = 5000;
 const whenUnsent =
-  'The source must reach the masters at their announced addresses. Imported keys stay in the cluster, and no key is lost.';
+  'The source must reach the masters at their announced addresses. Imported keys stay in the cluster, and the others on the source.';
 /** Minimum batch size: if so few keys take long, the machine is busy. SizeGuard handles large values. */
 const minKeys = 32;
 

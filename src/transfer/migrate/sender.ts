@@ -8,6 +8,7 @@
 import { type Command, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
+import type { BatchWatcher } from '../../context/guards/target-guard.ts';
 import { delay } from '../../core/clock.ts';
 import { sumOf } from '../../core/collections.ts';
 import { nextTurn } from '../../core/real-time.ts';
@@ -42,6 +43,7 @@ interface Beside {
   readonly next: readonly Command[];
   /** The time that a large key needs. */
   readonly neededMs?: number | undefined;
+  readonly watcher?: BatchWatcher | undefined;
 }
 
 interface Turn {
@@ -105,7 +107,7 @@ export class Sender {
     ends: SenderEnds,
     way: Omit<MigrateWay, 'timeoutMs'>,
     batches: readonly (readonly Buffer[])[],
-    { next = [], prior = [], neededMs = 0 }: Partial<Beside> = {},
+    { next = [], prior = [], neededMs = 0, watcher }: Partial<Beside> = {},
   ): Promise<Reply[]> {
     const { source, target, lost } = ends;
     const { guards, emit, signal, crashes } = this.#context;
@@ -124,7 +126,7 @@ export class Sender {
       });
     const transmit = (): Promise<Reply[]> => migrateWithRules({ ...ends, ...batch }, this.#context, migrate);
     const password = way.credentials?.password ?? '';
-    const replies = await guards.of(target).send(batch, { emit, signal, lost }, transmit);
+    const replies = await guards.of(target).send({ ...batch, watcher }, { emit, signal, lost }, transmit);
     const failure =
       replies.slice(0, batches.length).find((reply) => reply instanceof ReplyError)?.message ?? '';
     // MIGRATE logs in each time, so it is the first to meet a token that has expired. The caller sends the batch again.

@@ -170,7 +170,7 @@ class Life {
   async #replaceMachine({ node, id }: Failure): Promise<void> {
     const [knower] = this.#cluster.knowersOf(id);
     if (knower !== undefined) await this.#succeed('del-node', knower.address, id, '--yes');
-    await node.boot(true);
+    await node.boot({ without: 'all files' });
   }
 
   /** A replica that missed a move and was promoted still has the moved keys. `check` must say so. */

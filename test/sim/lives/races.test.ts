@@ -57,7 +57,7 @@ it('A move names a key that the source deleted because a frozen target acknowled
   const { code, text } = await runUnder([...move, '--timeout=60000'], /\nMIGRATE\r/, () =>
     freeze(target, 6000),
   );
-  expect(text).toMatch(/1 key was lost in slot 3300.*\n.*in flight.*\n.*\bb\b/);
+  expect(text).toMatch(/1 key was lost in slot 3300.*\n.*lost keys.*\n.*\bb\b/);
   expect(code).toBe(1);
 });
 
@@ -80,7 +80,7 @@ it('A move does not vouch for a lost key that a client has created anew', async 
   const { code, text } = await runUnder([...move, '--timeout=60000'], /\nMIGRATE\r/, () =>
     freeze(target, 6000),
   );
-  expect([code, await successor.call('GET', 'b')]).toEqual([0, '!']);
+  expect([code, await successor.call('GET', 'b')]).toEqual([1, '!']);
   expect(text).toMatch(/cannot tell whether keys were lost in slot 3300/);
 });
 

@@ -91,15 +91,15 @@ it.each([[[]], [['--durable']]])(
 
 it('A move reports a source that returns without its keys', async () => {
   const { source, move } = await start();
-  const { code, text } = await move([], 2, () =>
-    source
-      .crash()
-      .then(() => source.boot())
-      .then(() => source.call('FLUSHALL')),
-  );
+  const { code, text } = await move([], 2, async () => {
+    await source.crash();
+    await source.boot({ without: 'data' });
+  });
   expect([code, text]).toEqual([
     1,
-    expect.stringMatching(/keys were lost in .*: the source \S+ restarted without them/),
+    expect.stringMatching(
+      /keys were lost in slots 0-5460: \S+ which had 80 keys .* has restarted without data/,
+    ),
   ]);
 });
 
@@ -142,7 +142,7 @@ it('A move reports the earlier keys that its target has lost in a restart', asyn
   const { code, text } = await move(['--durable'], 4, () => target.crash().then(() => target.boot()));
   expect([code, text]).toEqual([
     1,
-    expect.stringMatching(/10 of the 10 keys that it had in slots 5461-10922/),
+    expect.stringMatching(/in slots 5461-10922: \S+ which had 10 keys .* 10 keys are missing/),
   ]);
 });
 
@@ -150,7 +150,10 @@ it('A move reports what its source has lost in other slots', async () => {
   const { source, move } = await start();
   for (let index = 0; index < 50; index++) await source.call('SET', keyOf(5000, index), index);
   const { code, text } = await move([], 1, () => source.crash().then(() => source.boot()));
-  expect([code, text]).toEqual([1, expect.stringMatching(/of the 130 keys that it had.*--range 0-5460/s)]);
+  expect([code, text]).toEqual([
+    1,
+    expect.stringMatching(/had 130 keys.* 50 keys are missing.*--range 0-5460/s),
+  ]);
 });
 
 it('A target that restarts before its turn is replaced by its replica', async () => {
@@ -244,7 +247,7 @@ it('The copy of a key that a client has created anew is left in a file', async (
     );
     source.resume();
   });
-  expect([code, await target.call('GET', key)]).toEqual([0, 'new']);
+  expect([code, await target.call('GET', key)]).toEqual([1, 'new']);
   await expectDone(
     'restore',
     /\S+\.rdb(?=: load)/.exec(text)?.[0] ?? text,

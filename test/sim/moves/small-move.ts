@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { Application } from '../servers/application.ts';
+import { Application, type Harm } from '../servers/application.ts';
 import { Cluster } from '../servers/cluster.ts';
 import { Failure, type Stage } from '../servers/failure.ts';
 import { followCheck, repair } from '../servers/operator.ts';
@@ -96,10 +96,12 @@ class SmallMove {
         harms.some((harm) => harm.key === key && harm.kind === 'outdated')) &&
       this.#failure?.node === this.#target &&
       this.#failure.hadToLose(key, !this.#case.victim.startsWith('trib'));
+    const isProvablyDeleted = (harm: Harm): boolean =>
+      hasJournal && this.#failure?.node === this.#target && this.#failure.hasKeptDeletion(harm);
     const harms = await application.findHarm();
     return [
       ...application.failures,
-      ...judge(harms, exits, { isIdle: !this.#has('writes'), hasJournal, isUnavoidable }),
+      ...judge(harms, exits, { isIdle: !this.#has('writes'), hasJournal, isUnavoidable, isProvablyDeleted }),
       ...this.#outages(),
     ];
   }

@@ -10,9 +10,9 @@ import type { Server } from './server.ts';
 const tags = slotTags();
 /**
  * Writes to a log append, so a later write cannot hide a lost one. A session is set with an expiry, and deleted. A record
- * is written once. Names with "other" are in database 1.
+ * is written once. Items are added under new names, and one DEL removes all of a slot. Names with "other" are in database 1.
  */
-const names = ['log:a', 'log:b', 'session', 'record', 'log:other', 'record:other'];
+const names = ['log:a', 'log:b', 'session', 'record', 'item:a', 'item:b', 'log:other', 'record:other'];
 const databaseOf = (key: string): number => (key.includes('other') ? 1 : 0);
 const sessionSeconds = '86400';
 
@@ -30,6 +30,8 @@ export interface Write {
   readonly replicationId: string | undefined;
   readonly offset: number;
   readonly timeMs: number;
+  /** The node owned the slot, so that no move had keys of it on their way there. */
+  readonly wasOwner?: boolean;
   /** False if no surviving node has received it. */
   isSafe: boolean;
 }
@@ -40,6 +42,8 @@ export interface Harm {
   /** "outdated": it lacks writes. "back": it exists although it was deleted. "wrong": no failure explains it. */
   readonly kind: 'missing' | 'outdated' | 'back' | 'wrong';
   readonly text: string;
+  /** For "back". */
+  readonly deletion?: Write | undefined;
 }
 
 export class Application {
@@ -86,12 +90,19 @@ export class Application {
     if (this.#timer === undefined) return;
     const world = this.#world;
     const slot = world.pick(world.random.below(4) > 0 ? this.busySlots : this.#slots);
-    const key = world.pick(this.#keysOf(slot).filter((name) => !name.startsWith('record')));
-    if (this.#underWay.has(key)) return;
-    this.#underWay.set(
-      key,
-      this.#write(key).finally(() => this.#underWay.delete(key)),
-    );
+    const kind = world.pick(['change', 'change', 'change', 'add', this.#deletes ? 'delete' : 'add']);
+    const changing = this.#keysOf(slot).filter((name) => /^(log|session)/.test(name));
+    const added = `item:${this.#count + 1}:{${tags[slot]}}`;
+    const keys = kind === 'delete' ? this.#itemsOf(slot) : [kind === 'add' ? added : world.pick(changing)];
+    const [key] = keys;
+    if (key === undefined || keys.some((one) => this.#underWay.has(one))) return;
+    if (kind === 'add') this.#writes.set(key, []);
+    const writing = (
+      kind === 'delete' ? this.#execute(['DEL', ...keys], keys, null) : this.#write(key)
+    ).finally(() => {
+      for (const one of keys) this.#underWay.delete(one);
+    });
+    for (const one of keys) this.#underWay.set(one, writing);
   }
 
   async stop(): Promise<void> {
@@ -166,23 +177,38 @@ export class Application {
       .map((name) => `${name}:{${tags[slot]}}`);
   }
 
-  async #write(key: string): Promise<void> {
+  /** Those that exist. */
+  #itemsOf(slot: number): string[] {
+    return [...this.#writes].flatMap(([key, writes]) =>
+      key.startsWith('item') && keySlot(key) === slot && writes.at(-1)?.value ? key : [],
+    );
+  }
+
+  #write(key: string): Promise<void> {
     const isSession = key.startsWith('session');
     const value =
       isSession && this.#deletes && this.#world.random.below(3) === 0 ? null : `<${++this.#count}>`;
-    if (value === null) this.deletionCount++;
     const setting = isSession ? ['SET', key, `${value}`, 'EX', sessionSeconds] : ['APPEND', key, `${value}`];
-    const { reply, node } = await this.#send(value === null ? ['DEL', key] : setting);
+    return this.#execute(value === null ? ['DEL', key] : setting, [key], value);
+  }
+
+  async #execute(command: readonly string[], keys: readonly string[], value: string | null): Promise<void> {
+    if (value === null) this.deletionCount++;
+    const { reply, node } = await this.#send(command);
     const { timeMs } = this.#world.scheduler;
     if (reply instanceof Error) {
       if (reply.message.startsWith('CLUSTERDOWN')) this.downs.push({ timeMs, node });
-      if (!refusals.test(reply.message)) this.failures.push(`A write to ${key} failed: ${reply.message}`);
+      if (!refusals.test(reply.message)) this.failures.push(`A write to ${keys} failed: ${reply.message}`);
       return;
     }
     // A node that has died since its reply may have passed the write on, or not.
     const stream = node?.isRunning ? node.parts.replication : undefined;
     const position = { replicationId: stream?.replicationId, offset: stream?.offset ?? 0 };
-    this.#writes.get(key)?.push({ value, node, ...position, timeMs, isSafe: stream !== undefined });
+    const wasOwner = this.#cluster.ownersOf(keySlot(keys[0] as string)).includes(node as Server);
+    for (const key of keys)
+      this.#writes
+        .get(key)
+        ?.push({ value, node, ...position, timeMs, wasOwner, isSafe: stream !== undefined });
   }
 
   /** Follows redirections. Without `node`, the connection was lost. */
@@ -224,7 +250,7 @@ function entriesIn(value: string | null): string[] {
   return value?.match(/<\d+>/g) ?? [];
 }
 
-type Found = Pick<Harm, 'kind' | 'text'> | undefined;
+type Found = Pick<Harm, 'kind' | 'text' | 'deletion'> | undefined;
 
 function harmToLog(value: string | null, writes: readonly Write[]): Found {
   const entries = entriesIn(value);
@@ -248,5 +274,6 @@ function harmToValue(value: string | null, writes: readonly Write[]): Found {
   if ((last < 0 && value === null) || possible.some((write) => write.value === value)) return undefined;
   if (value === null) return { kind: 'missing', text: 'is missing' };
   const expected = writes[last]?.value;
-  return { kind: expected === null ? 'back' : 'outdated', text: `is ${value}, and not ${expected}` };
+  const text = `is ${value}, and not ${expected}`;
+  return expected === null ? { kind: 'back', text, deletion: writes[last] } : { kind: 'outdated', text };
 }

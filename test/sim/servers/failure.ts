@@ -1,6 +1,6 @@
 /** The ways in which a machine fails and returns, and what the nodes themselves show of the cost. */
 import type { World } from '../world/world.ts';
-import type { Application, Write } from './application.ts';
+import type { Application, Harm, Write } from './application.ts';
 import type { Cluster } from './cluster.ts';
 import type { Promotion, Server } from './server.ts';
 
@@ -103,6 +103,13 @@ export class Failure {
     const hasEmptied = this.way === 'restarts at once' && !this.#cluster.hasAof && !wasWatched;
     return hasEmptied || !this.#survivingKeys.has(key);
   }
+
+  /** True if this master has deleted the key in a slot of its own, and its promoted replica has received that. */
+  readonly hasKeptDeletion = ({ deletion }: Harm): boolean =>
+    deletion?.node === this.node &&
+    deletion.wasOwner === true &&
+    this.promotion !== undefined &&
+    deletion.timeMs < this.timeMs;
 
   /** True for a write that neither the successor of the node had received nor, without one, its files. */
   readonly hasLost = ({ node, replicationId, offset, timeMs }: Write): boolean => {

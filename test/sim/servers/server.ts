@@ -83,18 +83,18 @@ export class Server extends InProcessNode {
     this.pause();
   }
 
-  /** Starts it after `crash` or `cutPower`. `isWiped`: with an empty disk. */
-  async boot(isWiped = false): Promise<void> {
+  /** Starts it after `crash` or `cutPower`. `without`: what is gone from its disk. */
+  async boot({ without }: { without?: 'data' | 'all files' } = {}): Promise<void> {
     const { files, nodesConf } = this.#afterCrash as Disk;
     await this.kill();
     this.dropStalled();
     rmSync(this.#dir, { recursive: true });
     mkdirSync(this.#dir);
-    for (const [path, content] of isWiped ? [] : files) {
+    for (const [path, content] of without === undefined ? files : []) {
       mkdirSync(dirname(path), { recursive: true });
       writeFileSync(path, content);
     }
-    this.#nodesConf = isWiped ? {} : { written: nodesConf, synced: nodesConf };
+    this.#nodesConf = without === 'all files' ? {} : { written: nodesConf, synced: nodesConf };
     await this.start();
   }
 

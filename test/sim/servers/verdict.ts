@@ -1,4 +1,5 @@
 /** Compares the harm that the nodes show with what trib has said about it. */
+import { sumOf } from '../../../src/core/collections.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
 import type { Exit } from '../world/world.ts';
 import type { Harm } from './application.ts';
@@ -10,10 +11,13 @@ export interface Circumstances {
   readonly hasJournal: boolean;
   /** True for a key that no tool could have kept. */
   isUnavoidable(key: string): boolean;
+  /** True for a key that is back although the servers could prove its deletion. No warning excuses that. */
+  isProvablyDeleted?(harm: Harm): boolean;
 }
 
 const loss = /\b(?<keys>\d+) keys? (?:was|were) lost in slots? (?<slots>[\d,-]+)/g;
-const doubt = /cannot tell whether keys .*?\bslots? (?<slots>[\d,-]+)/g;
+const doubt =
+  /cannot tell whether keys .*?\bslots? (?<slots>[\d,-]+)(?:.*?\b(?<keys>\d+) keys? (?:is|are) missing)?/g;
 /** Redis does not tell replicas of open slots, so the successor of a source serves them without the keys that have moved. */
 const returns = /slots? (?<slots>[\d,-]+).*\bdeleted\b.*\bback\b/gi;
 
@@ -21,8 +25,9 @@ function said(exits: readonly Exit[], pattern: RegExp): { keys: number; slots: S
   const matches = exits.flatMap(({ stdout, stderr }) => [...(stdout + stderr).matchAll(pattern)]);
   const ranges = matches.flatMap(({ groups }) => groups?.['slots']?.match(/[\d-]+/g) ?? []);
   const bounds = ranges.map((range) => range.split('-').map(Number));
+  const numbers = new Map(matches.map(({ 0: text, groups }) => [text, Number(groups?.['keys'] ?? 0)]));
   return {
-    keys: Math.max(0, ...matches.map(({ groups }) => Number(groups?.['keys']))),
+    keys: sumOf(numbers.values()),
     slots: SlotSet.fromRanges(bounds.map(([first = 0, last = first]) => ({ first, last }))),
   };
 }
@@ -33,24 +38,21 @@ export function judge(
   exits: readonly Exit[],
   circumstances: Circumstances,
 ): string[] {
-  const { isIdle, hasJournal, isUnavoidable } = circumstances;
-  const reported = said(
-    exits.filter(({ code }) => code === 1),
-    loss,
-  );
-  const [doubted, warned] = [said(exits, doubt), said(exits, returns)];
+  const { isIdle, hasJournal, isUnavoidable, isProvablyDeleted } = circumstances;
+  const failed = exits.filter(({ code }) => code === 1);
+  const [reported, doubted, warned] = [said(failed, loss), said(failed, doubt), said(exits, returns)];
   const lost = harms.filter(({ kind }) => kind === 'missing' || kind === 'outdated');
-  // A client can create a lost key anew, and then no count shows it.
-  const isTold = ({ slot }: Harm): boolean =>
-    reported.slots.has(slot) || (!isIdle && doubted.slots.has(slot));
+  const isTold = ({ slot }: Harm): boolean => reported.slots.has(slot) || doubted.slots.has(slot);
+  const isExcused = (harm: Harm): boolean => warned.slots.has(harm.slot) && !isProvablyDeleted?.(harm);
   const text = exits.map(({ stdout, stderr }) => stdout + stderr).join('');
-  const isMiscounted = isIdle && reported.keys > 0 && reported.keys !== lost.length;
+  const missing = reported.keys + doubted.keys;
+  const isMiscounted = isIdle && missing > 0 && missing !== lost.length;
   const problems = {
     'wrong data': harms.find(({ kind }) => kind === 'wrong')?.text,
     'avoidable loss': lost.find(({ key }) => !isUnavoidable(key))?.text,
     'hidden loss': hasJournal && lost.find((harm) => !isTold(harm))?.text,
-    'deleted key is back': harms.find(({ kind, slot }) => kind === 'back' && !warned.slots.has(slot))?.text,
-    'wrong count': isMiscounted && `${lost.length} keys are lost, not ${reported.keys}`,
+    'deleted key is back': harms.find((harm) => harm.kind === 'back' && !isExcused(harm))?.text,
+    'wrong count': isMiscounted && `${lost.length} keys are lost, not ${missing}`,
     'false alarm': lost.length === 0 && /.*(?:\d keys? (?:was|were)|are) lost\b(?! if).*/.exec(text)?.[0],
     'needless doubt':
       isIdle && hasJournal && lost.length === 0 && /.*cannot tell whether keys were.*/.exec(text)?.[0],

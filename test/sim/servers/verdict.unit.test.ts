@@ -4,6 +4,7 @@ import { type Circumstances, judge } from './verdict.ts';
 
 const missing: Harm = { key: 'a', slot: 7, kind: 'missing', text: 'a is missing' };
 const doubt = 'trib cannot tell whether keys were lost in slots 5-9';
+const back = 'slot 7: if a client had deleted one, it is back';
 
 it.each<[Harm[], number, string, Partial<Circumstances>, string[]]>([
   [[missing], 1, '1 key was lost in slot 7', {}, []],
@@ -13,7 +14,11 @@ it.each<[Harm[], number, string, Partial<Circumstances>, string[]]>([
   [[missing], 1, '2 keys were lost in slots 1,6-7', {}, ['wrong count']],
   [[missing], 1, '1 key was lost in slot 7', { isUnavoidable: () => false }, ['avoidable loss']],
   [[missing], 0, doubt, {}, ['hidden loss']],
-  [[missing], 0, doubt, { isIdle: false }, []],
+  [[missing], 0, doubt, { isIdle: false }, ['hidden loss']],
+  [[missing], 1, doubt, { isIdle: false }, []],
+  [[missing], 1, `${doubt}: 3 keys are missing`, {}, ['wrong count']],
+  [[{ ...missing, kind: 'back' }], 0, back, {}, []],
+  [[{ ...missing, kind: 'back' }], 0, back, { isProvablyDeleted: () => true }, ['deleted key is back']],
   [[{ ...missing, kind: 'back' }], 0, '', {}, ['deleted key is back']],
   [[], 1, '1 key was lost in slot 7', { isIdle: false }, ['false alarm']],
   [[], 0, doubt, {}, ['needless doubt']],

@@ -1,0 +1,244 @@
+/**
+ * Drives slots with MIGRATE: while keys move, the next slots are prepared and the last ones released. Every slot that was begun
+ * is finished, also after an interruption.
+ */
+
+import { ReplyError } from '../../client/command.ts';
+import { sumOf } from '../../core/collections.ts';
+import { TribError } from '../../core/errors.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { databasesIn } from '../../survey/databases.ts';
+import { emptinessCommands, keysIn, keysLeft } from '../../survey/slot-keys.ts';
+import { StuckSlot } from '../../transfer/stuck-slot.ts';
+import { openSlots, takeEmptySlots } from '../actions.ts';
+import type { MoveContext } from '../context.ts';
+import { Driver, type DriverParts, type MovingSlot } from '../driver.ts';
+import { refuseRestarted } from '../ends.ts';
+import { type Action, nextState } from '../protocol.ts';
+import {
+  isIdle,
+  maxUnreleased,
+  nextOfStream,
+  nextRound,
+  roundsOverlap,
+  slotsInBatch,
+} from './open-limits.ts';
+import type { OpenedKeys, SlotDrainer, SmallSlot } from './slot-drainer.ts';
+
+export interface DrainedSlot extends MovingSlot {
+  /** On the source, at the last count. */
+  keys: number;
+  movedKeys: number;
+  /** How often in a row draining it has moved no key. */
+  idleDrains?: number;
+  /** What the source has listed since its last MIGRATE. `small`: these were all of its keys. */
+  known?: OpenedKeys | undefined;
+  small?: SmallSlot | undefined;
+}
+
+export interface MigrateParts extends DriverParts<DrainedSlot> {
+  readonly drainer: SlotDrainer;
+  /** Resolves when the target may take slots. Rejects with a TribError if it never may. */
+  readonly ready: Promise<unknown>;
+  /** The slots are begun even after an interruption. */
+  readonly mustMove?: boolean;
+}
+
+/** Concurrent MIGRATE commands: while one runs, the others are queued on the source, so it never waits for trib. */
+const lanes = 3;
+const maxIdleDrains = 20;
+/** A slot that takes its source longer stays open while trib rests, or the clients of all other slots would starve. */
+const longestRoundMs = 50;
+/** The same for the slots of a stream, when clients appear or the operator pauses. */
+const longestEndOfStreamMs = 1500;
+
+export class MigrateDriver extends Driver<DrainedSlot> {
+  readonly #parts: MigrateParts;
+  readonly #stuck: StuckSlot[] = [];
+  #mayTake = false;
+
+  constructor(parts: MigrateParts, context: MoveContext) {
+    super(parts, context);
+    this.#parts = parts;
+    this.stages.drain.lanes = lanes;
+  }
+
+  /** Returns the slots that must stay open. Throws a TribError. */
+  async run(slots: readonly DrainedSlot[]): Promise<StuckSlot[]> {
+    this.#stream();
+    await this.drive(
+      slots,
+      this.#parts.ready.then(() => (this.#mayTake = true)),
+    );
+    return this.#stuck;
+  }
+
+  get #isInterrupted(): boolean {
+    return this.context.signal.aborted && this.#parts.mustMove !== true;
+  }
+
+  get #isIdle(): boolean {
+    return isIdle(this.#parts.ends, this.context);
+  }
+
+  protected override batchSize(action: Action, waiting: readonly DrainedSlot[]): number {
+    const { drain } = this.stages;
+    switch (action) {
+      case 'import':
+        return this.#isInterrupted ? 0 : this.#nextToBegin(waiting);
+      case 'open':
+        if (this.#isIdle) return waiting.length;
+        return this.#isRoundOver ? nextRound(waiting, this.#parts.ends, this.context) : 0;
+      case 'drain':
+        return Math.max(1, this.#smallOnes(waiting).length);
+      case 'replicate': {
+        // Closing takes longer than a MIGRATE, so slots wait for each other while more are coming.
+        const areComing = this.#isIdle ? drain.waiting.length > 0 : !drain.isEmpty;
+        return areComing && !drain.hasFailed && waiting.length < slotsInBatch ? 0 : waiting.length;
+      }
+      default:
+        return waiting.length;
+    }
+  }
+
+  /** True if the next round may open. */
+  get #isRoundOver(): boolean {
+    const { drain, replicate, take } = this.stages;
+    if (!drain.isEmpty) return false;
+    if (!this.#mayTake || !roundsOverlap(this.#parts.ends, this.context))
+      return replicate.isEmpty && take.isEmpty;
+    return replicate.waiting.length + take.waiting.length === 0;
+  }
+
+  #nextToBegin(waiting: readonly DrainedSlot[]): number {
+    const { ends, drainer } = this.#parts;
+    const { open, drain } = this.stages;
+    if (!open.isEmpty) return 0;
+    if (!this.#isIdle) return this.underWay.size < maxUnreleased ? nextRound(waiting, ends, this.context) : 0;
+    if (drain.waiting.length >= slotsInBatch / 2) return 0;
+    return nextOfStream(waiting, [...this.underWay], drainer.batchKeys, this.#mayTake);
+  }
+
+  /** The first slots, as far as one request can move all their keys. */
+  #smallOnes(waiting: readonly DrainedSlot[]): SmallSlot[] {
+    const smalls: SmallSlot[] = [];
+    for (const { small } of waiting) {
+      if (small === undefined || !this.#parts.drainer.fitTogether([...smalls, small])) break;
+      smalls.push(small);
+    }
+    return smalls;
+  }
+
+  protected override hasKeys(slot: DrainedSlot): boolean {
+    return slot.keys + slot.movedKeys > 0 || super.hasKeys(slot);
+  }
+
+  protected override perform(
+    action: Action,
+    batch: readonly DrainedSlot[],
+    slots: readonly number[],
+  ): Promise<void> {
+    switch (action) {
+      case 'import':
+        return this.#import(batch, slots);
+      case 'open':
+        return this.#open(batch, slots);
+      case 'drain':
+        return this.#drain(batch);
+      case 'take':
+        return this.#take(batch, slots);
+      default:
+        return super.perform(action, batch, slots);
+    }
+  }
+
+  /** A round waits for a pause and for the rate limit before its first command. */
+  async #import(batch: readonly DrainedSlot[], slots: readonly number[]): Promise<void> {
+    const { pace, signal } = this.context;
+    if (!this.#isIdle) await pace?.pass(this.#paidAhead(batch) ?? 0, signal);
+    if (this.#isInterrupted || this.failure !== undefined) return;
+    await super.perform('import', batch, slots);
+  }
+
+  /** The keys of a round; undefined if the rate limit must spread them, because they would take it more than a second. */
+  #paidAhead(round: readonly DrainedSlot[]): number | undefined {
+    const keys = sumOf(round, (slot) => slot.keys);
+    return keys <= (this.context.pace?.limits.keysPerSecond ?? keys) ? keys : undefined;
+  }
+
+  /** Lets the open slots end at full speed once clients appear or the operator pauses. */
+  #stream(): void {
+    const { pace, signal } = this.context;
+    const mustEnd = (): boolean =>
+      pace?.limits.paused === true ||
+      (pace?.limits.keysPerSecond === null && (signal.aborted || !this.#isIdle));
+    this.#parts.drainer.hurry(longestEndOfStreamMs, mustEnd);
+  }
+
+  async #open(batch: readonly DrainedSlot[], slots: readonly number[]): Promise<void> {
+    const { ends, drainer } = this.#parts;
+    const full = batch.filter(({ keys }) => keys > 0);
+    if (this.#isIdle && full.length > 0) this.#stream();
+    else await drainer.restBefore(this.#paidAhead(batch) === undefined ? 0 : longestRoundMs);
+    const { batchKeys } = drainer;
+    const numbers = full.map(({ slot }) => slot);
+    const questions = [...numbers.map((slot) => drainer.listKeys(slot)), ...emptinessCommands(numbers)];
+    const answers = await openSlots(ends, slots, questions);
+    const { counts, askedAgain } = await keysLeft(ends.source, numbers, answers.slice(full.length));
+    await refuseRestarted(ends);
+    const databases = databasesIn(answers.at(-1));
+    for (const [index, opened] of full.entries()) {
+      const [listed, keys] = [answers[index], keysIn(answers[index])];
+      const isSmall = !askedAgain && keys.length > 0 && keys.length < batchKeys;
+      opened.keys = counts[index] ?? 0;
+      opened.known = listed instanceof ReplyError ? undefined : { listed, databases };
+      opened.small = isSmall ? { slot: opened.slot, keys } : undefined;
+    }
+    // A slot that was empty needs no MIGRATE, unless "take" finds a key in it.
+    for (const slot of batch) this.enter(slot, slot.keys > 0 ? nextState(slot.state) : nextState('open'));
+  }
+
+  async #drain(batch: readonly DrainedSlot[]): Promise<void> {
+    const { drainer } = this.#parts;
+    const smalls = this.#smallOnes(batch);
+    if (smalls.length < batch.length) return this.#drainOne(batch[0] as DrainedSlot);
+    const moved = new Map<SmallSlot | undefined, number>();
+    try {
+      await drainer.drainSmall(smalls, (small, count) => moved.set(small, count));
+    } finally {
+      for (const slot of batch) {
+        const count = moved.get(slot.small) ?? 0;
+        const hasKeys = count !== slot.small?.keys.length;
+        slot.movedKeys += count;
+        slot.known = slot.small = undefined;
+        this.enter(slot, nextState(slot.state, hasKeys));
+      }
+    }
+  }
+
+  async #drainOne(slot: DrainedSlot): Promise<void> {
+    const { known } = slot;
+    slot.known = slot.small = undefined;
+    try {
+      const moved = await this.#parts.drainer.drain(slot.slot, known);
+      slot.movedKeys += moved;
+      slot.idleDrains = moved > 0 ? 0 : (slot.idleDrains ?? 0) + 1;
+      if (slot.idleDrains > maxIdleDrains)
+        throw new TribError(
+          'failed',
+          `${nameOfRef(this.#parts.ends.step.source)} counts keys in slot ${slot.slot}, but does not list them.`,
+        );
+      this.leave([slot]);
+    } catch (error) {
+      if (!(error instanceof StuckSlot)) throw error;
+      this.underWay.delete(slot);
+      this.#stuck.push(error);
+    }
+  }
+
+  async #take(batch: readonly DrainedSlot[], slots: readonly number[]): Promise<void> {
+    const counts = await takeEmptySlots(this.#parts.ends, slots, this.context);
+    for (const [index, slot] of batch.entries()) slot.keys = counts[index] ?? 0;
+    this.leave(batch, ({ keys }) => keys > 0);
+  }
+}

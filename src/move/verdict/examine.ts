@@ -1,0 +1,174 @@
+/** Takes the batches and counts of legs from the journal, and has judge.ts compare them with the present masters. */
+
+import { nameOfKey } from '../../transfer/live/scope.ts';
+import { readBatches } from '../journal/batches.ts';
+import type { Evidence } from '../journal/evidence.ts';
+import type { Leg } from '../journal/records.ts';
+import {
+  type Batch,
+  type Fate,
+  type Found,
+  isIntact,
+  judgeBatch,
+  judgeCount,
+  judgeKeys,
+  type Sighting,
+  Survivors,
+} from './judge.ts';
+import type { Scene } from './scene.ts';
+import { Verdict } from './verdict.ts';
+
+/** So many keys or batches are looked up beside each other. */
+const atOnce = { keys: 2000, batches: 64 };
+
+/** Puts back the lost keys of a batch. Returns how they stand afterwards. */
+export type Restore = (
+  sighting: Sighting,
+  fates: readonly Fate[],
+  scene: Scene,
+) => Promise<{ readonly fates: readonly Fate[]; readonly found: readonly Found[] }>;
+
+/** For legs between the same two shards, oldest first. Changes nothing, except through `restore`. Throws a TribError. */
+export async function examine(
+  scenes: readonly Scene[],
+  evidence: Evidence,
+  restore?: Restore,
+): Promise<Verdict> {
+  const verdict = new Verdict();
+  const failed = scenes.filter(
+    ({ leg, shown }) => shown.history.has !== 'all' || evidence.stateOf(leg).unclaimed.size > 0,
+  );
+  const survivors: Survivors[] = [];
+  for (const scene of failed) survivors.push(await survivorsOf(scene, evidence));
+  // A key that an attempt has left on the source has a newer copy in the next.
+  for (const [at, scene] of [...failed.entries()].reverse()) {
+    const last = survivors[at] as Survivors;
+    const isProven = (batch: Batch, fate: Fate): boolean =>
+      fate === 'unknown' && last.follow(batch, batch.keys.length - 1);
+    for await (const sighting of sightings(scene.leg, scene, evidence, isProven)) {
+      const fates = judgeKeys(sighting, last);
+      const mayRestore = scene.leg.engine === 'durable' && evidence.restorable.has(scene.leg.id);
+      const after = mayRestore ? await restore?.(sighting, fates, scene) : undefined;
+      addKeys(verdict, { ...sighting, found: after?.found ?? sighting.found }, after?.fates ?? fates, scene);
+    }
+  }
+  for (const scene of scenes) await addCounts(verdict, scene, evidence);
+  return verdict;
+}
+
+/** Of all legs that went to the same run of the target. */
+async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Survivors> {
+  const { runId } = scene.leg.target;
+  const failure = `${runId} ${scene.shown.targetInfo?.get('master_replid')}`;
+  const known = evidence.survivors.get(failure);
+  if (known !== undefined) return known;
+  const survivors = new Survivors();
+  // A lost claim takes whole slots, whenever their keys have arrived.
+  const legs =
+    scene.shown.history.has === 'all' ? [] : evidence.legs.filter(({ target }) => target.runId === runId);
+  for (const leg of legs)
+    for await (const sighting of sightings(leg, scene, evidence, (_, fate) => fate === 'lost'))
+      if (!scene.isAway(sighting.batch.slot)) survivors.add(sighting);
+  evidence.survivors.set(failure, survivors);
+  return survivors;
+}
+
+/** Looks up the batches of the leg that the readings do not show as kept. */
+async function* sightings(
+  leg: Leg,
+  scene: Scene,
+  evidence: Evidence,
+  skips: (batch: Batch, fate: Fate) => boolean,
+): AsyncGenerator<Sighting> {
+  if (leg.engine === 'atomic') return;
+  const { position } = evidence.stateOf(leg);
+  let [waiting, keys]: [{ batch: Batch; fate: Fate }[], number] = [[], 0];
+  const isReloaded = scene.masters.target.id === leg.target.id;
+  const lookUp = async (): Promise<Sighting[]> => {
+    const found = await Promise.all(waiting.map(({ batch }) => scene.find(batch)));
+    const activity = await scene.activity();
+    return waiting.map(({ batch, fate }, index) => ({
+      ...{ batch, fate, activity, isReloaded, found: found[index] ?? [] },
+      isServed: scene.isServed(batch.slot),
+      isOfFailedRun: !isReloaded || batch.to?.runId === leg.target.runId,
+    }));
+  };
+  for await (const batch of readBatches(leg, evidence.batchesOf(leg))) {
+    const fate = fateOf(batch, leg, scene, evidence);
+    if (fate === 'kept' || batch.position < position || batch.keys.length === 0 || skips(batch, fate))
+      continue;
+    waiting.push({ batch, fate });
+    keys += batch.keys.length;
+    if (keys < atOnce.keys && waiting.length < atOnce.batches) continue;
+    yield* await lookUp();
+    [waiting, keys] = [[], 0];
+  }
+  if (waiting.length > 0) yield* await lookUp();
+}
+
+/** The readings say what the target's shard has received. They decide only while that also has the slot. */
+function fateOf(
+  batch: Pick<Batch, 'slot' | 'from' | 'to'>,
+  leg: Leg,
+  scene: Scene,
+  evidence: Evidence,
+): Fate {
+  const { history, targetInfo } = scene.shown;
+  const fate = judgeBatch(batch, history);
+  if (fate === 'lost' && scene.isAway(batch.slot)) return 'unknown';
+  // A master deletes the keys of a slot that it loses, and so can a replica that has missed the end of an atomic migration.
+  const deletes = leg.engine === 'atomic' || isIntact(leg.target, targetInfo);
+  return fate === 'kept' && deletes && evidence.stateOf(leg).unclaimed.has(batch.slot) ? 'unknown' : fate;
+}
+
+function addKeys(verdict: Verdict, sighting: Sighting, fates: readonly Fate[], { leg }: Scene): void {
+  const { batch, found, activity } = sighting;
+  for (const [index, { name, copy }] of batch.keys.entries()) {
+    const fate = fates[index] ?? 'unknown';
+    if (fate === 'kept') continue;
+    const isGone = fate === 'lost' || found[index] === 'absent';
+    verdict.add(fate, batch.slot, Number(isGone), nameOfKey({ db: batch.database, key: name.latin1Slice() }));
+    // A client may have deleted it right before its MIGRATE.
+    if (copy === undefined && activity.hasWrites && activity.mayHaveRemoved) verdict.isExact = false;
+    verdict.hasUnseen ||= found[index] === 'unseen';
+    if (copy === undefined || found[index] === 'present') continue;
+    const { copies } = verdict;
+    copies.keys++;
+    copies.isExact &&= found[index] === 'absent';
+    copies.mayBeDeleted ||= mayBeDeleted(sighting, fate);
+    copies.oldestMs = Math.min(copies.oldestMs, batch.begunMs ?? leg.begunMs);
+  }
+}
+
+/** For an absent key. A deletion leaves no trace on a master that has lost the key. */
+export function mayBeDeleted({ activity, isServed }: Sighting, fate: Fate): boolean {
+  return fate === 'unknown' || (isServed && activity.sinceFailure !== 'nothing' && activity.mayHaveRemoved);
+}
+
+async function addCounts(verdict: Verdict, scene: Scene, evidence: Evidence): Promise<void> {
+  const { leg } = scene;
+  const at = (offset: number | undefined) => (offset === undefined ? undefined : { ...leg.target, offset });
+  const atRisk = evidence
+    .unnamedOf(leg)
+    // The source keeps all keys of an atomic migration until its end.
+    .filter(({ slot }) => leg.engine !== 'atomic' || scene.stateOf(slot) !== 'stable')
+    .map((entry) => ({
+      entry,
+      fate: fateOf(
+        { slot: entry.slot, from: at(entry.fromOffset), to: at(entry.toOffset) },
+        leg,
+        scene,
+        evidence,
+      ),
+    }))
+    .filter(({ fate }) => fate !== 'kept');
+  if (atRisk.length === 0) return;
+  const counts = await scene.count(atRisk.map(({ entry }) => entry.slot));
+  const activity = await scene.activity();
+  if (activity.hasWrites) verdict.isExact = false;
+  for (const { entry, fate: ofReadings } of atRisk) {
+    const found = (counts.get(entry.slot) ?? 0) + verdict.missingIn(entry.slot);
+    const { fate, missing } = judgeCount(entry, ofReadings, found, activity);
+    verdict.add(fate, entry.slot, missing);
+  }
+}

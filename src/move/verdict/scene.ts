@@ -1,0 +1,209 @@
+/** Asks the present masters what has become of a leg's target, and looks for its keys. Changes nothing. */
+
+import { type Command, ifFailed, type Reply, ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { peerOfLine } from '../../client/peer.ts';
+import type { Context } from '../../context/context.ts';
+import { within } from '../../core/clock.ts';
+import { groupBy } from '../../core/collections.ts';
+import { poll } from '../../core/poll.ts';
+import { idsOf } from '../../plan/steps/step-kind.ts';
+import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
+import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { crashesAtExpiry } from '../../protocol/text/server-bugs.ts';
+import { isRedirection } from '../../protocol/text/server-replies.ts';
+import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
+import { askInfo, askWrites, fullInfo } from '../../survey/removals.ts';
+import { countKeysBySlot } from '../../survey/slot-keys.ts';
+import { refuseAny } from '../../transfer/slot-commands.ts';
+import type { Masters } from '../journal/leg.ts';
+import { type Leg, membersOf, type Witness } from '../journal/records.ts';
+import { isHalfMoved, readStates, type SlotState, type Views } from '../protocol.ts';
+import { type Activity, type Batch, type Found, type History, historyOf, type JournalKey } from './judge.ts';
+
+/** An atomic migration arrives as ordinary commands. These would count as removals. */
+const ofAtomicImports = ['pexpireat', 'hpexpireat', 'hsetex', 'xgroup', 'xsetid', 'xclaim'];
+/** A former master that hangs must not delay the move. One that has handed over learns of that within this time. */
+const formerWithinMs = 500;
+
+export interface Looking extends Pick<Context, 'pool' | 'clock' | 'joinTimeoutMs'> {
+  /** For a plan: a cluster that is down hides its keys, and is not waited for. */
+  readonly isPreview?: boolean;
+}
+
+interface Shown {
+  readonly views: Views;
+  readonly sourceInfo: InfoFields | undefined;
+  /** Undefined if the target's shard is gone. */
+  readonly targetInfo: InfoFields | undefined;
+  readonly history: History;
+}
+
+/** `info`: of the present master of the witness's shard. */
+export async function askHistory(
+  witness: Witness,
+  master: Pick<NodeClient, 'id'>,
+  info: InfoFields | undefined,
+  { pool, clock }: Looking,
+): Promise<History> {
+  if (witness.id === master.id) return historyOf(witness, info);
+  const former = await poll(() => within(clock, formerWithinMs, askInfo(pool.at(witness))), {
+    clock,
+    timeoutMs: formerWithinMs,
+    until: (answer) => answer?.get('role') !== 'master' || answer.get('run_id') !== witness.runId,
+  });
+  return historyOf(witness, info, former);
+}
+
+export class Scene {
+  readonly leg: Leg;
+  readonly masters: Masters;
+  readonly shown: Shown;
+  readonly stateOf: (slot: number) => SlotState;
+  readonly #context: Looking;
+
+  private constructor(leg: Leg, masters: Masters, shown: Shown, context: Looking) {
+    this.leg = leg;
+    this.masters = masters;
+    this.shown = shown;
+    // A replica may have been the master for a moment.
+    const formerIds = [...idsOf(membersOf(leg)), ...(masters.step.formerIds ?? [])];
+    this.stateOf = readStates({ ...masters.step, formerIds }, shown.views);
+    this.#context = context;
+  }
+
+  /** Throws a TribError if the target does not answer, unless it `isGone`. */
+  static async of(leg: Leg, masters: Masters, context: Looking): Promise<Scene> {
+    const { source, target, isGone = false } = masters;
+    const [sourceInfo, replies, ofSource, ofTarget] = await Promise.all([
+      askInfo(source),
+      isGone ? undefined : target.callAllOrFail(fullInfo, { repeatable: true }),
+      fetchNodes(source, { repeatable: true, waitMs: 0 }).catch(ifFailed([])),
+      isGone ? [] : fetchNodes(target),
+    ]);
+    const targetInfo = replies && parseInfo(replies.join('\n'));
+    const history = await askHistory(leg.target, target, targetInfo, context);
+    const views = { source: ofSource, target: ofTarget };
+    return new Scene(leg, masters, { views, sourceInfo, targetInfo, history }, context);
+  }
+
+  /** True for a slot that neither belongs to the target's shard nor is on its way there. */
+  isAway(slot: number): boolean {
+    return ['stable', 'foreign'].includes(this.stateOf(slot));
+  }
+
+  /** False while the source sends no client to the present target. */
+  isServed(slot: number): boolean {
+    return !['importing', 'half-open'].includes(this.stateOf(slot));
+  }
+
+  /** The master that should have the keys which have left the source. */
+  holderOf(slot: number): NodeClient | undefined {
+    const { source, target, isGone } = this.masters;
+    if (this.stateOf(slot) === 'stable') return source;
+    if (this.stateOf(slot) !== 'foreign' && isGone !== true) return target;
+    const { views } = this.shown;
+    const owner = [...views.target, ...views.source].find(
+      (line) => isMaster(line) && line.slots.some(({ first, last }) => first <= slot && slot <= last),
+    );
+    return owner && this.#context.pool.at(peerOfLine(owner));
+  }
+
+  /** The source is asked first, so that a MIGRATE which is still queued cannot hide a key from both. */
+  async find({ slot, database, keys, isSent }: Batch): Promise<Found[]> {
+    const { sourceInfo } = this.shown;
+    const isShared = isHalfMoved(this.stateOf(slot));
+    // Such a source would crash on an expired key.
+    const mayAsk = isShared && sourceInfo !== undefined && !crashesAtExpiry(sourceInfo);
+    const times = await this.send(
+      this.masters.source.in(database),
+      mayAsk ? keys.map(({ name }) => ['PTTL', name]) : [],
+    );
+    const questions = keys.flatMap(({ name, copy }) => [['ASKING'], [copy ? 'DUMP' : 'PTTL', name]]);
+    const replies = await this.send(this.holderOf(slot)?.in(database), questions);
+    const nowMs = this.#context.clock.nowMs();
+    return keys.map((key, index) => {
+      const time = times[index];
+      if (typeof time === 'number' && time !== -2) return 'on the source';
+      const hasLeft =
+        !isShared || isSent || time === -2 || (time instanceof ReplyError && isRedirection(time.message));
+      const found = foundIn(replies[2 * index + 1], key, nowMs);
+      return found === 'absent' && !hasLeft ? 'unseen' : found;
+    });
+  }
+
+  /** The keys of each slot on the source, while that owns it, and on its holder. Throws a TribError. */
+  async count(slots: readonly number[]): Promise<Map<number, number>> {
+    const shared = slots.filter((slot) => isHalfMoved(this.stateOf(slot)));
+    const counts =
+      shared.length === 0 ? new Map<number, number>() : await countKeysBySlot(this.masters.source, shared);
+    for (const [holder, own] of groupBy(slots, (slot) => this.holderOf(slot)))
+      for (const [slot, keys] of holder === undefined ? [] : await countKeysBySlot(holder, own))
+        counts.set(slot, (counts.get(slot) ?? 0) + keys);
+    return counts;
+  }
+
+  /** The statistics of a replica include the writes of its master. Those of a server that has restarted begin at 0. */
+  async activity(): Promise<Activity> {
+    const { leg, masters, shown } = this;
+    const { source, target, isGone } = masters;
+    const [sourceInfo, info] = await Promise.all([askInfo(source), isGone ? undefined : askInfo(target)]);
+    const before = [leg.target, ...leg.targetReplicas].find(
+      ({ runId }) => runId === (info?.get('run_id') ?? ''),
+    );
+    const isImporter = leg.engine === 'atomic' && before !== undefined;
+    const [here, there] = await Promise.all([
+      sourceInfo &&
+        askWrites(
+          source,
+          sourceInfo.get('run_id') === leg.source.runId ? leg.source.counters : {},
+          sourceInfo,
+        ),
+      info && askWrites(target, before?.counters ?? {}, info, isImporter ? ofAtomicImports : []),
+    ]);
+    const isUnwritten =
+      shown.history.has === 'cut' &&
+      info !== undefined &&
+      infoNumber(info, 'master_repl_offset') === shown.history.offset &&
+      before !== undefined;
+    const { hasWrites = true, mayHaveCreated = true, mayHaveRemoved = true } = there ?? {};
+    const deletions = hasWrites && !isUnwritten ? 'deletions' : 'nothing';
+    const isContinuous = before !== undefined && (sourceInfo?.get('run_id') ?? '') === leg.source.runId;
+    return {
+      mayHaveRemoved: !isContinuous || mayHaveRemoved || here?.mayHaveRemoved !== false,
+      hasWrites: here?.hasWrites !== false || (hasWrites && !(isImporter && isUnwritten)),
+      sinceFailure: mayHaveCreated && !isUnwritten ? 'writes' : deletions,
+    };
+  }
+
+  /** Waits while the cluster is down, as right after a restart. Returns other error replies, and throws a TribError. */
+  async send(client: NodeClient | undefined, commands: readonly Command[]): Promise<Reply[]> {
+    if (client === undefined || commands.length === 0) return [];
+    const { clock, joinTimeoutMs, isPreview } = this.#context;
+    const ask = () => client.pipeline(commands, { repeatable: true });
+    if (isPreview === true) return ask().catch(ifFailed([]));
+    const isPassing = (reply: Reply): boolean =>
+      reply instanceof ReplyError && reply.isPassing && !isRedirection(reply.message);
+    const replies = await poll(ask, {
+      clock,
+      timeoutMs: joinTimeoutMs,
+      until: (all) => !all.some(isPassing),
+    });
+    refuseAny(
+      client,
+      commands,
+      replies.map((reply) => (isPassing(reply) ? reply : null)),
+    );
+    return replies;
+  }
+}
+
+/** `reply`: to DUMP for a key with a copy, and otherwise to PTTL. */
+function foundIn(reply: Reply | undefined, { copy }: JournalKey, nowMs: number): Found {
+  const valueIn = (payload: Buffer): Buffer => payload.subarray(0, -DUMP_FOOTER_BYTES);
+  if (Buffer.isBuffer(reply))
+    return copy && valueIn(reply).equals(valueIn(copy.payload)) ? 'same' : 'present';
+  if (typeof reply === 'number' && reply !== -2) return 'present';
+  if (copy !== undefined && copy.expireAtMs > 0 && copy.expireAtMs <= nowMs) return 'expired';
+  return reply === null || reply === -2 ? 'absent' : 'unseen';
+}

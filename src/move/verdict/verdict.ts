@@ -1,0 +1,46 @@
+/** Sums up the fates of keys: the verdict of one failure, as data. */
+import { getOrAdd, sumOf } from '../../core/collections.ts';
+import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { Fate } from './judge.ts';
+
+const maxNames = 10_000;
+
+/** The keys of one fate. */
+export interface Share {
+  /** How many are gone. The others exist, but may not be the moved ones. */
+  readonly missing: number;
+  readonly slots: readonly SlotRange[];
+  readonly names: readonly string[];
+}
+
+export class Verdict {
+  /** False if clients may have changed the keys that were counted. */
+  isExact = true;
+  /** A master has refused to show some of them. */
+  hasUnseen = false;
+  /** The keys of which trib has copies, but that it has not put back. */
+  readonly copies = { keys: 0, isExact: true, mayBeDeleted: false, oldestMs: Number.POSITIVE_INFINITY };
+  readonly #missing = { lost: new Map<number, number>(), unknown: new Map<number, number>() };
+  readonly #names: Record<'lost' | 'unknown', string[]> = { lost: [], unknown: [] };
+
+  add(fate: Fate, slot: number, missing: number, name?: string): void {
+    if (fate === 'kept') return;
+    this.#missing[fate].set(slot, getOrAdd(this.#missing[fate], slot, () => 0) + missing);
+    if (name !== undefined && this.#names[fate].length < maxNames) this.#names[fate].push(name);
+  }
+
+  missingIn(slot: number): number {
+    return sumOf(Object.values(this.#missing), (counts) => counts.get(slot) ?? 0);
+  }
+
+  /** Undefined if no key has that fate. */
+  of(fate: 'lost' | 'unknown'): Share | undefined {
+    const counts = this.#missing[fate];
+    if (counts.size === 0) return undefined;
+    return {
+      missing: sumOf(counts.values()),
+      slots: new SlotSet(counts.keys()).ranges(),
+      names: this.#names[fate],
+    };
+  }
+}
