@@ -9,6 +9,10 @@ import { runBundled } from './run-bundled.mjs';
  * `install`: the arguments with which scripts/install-servers.sh installs its servers.
  */
 const searches = {
+  abandoned: {
+    does: 'interrupts 500 moves, lets deletions, clean restarts, planned failovers and other commands follow, and looks for alarms',
+    args: '[RUNS [SEED [logs|packets|twice]]]',
+  },
   clusters: {
     does: 'starts and stops 1000 clusters of trib/testing in one process, which must keep nothing of them',
     env: { TRIB_CLUSTERS: '1000' },

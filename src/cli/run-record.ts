@@ -35,6 +35,8 @@ export class RunRecord {
   planFile: string | undefined;
   #topology: Topology | undefined;
   #plan: Plan | undefined;
+  /** False for a plan from a file. */
+  readonly #isOwnPlan: boolean;
   #began = false;
   #hasMoved = false;
   #finished: Finished | undefined;
@@ -42,6 +44,7 @@ export class RunRecord {
   constructor(planFile: string | undefined, session: Session, journal: Journal, texts?: StopTexts) {
     this.#texts = texts;
     this.planFile = planFile;
+    this.#isOwnPlan = planFile === undefined;
     this.#session = session;
     this.#journal = journal;
   }
@@ -81,6 +84,10 @@ export class RunRecord {
 
   get finished(): Finished | undefined {
     return this.#finished;
+  }
+
+  get isRepairDone(): boolean {
+    return this.#plan?.operation === 'fix' && this.#began && this.#isOwnPlan && this.left.length === 0;
   }
 
   /** Steps that are not finished. */

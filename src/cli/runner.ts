@@ -143,6 +143,8 @@ export class Runner {
     } catch (error) {
       // After a failure, the doubt is part of the error.
       this.#doubts = this.#doubts.filter((doubt) => !messageOf(error).includes(doubt));
+      // `trib resume` would take a repair that has only reported a loss for the latest plan.
+      if (record.isRepairDone) this.#removePlan();
       throw withFields(record.explain(error), view.reports);
     } finally {
       for (const doubt of this.#doubts) view.show(warning(doubt));
@@ -152,10 +154,14 @@ export class Runner {
     }
     if (session.mode === 'human' && this.#howToContinue.length > 0)
       session.writeError(`${this.#howToContinue.join('\n')}\n`);
-    const { finished, planFile } = record;
+    const { finished } = record;
     process.exitCode = exitCodeAfter(finished, this.#interrupts.exitCode);
-    if (finished?.outcome === 'done' && planFile !== undefined && this.#journal.holds(planFile))
-      this.#journal.remove(planFile);
+    if (finished?.outcome === 'done') this.#removePlan();
+  }
+
+  #removePlan(): void {
+    const { planFile } = this.#record;
+    if (planFile !== undefined && this.#journal.holds(planFile)) this.#journal.remove(planFile);
   }
 
   /** Programs get their document or last event even if a signal ends the process at once. */

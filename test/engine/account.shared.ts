@@ -2,7 +2,7 @@
 
 import { Pace } from '../../src/context/throttle/pace.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import type { TribEvent } from '../../src/index.ts';
+import type { OperationOptions, TribEvent } from '../../src/index.ts';
 import { runToEnd, type Scene } from './scene.ts';
 
 /** Runs the command slowly, and pauses it for `work` after its first keys. */
@@ -10,10 +10,11 @@ export function withPause(
   scene: Scene,
   work: () => Promise<unknown>,
   onEvent?: (event: TribEvent) => unknown,
+  options: OperationOptions = {},
 ) {
   const pace = new Pace(undefined, systemClock);
   let keys = 0;
-  return runToEnd(scene.begin({ pace }, { keysPerSecond: 1000 }), async (event) => {
+  return runToEnd(scene.begin({ ...options, pace }, { keysPerSecond: 1000 }), async (event) => {
     await onEvent?.(event);
     if ((event.type !== 'keys-moved' && event.type !== 'keys-written') || keys >= 200) return;
     keys += event.keys;

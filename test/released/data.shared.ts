@@ -10,7 +10,7 @@ import { type Ran, run, trib } from '../helpers/programs/run.ts';
 
 // Version 0.1.0 wrote these files with ports from 15400, commit df28756 with ports from 15500 (15520 and 35520 for
 // Sentinel), commit bbbe43d from 15600 and 15610, commit 12a10d6 from 15700 and 15710, commit 2688258 from 15800, 15810
-// and 15820, and bus ports 10000 above. The tests open copies with free ports instead.
+// and 15820, commit d13d3cb9 from 15900, 15910, 15920 and 15930, and bus ports 10000 above. The tests open copies with free ports instead.
 export const released = join(import.meta.dirname, '../fixtures/released');
 export const nodeCount = 6;
 
@@ -24,12 +24,14 @@ export let dir: string;
 export let ports: number[];
 
 function onFreePorts(text: string): string {
-  return text.replaceAll(/\b([123])5(40|50|52|60|61|70|71|80|81|82)([0-5])\b/g, (_, kind, series, index) =>
-    String(
-      (ports[
-        Number(index) + (kind === '3' ? 2 : 0) + (['60', '70', '80'].includes(series) ? nodeCount : 0)
-      ] ?? 0) + (kind === '2' ? 10_000 : 0),
-    ),
+  return text.replaceAll(
+    /\b([123])5(40|50|52|60|61|70|71|80|81|82|90|91|92|93)([0-5])\b/g,
+    (_, kind, series, index) =>
+      String(
+        (ports[
+          Number(index) + (kind === '3' ? 2 : 0) + (['60', '70', '80', '90'].includes(series) ? nodeCount : 0)
+        ] ?? 0) + (kind === '2' ? 10_000 : 0),
+      ),
   );
 }
 
@@ -38,7 +40,7 @@ export function copyOf(name: string): string {
   const copy = join(dir, name);
   cpSync(join(released, name), copy, { recursive: true });
   for (const file of readdirSync(copy, { recursive: true, encoding: 'utf8' }))
-    if (/\.(json|conf|yaml)$/.test(file)) rewrite(join(copy, file));
+    if (/\.(json|conf|yaml|evidence)$/.test(file)) rewrite(join(copy, file));
   return copy;
 }
 

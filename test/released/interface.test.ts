@@ -15,11 +15,13 @@ describe('the released interface', () => {
   it.each([
     ['every command, alias, flag, option and default', 'manifest-0.1.0.json', 'oclif.manifest.json'],
     ['every export of the package', 'index-0.1.0.txt', 'src/index.ts'],
-    ...['df28756', 'bbbe43d', '12a10d6', '2688258'].flatMap((commit): [string, string, string][] => [
-      [`the commands of ${commit}`, `${commit}/manifest.json`, 'oclif.manifest.json'],
-      [`the exports of ${commit}`, `${commit}/index.txt`, 'src/index.ts'],
-      [`trib/testing of ${commit}`, `${commit}/testing-index.txt`, 'src/testing/index.ts'],
-    ]),
+    ...['df28756', 'bbbe43d', '12a10d6', '2688258', 'd13d3cb9'].flatMap(
+      (commit): [string, string, string][] => [
+        [`the commands of ${commit}`, `${commit}/manifest.json`, 'oclif.manifest.json'],
+        [`the exports of ${commit}`, `${commit}/index.txt`, 'src/index.ts'],
+        [`trib/testing of ${commit}`, `${commit}/testing-index.txt`, 'src/testing/index.ts'],
+      ],
+    ),
   ])('is still compatible: %s', async (_, before, after) => {
     expect(await compare(before, after)).toBe('0: No incompatible changes.');
   });

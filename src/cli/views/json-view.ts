@@ -3,6 +3,7 @@
 import { describeImpact } from '../../cluster/impact.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
 import type { Account, Preflight } from '../../plan/reports.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type Session, writeJson } from '../session.ts';
 import { clusterData } from './data.ts';
@@ -128,6 +129,7 @@ function withoutType({ type: _, ...fields }: TribEvent): object {
 function addAccounts(earlier: Account | undefined, later: Account): Account {
   const { sent = 0, found = 0, evicted = 0, missing = [] } = earlier ?? {};
   const doubt = earlier?.doubt ?? later.doubt;
+  const lostSlots = SlotSet.fromRanges([earlier, later].flatMap((one) => one?.lostSlots ?? [])).ranges();
   return {
     sent: sent + later.sent,
     found: found === null || later.found === null ? null : found + later.found,
@@ -135,6 +137,7 @@ function addAccounts(earlier: Account | undefined, later: Account): Account {
     leftOnSource: later.leftOnSource,
     ...(later.onSource !== undefined && { onSource: later.onSource }),
     missing: [...missing, ...later.missing],
+    ...(lostSlots.length > 0 && { lost: (earlier?.lost ?? 0) + (later.lost ?? 0), lostSlots }),
     ...(doubt !== undefined && { doubt }),
   };
 }

@@ -2,11 +2,11 @@
 
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
-import { slotsTowards } from '../../cluster/broken-moves.ts';
+import { isPromotedOver, slotsTowards } from '../../cluster/broken-moves.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { warning } from '../../context/events.ts';
 import { groupBy, sumOf } from '../../core/collections.ts';
-import { masterNow } from '../../plan/shards.ts';
+import { masterNow, ownsSlots } from '../../plan/shards.ts';
 import { type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
@@ -15,7 +15,7 @@ import type { MoveContext } from '../context.ts';
 import type { Ends } from '../ends.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import { beginLeg, type Masters } from '../journal/leg.ts';
-import type { Leg } from '../journal/records.ts';
+import type { Leg, Witness } from '../journal/records.ts';
 import { isTaken, type SlotState } from '../protocol.ts';
 import { Restorer } from '../recovery/put-back.ts';
 import { examine } from './examine.ts';
@@ -81,12 +81,18 @@ export function mastersOf(leg: Leg, topology: Topology, pool: ClientPool): Maste
     { master: leg.source, replicas: leg.sourceReplicas },
     { master: leg.target, replicas: leg.targetReplicas },
   ];
-  const now = (witness: NodeRef): NodeRef => {
+  const now = (witness: Witness, replicas: readonly NodeRef[]): NodeRef => {
+    const node = nodeById(topology, witness.id);
+    // A master that has just returned may not know yet that its replica has all its slots.
+    const isDeposed = node !== undefined && node.slotCount > 0 && !ownsSlots(node, topology);
+    const heir = replicas
+      .flatMap(({ id }) => nodeById(topology, id) ?? [])
+      .find((one) => isDeposed && isPromotedOver(one, node));
     const { id, address, busPort } = masterNow(witness, topology, shards);
-    const found = nodeById(topology, id);
+    const found = heir ?? nodeById(topology, id);
     return found?.view === undefined ? { id, address, busPort } : refTo(found);
   };
-  const [giver, target] = [now(leg.source), now(leg.target)];
+  const [giver, target] = [now(leg.source, leg.sourceReplicas), now(leg.target, leg.targetReplicas)];
   // A master without slots follows the one that has taken them.
   const source =
     giver.id === target.id && [leg.target, ...leg.targetReplicas].some(({ id }) => id === target.id)
@@ -140,6 +146,7 @@ function audit(
     const verdict = await examine(scenes, evidence, restorer.restore)
       .finally(() => restorer.end(masters))
       .catch(evidence.unreadable);
+    await scene.refuseChanged();
     const oldCopies = await countOldCopies(verdict, scene);
     const damage = describeVerdict(verdict, failureOf(scene, oldCopies));
     if (verdict.copies.keys > 0) {

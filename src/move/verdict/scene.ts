@@ -9,17 +9,28 @@ import { groupBy } from '../../core/collections.ts';
 import { poll } from '../../core/poll.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { readingOf } from '../../protocol/text/reading.ts';
 import { crashesAtExpiry } from '../../protocol/text/server-bugs.ts';
 import { isRedirection } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { askInfo, askWrites, fullInfo } from '../../survey/removals.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { refuseAny } from '../../transfer/slot-commands.ts';
+import { EndChanged } from '../ends.ts';
 import type { Masters } from '../journal/leg.ts';
 import { type Leg, membersOf, type Witness } from '../journal/records.ts';
 import { isHalfMoved, readStates, type SlotState, type Views } from '../protocol.ts';
-import { type Activity, type Batch, type Found, type History, historyOf, type JournalKey } from './judge.ts';
+import {
+  type Activity,
+  type Batch,
+  type Found,
+  type History,
+  historyOf,
+  isIntact,
+  type JournalKey,
+} from './judge.ts';
 
 /** An atomic migration arrives as ordinary commands. These would count as removals. */
 const ofAtomicImports = ['pexpireat', 'hpexpireat', 'hsetex', 'xgroup', 'xsetid', 'xclaim'];
@@ -85,6 +96,14 @@ export class Scene {
     const history = await askHistory(leg.target, target, targetInfo, context);
     const views = { source: ofSource, target: ofTarget };
     return new Scene(leg, masters, { views, sourceInfo, targetInfo, history }, context);
+  }
+
+  /** What a master shows while it fails too proves nothing. Throws an EndChanged then, or another TribError. */
+  async refuseChanged(): Promise<void> {
+    const { targetInfo } = this.shown;
+    const { target } = this.masters;
+    if (targetInfo !== undefined && !isIntact(readingOf(targetInfo), await target.info()))
+      throw new EndChanged(`${formatAddress(target.address)} has failed over or restarted.`);
   }
 
   /** True for a slot that neither belongs to the target's shard nor is on its way there. */

@@ -1,4 +1,5 @@
 /** Words what a repair does, what it leaves, and what it cannot know. */
+
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { continuesStream } from '../../cluster/broken-moves.ts';
@@ -21,6 +22,7 @@ import { advice } from '../../core/advice.ts';
 import { leftEvidence } from '../../move/journal/open.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatRanges, nameSlots, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 
@@ -75,8 +77,11 @@ export async function refusalNotes(pool: ClientPool, topology: Topology): Promis
 
 /** For open slots whose target may have failed, unless this machine has the evidence of their move. */
 export function unknownLossNotes(plan: Plan, topology: Topology, context: Context): TribEvent[] {
+  // A former source imports the slots of its old copies. The step that gathers them has its own warning.
+  const gathered = SlotSet.fromRanges(stepsOf(plan.steps, 'gather-keys').flatMap(({ slots }) => slots));
   const slots = openSlotsIn(topology).flatMap(({ targetId, ends, slots }) => {
     const target = nodeById(topology, targetId);
+    if (ends === 'target' && slots.every((slot) => gathered.has(slot))) return [];
     return ends === 'source' || target?.view === undefined || continuesStream(target) ? slots : [];
   });
   if (slots.length === 0 || leftEvidence(plan, topology, context).length > 0) return [];

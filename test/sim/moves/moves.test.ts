@@ -1,4 +1,6 @@
 import { expect, it } from 'vitest';
+import { trySeed } from '../world/seeds.ts';
+import { abandoned } from './abandoned.ts';
 import { caseNamed } from './cases.ts';
 import { tryCase } from './small-move.ts';
 
@@ -49,4 +51,8 @@ it.each([
   ],
 ])('A move ends truthfully if %s', async (_, name) => {
   expect(await tryCase(caseNamed(name)), `npm run test:long -- moves '${name}'`).toEqual([]);
+});
+
+it.each([1, 2])('The abandoned move of seed %i changes no key later', async (seed) => {
+  await trySeed(abandoned, seed);
 });

@@ -1,62 +1,17 @@
 /** Masters that return with old files while no replica replaces them, and the copies of --durable. */
-import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+
+import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { sumOf } from '../../../src/core/collections.ts';
-import { slotTags } from '../../helpers/data/slot-tags.ts';
 import { expectDone } from '../../helpers/programs/run.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { Cluster } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
-import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
-import { type Child, currentWorld, type World } from '../world/world.ts';
+import { currentWorld } from '../world/world.ts';
+import { keyOf, start } from './four-slots.ts';
 
 simulated();
-
-type Fault = (trib: Child) => Promise<unknown>;
-
-const keyOf = (slot: number, index: number): string => `{${slotTags()[slot]}}${index}`;
-
-/** Slots 0 to 3 have 20 keys each, and move in 8 batches. */
-async function start(hasAof = false, range = '0-3') {
-  const world = currentWorld() as World;
-  const cluster = await Cluster.start(world, {
-    count: 6,
-    version: 'redis-7.0',
-    nodeTimeoutMs: 5000,
-    hasAof,
-    databases: 1,
-  });
-  onTestFinished(async () => {
-    await cluster[Symbol.asyncDispose]();
-    for (const name of readdirSync(world.dir)) rmSync(join(world.dir, name), { recursive: true });
-  });
-  await cluster.form();
-  const [source, target, third] = cluster.all as [Server, Server, Server];
-  for (let index = 0; index < 80; index++) await source.call('SET', keyOf(index % 4, index), index);
-  await cluster.save();
-  /** Causes the fault when trib sends this batch. */
-  const disturb = async ([command = '', ...args]: string[], batch = 0, fault?: Fault) => {
-    const child = startTrib(world, [command, third.address, ...args, '--pipeline=10', '--rate=100', '--yes']);
-    const { owner, exited } = child;
-    let [sent, striking] = [0, Promise.resolve<unknown>(undefined)];
-    const unwatch = world.network.watch((to, packet) => {
-      if (to.peer?.owner === owner && packet.includes('\nMIGRATE\r') && ++sent === batch)
-        striking = Promise.resolve(fault?.(child));
-    });
-    const { code, stdout, stderr } = await exited.finally(unwatch);
-    await striking;
-    return { code, text: stdout + stderr };
-  };
-  const move = (flags: string[], batch?: number, fault?: Fault) =>
-    disturb(['reshard', '--range', range, '--to', target.address, ...flags], batch, fault);
-  const run = async (command: string, ...flags: string[]) => {
-    const { code, stdout, stderr } = await startTrib(world, [command, third.address, ...flags]).exited;
-    return { code, text: stdout + stderr };
-  };
-  return { cluster, source, target, third, disturb, move, run, journal: join(world.dir, 'state', 'trib') };
-}
 
 it.each([
   [[], 1, /\d+ keys were lost in slots .*restarted.*trib restore FILE \S+ --range/s],
@@ -64,8 +19,8 @@ it.each([
 ])(
   'A target whose replica is barred restarts beside a deletion, with the flags %j',
   async (flags, exitCode, said) => {
-    const { cluster, source, target, move } = await start();
-    await cluster.replicasOf(target)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+    const { barReplica, source, target, move } = await start();
+    await barReplica();
     const { code, text } = await move(flags, 4, () =>
       Promise.all([source.call('UNLINK', 'b'), target.crash().then(() => target.boot())]),
     );
@@ -77,7 +32,7 @@ it.each([
 it.each([[[]], [['--durable']]])(
   'Deletions that an append only file has kept are no loss, with the flags %j',
   async (flags) => {
-    const { target, move } = await start(true);
+    const { target, move } = await start({ hasAof: true });
     const { text } = await move(flags, 7, async () => {
       await target.send([['ASKING'], ['UNLINK', keyOf(1, 1)]]);
       await target.crash().then(() => target.boot());
@@ -106,8 +61,8 @@ it('A move reports a source that returns without its keys', async () => {
 /** The move takes the last slots of its source, and the target restarts without the moved keys. */
 async function loseKeysOfLastSlots() {
   const started = await start();
-  const { cluster, source, target, move } = started;
-  await cluster.replicasOf(target)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+  const { barReplica, cluster, source, target, move } = started;
+  await barReplica();
   await source.call('CLUSTER', 'DELSLOTSRANGE', 4, 5460);
   await target.send([
     ['CLUSTER', 'DELSLOTSRANGE', 4, 5460],
@@ -136,8 +91,8 @@ it('The run that finishes a move repeats its loss', async () => {
 });
 
 it('A move reports the earlier keys that its target has lost in a restart', async () => {
-  const { cluster, target, move } = await start();
-  await cluster.replicasOf(target)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+  const { barReplica, target, move } = await start();
+  await barReplica();
   for (let index = 0; index < 10; index++) await target.call('SET', keyOf(6000, index), index);
   const { code, text } = await move(['--durable'], 4, () => target.crash().then(() => target.boot()));
   expect([code, text]).toEqual([
@@ -172,8 +127,8 @@ it('A target that restarts before its turn is replaced by its replica', async ()
 });
 
 it('After a restart of both masters, the move and resume advise the fix that brings the keys back', async () => {
-  const { cluster, source, target, move, run } = await start();
-  await cluster.replicasOf(target)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+  const { barReplica, source, target, move, run } = await start();
+  await barReplica();
   const advised = { code: 1, text: expect.stringContaining('trib fix') };
   const restart = () => Promise.all([source, target].map((node) => node.crash().then(() => node.boot())));
   expect(await move([], 7, restart)).toEqual(advised);
@@ -212,7 +167,7 @@ it('check advises resume for the open slots of a move that was killed', async ()
 });
 
 it('fix leaves the other slots of a killed move to resume', async () => {
-  const { target, move, run } = await start(false, '0-3000');
+  const { target, move, run } = await start({ range: '0-3000' });
   await move([], 1, async (child) => child.kill('SIGKILL'));
   expect(await run('fix', '--yes')).toMatchObject({ code: 0 });
   expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
@@ -220,7 +175,7 @@ it('fix leaves the other slots of a killed move to resume', async () => {
 });
 
 it('resume waits for a target that has only just returned', async () => {
-  const { target, move, run } = await start(true);
+  const { target, move, run } = await start({ hasAof: true });
   await move([], 4, async (child) => {
     child.kill('SIGKILL');
     await target.crash();
@@ -231,8 +186,8 @@ it('resume waits for a target that has only just returned', async () => {
 });
 
 it('The copy of a key that a client has created anew is left in a file', async () => {
-  const { cluster, source, target, move } = await start();
-  await cluster.replicasOf(target)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+  const { barReplica, source, target, move } = await start();
+  await barReplica();
   const key = keyOf(1, 1);
   const { code, text } = await move(['--durable'], 7, async () => {
     source.pause();
