@@ -54,6 +54,11 @@ export async function recover(
   const outdated = halfMoved.filter((slot) => !seenAtSource.has(slot));
   if (outdated.length > 0) await sendAll(target, setSlots(outdated, 'NODE', step.source.id));
 
+  // What a replaced master has when it returns does not matter.
+  const replaced = context.evidence.holdings.filter(
+    ({ id, keys }) => keys > 0 && step.formerIds?.includes(id),
+  );
+  if (replaced.length > 0) context.evidence.setHoldings(replaced.map((holding) => ({ ...holding, keys: 0 })));
   await drive('half-open');
   // Before the source redirects clients to the target, where they would create lost keys anew.
   await auditSlots(ends, SlotSet.fromRanges(step.slots), context);

@@ -135,9 +135,10 @@ function judgeKey(
     case 'unseen':
       return isLost ? 'lost' : 'unknown';
     case 'present':
-      // A client has created it anew, or the snapshot is from a time when the target had the slot before.
-      if (isLost && isOfFailedRun && isReloaded) return 'lost';
-      return activity.sinceFailure === 'writes' && (isServed || fate === 'lost') ? 'unknown' : 'kept';
+      // A client may have created it anew.
+      if (activity.sinceFailure === 'writes' && (isServed || fate === 'lost')) return 'unknown';
+      // The snapshot is from a time when the target had the slot before.
+      return isLost && isOfFailedRun && isReloaded ? 'lost' : 'kept';
     default:
       return 'kept';
   }

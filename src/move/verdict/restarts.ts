@@ -65,6 +65,8 @@ export async function auditRestart(
   const before = evidence.holdings.find((holding) => holding.id === id);
   if (before === undefined || info === undefined || (info.get('run_id') ?? before.runId) === before.runId)
     return;
+  // A replica has the keys of its master.
+  if (info.get('role') === 'slave') return;
   const ofReadings = judgeBatch({ to: before }, historyOf(before, info));
   if (ofReadings === 'kept') return;
   const quickPool = pool.withoutRetries();

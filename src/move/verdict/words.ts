@@ -104,7 +104,7 @@ export function describeRestart(is: Damage['is'], missing: number, master: Holdi
 
 /** For the moment at which a loss is found. The move goes on, and may take long. */
 export function copyFilesNow({ source }: Leg): string {
-  return `Moved keys are missing; the details follow at the end. If it exists, copy ${fileOf(source)} now: its next save overwrites it.`;
+  return `Moved keys may be missing; the details follow at the end. If it exists, copy ${fileOf(source)} now: its next save overwrites it.`;
 }
 
 function fileOf(node: Witness): string {
