@@ -1,3 +1,5 @@
+/** Plans the steps that the journals of earlier runs call for: putting keys back, and deleting old copies. */
+
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import type { Plan } from '../../plan/plan.ts';

@@ -201,17 +201,17 @@ export class Scene {
     const { clock, joinTimeoutMs, isPreview } = this.#context;
     const ask = () => client.pipeline(commands, { repeatable: true });
     if (isPreview === true) return ask().catch(ifFailed([]));
-    const isPassing = (reply: Reply): boolean =>
+    const isRefusedForNow = (reply: Reply): boolean =>
       reply instanceof ReplyError && reply.isPassing && !isRedirection(reply.message);
     const replies = await poll(ask, {
       clock,
       timeoutMs: joinTimeoutMs,
-      until: (all) => !all.some(isPassing),
+      until: (all) => !all.some(isRefusedForNow),
     });
     refuseAny(
       client,
       commands,
-      replies.map((reply) => (isPassing(reply) ? reply : null)),
+      replies.map((reply) => (isRefusedForNow(reply) ? reply : null)),
     );
     return replies;
   }
