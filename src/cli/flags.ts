@@ -181,7 +181,7 @@ export const waitForNodesFlags = {
 /** A command has those of these flags that affect it. */
 export type ChangeFlags = Partial<
   FlagsOf<typeof planFlags & typeof guardFlags & typeof dataLossFlags & typeof waitForNodesFlags> &
-    FlagsOf<typeof copySetupFlags & typeof downtimeFlags> & { durable: boolean }
+    FlagsOf<typeof copySetupFlags & typeof downtimeFlags> & { durable: boolean; 'no-save': boolean }
 >;
 
 export function changeOptionsOf(flags: ChangeFlags) {
@@ -193,6 +193,7 @@ export function changeOptionsOf(flags: ChangeFlags) {
     replicaTimeoutMs: flags['replica-timeout'],
     ignoreLaggingReplicas: flags['ignore-lagging-replicas'],
     durable: flags.durable,
+    noSave: flags['no-save'],
     allowDowntime: flags['allow-downtime'],
     allowDataLoss: flags['allow-data-loss'],
     waitForNodesMs: flags['wait-for-nodes'] && Math.round(flags['wait-for-nodes'] * 1000),

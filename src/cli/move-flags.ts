@@ -27,6 +27,10 @@ export const moveFlags = inGroup('MOVING', {
     summary:
       'Lose no moved key if the target fails: keep copies on this machine until its replicas and files have them.',
   }),
+  'no-save': boolean({
+    summary: 'Do not run BGSAVE on the targets at the end. They save at their own save points.',
+    exclusive: ['durable'],
+  }),
   timeout: milliseconds({
     summary: 'Timeout of MIGRATE. Unless you set it, small keys get less than the node timeout.',
     min: 1,
@@ -82,6 +86,7 @@ export function moveOptionsOf(flags: MoveFlags, given?: ReadonlySet<string>): Mo
     timeoutMs: flags.timeout,
     ...(given?.has('timeout') && { isTimeoutFixed: true }),
     ...(flags.durable && { durable: true }),
+    ...(flags['no-save'] && { noSave: true }),
     pipeline: flags.pipeline,
     replace: flags.replace,
     maxPauseMs: flags['max-pause'],

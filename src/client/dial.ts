@@ -16,6 +16,8 @@ export interface DialOptions {
   /** Without it, a proxy that is gone fails each connection like a node that is down. */
   readonly proxyWatch?: ProxyWatch | undefined;
   readonly connectTimeoutMs: number;
+  /** Ends the attempt to connect directly. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /**
@@ -24,7 +26,7 @@ export interface DialOptions {
  */
 export async function dial(address: Address, clock: Clock, options: DialOptions): Promise<Socket> {
   const { tls, proxy, proxyWatch, connectTimeoutMs: timeoutMs } = options;
-  if (proxy === undefined) return openSocket(address, clock, timeoutMs, tls);
+  if (proxy === undefined) return openSocket(address, clock, timeoutMs, tls, undefined, options.signal);
   const open = async (): Promise<Socket> => {
     const socket = await dialProxy(proxy, clock, options);
     await openTunnel(socket, proxy, address, timeoutMs).catch(async (error: unknown) => {
@@ -91,6 +93,7 @@ function openSocket(
   timeoutMs: number,
   tls?: TlsSettings,
   tunnel?: Socket,
+  signal?: AbortSignal,
 ): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const { host, port } = address;
@@ -108,10 +111,13 @@ function openSocket(
       fail(tlsFailure(address, error) ?? unreachable(address, reasonOf(error), unreachableHint, error));
     // A node that rejects a handshake may close the socket without an error.
     const onClose = (): void => fail(unreachable(address, 'it closed the connection', plainPortHint));
+    const onAbort = (): void => fail(unreachable(address, 'the attempt was ended here'));
+    signal?.addEventListener('abort', onAbort);
     socket.once('error', onError);
     if (tls !== undefined) socket.once('close', onClose);
     socket.once(tls === undefined ? 'connect' : 'secureConnect', () => {
       timer.cancel();
+      signal?.removeEventListener('abort', onAbort);
       socket.off('error', onError);
       socket.off('close', onClose);
       resolve(socket);

@@ -1,5 +1,10 @@
-/** Remembers for one operation what discovery has found out about servers and their addresses. Pure. */
+/** Remembers for one operation what discovery has found out about servers and their addresses. */
+
+import { getOrAdd, groupBy } from '../core/collections.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import type { NodeLine } from '../protocol/text/nodes.ts';
+import { Liveness } from './liveness.ts';
+import { peerOfLine } from './peer.ts';
 
 /** An address of a node other than the one that it announces, such as a forwarded port. */
 export interface Detour {
@@ -14,6 +19,10 @@ export class Directory {
   readonly detours = new Map<string, Detour>();
   readonly #shared = new Set<string>();
   readonly #clusters = new Map<string, ReadonlySet<string>>();
+  readonly #liveness = new Map<string, Liveness>();
+  /** IDs of the nodes that were masters without slots when they last worked. */
+  readonly #emptyMasters = new Set<string>();
+  readonly #marked = new Set<Liveness>();
   #ofSource: Directory | undefined;
 
   /** The source of an import or a sync may be in another network, where the same addresses mean other servers. */
@@ -29,6 +38,35 @@ export class Directory {
 
   noteShared(address: Address): void {
     this.#shared.add(formatAddress(address));
+  }
+
+  livenessAt(address: Address): Liveness {
+    return getOrAdd(this.#liveness, formatAddress(address), () => new Liveness());
+  }
+
+  /**
+   * Takes any CLUSTER NODES. Marks the failed nodes on which nothing depends: replicas of a master that works, and masters that
+   * have been replaced. The others get their usual time, since they may have the only copy of keys.
+   */
+  noteFailures(lines: readonly NodeLine[]): void {
+    const failedIds = new Set<string | undefined>();
+    for (const { id, flags, slots } of lines) {
+      if (flags.includes('fail')) failedIds.add(id);
+      else if (flags.includes('master') && slots.length === 0) this.#emptyMasters.add(id);
+      else this.#emptyMasters.delete(id);
+    }
+    if (failedIds.size === 0 && this.#marked.size === 0) return;
+    const isDispensable = ({ id, slots, masterId }: NodeLine): boolean =>
+      failedIds.has(id) && slots.length === 0 && !failedIds.has(masterId) && !this.#emptyMasters.has(id);
+    // A new node may have the address of a failed one.
+    for (const [liveness, atAddress] of groupBy(lines, (line) =>
+      this.livenessAt(this.detours.get(line.id)?.address ?? peerOfLine(line).address),
+    )) {
+      const hasFailed = atAddress.every(isDispensable);
+      liveness.mark(hasFailed);
+      if (hasFailed) this.#marked.add(liveness);
+      else this.#marked.delete(liveness);
+    }
   }
 
   /** The node IDs of the cluster to which the address belonged in the last survey. */

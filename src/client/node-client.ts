@@ -26,6 +26,8 @@ import {
 } from './command.ts';
 import { Connection } from './connection.ts';
 import type { DialOptions } from './dial.ts';
+import { Directory } from './directory.ts';
+import type { Liveness } from './liveness.ts';
 import { authenticate, type LoginOptions, select, stopTouching } from './login.ts';
 import { Occupancy } from './occupancy.ts';
 import { OtherServer, type Proof } from './proof.ts';
@@ -91,6 +93,7 @@ export interface Relations {
   readonly first?: NodeClient | undefined;
   readonly link?: Link | undefined;
   readonly capacity?: Capacity | undefined;
+  readonly directory?: Directory | undefined;
 }
 
 export class NodeClient {
@@ -99,6 +102,8 @@ export class NodeClient {
   readonly address: Address;
   readonly allowance: Allowance;
   readonly occupancy: Occupancy;
+  readonly directory: Directory;
+  readonly #liveness: Liveness;
   readonly #first: NodeClient;
   readonly #options: ClientOptions;
   readonly #clock: Clock;
@@ -107,6 +112,8 @@ export class NodeClient {
   #connection: Connection | undefined;
   #opening: Promise<Connection> | undefined;
   #closed = false;
+  /** Ends a connection that is being opened. */
+  #abandon: (() => void) | undefined;
   readonly #proof: Proof | undefined;
   readonly #link: Link;
 
@@ -116,6 +123,8 @@ export class NodeClient {
     this.address = address;
     this.allowance = capacity.allowance;
     this.occupancy = capacity.occupancy;
+    this.directory = relations.directory ?? first?.directory ?? new Directory();
+    this.#liveness = this.directory.livenessAt(address);
     this.#proof = proof;
     this.#link = link;
     this.#first = first ?? this;
@@ -235,13 +244,13 @@ export class NodeClient {
       // Retry only if a connection succeeded before: the node may be restarting. Otherwise, the address is probably
       // wrong.
       isTemporary: (error): error is ConnectionLost =>
-        error instanceof ConnectionLost && this.#link.hasConnected && !this.#closed,
+        error instanceof ConnectionLost && this.#link.hasConnected && !this.#closed && !this.#liveness.isDown,
     });
   }
 
   async #pipeline(commands: Commands, timeoutMs: number): Promise<Reply[]> {
     try {
-      const replies = await this.#send(commands, timeoutMs);
+      const replies = await this.#unlessDown(() => this.#send(commands, timeoutMs));
       this.#link.hasReplied = true;
       return 'bytes' in commands ? replies : withoutSecrets(commands, replies);
     } catch (error) {
@@ -250,6 +259,16 @@ export class NodeClient {
         return new Array<Reply>(commands.length).fill(error.cause);
       throw error;
     }
+  }
+
+  /** `isRequest`: its success shows that the node answers. A process that hangs still accepts connections. */
+  #unlessDown<Result>(work: () => Promise<Result>, isRequest = true): Promise<Result> {
+    return this.#liveness.during(work, isRequest, this.#clock, () => {
+      const message = `${formatAddress(this.address)} does not answer, and the cluster has marked it as failed.`;
+      return this.#connection?.closed === false
+        ? new TribError('timeout', message)
+        : new ConnectionLost(message);
+    });
   }
 
   async #send(commands: Commands, timeoutMs: number): Promise<Reply[]> {
@@ -297,7 +316,8 @@ export class NodeClient {
    * Throws a TribError: "connect", "auth", "timeout".
    */
   connect(timeoutMs?: number, waitMs = timeoutMs): Promise<Connection> {
-    return this.untilServed(() => this.#connect(timeoutMs ?? this.#options.replyTimeoutMs), waitMs);
+    const connect = () => this.#connect(timeoutMs ?? this.#options.replyTimeoutMs);
+    return this.untilServed(() => this.#unlessDown(connect, false), waitMs);
   }
 
   /** Repeats work that uses up its connection, while it throws the NotNow of a server that loads or is busy. */
@@ -348,6 +368,7 @@ export class NodeClient {
 
   close(): void {
     this.#closed = true;
+    this.#abandon?.();
     this.allowance.release(this);
     this.#connection?.close();
     for (const client of this.#siblings.values()) client.close();
@@ -374,7 +395,13 @@ export class NodeClient {
   }
 
   async #openProven(address: Address, timeoutMs: number): Promise<Connection> {
-    const connection = await Connection.open(address, this.#clock, this.#options);
+    const dialing = new AbortController();
+    this.#abandon = () => dialing.abort();
+    const connection = await Connection.open(address, this.#clock, {
+      ...this.#options,
+      signal: dialing.signal,
+    });
+    this.#abandon = () => connection.close();
     try {
       if (await authenticate(connection, this.#options, timeoutMs)) this.#link.usesPassword = true;
       await this.#proof?.require(connection, timeoutMs);
@@ -382,6 +409,8 @@ export class NodeClient {
     } catch (error) {
       connection.close();
       throw error;
+    } finally {
+      this.#abandon = undefined;
     }
   }
 }

@@ -60,9 +60,9 @@ export class ClientPool {
    * Returns a pool with separate connections, whose requests fail at once if a node is gone. Other requests are
    * retried for a while, since the node may be restarting. The caller closes the pool.
    */
-  withoutRetries(): ClientPool {
+  withoutRetries(plainTimeoutMs = shortTimeoutMs): ClientPool {
     const { tls, proxy } = this.options;
-    const connectTimeoutMs = (tls ?? proxy) === undefined ? shortTimeoutMs : shortHandshakeTimeoutMs;
+    const connectTimeoutMs = (tls ?? proxy) === undefined ? plainTimeoutMs : shortHandshakeTimeoutMs;
     const options = { ...this.options, retryTimeoutMs: 0, connectTimeoutMs };
     return new ClientPool(options, this.clock, this.directory, this.#main);
   }
@@ -84,6 +84,7 @@ export class ClientPool {
       const client = new NodeClient(address, this.options, this.clock, {
         proof: peer && new Proof(peer, this.directory),
         link: purpose === '' ? link : undefined,
+        directory: this.directory,
         ...(isFirst ? { capacity } : { first: this.#main.#clientOf(peer, address, '') }),
       });
       if (this.#isClosed) client.close();

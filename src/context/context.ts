@@ -69,8 +69,11 @@ export interface Failovers {
   watch(step: Step, shards: readonly Shard[], onReplaced: () => void): () => void;
   /** The cluster once no election is expected for the masters of the step. Throws a TribError. */
   surveyFor(step: Step, context: StepContext): Promise<Topology>;
-  /** Until the plan ends, has a replica elected at once if this run of the master ends. It is to take `slots`. */
-  protect(shard: Shard, runId: string, slots: SlotSet): void;
+  /**
+   * Until the plan ends, has a replica elected if the master restarts without keys that this replica has. It is to take
+   * `slots`. Resolves with true if that has happened to this run of it.
+   */
+  protect(shard: Shard, runId: string, slots: SlotSet): Promise<boolean>;
   /**
    * After a failure, waits for an election, and returns the step with the present masters: the same object if they
    * have not changed, undefined if nothing is left to do. Never throws.

@@ -34,6 +34,7 @@ export async function completePlan(
   const options = {
     ...given.options,
     ...(context.durable === true && { durable: true }),
+    ...(context.noSave === true && { noSave: true }),
     ...(allowEviction === true && { allowEviction }),
     ...(ignoreLaggingReplicas === true && { ignoreLaggingReplicas }),
     ...(replicaTimeoutMs !== undefined && { replicaTimeoutMs }),

@@ -76,7 +76,7 @@ export async function execute(
   const changed = new TemporarySettings();
   const context = { ...base, failovers: new MasterTracker(plan, base) };
   for (const master of base.evidence.holdings.filter(({ id }) => volatileIds.includes(id)))
-    context.failovers.protect({ master, replicas: master.replicas }, master.runId, new SlotSet());
+    await context.failovers.protect({ master, replicas: master.replicas }, master.runId, new SlotSet());
   try {
     for (let index = 0; index < pieces.length; ) {
       const group = groupAt(pieces, index);

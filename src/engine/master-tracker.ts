@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
+import { isFailing } from '../cluster/merge.ts';
 import type { Topology } from '../cluster/topology.ts';
 import type { Failovers, StepContext } from '../context/context.ts';
 import { note, type TribEvent } from '../context/events.ts';
@@ -28,6 +29,8 @@ const answerTimeoutMs = 1000;
 /** After a failure, how long to look for a new master if no election is under way. */
 const searchMs = 4000;
 const pauseMs = 200;
+/** Clients miss the moved keys of open slots from the promotion of a source's replica until these are opened there. */
+const besideFailureMs = 20;
 
 export class MasterTracker implements Failovers {
   #plan: Plan;
@@ -35,15 +38,17 @@ export class MasterTracker implements Failovers {
   readonly #pool: ClientPool;
   readonly #reported = new Set<string>();
   readonly #restarts: RestartWatch;
+  /** A replica has last reported its master as failing. */
+  #seesFailure = false;
 
-  constructor(plan: Plan, { pool, emit, evidence }: Pick<MoveContext, 'pool' | 'emit' | 'evidence'>) {
+  constructor(plan: Plan, context: Omit<MoveContext, 'failovers'>) {
     this.#plan = plan;
-    this.#pool = pool.withoutRetries();
-    this.#restarts = new RestartWatch({ pool: this.#pool, clock: pool.clock, emit, evidence });
+    this.#pool = context.pool.withoutRetries();
+    this.#restarts = new RestartWatch({ ...context, pool: this.#pool });
   }
 
-  protect(shard: Shard, runId: string, slots: SlotSet): void {
-    this.#restarts.add(shard, runId, slots);
+  protect(shard: Shard, runId: string, slots: SlotSet): Promise<boolean> {
+    return this.#restarts.add(shard, runId, slots);
   }
 
   async surveyFor(step: Step, context: StepContext): Promise<Topology> {
@@ -112,7 +117,7 @@ export class MasterTracker implements Failovers {
       const isReplaced = await this.#isReplaced(step);
       if (isOver) return;
       if (isReplaced) onReplaced();
-      else timer = clock.after(pauseMs, check);
+      else timer = clock.after(this.#seesFailure ? besideFailureMs : pauseMs, check);
     };
     let timer = clock.after(pauseMs, check);
     return () => {
@@ -141,9 +146,11 @@ export class MasterTracker implements Failovers {
 
   /** True if another member of the shard of one of the step's masters says that it has that master's slots now. */
   async #isReplaced(step: Step): Promise<boolean> {
+    let seesFailure = false;
     const hasReplaced = async (member: NodeRef, master: NodeRef): Promise<boolean> => {
       const lines = await this.#fetchNodes(member);
       const [own, former] = [ownLineOf(lines), lines.find(({ id }) => id === master.id)];
+      seesFailure ||= former !== undefined && own?.masterId === former.id && isFailing(former);
       return (
         isMaster(own) &&
         former?.slots.length === 0 &&
@@ -158,7 +165,9 @@ export class MasterTracker implements Failovers {
         .flatMap((members) => members.filter(({ id }) => id !== master.id))
         .map((member) => hasReplaced(member, master)),
     );
-    return (await Promise.all(answers)).includes(true);
+    const isReplaced = (await Promise.all(answers)).includes(true);
+    this.#seesFailure = seesFailure;
+    return isReplaced;
   }
 
   /** Empty if the node does not answer. */

@@ -1,6 +1,7 @@
 /** Carries out the actions of move/protocol.ts on both masters, for a batch of slots each. All throw a TribError. */
 
 import { type Command, type Reply, ReplyError, refusal } from '../client/command.ts';
+import { expiryMs } from '../context/jobs/named-connections.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
@@ -20,7 +21,7 @@ import {
   sendUntilReplicated,
 } from '../transfer/slot-commands.ts';
 import type { MoveContext } from './context.ts';
-import { type Ends, fetchViews, refuseRestarted } from './ends.ts';
+import { EndChanged, type Ends, fetchViews, refuseRestarted } from './ends.ts';
 import { raiseCurrentEpoch } from './epochs.ts';
 import type { Obstacle } from './protocol.ts';
 import { commandsOf, takeCommands, type Views, whyNotTake } from './protocol.ts';
@@ -79,6 +80,7 @@ export function takeEmptySlots(
 ): Promise<readonly number[]> {
   const { source, target, traits } = ends;
   const take = async (): Promise<readonly number[]> => {
+    const askedMs = context.clock.nowMs();
     const [answers, targetLines] = await Promise.all([
       source.pipeline([...emptinessCommands(slots), clusterNodes], { repeatable: true }),
       fetchNodes(target),
@@ -90,6 +92,9 @@ export function takeEmptySlots(
       ? await fetchViews(ends)
       : { source: parseNodes(String(answers.at(-1))), target: targetLines };
     await verifyEnds(ends, empty, views, context);
+    // The claim of a run that was suspended has expired, and another may have changed the slots.
+    if (context.clock.nowMs() - askedMs > expiryMs - 1000)
+      throw new EndChanged(`What ${nameOfRef(ends.step.source)} has reported is no longer recent.`);
     context.pace?.throttle.noteOwn(target, ['PUBLISH']);
     await giveToTarget(ends, empty);
     return counts;

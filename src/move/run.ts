@@ -9,6 +9,7 @@ import type { TribEvent } from '../context/events.ts';
 import { KeysDropped } from '../context/guards/stops.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveSlots } from '../plan/steps/move-slots.ts';
+import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import { presenceOf } from '../survey/presence.ts';
@@ -101,12 +102,12 @@ async function moveBetween(
   try {
     const states = unfinishedSlots(step, views);
     for (const slot of states.keys()) unreported.set(slot, unreported.get(slot) ?? 0);
-    if (!hasAppendOnlyFile(ends.targetInfo))
-      context.failovers.protect(
-        shards[1],
-        ends.targetInfo.get('run_id') ?? '',
-        SlotSet.fromRanges(step.slots),
-      );
+    const runId = ends.targetInfo.get('run_id') ?? '';
+    if (
+      !hasAppendOnlyFile(ends.targetInfo) &&
+      (await context.failovers.protect(shards[1], runId, SlotSet.fromRanges(step.slots)))
+    )
+      throw new EndChanged(`${nameOfRef(step.target)} has failed over.`);
     const outcome = states.size === 0 ? 'already' : 'done';
     const held = await recover(ends, views, states, context);
     await auditRestart(step.source.id, ends.sourceInfo, context);

@@ -53,6 +53,7 @@ function planSchema(): v.GenericSchema<unknown, Plan> {
     engine: v.optional(v.picklist(engines), defaultMoveOptions.engine),
     isTimeoutFixed: v.exactOptional(flag),
     durable: v.exactOptional(flag),
+    noSave: v.exactOptional(flag),
     allowEviction: v.exactOptional(flag),
     ignoreLaggingReplicas: v.exactOptional(flag),
     replicaTimeoutMs: v.exactOptional(integer()),

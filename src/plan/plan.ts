@@ -31,6 +31,8 @@ export interface SafetyOptions {
   readonly maxLoadPercent?: number | undefined;
   /** When slots move, keep a copy of their keys until the target's replicas and files have them. */
   readonly durable?: boolean | undefined;
+  /** After a move, targets are not made to save. */
+  readonly noSave?: boolean | undefined;
 }
 
 export const defaultReplicaTimeoutMs = 30_000;
@@ -87,6 +89,11 @@ export function needsMigrate({ replace, bigKeys, pipeline, keysPerSecond, durabl
     pipeline !== undefined ||
     keysPerSecond !== undefined
   );
+}
+
+/** The copies of `durable` last until the target has saved. */
+export function skipsSave({ noSave, durable }: SafetyOptions): boolean {
+  return noSave === true && durable !== true;
 }
 
 /** Operations that change a cluster by a plan. */

@@ -1,8 +1,10 @@
 /** Opens slots between two masters, and closes slots on one, with CLUSTER SETSLOT if still necessary. */
+
 import { openSlotsOf } from '../cluster/replica-slots.ts';
 import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { setSlots, setStable } from '../move/protocol.ts';
+import { warnOfHiddenKeys } from '../move/recovery/hidden-keys.ts';
 import { type CloseOnReplica, type CloseSlots, nameOfRef, type OpenSlots } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { OpenSlot } from '../protocol/text/nodes.ts';
@@ -12,7 +14,7 @@ import { sendAll } from '../transfer/slot-commands.ts';
 /** Skips slots that the source no longer owns. */
 export async function openSlotsBetween(
   { source, target, slots }: OpenSlots,
-  { pool }: StepContext,
+  { pool, emit }: StepContext,
 ): Promise<Outcome> {
   const [giver, taker] = [pool.at(source), pool.at(target)];
   const [own, other] = await Promise.all([fetchOwnNode(giver), fetchOwnNode(taker)]);
@@ -26,6 +28,7 @@ export async function openSlotsBetween(
   const toMigrate = wanted.filter((slot) => !migrating.has(slot));
   await sendAll(taker, setSlots(toImport, 'IMPORTING', source.id));
   await sendAll(giver, setSlots(toMigrate, 'MIGRATING', target.id));
+  await warnOfHiddenKeys({ source: giver, target: taker }, toMigrate, { emit });
   return toImport.length + toMigrate.length === 0 ? 'already' : 'done';
 }
 

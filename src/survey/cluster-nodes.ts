@@ -13,7 +13,9 @@ export async function fetchNodes(
   client: NodeClient,
   options: RequestOptions = { repeatable: true },
 ): Promise<NodeLine[]> {
-  return parseNodes(String(await client.callOrFail(clusterNodes, options)));
+  const lines = parseNodes(String(await client.callOrFail(clusterNodes, options)));
+  client.directory.noteFailures(lines);
+  return lines;
 }
 
 export function ownLineOf(lines: readonly NodeLine[]): NodeLine | undefined {

@@ -14,6 +14,7 @@ import {
   ownsSlotAlready,
   replicatesSetSlot,
 } from '../protocol/text/server-replies.ts';
+import { dropFailedReplicas } from './failed-replicas.ts';
 
 /** Sends repeatable commands that must all succeed. Throws a TribError ("unsafe" if the node is a replica). */
 export async function sendAll(client: NodeClient, commands: readonly Command[]): Promise<void> {
@@ -84,6 +85,7 @@ async function askRights(client: NodeClient, guard: Command): Promise<Rights> {
 
 /** How often to retry a SETSLOT that no replica of a Valkey 8 or newer server acknowledged within two seconds. */
 const maxTries = 4;
+const ackTimeoutMs = 2000;
 
 /** Sends repeatable, independent commands: those before a refused one take effect. */
 export async function sendUntilReplicated(
@@ -93,7 +95,8 @@ export async function sendUntilReplicated(
 ): Promise<Reply[]> {
   for (let tries = 1; ; tries++) {
     const replies = await client.pipeline(commands, { repeatable: true, waitMs });
-    if (tries === maxTries || !replies.some(lacksReplicas)) return replies;
+    if (!replies.some(lacksReplicas)) return replies;
+    if (tries >= Math.max(maxTries, (await dropFailedReplicas(client)) / ackTimeoutMs)) return replies;
   }
 }
 

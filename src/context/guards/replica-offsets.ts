@@ -17,7 +17,7 @@ interface Replica extends Peer {
   /** Its last INFO replication; undefined if it is unreachable. */
   info?: InfoFields | undefined;
   isAsked?: boolean;
-  /** False if it is barred from elections, or has failed. */
+  /** False if it is barred from elections. */
   mayBeElected?: boolean;
 }
 
@@ -42,21 +42,16 @@ export class ReplicaOffsets {
     this.#pool = pool;
   }
 
-  /** A replica that fails during the work still counts: it may only be stalled, and be elected later. */
+  /** A replica counts until the cluster marks it as failed: it may only be stalled, and be elected later. */
   learn(masterId: string, lines: readonly NodeLine[]): void {
+    const live = lines.filter((line) => line.masterId === masterId && !line.flags.includes('fail'));
     this.#replicas = new Map(
-      lines
-        .filter(
-          (line) =>
-            line.masterId === masterId && (this.#replicas.has(line.id) || !line.flags.includes('fail')),
-        )
-        .map((line) => [line.id, this.#replicas.get(line.id) ?? peerOfLine(line)]),
+      live.map((line) => {
+        const replica: Replica = this.#replicas.get(line.id) ?? peerOfLine(line);
+        replica.mayBeElected = !line.flags.includes('nofailover');
+        return [line.id, replica];
+      }),
     );
-    for (const { id, flags } of lines) {
-      const replica = this.#replicas.get(id);
-      if (replica !== undefined)
-        replica.mayBeElected = !flags.includes('nofailover') && !flags.includes('fail');
-    }
   }
 
   /** Leaves out replicas that are down or never had the data of the master. `master`: its INFO replication. */

@@ -20,6 +20,7 @@ import { parseNodes } from '../../protocol/text/nodes.ts';
 import { type Reading, readingOf } from '../../protocol/text/reading.ts';
 import { clusterNodes } from '../../survey/cluster-nodes.ts';
 import { note, type TribEvent } from '../events.ts';
+import { LateKeys } from './late-keys.ts';
 import { confirmedBy, type LiveReplica, ReplicaOffsets } from './replica-offsets.ts';
 import { SpotCheck } from './spot-check.ts';
 import { keysDropped, keysEvicted, outOfMemory, ReplicasBehind } from './stops.ts';
@@ -77,6 +78,7 @@ export class TargetGuard {
   readonly id: string;
   readonly address: Address;
   readonly spotCheck: SpotCheck;
+  readonly lateKeys: LateKeys;
   /** Lets the master take slots from one source at a time. */
   readonly taking = new Semaphore();
   /** Lets it write one snapshot for trib at a time. */
@@ -111,6 +113,7 @@ export class TargetGuard {
     this.#pool = pool;
     this.#options = options;
     this.#offsets = new ReplicaOffsets(pool);
+    this.lateKeys = new LateKeys(pool.clock);
     this.spotCheck = new SpotCheck(() => pool.at(this), options.keysFor(id), pool.clock, options.random);
     this.spotCheck.isDenied = options.skipsSample === true;
   }
@@ -293,6 +296,7 @@ export class TargetGuard {
     if (lists) {
       const lines = parseNodes(String(replies.pop()));
       this.#listedMs = this.#nowMs;
+      this.#pool.directory.noteFailures(lines);
       if (this.#options.ignoreLaggingReplicas !== true) this.#offsets.learn(this.id, lines);
     }
     return parseInfo(replies.join('\n'));

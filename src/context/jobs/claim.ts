@@ -3,13 +3,14 @@
  * looks for others afterwards, so at least one of them sees the other.
  *
  * A run announces itself by the name of a connection to each node that it changes, and as a job on a Pub/Sub channel.
- * Either is enough, since ACL rules often deny one of them. Neither writes a key, and both end with the process.
+ * Either is enough, since ACL rules often deny one of them. Neither writes a key. Both end with the process, and
+ * expire if its machine fails.
  */
 
 import type { Peer } from '../../client/peer.ts';
 import { answeringNodes, type Topology } from '../../cluster/topology.ts';
 import type { TribError } from '../../core/errors.ts';
-import { type Attempt, poll } from '../../core/poll.ts';
+import { type Attempt, growing, poll } from '../../core/poll.ts';
 import { normalSelection } from '../../core/selection.ts';
 import { nameOfRef, type Plan } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
@@ -18,20 +19,21 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Context } from '../context.ts';
 import { Conflict } from './conflict.ts';
 import { jobsChannel } from './messages.ts';
-import { NamedConnections } from './named-connections.ts';
+import { claimOf, expiryMs, NamedConnections } from './named-connections.ts';
 import { jobsRunning, otherSlotJobs } from './refuse-beside-jobs.ts';
 
 /** Of two runs that see each other, the one with the lower ID waits this long for the other to give up. */
 const precedenceMs = 1000;
 /** A node lists the connection of a run that has ended until it receives its last packet. */
 const lingerMs = 500;
-const pauseMs = 25;
 
 interface Rival {
   readonly jobId: string;
   readonly refusal: TribError;
   /** Only the name of its connection was seen, so it may have ended. */
   readonly isSilent?: true;
+  /** Its claim is about to expire. */
+  readonly isLate?: boolean | undefined;
 }
 
 export class Claim {
@@ -69,12 +71,16 @@ export class Claim {
     const look = async ({ elapsedMs }: Attempt) => ({ askedAtMs: elapsedMs, rivals: await this.#rivals() });
     const { rivals } = await poll(look, {
       clock,
-      timeoutMs: precedenceMs,
+      timeoutMs: precedenceMs + expiryMs,
       triesAfterTimeout: true,
-      pauseMs,
+      pauseMs: growing(25, 200),
       until: ({ askedAtMs, rivals: found }) =>
         found.length === 0 ||
-        found.some((other) => other.jobId < jobId && (!other.isSilent || askedAtMs >= lingerMs)),
+        found.some(
+          (other) =>
+            !other.isLate &&
+            askedAtMs >= (other.jobId > jobId ? precedenceMs : other.isSilent ? lingerMs : 0),
+        ),
     });
     if (rivals[0] !== undefined) throw rivals[0].refusal;
     if (this.#isListed) return true;
@@ -110,14 +116,15 @@ export class Claim {
   }
 
   async #claimsOn(node: Peer): Promise<Rival[]> {
-    return (await this.#connections.clientsOn(node)).flatMap(({ id, name, address }) => {
-      const [, family, operation, jobId] = /^([\w-]+):([a-z-]+):([0-9a-f]{16})$/.exec(name) ?? [];
-      if (family !== familyOf(this.#plan)) return [];
+    return (await this.#connections.clientsOn(node)).flatMap((client) => {
+      const { address } = client;
+      const { family, operation, jobId, isLate, hasExpired } = claimOf(client) ?? {};
+      if (family !== familyOf(this.#plan) || hasExpired) return [];
       if (jobId === this.#context.jobId) this.#isListed = true;
       if (jobId === undefined || jobId === this.#context.jobId) return [];
       const message = `*** Another trib process (${operation}, from ${address}) is changing ${nameOfRef(node)}.`;
-      const hint = `Nothing was changed. Wait until it ends. If its host has crashed, run CLIENT KILL ID ${id} on that node.`;
-      return [{ jobId, refusal: new Conflict(message, { hint }), isSilent: true }];
+      const hint = `Nothing was changed. Wait until it ends. If its host has crashed, its claim expires after ${expiryMs / 1000} s.`;
+      return [{ jobId, refusal: new Conflict(message, { hint }), isSilent: true, isLate }];
     });
   }
 }

@@ -10,6 +10,7 @@ import { Subscription } from '../../client/subscription.ts';
 import { within } from '../../core/clock.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
 import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import { systemRandom } from '../../core/random.ts';
 import {
   type Answer,
@@ -20,6 +21,7 @@ import {
   parseAnswer,
   type RunningJob,
 } from './messages.ts';
+import { claimOf, expiryMs, NamedConnections } from './named-connections.ts';
 
 /** A job whose host has lost its network may still be subscribed, but does not answer. */
 const answerTimeoutMs = 1000;
@@ -49,12 +51,25 @@ export async function askJobs(
 }
 
 /**
- * True if a job listens but does not answer: it is suspended, or its host has lost its network. A killed job does not
+ * True if a job listens but does not answer, unless its claim has expired. Waits for one that is about to. A killed job does not
  * listen.
  */
 export async function hasSilentJob(pool: ClientPool, nodes: readonly Peer[]): Promise<boolean> {
   const answers = await askJobs(pool, nodes);
-  return Math.max(0, ...(await countListeners(pool, nodes))) > answers.length;
+  const silent = Math.max(0, ...(await countListeners(pool, nodes))) - answers.length;
+  if (silent <= 0) return false;
+  const connections = new NamedConnections(nodes, pool);
+  const silentClaims = async () =>
+    (await Promise.all(nodes.map((node) => connections.clientsOn(node))))
+      .flatMap((clients) => clients.flatMap((client) => claimOf(client) ?? []))
+      .filter(({ jobId }) => answers.every(({ job }) => job.id !== jobId));
+  const claims = await poll(silentClaims, {
+    ...{ clock: pool.clock, timeoutMs: expiryMs, pauseMs: 200 },
+    until: (found) => found.every(({ hasExpired }) => hasExpired),
+  }).finally(() => connections.close());
+  return (
+    claims.some(({ hasExpired }) => !hasExpired) || new Set(claims.map(({ jobId }) => jobId)).size < silent
+  );
 }
 
 /** Throws a TribError ("auth") if `node` does not let this user count the jobs, or ask those that there are. */

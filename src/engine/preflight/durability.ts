@@ -1,5 +1,7 @@
 /** Names what trib does to keep moved keys through a failure of their target, and refuses --durable where it cannot hold. Pure. */
+
 import { replicasOf } from '../../cluster/topology.ts';
+import { skipsSave } from '../../plan/plan.ts';
 import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
 import type { Facts, Flow, Server } from './facts.ts';
 import { note, type Objection, type Rule, refused } from './rule.ts';
@@ -16,10 +18,9 @@ export const durabilityRule: Rule = {
       some.length === 0 ? [] : [note(text([...new Set(some.map(({ name }) => name))].join(', ')))];
     return [
       ...about(
-        targets.filter((target) => hasReplica(target, facts)),
-        (names) => `If the process of a target ends, trib has its replica elected at once: ${names}.`,
+        skipsSave(facts.plan.options) ? [] : targets.filter(savesSnapshots),
+        (names) => `At the end, trib runs BGSAVE on ${names}.`,
       ),
-      ...about(targets.filter(savesSnapshots), (names) => `At the end, trib runs BGSAVE on ${names}.`),
       ...about(
         facts.plan.options.durable === true ? moves.map(({ target }) => target) : [],
         (names) => `If a failure of ${names} loses moved keys, trib puts them back from its copies.`,

@@ -198,6 +198,8 @@ export class SlotDrainer {
       staying.push(...progress.staying.values());
     }
     if (staying.length > 0) throw new StuckSlot(slot, staying);
+    // Clients may have deleted all keys that were to be sent again.
+    await this.#sender.untilNoneCanArrive(this.#ends);
     if (this.#ends.targetServes !== true)
       await this.#leftovers.warnOfDeleted(slot, this.#ends.target, this.#context);
     return moved;

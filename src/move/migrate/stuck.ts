@@ -1,8 +1,11 @@
 /** Builds the errors for keys that were not moved. */
 
+import { redisCli } from '../../cluster/remedy.ts';
+import { inMessage } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { infoNumber } from '../../protocol/text/info.ts';
 import {
   differOnTwoNodes,
   type KeysDiffer,
@@ -24,7 +27,7 @@ import type { Leg } from '../journal/records.ts';
 const chooseCopies =
   'Delete the wrong copies, or move the slots again with --replace to keep the values of the source.';
 const afterFailover =
-  'After a failover or a restart, the source may have old copies of these keys, or clients may have created them anew there. --replace would destroy the contents on the target: merge the two copies of each key, and delete one.';
+  'After a failover or a restart, the source may have old copies of these keys, or clients may have created them anew there. --replace would destroy the contents on the target: compare the two copies of each key, merge them if need be, and keep one.';
 
 /** The error for slots that stay open. Differing keys are reported before others. */
 export function whyStuck(ends: Ends, stuck: readonly StuckSlot[], legs: readonly Leg[]): TribError {
@@ -42,7 +45,7 @@ export function whyStuck(ends: Ends, stuck: readonly StuckSlot[], legs: readonly
 }
 
 function keysDiffer(
-  { step, source, sourceInfo, target }: Ends,
+  { step, source, sourceInfo, target, targetForSource }: Ends,
   stuck: readonly SlotKeys[],
   legs: readonly Leg[],
 ): KeysDiffer {
@@ -50,12 +53,29 @@ function keysDiffer(
     (leg) =>
       leg.source.id === source.id && leg.source.runId !== (sourceInfo.get('run_id') ?? leg.source.runId),
   );
-  const mayReplace = step.formerIds === undefined && !hasRestarted;
+  // Without a journal, only its replication history shows that the source has replaced another master.
+  const isSuccessor =
+    step.formerIds !== undefined || (infoNumber(sourceInfo, 'second_repl_offset') ?? -1) >= 0;
+  const mayReplace = !isSuccessor && !hasRestarted;
+  const database = String(stuck[0]?.database ?? 0);
+  const onSource = (...words: string[]): string =>
+    inMessage(redisCli(source, ...(database === '0' ? [] : ['-n', database]), ...words));
+  const { host, port } = targetForSource;
+  const login = target.acceptedCredentials && [
+    'auth2',
+    target.acceptedCredentials.username ?? 'default',
+    'PASSWORD',
+  ];
+  const ways = [
+    afterFailover,
+    `To read the target's copy, send ASKING there first. To keep it: ${onSource('del', 'KEY')}`,
+    `To keep the source's copy: ${onSource('migrate', host, String(port), 'KEY', database, '5000', 'replace', ...(login ?? []))}`,
+  ];
   return differOnTwoNodes(
     source.address,
     target.address,
     stuck.map((keys) => ({ ...keys, nodes: [source.address, target.address] })),
-    `${stayOpen(stuck)} ${mayReplace ? chooseCopies : afterFailover}`,
+    `${stayOpen(stuck)} ${mayReplace ? chooseCopies : ways.join('\n')}`,
     mayReplace,
   );
 }

@@ -2,18 +2,17 @@
 
 import { peerOfLine } from '../../client/peer.ts';
 import { stillWaiting } from '../../context/context.ts';
-import { type TribEvent, warning } from '../../context/events.ts';
+import { warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { poll } from '../../core/poll.ts';
 import { isOfOtherShard, nodesOfShard, shardsIn } from '../../plan/shards.ts';
 import type { MoveSlots } from '../../plan/steps/move-slots.ts';
 import { idsOf, nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
-import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
 import { clearEarlierTasks } from '../atomic/tasks.ts';
 import type { MoveContext } from '../context.ts';
@@ -24,6 +23,7 @@ import { isHalfMoved, type SlotState, setSlots, type Views } from '../protocol.t
 import { MoveStopped } from '../stop.ts';
 import { auditMoves, auditSlots, failedIn } from '../verdict/audit.ts';
 import { askHistory } from '../verdict/scene.ts';
+import { warnOfHiddenKeys } from './hidden-keys.ts';
 
 /** A supervisor starts a server again within this time. After that, the operator has to act. */
 const returnWithinMs = 15_000;
@@ -65,10 +65,15 @@ export async function recover(
   const open = halfMoved.filter((slot) => states.get(slot) === 'open');
   await drive('importing', 'taken', 'known');
   await warnOfOldCopies(ends, open, context);
-  await warnOfHiddenKeys(ends, views, halfMoved, context);
+  const migrating = new Set(ownLineOf(views.source)?.migrating.map(({ slot }) => slot));
+  await warnOfHiddenKeys(
+    ends,
+    halfMoved.filter((slot) => !migrating.has(slot)),
+    context,
+  );
 
   const hasFormer = formerMasters(step, views.target).length > 0;
-  if (hasFormer && states.size > 0 && ![...states.values()].includes('refilled')) {
+  if (hasFormer && ![...states.values()].includes('refilled')) {
     await context.turn?.take('exclusive');
     await outrankFormerTarget(ends, context);
   }
@@ -142,24 +147,5 @@ async function warnOfOldCopies(
     warning(
       `${formatAddress(source.address)} may have old copies of moved keys in ${nameSlots(open)}. If a client has deleted such a key, it can be back.`,
     ),
-  );
-}
-
-/** A source that has lost MIGRATING, as in a failover of Redis, has served these slots without the keys that had moved. */
-async function warnOfHiddenKeys(
-  { source, target }: Ends,
-  views: Views,
-  halfMoved: readonly number[],
-  { emit }: MoveContext,
-): Promise<void> {
-  const migrating = new Set(ownLineOf(views.source)?.migrating.map(({ slot }) => slot));
-  const closed = halfMoved.filter((slot) => !migrating.has(slot));
-  const hidden = closed.length === 0 ? [] : [...(await countKeysBySlot(target, closed)).keys()];
-  if (hidden.length > 0) emit(servedWithoutKeys(source.address, hidden));
-}
-
-function servedWithoutKeys(source: Address, slots: readonly number[]): TribEvent {
-  return warning(
-    `${formatAddress(source)} has served ${nameSlots(slots)} without the keys that had moved. If a client has deleted such a key meanwhile, it is back.`,
   );
 }

@@ -1,124 +1,182 @@
 /**
- * Has a replica elected as soon as the process of a target has ended. A supervisor starts it again long before the node timeout.
- * It would return as the master with its last snapshot, and its replicas would drop all keys that have moved since.
+ * Has a replica elected if a target returns within the node timeout, and lacks keys that this replica has. Otherwise the replica
+ * would drop them to follow it. A master that does not answer proves nothing: it may be serving other clients.
  */
 
-import { asFailure, ifFailed } from '../../client/command.ts';
-import { isRefused } from '../../client/dial.ts';
+import { asFailure, ifFailed, NotNow } from '../../client/command.ts';
 import { peerOfLine } from '../../client/peer.ts';
+import type { ClientPool } from '../../client/pool.ts';
 import { note } from '../../context/events.ts';
 import { getOrAdd, minBy } from '../../core/collections.ts';
 import { poll } from '../../core/poll.ts';
 import { type NodeRef, nameOfRef, type Shard } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { infoNumber } from '../../protocol/text/info.ts';
+import { type InfoFields, infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
+import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { readingOf } from '../../protocol/text/reading.ts';
+import { hasTrait } from '../../protocol/text/releases.ts';
+import { versionOf } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
+import { historyOf } from '../verdict/judge.ts';
 import { reclaimSlots } from './reclaim.ts';
 
 const pauseMs = 50;
 const answering = { timeoutMs: 500 };
+/** The system would repeat a lost SYN only after a second, in which the replica can have dropped its keys. */
+const redialMs = 250;
 /** A forced election takes one or two runs of the servers' timer. If it fails, the usual one follows. */
 const electionMs = 2000;
-/** A replica that lost its link earlier than this may have less than the snapshot of its master. */
-const freshSeconds = 5;
+
+type WatchContext = Pick<MoveContext, 'pool' | 'clock' | 'emit' | 'evidence' | 'joinTimeoutMs' | 'signal'>;
 
 interface Watched {
   shard: Shard;
   readonly runId: string;
   /** Those that it is to take. */
   readonly slots: SlotSet;
+  isAway?: boolean;
+  /** It loads its data, or the cluster is about to mark it as failed. Then an election may follow. */
+  isUndecided?: boolean;
+  isDeposed?: boolean;
   look?: Promise<void> | undefined;
+}
+
+interface Follower {
+  readonly replica: NodeRef;
+  readonly info: InfoFields;
+  readonly own: NodeLine | undefined;
+  /** The master in its view. */
+  readonly master: NodeLine | undefined;
 }
 
 export class RestartWatch {
   /** Its requests fail at once if a node is unreachable. */
-  readonly #context: Pick<MoveContext, 'pool' | 'clock' | 'emit' | 'evidence'>;
+  readonly #context: WatchContext;
+  readonly #redialing: ClientPool;
   readonly #watched = new Map<string, Watched>();
   #timer: { cancel(): void } | undefined;
 
-  constructor(context: Pick<MoveContext, 'pool' | 'clock' | 'emit' | 'evidence'>) {
+  constructor(context: WatchContext) {
     this.#context = context;
+    this.#redialing = context.pool.withoutRetries(redialMs);
   }
 
-  add(shard: Shard, runId: string, slots: SlotSet): void {
-    if (shard.replicas.length === 0) return;
-    const watched = getOrAdd(this.#watched, runId, () => ({ shard, runId, slots: new SlotSet() }));
-    watched.shard = shard;
-    watched.slots.addAll(slots);
-    if (this.#timer === undefined) this.#schedule();
+  /** Resolves with true if a replica has just been elected, because this is a later run of the master. */
+  async add(shard: Shard, runId: string, slots: SlotSet): Promise<boolean> {
+    const earlier = [...this.#watched.values()].filter(
+      (watched) => watched.shard.master.id === shard.master.id && watched.runId !== runId,
+    );
+    if (shard.replicas.length > 0) {
+      const watched = getOrAdd(this.#watched, runId, () => ({ shard, runId, slots: new SlotSet() }));
+      watched.shard = shard;
+      watched.slots.addAll(slots);
+      if (this.#timer === undefined) this.#schedule();
+    }
+    // A look that is under way may have begun before the master was back.
+    await Promise.all(earlier.map(({ look }) => look));
+    await Promise.all(earlier.map((watched) => this.#untilDecided(watched)));
+    return earlier.some(({ isDeposed }) => isDeposed);
   }
 
-  /** Resolves when the elections that are due now have ended. */
+  /** Resolves when the elections that are due have ended. */
   async look(): Promise<void> {
-    const looks = Array.from(this.#watched.values(), (watched) => {
-      watched.look ??= this.#lookAt(watched)
-        .catch(ifFailed(undefined))
-        .finally(() => (watched.look = undefined));
-      return watched.look;
-    });
-    await Promise.all(looks);
+    await Promise.all(Array.from(this.#watched.values(), (watched) => this.#untilDecided(watched)));
   }
 
   close(): void {
     this.#timer?.cancel();
     this.#watched.clear();
+    this.#redialing.close();
   }
 
   #schedule(): void {
     this.#timer = this.#context.clock.after(pauseMs, () => {
       this.#schedule();
-      void this.look();
+      for (const watched of this.#watched.values()) void this.#lookOnce(watched);
     });
   }
 
-  async #lookAt({ shard, runId, slots }: Watched): Promise<void> {
-    const master = this.#context.pool.at(shard.master);
-    const answer = await master.pipeline([['PING']], answering).catch(asFailure);
-    const hasEnded = Array.isArray(answer) ? ((await master.runId()) || runId) !== runId : isRefused(answer);
-    if (!hasEnded) return;
-    const asked = shard.replicas.map((replica) => this.#candidate(replica, shard.master).catch(ifFailed([])));
-    const best = minBy((await Promise.all(asked)).flat(), ({ offset }) => -offset);
-    if (best !== undefined) await this.#elect(best.replica, shard.master, best.way, slots);
-    // A refusal may come from a proxy, while the master lives on.
-    if (best !== undefined || Array.isArray(answer)) this.#watched.delete(runId);
+  async #untilDecided(watched: Watched): Promise<void> {
+    const { clock, signal, joinTimeoutMs } = this.#context;
+    await poll(() => this.#lookOnce(watched), {
+      ...{ clock, signal, pauseMs, timeoutMs: joinTimeoutMs },
+      until: () => watched.isUndecided !== true || !this.#watched.has(watched.runId),
+    });
   }
 
-  /** Empty unless the replica has just lost its master too, still has the data, and is not barred from elections. */
-  async #candidate(replica: NodeRef, master: NodeRef) {
-    const client = this.#context.pool.at(replica);
-    const [info, lines] = await Promise.all([
-      client.info('default', answering),
-      fetchNodes(client, answering),
+  #lookOnce(watched: Watched): Promise<void> {
+    if (!this.#watched.has(watched.runId)) return Promise.resolve();
+    watched.look ??= this.#lookAt(watched)
+      .catch(ifFailed(undefined))
+      .finally(() => (watched.look = undefined));
+    return watched.look;
+  }
+
+  async #lookAt(watched: Watched): Promise<void> {
+    const master = (watched.isAway === true ? this.#redialing : this.#context.pool).at(watched.shard.master);
+    const answer = await master.pipeline([['PING']], { ...answering, waitMs: 0 }).catch(asFailure);
+    watched.isUndecided = false;
+    watched.isAway = !Array.isArray(answer) && !(answer instanceof NotNow);
+    if (watched.isAway) return this.#whileAway(watched);
+    if (((await master.runId()) || watched.runId) === watched.runId) return;
+    const [info, followers] = await Promise.all([
+      master.info('default', answering),
+      this.#followers(watched),
     ]);
-    const own = ownLineOf(lines);
-    const downSeconds = infoNumber(info, 'master_link_down_since_seconds') ?? -1;
-    const isFresh = downSeconds >= 0 && downSeconds <= freshSeconds && info.get('loading') !== '1';
-    if (own?.masterId !== master.id || own.flags.includes('nofailover') || !isFresh) return [];
-    const offset = infoNumber(info, 'slave_repl_offset') ?? 0;
-    if (lines.some(({ id, slots }) => id === master.id && slots.length > 0))
-      return [{ replica, offset, way: 'FORCE' }];
-    // Redis holds no election for a master without slots. No slot changes its owner by this.
-    return [...info.keys()].some((name) => /^db\d+$/.test(name))
-      ? [{ replica, offset, way: 'TAKEOVER' }]
-      : [];
+    watched.isUndecided = info.get('loading') === '1';
+    if (watched.isUndecided) return;
+    const best = bestOf(followers.filter((follower) => hasMoreThan(info, follower.info)));
+    // For two seconds after its start, a master refuses clients. Later, an election would undo their writes.
+    const state = best && parseInfo(String(await master.callOrFail(['CLUSTER', 'INFO'], answering)));
+    if (best !== undefined && state?.get('cluster_state') === 'fail')
+      await this.#elect(watched, best, 'has restarted without its latest keys');
+    this.#watched.delete(watched.runId);
   }
 
-  async #elect(replica: NodeRef, master: NodeRef, way: string, planned: SlotSet): Promise<void> {
+  /** Redis holds no election for a master without slots, so its first keys would stay on a replica that nobody asks. */
+  async #whileAway(watched: Watched): Promise<void> {
+    const followers = await this.#followers(watched);
+    const { id } = watched.shard.master;
+    if (followers.length > 0 && followers.every(({ own }) => own?.masterId !== id))
+      this.#watched.delete(watched.runId);
+    const best = bestOf(followers.filter(({ info }) => infoKeyCount(info) > 0));
+    if (best?.master?.slots.length !== 0 || hasTrait(versionOf(best.info), 'elects-without-slots')) return;
+    watched.isUndecided = true;
+    if (!best.master.flags.includes('fail')) return;
+    await this.#elect(watched, best, 'has failed');
+    this.#watched.delete(watched.runId);
+  }
+
+  /** Those that answer. */
+  async #followers({ shard }: Watched): Promise<Follower[]> {
+    const ask = async (replica: NodeRef): Promise<Follower> => {
+      const client = this.#context.pool.at(replica);
+      const [info, lines] = await Promise.all([
+        client.info('default', answering),
+        fetchNodes(client, answering),
+      ]);
+      return { replica, info, own: ownLineOf(lines), master: lines.find(({ id }) => id === shard.master.id) };
+    };
+    return (await Promise.all(shard.replicas.map((replica) => ask(replica).catch(ifFailed([]))))).flat();
+  }
+
+  async #elect(watched: Watched, { replica, master: seen }: Follower, what: string): Promise<void> {
     const { pool, clock, emit } = this.#context;
+    const { shard, slots: planned } = watched;
+    const { master } = shard;
     const client = pool.at(replica);
+    // No slot changes its owner by this takeover.
+    const way = seen?.slots.length === 0 ? 'TAKEOVER' : 'FORCE';
     await client.callOrFail(['CLUSTER', 'FAILOVER', way], answering);
-    emit(
-      note(
-        `The process of ${nameOfRef(master)} has ended. Promoting ${nameOfRef(replica)}, which has its keys.`,
-      ),
-    );
+    emit(note(`${nameOfRef(master)} ${what}. Promoting ${nameOfRef(replica)}, which has its keys.`));
     const lines = await poll(() => fetchNodes(client, answering), {
       ...{ clock, timeoutMs: electionMs, pauseMs: 20 },
       until: (seen) => isMaster(ownLineOf(seen)),
     });
     const own = ownLineOf(lines);
     if (!isMaster(own)) return;
+    watched.isDeposed = true;
     // The master would keep the slots whose claim had not reached the replica, and the shard would split.
     const voters = lines.filter(({ slots }) => slots.length > 0).map((line) => pool.at(peerOfLine(line)));
     const views = await Promise.all(voters.map((voter) => fetchNodes(voter, answering).catch(ifFailed([]))));
@@ -126,4 +184,25 @@ export class RestartWatch {
     const missed = [...SlotSet.fromRanges(own.slots).complement().within(claimed).within(planned.ranges())];
     await reclaimSlots({ step: { source: master, target: replica }, target: client }, missed, this.#context);
   }
+}
+
+/** Of those that still follow the master and may be elected. */
+function bestOf(followers: readonly Follower[]): Follower | undefined {
+  const candidates = followers.filter(
+    ({ info, own, master }) =>
+      own !== undefined &&
+      own.masterId === master?.id &&
+      !own.flags.includes('nofailover') &&
+      info.get('loading') !== '1',
+  );
+  return minBy(candidates, ({ info }) => -readingOf(info).offset);
+}
+
+/** True only on proof: after a clean restart, a master can be ahead of its replica. Takes the INFO of both. */
+function hasMoreThan(master: InfoFields, replica: InfoFields): boolean {
+  const reading = readingOf(replica);
+  const history = historyOf(reading, master);
+  if (history.has === 'cut')
+    return history.replicationId === reading.replicationId && history.offset < reading.offset;
+  return master.get('role') === 'master' && infoKeyCount(master) === 0 && infoKeyCount(replica) > 0;
 }

@@ -2,7 +2,9 @@
 
 import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import { redisCli } from '../../cluster/remedy.ts';
 import { type StepContext, stillWaiting } from '../../context/context.ts';
+import { inMessage } from '../../core/advice.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
@@ -23,10 +25,21 @@ export class NotSaved extends TribError {
 
   constructor({ address }: NodeClient, reason: string, isRefused = false) {
     super('failed', `${formatAddress(address)} has not saved the moved keys: ${reason}.`, {
-      hint: 'It would lose them in a restart. See its log, and run BGSAVE there.',
+      hint: `It would lose them in a restart. ${isRefused ? 'If it is to keep its data, run BGSAVE there.' : 'See its log, and run BGSAVE there.'}`,
     });
     this.isRefused = isRefused;
   }
+}
+
+/** Any save that fails has this effect with stop-writes-on-bgsave-error. */
+function writesStopped({ address }: NodeClient): TribError {
+  return new TribError(
+    'failed',
+    `The keys have moved, but ${formatAddress(address)} refuses all writes now (MISCONF), because the BGSAVE that trib ran there has failed.`,
+    {
+      hint: `See its log and the free space of its disk. The next BGSAVE that succeeds ends this. To accept writes without a snapshot: ${inMessage(redisCli({ address }, 'config', 'set', 'stop-writes-on-bgsave-error', 'no'))}`,
+    },
+  );
 }
 
 /**
@@ -39,6 +52,13 @@ export function saveTarget(target: NodeClient, context: StepContext): Promise<bo
       target.info('persistence'),
       askSettings(target, ['save', 'appendfsync']),
     ]);
+    // A server without save points would load that snapshot at any later restart.
+    if (!hasAppendOnlyFile(info) && settings === undefined)
+      throw new NotSaved(
+        target,
+        'it denies CONFIG GET, so trib cannot tell whether it keeps snapshots',
+        true,
+      );
     if (!hasAppendOnlyFile(info)) return !settings?.get('save') || writeFile(target, 'BGSAVE', context);
     const policy = settings?.get('appendfsync');
     if (context.moveOptions.durable !== true || policy === 'always') return true;
@@ -69,9 +89,15 @@ async function writeFile(
       after.get(command === 'BGSAVE' ? 'rdb_last_bgsave_status' : 'aof_last_bgrewrite_status') !== 'err'
     )
       return true;
+    else if (command === 'BGSAVE' && (await stopsWrites(target))) throw writesStopped(target);
     else throw new NotSaved(target, `${command} failed`);
   }
   return false;
+}
+
+async function stopsWrites(target: NodeClient): Promise<boolean> {
+  const name = 'stop-writes-on-bgsave-error';
+  return (await askSettings(target, [name]))?.get(name) === 'yes';
 }
 
 /** Takes as long as the server needs. Returns its INFO persistence, or undefined after an interruption. */

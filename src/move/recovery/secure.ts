@@ -1,4 +1,5 @@
 /** Ends the evidence of a run: finds out whether a failure has cost keys, and has the targets save the others. */
+
 import { ConnectionLost, ifFailed } from '../../client/command.ts';
 import { type Outcome, uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
@@ -6,7 +7,7 @@ import { advice } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { filterAsync, groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
-import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
+import { type NodeRef, nameOfRef, skipsSave } from '../../plan/plan.ts';
 import type { PutBack } from '../../plan/steps/recovery.ts';
 import { distinctNodes } from '../../plan/steps/step-kind.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
@@ -109,6 +110,7 @@ async function settle(
 
 async function save(node: NodeRef, erasesFiles: boolean, context: MoveContext): Promise<void> {
   const { pool, plan, moveOptions, emit } = context;
+  if (skipsSave(moveOptions)) return;
   // After Ctrl-C, only --durable is worth the wait. Nobody has approved a repair without steps.
   const { signal } = moveOptions.durable === true ? uninterruptible(context) : context;
   const isUnapproved = plan.operation === 'fix' && plan.steps.length === 0;

@@ -42,7 +42,7 @@ const topologyFlags = [
   'prune',
   'plan',
   'allow-few-masters',
-  ...Object.keys(moveFlags).filter((name) => name !== 'durable'),
+  ...Object.keys(moveFlags).filter((name) => name !== 'durable' && name !== 'no-save'),
 ];
 
 export class Apply extends TribCommand {

@@ -54,9 +54,12 @@ export function strayNote(slots: readonly number[]): TribEvent {
   return warning(message);
 }
 
-export function leftNote(slots: SlotSet): TribEvent {
-  const message = `Slots ${formatRanges(slots.ranges(), ',')} were not repaired, to avoid overwriting keys. Delete the wrong copies, or run ${advice`trib fix --replace`} to keep the values of the node that serves the slot.`;
-  return warning(message);
+/** `cautions`: the hints of conflicts that --replace would resolve wrongly. */
+export function leftNote(slots: SlotSet, cautions: readonly string[]): TribEvent {
+  const usual = `Delete the wrong copies, or run ${advice`trib fix --replace`} to keep the values of the node that serves the slot.`;
+  return warning(
+    `Slots ${formatRanges(slots.ranges(), ',')} were not repaired, to avoid overwriting keys. ${cautions.join('\n') || usual}`,
+  );
 }
 
 /** Warns of masters that refuse writes. A repair of slots does not change that, and must not look as if all were well. */

@@ -76,6 +76,7 @@ class Repair {
   readonly #context: Context & FixOptions;
   /** Slots with differing keys, which stay unchanged. */
   readonly #left = new SlotSet();
+  readonly #cautions: string[] = [];
   /** The cluster as it was when the first plan was made. */
   #approved: Topology | undefined;
   #slots = 0;
@@ -222,6 +223,7 @@ class Repair {
       });
     } catch (error) {
       if (!(error instanceof KeysDiffer)) throw error;
+      if (!error.mayReplace) this.#cautions.push(error.hint ?? '');
       for (const { slot, database, keys, nodes } of error.found) {
         this.#left.add(slot);
         yield { type: 'keys-differ', slot, database, keys: keys.map(escapeKey), nodes };
@@ -245,9 +247,11 @@ class Repair {
     }
     const unsearched = [...strays].filter((slot) => !doubtful.has(slot) && !moving.slots.has(slot));
     if (unsearched.length > 0 && !searched) yield strayNote(unsearched);
-    if (this.#left.size > 0) yield leftNote(this.#left);
+    if (this.#left.size > 0) yield leftNote(this.#left, this.#cautions);
     for (const reason of moving.reasons)
-      yield note(`${reason} They were skipped. To repair them anyway, add --fix-moving-slots.`);
+      yield note(
+        `${reason} They were skipped. To repair them anyway: ${advice`trib fix ${seedsOf(topology)} --fix-moving-slots`}`,
+      );
     yield* await refusalNotes(this.#context.pool, topology);
     const [fault] = addressMismatches(topology).flatMap((mismatch) => mismatch.fault ?? []);
     if (fault !== undefined) yield warning(`Not repaired: ${fault.cause}. ${fault.remedy}.`);

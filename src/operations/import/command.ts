@@ -17,7 +17,7 @@ import { endingEarlierSyncs } from './earlier-syncs.ts';
 import { output } from './lines.ts';
 import { type ImportOptions, importKeys } from './run.ts';
 
-const { engine: _, durable: __, ...importMoveFlags } = moveFlags;
+const { engine: _, durable: __, 'no-save': ___, ...importMoveFlags } = moveFlags;
 
 export class Import extends TribCommand {
   static override group = { name: 'data', position: 1 } as const;
@@ -69,7 +69,12 @@ export class Import extends TribCommand {
       session,
       `Importing data from ${formatAddress(source)} to cluster ${formatAddress(cluster.seeds[0] ?? source)}`,
     );
-    const moveOptions = moveOptionsOf({ ...flags, engine: defaultMoveOptions.engine, durable: false });
+    const moveOptions = moveOptionsOf({
+      ...flags,
+      engine: defaultMoveOptions.engine,
+      durable: false,
+      'no-save': false,
+    });
     const setup = { output, flags, question: 'Do you want to import these keys?' };
     const request = { source, fromDb, moveOptions, fromMaster: flags['from-master'], copy: flags.copy };
     await this.operate(

@@ -59,6 +59,7 @@ export class Resume extends TribCommand {
   ];
   static override flags = {
     durable: moveFlags.durable,
+    'no-save': moveFlags['no-save'],
     ...copySetupFlags,
     ...downtimeFlags,
     ...guardFlags,

@@ -5,6 +5,7 @@ export interface ListedClient {
   readonly address: string;
   readonly name: string;
   readonly user: string;
+  readonly ageSeconds: number;
   /** Since its last command. */
   readonly idleSeconds: number;
   /** Its last command in lower case; from Redis 7.0 on with the subcommand: "cluster|setslot". */
@@ -27,6 +28,7 @@ export function parseClients(text: string): ListedClient[] {
       address: fields.get('addr') ?? '',
       name: fields.get('name') ?? '',
       user: fields.get('user') ?? 'default',
+      ageSeconds: Number(fields.get('age')),
       idleSeconds: Number(fields.get('idle')),
       command,
       isBlocked: fields.get('flags')?.includes('b') === true,

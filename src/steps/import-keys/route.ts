@@ -63,9 +63,12 @@ export async function refuseClosedPorts(
   for (const master of masters) {
     const listed = router.announced(master) ?? master.address;
     if (!isRoutable(listed.host)) continue;
-    const reason = await probeFromOutside(sources.at(source).in(database), pool.at(master), listed).catch(
-      ifFailed(undefined),
-    );
+    const reason = await probeFromOutside(
+      sources.at(source).in(database),
+      pool.at(master),
+      listed,
+      pool.clock,
+    ).catch(ifFailed(undefined));
     if (reason === undefined) continue;
     throw new TribError(
       'timeout',

@@ -3,28 +3,31 @@
  * offers a copy of one small key. The target does not import its slot, so it replies MOVED and stores nothing.
  */
 
-import { ReplyError } from '../../client/command.ts';
+import { type Command, ifFailed, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { DataAddress } from '../../cluster/endpoints.ts';
 import { clientPortRemedy, type PathFault } from '../../cluster/paths.ts';
 import { lineIn, type NodeView } from '../../cluster/topology.ts';
+import { type Clock, within } from '../../core/clock.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { isSocketFailure } from '../../protocol/text/server-replies.ts';
+import { isBundledNode, isSocketFailure } from '../../protocol/text/server-replies.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 import { fetchNodes, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
 import { askNetwork, memberIp } from '../../survey/peer-address.ts';
-import { migrateCommand } from './migrate.ts';
+import { migrateCommand, replyTimeoutMs } from './migrate.ts';
 import { targetForOutsider, targetForSource } from './target-for-source.ts';
 
 /** If packets are dropped, the source serves no client for this long. It allows for one lost SYN. */
 const maxTimeoutMs = 1500;
 const maxKeyBytes = 64 * 1024;
 const candidates = 8;
+/** A source that has executed the probe has sent its reply by this time. */
+const replyWithinMs = 100;
 
 /**
  * `use`: what the connection is needed for. `sample`: keys of the source, if some are known. Undefined if the port is open, or
@@ -50,7 +53,7 @@ export async function probeClientPort(
   const isGuess = (await memberIp(target, seen?.ip ?? '')) === undefined;
   if (key === undefined || !isSamePath || (isGuess && use === 'replication')) return undefined;
   const timeoutMs = Math.min(maxTimeoutMs, Math.ceil(nodeTimeoutMs / 4));
-  const reason = await offer(source, target, { key, address, timeoutMs });
+  const reason = await offer(source, target, { key, address, timeoutMs }, pool.clock);
   if (reason === undefined) return undefined;
   return {
     address,
@@ -66,11 +69,12 @@ export async function probeFromOutside(
   source: NodeClient,
   target: NodeClient,
   listed: Address,
+  clock: Clock,
 ): Promise<string | undefined> {
   const [keys, lines] = await Promise.all([someKeys(source), fetchNodes(target)]);
   const key = await smallKey(source, keys.filter((one) => isRefusedBy(lines, one)).slice(0, candidates));
   const address = await targetForOutsider(source, target, listed);
-  return key && offer(source, target, { key, address, timeoutMs: maxTimeoutMs });
+  return key && offer(source, target, { key, address, timeoutMs: maxTimeoutMs }, clock);
 }
 
 /** True if the node with this CLUSTER NODES would not store the key. */
@@ -84,6 +88,7 @@ async function offer(
   source: NodeClient,
   target: NodeClient,
   { key, address, timeoutMs }: { key: Buffer; address: DataAddress; timeoutMs: number },
+  clock: Clock,
 ): Promise<string | undefined> {
   const failure = async (): Promise<string | undefined> => {
     if (!isRefusedBy(await fetchNodes(target), key)) return undefined;
@@ -94,11 +99,34 @@ async function offer(
       copy: true,
       replace: false,
     };
-    const [reply] = await source.pipeline([migrateCommand(way, [key])]);
+    const reply = await unlessHeld(source, migrateCommand(way, [key]), timeoutMs, clock);
     return reply instanceof ReplyError && isSocketFailure(reply.message) ? reply.message.trim() : undefined;
   };
   // A target that was merely busy has answered trib before the second attempt.
   return (await failure()) && failure();
+}
+
+/**
+ * MIGRATE blocks a server other than the bundled one. So one that answers a later command first holds it back, as during a
+ * pause of writes. Closing the connection then withdraws it.
+ */
+async function unlessHeld(
+  source: NodeClient,
+  migrate: Command,
+  timeoutMs: number,
+  clock: Clock,
+): Promise<Reply | undefined> {
+  const connection = await source.lane(1).connect().catch(ifFailed(undefined));
+  if (connection === undefined) return undefined;
+  try {
+    const asking = connection.send([migrate], replyTimeoutMs(timeoutMs)).catch(ifFailed([]));
+    const early = await within(clock, replyWithinMs, asking);
+    if (early !== undefined) return early[0];
+    const runningMs = isBundledNode(await source.info('server')) ? timeoutMs : 0;
+    return (await within(clock, runningMs + replyWithinMs, asking))?.[0];
+  } finally {
+    connection.close();
+  }
 }
 
 async function smallKey(source: NodeClient, keys: readonly Buffer[]): Promise<Buffer | undefined> {

@@ -25,8 +25,9 @@ import { MigrateTimeouts } from './timeouts.ts';
 
 /** The longest request while trib gives way, without the network. Shorter ones would cost more time for each key. */
 const busyPauseMs = 3;
-/** Two runs of the cluster's cron. */
+/** A source serves nobody while it waits for its target. The first pause is two runs of the cluster's cron. */
 const afterBreakMs = 200;
+const longestAfterBreakMs = 2000;
 
 interface SenderEnds extends MigrateEnds {
   readonly lost?: AbortController | undefined;
@@ -119,6 +120,7 @@ export class Sender {
     this.#isAlone = isAlone;
     const migrate = (): Promise<Reply[]> =>
       this.#timeouts.run(batches.length, isAlone, neededMs, async (timeoutMs) => {
+        await this.untilNoneCanArrive(ends);
         if (this.#breaks > 0) await this.#untilTargetAnswers(target);
         if (ends.sendsAlone === true) await this.#letClientsCatchUp(ends);
         await ends.verify?.();
@@ -143,6 +145,12 @@ export class Sender {
       );
     }
     return replies;
+  }
+
+  /** Waits for the keys of commands that have broken off. Throws a TribError. */
+  untilNoneCanArrive({ source, target, lost }: SenderEnds): Promise<void> {
+    const { guards, emit, signal } = this.#context;
+    return guards.of(target).lateKeys.untilNoneCanArrive(source, target, { emit, signal, lost });
   }
 
   async giveWay({ source, target, lost, hurries }: SenderEnds): Promise<void> {
@@ -173,7 +181,7 @@ export class Sender {
   /** Another MIGRATE to a target that hangs would only block the source again. It gets time for the cluster bus in any case. */
   async #untilTargetAnswers(target: NodeClient): Promise<void> {
     await target.pipeline([['PING']], { repeatable: true });
-    await delay(this.#context.clock, afterBreakMs);
+    await delay(this.#context.clock, Math.min(longestAfterBreakMs, afterBreakMs * 2 ** (this.#breaks - 1)));
   }
 
   async #transmit(
@@ -183,7 +191,7 @@ export class Sender {
     { next, prior }: Beside,
   ): Promise<Reply[]> {
     const { clock, moveOptions, guards, pace } = this.#context;
-    const { spotCheck } = guards.of(target);
+    const { spotCheck, lateKeys } = guards.of(target);
     // MIGRATE does not say which of its keys existed, so the source is asked for the sample in the same request.
     const samples = batches.map((keys) => unseen(spotCheck.pick(keys), way.database ?? 0));
     const questions = samples.map((sample) => presenceCommands(sample, sourceImports));
@@ -198,6 +206,7 @@ export class Sender {
       presenceIn(sample, replies.splice(0, questions[index]?.length), sentMs, nowMs),
     );
     this.#breaks = replies.slice(0, batches.length).some(isBroken) ? this.#breaks + 1 : 0;
+    for (const [index, keys] of batches.entries()) lateKeys.note(source, keys, replies[index], sentMs);
     spotCheck.isDenied ||= found.some(({ isDenied }) => isDenied);
     spotCheck.expect(
       found.flatMap(({ present }, index) => (replies[index] instanceof ReplyError ? [] : present)),

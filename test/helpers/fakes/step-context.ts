@@ -45,7 +45,7 @@ export function stepContext(pool: ClientPool, given: Partial<MoveContext> = {}):
     guards,
     evidence: new Evidence(),
     failovers: {
-      protect() {},
+      protect: async () => false,
       surveyFor: (step) =>
         survey(
           pool,

@@ -1,0 +1,114 @@
+/**
+ * Keeps a MIGRATE that has timed out from undoing later writes. Its source closes the connection, but TCP still delivers what
+ * was sent, and the target would restore keys that clients have deleted since. So nothing more is sent from that source until the
+ * target no longer lists the connection. Killing it would not do: one that has delivered nothing looks like an idle application.
+ */
+
+import { type Reply, ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { type Clock, delay } from '../../core/clock.ts';
+import { getOrAdd } from '../../core/collections.ts';
+import { counted } from '../../core/counted.ts';
+import { escapeKey } from '../../core/escape.ts';
+import { growing, poll } from '../../core/poll.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { type ListedClient, parseClients } from '../../protocol/text/client-list.ts';
+import { warning } from '../events.ts';
+import type { Caller } from './target-guard.ts';
+
+const limitMs = 30_000;
+/** A server keeps the connection of a MIGRATE for ten seconds. */
+const keptMs = 9000;
+/** Two runs of the cluster's cron, in which a target that has hung also accepts what has queued up. */
+const afterBreakMs = 200;
+const maxNames = 10;
+const beforeKeys = new Set(['NULL', 'auth', 'select']);
+const withKeys = new Set(['restore', 'restore-asking']);
+
+interface Abandoned {
+  /** When the first of these commands was sent. */
+  readonly sentMs: number;
+  readonly keys: Buffer[];
+  waiting?: Promise<void> | undefined;
+}
+
+/** For one target. Sources are named by their address. */
+export class LateKeys {
+  readonly #clock: Clock;
+  readonly #abandoned = new Map<string, Abandoned>();
+  /** When each source has last used the connection that it keeps. */
+  readonly #usedMs = new Map<string, number>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Takes each reply to MIGRATE, in order. */
+  note(source: NodeClient, keys: readonly Buffer[], reply: Reply | undefined, sentMs: number): void {
+    const name = formatAddress(source.address);
+    if (String(reply) === 'OK') this.#usedMs.set(name, sentMs);
+    if (!(reply instanceof ReplyError) || reply.code !== 'IOERR') return;
+    this.#usedMs.delete(name);
+    // No key was sent without a connection.
+    if (reply.message.includes('connecting')) return;
+    const abandoned = getOrAdd(this.#abandoned, name, () => ({ sentMs, keys: [] }));
+    for (const key of keys) abandoned.keys.push(key);
+  }
+
+  /** Warns, with the names of the keys, if they can still arrive at the limit. Throws a TribError if the target does not answer. */
+  async untilNoneCanArrive(source: NodeClient, target: NodeClient, caller: Caller): Promise<void> {
+    const name = formatAddress(source.address);
+    for (let next = this.#abandoned.get(name); next !== undefined; next = this.#abandoned.get(name)) {
+      const abandoned = next;
+      abandoned.waiting ??= this.#wait(name, abandoned, target, caller).finally(() => {
+        abandoned.waiting = undefined;
+      });
+      await abandoned.waiting;
+    }
+  }
+
+  async #wait(source: string, abandoned: Abandoned, target: NodeClient, caller: Caller): Promise<void> {
+    const clock = this.#clock;
+    const count = abandoned.keys.length;
+    const name = formatAddress(target.address);
+    await target.pipeline([['PING']], { repeatable: true });
+    await delay(clock, afterBreakMs);
+    let ids: Set<string> | undefined;
+    const isGone = async (): Promise<boolean | undefined> => {
+      const [list] = await target.pipeline([['CLIENT', 'LIST']], { repeatable: true });
+      if (list instanceof ReplyError) return undefined;
+      const clients = parseClients(String(list));
+      ids ??= new Set(clients.map(({ id }) => id));
+      return this.#areOthers(clients, ids, abandoned);
+    };
+    const reason = `a MIGRATE from ${source} has broken off, and its keys can still arrive`;
+    const result = await poll(isGone, {
+      ...{ clock, signal: caller.lost?.signal, timeoutMs: limitMs, pauseMs: growing(50, 1000) },
+      until: (found) => found !== false,
+      onWait: (_, { count: tries }) =>
+        tries === 3 && caller.emit({ type: 'retrying', node: target.address, reason }),
+    });
+    // Those of commands that have failed meanwhile need another look.
+    const keys = abandoned.keys.splice(0, count);
+    if (abandoned.keys.length === 0) this.#abandoned.delete(source);
+    if (result === true || caller.lost?.signal.aborted === true) return;
+    const why = result === undefined ? 'denies CLIENT LIST' : 'may still have its connection';
+    const names = [...keys.slice(0, maxNames).map(escapeKey), ...(keys.length > maxNames ? ['...'] : [])];
+    caller.emit(
+      warning(
+        `A MIGRATE from ${source} has broken off, and ${name} ${why}. If it arrives late, it can bring back the old values of ${counted(keys.length, 'key')}: ${names.join(', ')}`,
+      ),
+    );
+  }
+
+  /** True if none of the connections that existed at the first look (`ids`) can be the abandoned one. */
+  #areOthers(clients: readonly ListedClient[], ids: ReadonlySet<string>, { sentMs }: Abandoned): boolean {
+    const nowMs = this.#clock.monotonicMs();
+    const unnamed = clients.filter(({ name }) => name === '');
+    const isUnused = ({ id, command, ageSeconds }: ListedClient): boolean =>
+      ids.has(id) && beforeKeys.has(command) && (ageSeconds - 1) * 1000 <= nowMs - sentMs;
+    const used = unnamed.filter(({ command }) => withKeys.has(command));
+    const kept = [...this.#usedMs.values()].filter((usedMs) => nowMs - usedMs < keptMs);
+    return !unnamed.some(isUnused) && (used.length <= kept.length || !used.some(({ id }) => ids.has(id)));
+  }
+}
