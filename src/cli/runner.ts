@@ -37,6 +37,8 @@ export interface Setup {
   readonly flags?: ChangeFlags;
   /** Asked before the first change; ends with a question mark. Without it the plan is approved. */
   readonly question?: string | undefined;
+  /** Approves the plans for which this is false without the question. */
+  readonly asksOnlyFor?: ((plan: Plan) => boolean) | undefined;
   /** The question as scripts that answer through a pipe expect it; by default it ends with " (yes/no)? ". */
   readonly questionOnPipe?: string;
   /** The file that the plan was read from. */
@@ -77,7 +79,7 @@ export class Runner {
   #howToContinue: readonly string[] = [];
 
   constructor(session: Session, setup: Setup) {
-    const { output, flags = {}, question, planOrigin } = setup;
+    const { output, flags = {}, question, asksOnlyFor, planOrigin } = setup;
     this.#session = session;
     this.#setup = setup;
     this.#record = new RunRecord(planOrigin, session, this.#journal, output.stop);
@@ -105,19 +107,20 @@ export class Runner {
       pace: this.#pace,
       journalDir: this.#journal.dir,
       savePlan: (plan) => this.#save(this.#withProfiles(plan)),
-      approve: asks ? () => this.#confirm(question) : undefined,
+      approve: asks ? async (plan) => asksOnlyFor?.(plan) === false || this.#confirm(question) : undefined,
     };
+  }
+
+  get #showsPlan(): boolean | undefined {
+    const { approve, dryRun } = this.options;
+    return (approve !== undefined && this.#setup.asksOnlyFor === undefined) || dryRun;
   }
 
   /** Throws what the operation throws. */
   async run(events: AsyncIterable<TribEvent>): Promise<void> {
     const session = this.#session;
     const record = this.#record;
-    const view = await viewFor(
-      session,
-      this.#setup.output,
-      this.options.approve !== undefined || this.options.dryRun,
-    );
+    const view = await viewFor(session, this.#setup.output, this.#showsPlan);
     this.#view = view;
     const keys =
       session.canAsk && session.isTerminal

@@ -14,7 +14,7 @@ import { RulesInTransit } from '../context/rules-in-transit.ts';
 import type { LeftEvidence } from '../move/journal/folder.ts';
 import { beginEvidence, leftEvidence, unfinishedMove } from '../move/journal/open.ts';
 import { legsIn } from '../move/journal/records.ts';
-import { isSuperseded } from '../move/recovery/earlier-runs.ts';
+import { isOfPlan, isSuperseded, refuseToRevive } from '../move/recovery/earlier-runs.ts';
 import { holdingsOf } from '../move/verdict/restarts.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
 import type { RuleResult } from '../plan/reports.ts';
@@ -76,7 +76,9 @@ export async function* runPlan(
   const { plan } = facts;
   yield { type: 'planned', plan, topology };
   const others = context.left === undefined ? leftEvidence(plan, topology, context) : [];
-  if (!others.every((left) => isSuperseded(left, plan, topology))) yield unfinishedMove(topology);
+  const unfinished = others.filter((left) => !isSuperseded(left, plan, topology));
+  if (unfinished.length > 0) yield unfinishedMove(topology);
+  await refuseToRevive(unfinished, plan, topology, context);
   if (plan.steps.length === 0) {
     if (isDry || !context.left?.length) return tally.finished('done');
     return yield* runApproved(facts, [], { topology, inspector, tally }, { ...context, savePlan: undefined });
@@ -134,6 +136,8 @@ async function* runApproved(
       ...(context.earlierTargets ?? []),
       ...superseded.flatMap(({ records }) => legsIn(records).map(({ target }) => target)),
     );
+    // These would take the keys that return for old copies.
+    evidence.folder?.forget(superseded.filter((one) => !isOfPlan(one, plan)));
     evidence.beginHoldings(holdingsOf(plan.steps, present.topology));
 
     const staying = await sampleStayingKeys(present, context.pool);

@@ -1,6 +1,14 @@
 /** Queries the view and the state of one node. Only reads. */
 
-import { type Command, NotNow, type Reply, ReplyError, reasonToWait, refusal } from '../client/command.ts';
+import {
+  type Command,
+  ifFailed,
+  NotNow,
+  type Reply,
+  ReplyError,
+  reasonToWait,
+  refusal,
+} from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
@@ -29,7 +37,7 @@ import {
   versionText,
 } from '../protocol/text/server-replies.ts';
 import { noteAddress } from './addresses.ts';
-import { ownLineOf } from './cluster-nodes.ts';
+import { fetchNodes, ownLineOf } from './cluster-nodes.ts';
 import { migrationQuestions, readMigrations } from './migrations.ts';
 import { failedSecondsIn, hasBusTraffic, loadedPercentIn, notClustered } from './outage.ts';
 import {
@@ -108,6 +116,22 @@ export async function findNodeAt(
   const view = await askView(pool.whoeverIsAt({ host, port }), options);
   await noteAddress(pool, view);
   return view;
+}
+
+const slowMs = 800;
+const maxWitnesses = 3;
+
+/** If `asking` is slow, asks some of the `others` which nodes have failed. That ends the wait for such nodes. */
+export function unlessFailed<Result>(
+  pool: ClientPool,
+  others: readonly Address[],
+  asking: Promise<Result>,
+): Promise<Result> {
+  const timer = pool.clock.after(slowMs, () => {
+    for (const { host, port } of others.slice(0, maxWitnesses))
+      fetchNodes(pool.whoeverIsAt({ host, port }), {}).catch(ifFailed([]));
+  });
+  return asking.finally(() => timer.cancel());
 }
 
 async function askWaiting(

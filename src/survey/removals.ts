@@ -1,6 +1,8 @@
 /** Bounds, by the statistics of a server, how many of its keys can have gone for a legitimate reason. */
+
 import { ifFailed } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { sumOf } from '../core/collections.ts';
 import { commandStats, type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
 
 export interface Removals {
@@ -62,6 +64,17 @@ async function askReading(client: NodeClient, names: readonly string[]): Promise
     const flags = Array.isArray(description) ? description[2] : undefined;
     return Array.isArray(flags) && name !== 'debug' && !flags.map(String).includes('write');
   });
+}
+
+/** The calls with which a server has sent or received keys. While they stay the same, no tool has moved any. Pure. */
+export function transfersOf(info: InfoFields): Record<'sent' | 'received', number> {
+  const calls = [...commandStats(info)];
+  const count = (pattern: RegExp): number =>
+    sumOf(calls, ([name, stats]) => (pattern.test(name) ? stats.calls : 0));
+  return {
+    sent: count(/^(?:migrate|cluster\|migrateslots)$/),
+    received: count(/^(?:restore|restore-asking|cluster\|syncslots)$/),
+  };
 }
 
 export type Counters = Readonly<Record<string, number>>;

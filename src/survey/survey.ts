@@ -15,8 +15,7 @@ import { type Address, formatAddress, sameAddress } from '../protocol/text/addre
 import { NodesParser } from '../protocol/text/many-nodes.ts';
 import { type ServerVersion, versionFrom } from '../protocol/text/server-replies.ts';
 import { notTogether, OnlyBalancer, SharedAddress } from './addresses.ts';
-import { type AskOptions, findNodeAt, IsSentinel } from './ask-node.ts';
-import { fetchNodes } from './cluster-nodes.ts';
+import { type AskOptions, findNodeAt, IsSentinel, unlessFailed } from './ask-node.ts';
 import { askMigrations } from './migrations.ts';
 import { NotClustered, silenceOf, withKeysBySlot, withLastingLinks } from './outage.ts';
 
@@ -143,21 +142,12 @@ function noteCluster({ directory }: ClientPool, { nodes }: Topology, seeds: read
   );
 }
 
-const hedgeAfterMs = 800;
-const maxHedges = 3;
-
 async function askFirst(pool: ClientPool, seeds: readonly Address[], options: Options): Promise<NodeView> {
   const failures: string[] = [];
   let lone: NodeView | undefined;
   for (const [index, seed] of seeds.entries()) {
-    // A later seed may know that this one has failed, which ends the wait for it.
-    const others = seeds.slice(index + 1).filter((other) => !sameAddress(other, seed));
-    const hedge = pool.clock.after(hedgeAfterMs, () => {
-      for (const other of others.slice(0, maxHedges))
-        fetchNodes(pool.whoeverIsAt(other), { timeoutMs: options.timeoutMs }).catch(ifFailed([]));
-    });
     try {
-      const view = await askSeed(pool, seed, options);
+      const view = await unlessFailed(pool, seeds.slice(index + 1), askSeed(pool, seed, options));
       pool.directory.noteFailures(view.lines);
       // A node that was reset knows nothing of the cluster; a later seed may.
       if (!isAlone({ view })) return view;
@@ -167,8 +157,6 @@ async function askFirst(pool: ClientPool, seeds: readonly Address[], options: Op
       const hasLeft = error instanceof NotClustered && pool.directory.clusterAt(seed) !== undefined;
       if (lone === undefined && (!(isTemporary(error) || hasLeft) || seeds.length === 1)) throw error;
       failures.push(messageOf(error));
-    } finally {
-      hedge.cancel();
     }
   }
   if (lone !== undefined) return lone;

@@ -3,8 +3,8 @@
  * in create and reshard. Its other commands ask only on a terminal. Source: redis-trib.rb of Redis 4.0.
  */
 
-/** Commands of redis-trib.rb that never ask. */
-const neverAsking = ['fix', 'rebalance', 'add-node', 'del-node', 'set-timeout', 'import'];
+/** Commands of redis-trib.rb that never ask. `fix` decides by its plan. */
+const neverAsking = ['rebalance', 'add-node', 'del-node', 'set-timeout', 'import'];
 
 /** Flags that answer the question, or that redis-trib.rb does not have. */
 const answers = ['--yes', '-y', '--dry-run', '--simulate', '--help', '--drain'];

@@ -13,8 +13,7 @@ import { escapeKey } from '../../core/escape.ts';
 import { growing, poll } from '../../core/poll.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type ListedClient, parseClients } from '../../protocol/text/client-list.ts';
-import { warning } from '../events.ts';
-import type { Caller } from './target-guard.ts';
+import { type TribEvent, warning } from '../events.ts';
 
 const limitMs = 30_000;
 /** A server keeps the connection of a MIGRATE for ten seconds. */
@@ -24,6 +23,12 @@ const afterBreakMs = 200;
 const maxNames = 10;
 const beforeKeys = new Set(['NULL', 'auth', 'select']);
 const withKeys = new Set(['restore', 'restore-asking']);
+
+interface Caller {
+  readonly emit: (event: TribEvent) => void;
+  /** Aborted when a replica has replaced an end of the move. */
+  readonly lost?: AbortController | undefined;
+}
 
 interface Abandoned {
   /** When the first of these commands was sent. */

@@ -106,6 +106,8 @@ export class TargetGuard {
   evictedKeys = 0;
   /** True if keys were confirmed without a replica. */
   wasUnreplicated = false;
+  /** True if it has had a live replica at any check. */
+  hadReplica = false;
 
   constructor({ id, address }: Peer, pool: ClientPool, options: GuardOptions) {
     this.id = id;
@@ -320,6 +322,7 @@ export class TargetGuard {
       this.#unconfirmed.push(...this.#pending);
     }
     this.wasUnreplicated ||= isAlone && sent.some(({ keys }) => keys?.length !== 0);
+    this.hadReplica ||= !isAlone;
     this.#reading = reading;
     this.#replicas = replicas;
     this.#lagBytes = offset - confirmed;

@@ -67,6 +67,7 @@ export function doubtAbout(batches: readonly KeyBatch[], failed: string): string
 
 /** The warning for keys that a stopped move leaves on a master alone. Nothing looks for them if it fails afterwards. */
 export async function doubtAfterStop(guard: TargetGuard, clock: Clock): Promise<string | undefined> {
+  if (!guard.hadReplica) return undefined;
   const unconfirmed = async (): Promise<string[]> => {
     await guard.check().catch(ifFailed(undefined));
     return namesIn(guard.inFlight.batches);

@@ -10,7 +10,7 @@ import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import { readingOf } from '../../protocol/text/reading.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchNodes, replicasIn } from '../../survey/cluster-nodes.ts';
-import { askInfo, countersOf, fullInfo } from '../../survey/removals.ts';
+import { askInfo, countersOf, fullInfo, transfersOf } from '../../survey/removals.ts';
 import type { Leg, Witness } from './records.ts';
 
 /** A replica that hangs must not delay the move. */
@@ -66,5 +66,6 @@ function witnessOf({ id, address: { host, port }, busPort }: NodeRef, info: Info
     busPort,
     ...readingOf(info),
     counters: countersOf(info),
+    transfers: transfersOf(info),
   };
 }

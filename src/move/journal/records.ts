@@ -1,4 +1,5 @@
 /** Defines what a move records ahead of its work, so that it or a later run can tell what a failure has cost. Pure. */
+
 import * as v from 'valibot';
 import { fieldSchemas } from '../../plan/field-schemas.ts';
 import type { NodeRef } from '../../plan/plan.ts';
@@ -9,6 +10,8 @@ import type { Reading } from '../../protocol/text/reading.ts';
 export interface Witness extends NodeRef, Reading {
   /** The requests so far by command, and the expired and evicted keys. They show later whether clients have changed any key. */
   readonly counters: Readonly<Record<string, number>>;
+  /** See `transfersOf`. Undefined if they are unknown. */
+  readonly transfers?: { readonly sent: number; readonly received: number } | undefined;
   /** The path of its RDB file, if it has told it. */
   readonly file?: string | undefined;
 }
@@ -88,7 +91,12 @@ export function readingSchema() {
 export function recordSchema(begunMs: number): v.GenericSchema<unknown, EvidenceRecord> {
   const { text, texts, flag, count, node, nodes, slots } = fieldSchemas();
   const server = { ...node.entries, ...readingSchema().entries };
-  const witness = v.object({ ...server, counters: v.record(text, count), file: v.optional(text) });
+  const witness = v.object({
+    ...server,
+    counters: v.record(text, count),
+    transfers: v.optional(v.object({ sent: count, received: count })),
+    file: v.optional(text),
+  });
   const leg = v.pipe(
     v.object({
       id: text,

@@ -15,7 +15,7 @@ import { type Leg, legsIn, type Witness } from '../journal/records.ts';
 import { byShards, failedLegs, mastersOf } from '../verdict/audit.ts';
 import { examine } from '../verdict/examine.ts';
 import { Scene } from '../verdict/scene.ts';
-import { findOldCopies } from './old-copies.ts';
+import { findOldCopies, oldCopiesLeft } from './old-copies.ts';
 
 export function slotsOf({ records }: LeftEvidence): SlotSet {
   return new SlotSet(
@@ -50,6 +50,25 @@ export function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology)
     left.records.every(({ type }) => type !== 'damage' && type !== 'unclaimed') &&
     legsIn(left.records).every(({ source, target }) => stands(source) && stands(target))
   );
+}
+
+/** Throws a TribError ("unsafe") if the plan moves a slot to a master that has old copies in it: deleted keys would be back. */
+export async function refuseToRevive(
+  left: readonly LeftEvidence[],
+  plan: Plan,
+  topology: Topology,
+  context: Context,
+): Promise<void> {
+  const moves = stepsOf(plan.steps, 'move-slots');
+  const touched = left.filter((one) => moves.some(({ slots }) => slotsOf(one).within(slots).size > 0));
+  const { deletions } = await recoverySteps(touched, plan, topology, context);
+  const revived = deletions.filter(({ node, slots, keys }) =>
+    moves.some(
+      (move) =>
+        keys > 0 && move.target.id === node.id && SlotSet.fromRanges(slots).within(move.slots).size > 0,
+    ),
+  );
+  if (revived.length > 0) throw oldCopiesLeft(revived, true);
 }
 
 /** The steps that the evidence calls for. `spared`: slots that others are moving. Throws a TribError. */

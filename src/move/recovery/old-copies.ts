@@ -15,15 +15,19 @@ import { retry } from '../../core/poll.ts';
 import type { DeleteOldCopies } from '../../plan/steps/recovery.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { fetchOwnNode, isMaster } from '../../survey/cluster-nodes.ts';
 import { databasesOf } from '../../survey/databases.ts';
+import { askInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot, keysIn, listKeys } from '../../survey/slot-keys.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
 import type { Evidence } from '../journal/evidence.ts';
+import type { Leg } from '../journal/records.ts';
 import { deleteImported } from '../migrate/slot-drainer.ts';
 import { setSlots, setStable } from '../protocol.ts';
 import { byShards, mastersOf } from '../verdict/audit.ts';
+import { isIntact } from '../verdict/judge.ts';
 
 const keysAtOnce = 500;
 const slotsAtOnce = 32;
@@ -35,6 +39,25 @@ function settledOf(slots: Iterable<number>, holder: Slots, owner: Slots): number
   const [owned, claimed] = [SlotSet.fromRanges(owner.slots), SlotSet.fromRanges(holder.slots)];
   const moving = new Set([...owner.migrating, ...holder.migrating].map(({ slot }) => slot));
   return [...slots].filter((slot) => owned.has(slot) && !claimed.has(slot) && !moving.has(slot));
+}
+
+/**
+ * True if a key that the target lacks can only have been deleted by a client. After a failure of the target, or a MIGRATE from it,
+ * a key on the source may be the only one. This run has watched its own legs.
+ */
+function hasKeptAll(leg: Leg, info: InfoFields | undefined, evidence: Evidence): boolean {
+  if (info === undefined || !isIntact(leg.target, info)) return false;
+  const sent = leg.target.transfers?.sent ?? (leg.isContinued === true ? undefined : 0);
+  return evidence.isOwn(leg) || transfersOf(info).sent === sent;
+}
+
+/** Lets a later run see that the targets have sent no keys since this one, whose own commands count too. */
+export async function recordTransfers(evidence: Evidence, pool: ClientPool): Promise<void> {
+  for (const leg of evidence.legs.filter((one) => evidence.isOwn(one))) {
+    const info = await askInfo(pool.at(leg.target));
+    if (info !== undefined && isIntact(leg.target, info))
+      evidence.add({ type: 'leg', leg: { ...leg, target: { ...leg.target, transfers: transfersOf(info) } } });
+  }
 }
 
 /**
@@ -61,7 +84,9 @@ export async function findOldCopies(
       owner?.view === undefined
     )
       continue;
-    const earlier = legs.filter((leg) => leg.source.runId !== holder.view?.runId);
+    const ofEarlierSource = legs.filter((leg) => leg.source.runId !== holder.view?.runId);
+    const info = ofEarlierSource.length > 0 ? await askInfo(pool.at(target)) : undefined;
+    const earlier = ofEarlierSource.filter((leg) => hasKeptAll(leg, info, evidence));
     const moved = free.within(earlier.flatMap((leg) => evidence.stateOf(leg).slots.ranges()));
     const slots = settledOf(moved, holder, owner);
     if (slots.length === 0) continue;
@@ -84,14 +109,17 @@ export async function findOldCopies(
 }
 
 /** For a run whose plan has no step for them. */
-export function oldCopiesLeft(steps: readonly DeleteOldCopies[]): TribError {
+export function oldCopiesLeft(steps: readonly DeleteOldCopies[], isRefusal = false): TribError {
   const lines = steps.map(
     ({ node, owner, slots, keys }) =>
       `${nameOfRef(node)} has old copies of ${counted(keys, 'moved key')} in ${nameSlots(SlotSet.fromRanges(slots))}, which ${nameOfRef(owner)} serves.`,
   );
   const seeds = steps.slice(0, 1).map(({ owner }) => nameOfRef(owner));
-  return new TribError('failed', lines.join('\n'), {
-    hint: `Clients do not see these copies. To delete them: ${advice`trib resume ${seeds} --yes`}`,
+  const effect = isRefusal
+    ? 'Nothing was changed, because this plan would show these copies to clients again.'
+    : 'Clients do not see these copies.';
+  return new TribError(isRefusal ? 'unsafe' : 'failed', lines.join('\n'), {
+    hint: `${effect} To delete them: ${advice`trib resume ${seeds} --yes`}`,
   });
 }
 

@@ -10,7 +10,7 @@ import { refuseAny } from '../../transfer/slot-commands.ts';
 import type { MoveContext } from '../context.ts';
 import type { EvidenceFolder } from '../journal/folder.ts';
 import type { Masters } from '../journal/leg.ts';
-import { mayBeDeleted, type Restore } from '../verdict/examine.ts';
+import { isWithheld, mayBeDeleted, type Restore } from '../verdict/examine.ts';
 import type { Batch, JournalKey } from '../verdict/judge.ts';
 import { SetAside } from './set-aside.ts';
 
@@ -29,6 +29,9 @@ export class Restorer {
   readonly restore: Restore = async (sighting, fates, scene) => {
     const { batch, found } = sighting;
     const { clock, evidence } = this.#context;
+    for (const [index, key] of batch.keys.entries())
+      if (fates[index] !== 'kept' && isWithheld(batch, found[index], scene)) this.#setAside(batch, key);
+    if (!evidence.restorable.has(batch.legId) || scene.mayHaveLeft(batch)) return { fates, found };
     const holder = scene.holderOf(batch.slot)?.in(batch.database);
     const nowMs = clock.nowMs();
     const lost = batch.keys.flatMap(({ name, copy }, index) => {
@@ -47,13 +50,14 @@ export class Restorer {
       );
     const after = [...fates];
     for (const [at, { index }] of lost.entries()) {
-      if (isTaken[at]) continue;
+      if (isTaken[at]) {
+        this.#setAside(batch, batch.keys[index] as JournalKey);
+        continue;
+      }
       this.#restored++;
       if (mayBeDeleted(sighting, after[index] ?? 'unknown')) this.#unsure.add(batch.slot);
       after[index] = 'kept';
     }
-    const rewritten = batch.keys.filter((_, index) => after[index] !== 'kept' && found[index] !== 'unseen');
-    for (const key of rewritten) this.#setAside(batch, key);
     if (lost.length > 0 && !found.includes('unseen'))
       evidence.add({ type: 'put-back', legId: batch.legId, position: batch.position + batch.keys.length });
     return { fates: after, found: found.map((place) => (place === 'absent' ? 'present' : place)) };
@@ -66,12 +70,11 @@ export class Restorer {
     if (this.#aside !== undefined)
       emit(
         warning(
-          `${counted(this.#aside.count, 'moved key has', 'moved keys have')} other contents now, and may have been created anew after a loss. trib has not overwritten them. Their contents at the time of the move are in ${this.#aside.path}: load it into a spare server to compare, and then delete it.`,
+          `${counted(this.#aside.count, 'moved key was', 'moved keys were')} not put back, because clients may have created them anew or deleted them since. Their contents at the time of the move are in ${this.#aside.path}: load it into a spare server to compare, and then delete it.`,
         ),
       );
     const lacking = isGone === true ? 'the cluster' : nameOfRef(step.target);
-    if (this.#restored > 0)
-      emit(note(`Put back ${counted(this.#restored, 'key')} that ${lacking} lacked after the failure.`));
+    if (this.#restored > 0) emit(note(`Put back ${counted(this.#restored, 'key')} that ${lacking} lacked.`));
     if (this.#unsure.size > 0)
       emit(
         warning(

@@ -141,7 +141,9 @@ async function warnOfOldCopies(
   open: readonly number[],
   context: MoveContext,
 ): Promise<void> {
-  const leg = context.evidence.legsOf(new SlotSet(open)).at(-1);
+  const leg = context.evidence
+    .legsOf(new SlotSet(open))
+    .findLast((one) => idsOf([one.source, ...one.sourceReplicas]).includes(source.id));
   if (leg === undefined || (await askHistory(leg.source, source, sourceInfo, context)).has === 'all') return;
   context.emit(
     warning(

@@ -4,10 +4,11 @@
  */
 
 import { asFailure, ifFailed, NotNow } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { note } from '../../context/events.ts';
-import { getOrAdd, minBy } from '../../core/collections.ts';
+import { filterAsync, getOrAdd, minBy } from '../../core/collections.ts';
 import { poll } from '../../core/poll.ts';
 import { type NodeRef, nameOfRef, type Shard } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -17,6 +18,7 @@ import { readingOf } from '../../protocol/text/reading.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
 import { historyOf } from '../verdict/judge.ts';
 import { reclaimSlots } from './reclaim.ts';
@@ -126,12 +128,32 @@ export class RestartWatch {
     ]);
     watched.isUndecided = info.get('loading') === '1';
     if (watched.isUndecided) return;
-    const best = bestOf(followers.filter((follower) => hasMoreThan(info, follower.info)));
+    const best = bestOf(await filterAsync(followers, (one) => this.#isAhead(one, watched, master, info)));
     // For two seconds after its start, a master refuses clients. Later, an election would undo their writes.
     const state = best && parseInfo(String(await master.callOrFail(['CLUSTER', 'INFO'], answering)));
     if (best !== undefined && state?.get('cluster_state') === 'fail')
       await this.#elect(watched, best, 'has restarted without its latest keys');
     this.#watched.delete(watched.runId);
+  }
+
+  /** After a clean restart, a master can be ahead of its replica. So a restart alone proves nothing. */
+  async #isAhead(
+    follower: Follower,
+    { slots }: Watched,
+    master: NodeClient,
+    info: InfoFields,
+  ): Promise<boolean> {
+    const reading = readingOf(follower.info);
+    const history = historyOf(reading, info);
+    if (history.has === 'cut')
+      return history.replicationId === reading.replicationId && history.offset < reading.offset;
+    if (info.get('role') !== 'master') return false;
+    if (infoKeyCount(info) === 0) return infoKeyCount(follower.info) > 0;
+    // Snapshots of Redis 6 have no offset. One that has no key of the moving slots is older than the move.
+    const [here, there] = await Promise.all(
+      [master, this.#context.pool.at(follower.replica)].map((node) => countKeysBySlot(node, [...slots])),
+    );
+    return here?.size === 0 && there?.size !== 0;
   }
 
   /** Redis holds no election for a master without slots, so its first keys would stay on a replica that nobody asks. */
@@ -196,13 +218,4 @@ function bestOf(followers: readonly Follower[]): Follower | undefined {
       info.get('loading') !== '1',
   );
   return minBy(candidates, ({ info }) => -readingOf(info).offset);
-}
-
-/** True only on proof: after a clean restart, a master can be ahead of its replica. Takes the INFO of both. */
-function hasMoreThan(master: InfoFields, replica: InfoFields): boolean {
-  const reading = readingOf(replica);
-  const history = historyOf(reading, master);
-  if (history.has === 'cut')
-    return history.replicationId === reading.replicationId && history.offset < reading.offset;
-  return master.get('role') === 'master' && infoKeyCount(master) === 0 && infoKeyCount(replica) > 0;
 }

@@ -52,6 +52,7 @@ export function saveTarget(target: NodeClient, context: StepContext): Promise<bo
       target.info('persistence'),
       askSettings(target, ['save', 'appendfsync']),
     ]);
+    if (context.signal.aborted && infoNumber(info, 'rdb_changes_since_last_save') === 0) return true;
     // A server without save points would load that snapshot at any later restart.
     if (!hasAppendOnlyFile(info) && settings === undefined)
       throw new NotSaved(

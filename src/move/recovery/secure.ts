@@ -8,7 +8,7 @@ import { allEnded } from '../../core/all-ended.ts';
 import { filterAsync, groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { type NodeRef, nameOfRef, skipsSave } from '../../plan/plan.ts';
-import type { PutBack } from '../../plan/steps/recovery.ts';
+import type { DeleteOldCopies, PutBack } from '../../plan/steps/recovery.ts';
 import { distinctNodes } from '../../plan/steps/step-kind.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
@@ -17,7 +17,7 @@ import type { Leg } from '../journal/records.ts';
 import { auditMoves } from '../verdict/audit.ts';
 import { isIntact } from '../verdict/judge.ts';
 import { auditRestarts } from '../verdict/restarts.ts';
-import { findOldCopies, oldCopiesLeft } from './old-copies.ts';
+import { findOldCopies, oldCopiesLeft, recordTransfers } from './old-copies.ts';
 import { NotSaved, saveTarget } from './save-target.ts';
 
 /** A target can fail while it saves. Then its successor is examined, and saves. */
@@ -34,31 +34,37 @@ export async function putBack({ legIds }: PutBack, context: MoveContext): Promis
 /** `erasesFiles`: the plan is about to empty a node, whose files may be the last copy. Throws a TribError. */
 export async function secureMoves(context: MoveContext, erasesFiles: boolean): Promise<void> {
   const { evidence } = context;
-  let unjudged: Leg[] = [];
+  let [unjudged, settled]: [Leg[], Leg[]] = [[], []];
   for (let round = 1; evidence.legs.length + evidence.earlierTargets.length > 0; round++) {
     try {
       unjudged = await auditMoves(context);
-      await settleAll(context, unjudged, erasesFiles);
+      settled = await settleAll(context, unjudged, erasesFiles);
       break;
     } catch (error) {
       if (!(error instanceof ConnectionLost) || round === maxRounds) throw error;
     }
   }
   await auditRestarts(context);
+  const oldCopies = await oldCopiesOf(context, unjudged);
+  // They may be deleted only while the targets have the keys, so a later run has to judge these again.
+  if (oldCopies.length > 0) await recordTransfers(evidence, context.pool);
+  else for (const leg of settled) evidence.end(leg);
   if (erasesFiles && evidence.damage.length > 0)
     throw new TribError(
       'failed',
       'No node was removed, because its files may have keys that are missing now.',
     );
-  await refuseOldCopies(context, unjudged);
+  if (oldCopies.length > 0) throw oldCopiesLeft(oldCopies);
 }
 
+/** Returns the legs that may end. */
 async function settleAll(
   context: MoveContext,
   unjudged: readonly Leg[],
   erasesFiles: boolean,
-): Promise<void> {
+): Promise<Leg[]> {
   const { evidence } = context;
+  const settled: Leg[] = [];
   // A repair may still have to give that target a successor.
   if (unjudged[0] !== undefined && context.plan.operation !== 'fix') throw notCounted(unjudged[0]);
   const legs = evidence.legs.filter((leg) => !evidence.unresolved.has(leg.id) && !unjudged.includes(leg));
@@ -66,15 +72,18 @@ async function settleAll(
   // Each save takes memory and the disk of its host.
   const saveInTurn = async (ofHost: readonly NodeRef[]): Promise<void> => {
     for (const target of ofHost)
-      await settle(
-        target,
-        legs.filter((leg) => leg.target.id === target.id),
-        erasesFiles,
-        context,
+      settled.push(
+        ...(await settle(
+          target,
+          legs.filter((leg) => leg.target.id === target.id),
+          erasesFiles,
+          context,
+        )),
       );
   };
   await allEnded(Array.from(groupBy(targets, ({ address }) => address.host).values(), saveInTurn));
   evidence.earlierTargets.length = 0;
+  return settled;
 }
 
 function notCounted({ source, target }: Leg): TribError {
@@ -92,20 +101,19 @@ async function settle(
   legs: readonly Leg[],
   erasesFiles: boolean,
   context: MoveContext,
-): Promise<void> {
+): Promise<Leg[]> {
   const { evidence, pool, guards } = context;
   const target = pool.at(node);
   if (legs.some((leg) => evidence.hasSent(leg)) || evidence.earlierTargets.some(({ id }) => id === node.id))
     await save(node, erasesFiles, context);
-  if (legs.length === 0) return;
+  if (legs.length === 0) return [];
   // The keys of other legs were confirmed before their slots closed.
   if (legs.some((leg) => leg.isContinued === true || !evidence.isOwn(leg)))
     await guards.of(target).settle(context);
   const [own, info] = await Promise.all([fetchOwnNode(target), target.info()]);
   if (!legs.every((leg) => isIntact(leg.target, info)))
     throw new EndChanged(`${nameOfRef(node)} has failed over or restarted.`);
-  for (const leg of legs)
-    if (!own?.importing.some(({ slot }) => evidence.stateOf(leg).slots.has(slot))) evidence.end(leg);
+  return legs.filter((leg) => !own?.importing.some(({ slot }) => evidence.stateOf(leg).slots.has(slot)));
 }
 
 async function save(node: NodeRef, erasesFiles: boolean, context: MoveContext): Promise<void> {
@@ -129,7 +137,7 @@ async function save(node: NodeRef, erasesFiles: boolean, context: MoveContext): 
 }
 
 /** Only a step of a later plan may delete them. */
-async function refuseOldCopies(context: MoveContext, unjudged: readonly Leg[]): Promise<void> {
+async function oldCopiesOf(context: MoveContext, unjudged: readonly Leg[]): Promise<DeleteOldCopies[]> {
   const { evidence, pool, failovers } = context;
   const legs = evidence.allLegs;
   const hasFailed = async (source: NodeRef): Promise<boolean> => {
@@ -141,7 +149,7 @@ async function refuseOldCopies(context: MoveContext, unjudged: readonly Leg[]): 
     );
   };
   const [source] = await filterAsync(distinctNodes(legs.map((leg) => leg.source)), hasFailed);
-  if (source === undefined) return;
+  if (source === undefined) return [];
   const topology = await failovers.surveyFor(
     { kind: 'move-slots', source, target: source, slots: [] },
     context,
@@ -153,5 +161,5 @@ async function refuseOldCopies(context: MoveContext, unjudged: readonly Leg[]): 
     pool,
   );
   evidence.isNeeded = found.length > 0;
-  if (found.length > 0) throw oldCopiesLeft(found);
+  return found;
 }

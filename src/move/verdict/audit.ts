@@ -40,7 +40,11 @@ export function failedIn({ step, targetInfo }: Ends, legs: readonly Leg[], { evi
   const isMember = ({ id }: NodeRef): boolean =>
     id === step.target.id || step.formerIds?.includes(id) === true;
   return legs.filter(
-    (leg) => [leg.target, ...leg.targetReplicas].some(isMember) && needsVerdict(leg, targetInfo, evidence),
+    (leg) =>
+      [leg.target, ...leg.targetReplicas].some(isMember) &&
+      // The former masters of a step include those of its source.
+      [leg.source, ...leg.sourceReplicas].every(({ id }) => id !== step.target.id) &&
+      needsVerdict(leg, targetInfo, evidence),
   );
 }
 
@@ -190,7 +194,9 @@ async function continueLeg(scene: Scene, context: MoveContext): Promise<void> {
   const entries = evidence.unnamedOf(leg).filter(({ slot }) => !scene.isAway(slot));
   const counts = await scene.count(entries.map(({ slot }) => slot));
   const { target, targetReplicas } = await beginLeg(masters, leg.engine, context);
-  const continued = { ...leg, target, targetReplicas, isContinued: true };
+  // The present master does not show what its predecessor has sent while no run was watching.
+  const transfers = evidence.isOwn(leg) ? target.transfers : undefined;
+  const continued = { ...leg, target: { ...target, transfers }, targetReplicas, isContinued: true };
   evidence.add({ type: 'leg', leg: continued });
   const renewed = evidence
     .unnamedOf(leg)

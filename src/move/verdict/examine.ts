@@ -21,7 +21,7 @@ import { Verdict } from './verdict.ts';
 /** So many keys or batches are looked up beside each other. */
 const atOnce = { keys: 2000, batches: 64 };
 
-/** Puts back the lost keys of a batch. Returns how they stand afterwards. */
+/** Puts back the lost keys of a batch, if this run may. Returns how they stand afterwards. */
 export type Restore = (
   sighting: Sighting,
   fates: readonly Fate[],
@@ -47,8 +47,7 @@ export async function examine(
       fate === 'unknown' && last.follow(batch, batch.keys.length - 1);
     for await (const sighting of sightings(scene.leg, scene, evidence, isProven)) {
       const fates = judgeKeys(sighting, last);
-      const mayRestore = scene.leg.engine === 'durable' && evidence.restorable.has(scene.leg.id);
-      const after = mayRestore ? await restore?.(sighting, fates, scene) : undefined;
+      const after = scene.leg.engine === 'durable' ? await restore?.(sighting, fates, scene) : undefined;
       addKeys(verdict, { ...sighting, found: after?.found ?? sighting.found }, after?.fates ?? fates, scene);
     }
   }
@@ -121,7 +120,7 @@ function fateOf(
   return fate === 'kept' && deletes && evidence.stateOf(leg).unclaimed.has(batch.slot) ? 'unknown' : fate;
 }
 
-function addKeys(verdict: Verdict, sighting: Sighting, fates: readonly Fate[], { leg }: Scene): void {
+function addKeys(verdict: Verdict, sighting: Sighting, fates: readonly Fate[], scene: Scene): void {
   const { batch, found, activity } = sighting;
   for (const [index, { name, copy }] of batch.keys.entries()) {
     const fate = fates[index] ?? 'unknown';
@@ -131,13 +130,18 @@ function addKeys(verdict: Verdict, sighting: Sighting, fates: readonly Fate[], {
     // A client may have deleted it right before its MIGRATE.
     if (copy === undefined && activity.hasWrites && activity.mayHaveRemoved) verdict.isExact = false;
     verdict.hasUnseen ||= found[index] === 'unseen';
-    if (copy === undefined || found[index] === 'present') continue;
+    if (copy === undefined || isWithheld(batch, found[index], scene)) continue;
     const { copies } = verdict;
     copies.keys++;
     copies.isExact &&= found[index] === 'absent';
     copies.mayBeDeleted ||= mayBeDeleted(sighting, fate);
-    copies.oldestMs = Math.min(copies.oldestMs, batch.begunMs ?? leg.begunMs);
+    copies.oldestMs = Math.min(copies.oldestMs, batch.begunMs ?? scene.leg.begunMs);
   }
+}
+
+/** True if the copy of a key that was not kept for sure must not be put back: the key exists, or its slot has moved on. */
+export function isWithheld(batch: Batch, found: Found | undefined, scene: Scene): boolean {
+  return found === 'present' || found === 'elsewhere' || scene.mayHaveLeft(batch);
 }
 
 /** For an absent key. A deletion leaves no trace on a master that has lost the key. */

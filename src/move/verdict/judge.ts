@@ -98,8 +98,11 @@ export interface Activity {
   readonly sinceFailure: 'nothing' | 'deletions' | 'writes';
 }
 
-/** "same": equal to its copy. "unseen": the node has refused to tell. */
-export type Found = 'on the source' | 'expired' | 'same' | 'present' | 'absent' | 'unseen';
+/**
+ * "on the source": it has not left, or is an old copy. "same": equal to its copy. "elsewhere": it has left the source, but is
+ * not on the target. "unseen": the node has refused to tell.
+ */
+export type Found = 'on the source' | 'expired' | 'same' | 'present' | 'elsewhere' | 'absent' | 'unseen';
 
 /** A batch that was not kept for sure, with what the nodes show of its keys. */
 export interface Sighting {
@@ -134,6 +137,9 @@ function judgeKey(
       return isLost || !activity.mayHaveRemoved ? 'lost' : 'unknown';
     case 'unseen':
       return isLost ? 'lost' : 'unknown';
+    case 'elsewhere':
+      // It was moved there, or a client has created it anew.
+      return activity.hasWrites ? 'unknown' : 'kept';
     case 'present':
       // A client may have created it anew.
       if (activity.sinceFailure === 'writes' && (isServed || fate === 'lost')) return 'unknown';

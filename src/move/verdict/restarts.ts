@@ -23,6 +23,7 @@ import { readingOf } from '../../protocol/text/reading.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { survey } from '../../survey/survey.ts';
 import type { MoveContext } from '../context.ts';
+import type { Evidence } from '../journal/evidence.ts';
 import type { Holding } from '../journal/records.ts';
 import { historyOf, judgeBatch, judgeCount } from './judge.ts';
 import { describeRestart } from './words.ts';
@@ -53,44 +54,46 @@ export async function auditRestarts(context: MoveContext): Promise<void> {
   const infos = await Promise.all(
     holdings.map((node) => pool.at(node).info('default', answering).catch(ifFailed(undefined))),
   );
-  for (const [at, { id }] of holdings.entries()) await auditRestart(id, infos[at], context);
+  for (const [at, { id }] of holdings.entries()) await auditRestart(id, infos[at], context, true);
 }
 
-/** `info`: the present INFO of the master. Throws a TribError. */
+/** `info`: the present INFO of the master. `isFinal`: its slots have moved, so the restart is not examined again. Throws a TribError. */
 export async function auditRestart(
   id: string,
   info: InfoFields | undefined,
   { evidence, pool }: MoveContext,
+  isFinal = false,
 ): Promise<void> {
   const before = evidence.holdings.find((holding) => holding.id === id);
   if (before === undefined || info === undefined || (info.get('run_id') ?? before.runId) === before.runId)
     return;
-  // A replica has the keys of its master.
-  if (info.get('role') === 'slave') return;
   const ofReadings = judgeBatch({ to: before }, historyOf(before, info));
-  if (ofReadings === 'kept') return;
+  // A replica has the keys of its master.
+  if (info.get('role') === 'slave' || ofReadings === 'kept') {
+    if (isFinal) evidence.setHoldings([{ ...before, ...readingOf(info) }]);
+    return;
+  }
   const quickPool = pool.withoutRetries();
   const topology = await survey(quickPool, [before.address]).finally(() => quickPool.close());
   const isReplaced = before.replicas.some((replica) => nodeById(topology, replica.id)?.role === 'master');
-  const found = isReplaced ? undefined : await countWherever(before, evidence.holdings, topology, pool);
+  const found = isReplaced ? undefined : await countWherever(before, evidence, topology, pool);
   // Another step may have examined it meanwhile.
   if (found === undefined || !evidence.holdings.includes(before)) return;
-  // An append only file has all but the latest writes, which any failure can cost.
-  if (hasAppendOnlyFile(info) && found > 0) return;
   const held = SlotSet.fromRanges(before.slots);
   const told = [...evidence.reported, ...evidence.damage].filter(({ slots }) => held.within(slots).size > 0);
   const unseen = { mayHaveRemoved: true, hasWrites: false };
   const { fate, missing } = judgeCount(before, ofReadings, found + sumOf(told, ({ keys }) => keys), unseen);
+  // An append only file has all but the latest writes, which any failure can cost.
+  const isHarmed = fate !== 'kept' && !(hasAppendOnlyFile(info) && found > 0);
+  if (isHarmed) evidence.add({ type: 'damage', damage: describeRestart(fate, missing, before) });
   // Old copies in open slots can hide a small loss, so it is counted again at the end.
-  if (fate === 'kept') return;
-  evidence.add({ type: 'damage', damage: describeRestart(fate, missing, before) });
-  evidence.setHoldings([{ ...before, ...readingOf(info), keys: found }]);
+  if (isHarmed || isFinal) evidence.setHoldings([{ ...before, ...readingOf(info), keys: found }]);
 }
 
 /** The keys in the slots of a holding, on their present masters. Undefined if one of these does not answer. */
 async function countWherever(
   holding: Holding,
-  all: readonly Holding[],
+  evidence: Evidence,
   topology: Topology,
   pool: ClientPool,
 ): Promise<number | undefined> {
@@ -98,7 +101,7 @@ async function countWherever(
   const owners = slotOwners(topology);
   const ids = new Set([
     ...slots.map((slot) => owners[slot]?.id),
-    ...idsOf(all.flatMap((one) => [one, ...one.replicas])),
+    ...idsOf(evidence.holdings.flatMap((one) => [one, ...one.replicas])),
   ]);
   const others = mastersOf(topology).filter(
     ({ id, view, slotCount }) => id !== holding.id && ids.has(id) && (view || slotCount > 0),
@@ -108,5 +111,9 @@ async function countWherever(
   const owned = slots.filter((slot) => owners[slot]?.id === holding.id);
   const here = await countKeysBySlot(pool.at(holding), owned);
   const there = await Promise.all(others.map((node) => countKeysBySlot(pool.at(node), slots)));
-  return sumOf([here, ...there], (counts) => sumOf(counts.values()));
+  // What has happened to a slot after its move is not the fault of this master.
+  return sumOf(slots, (slot) => {
+    const keys = sumOf([here, ...there], (counts) => counts.get(slot) ?? 0);
+    return owners[slot]?.id === holding.id ? keys : Math.max(keys, evidence.get(slot)?.keys ?? 0);
+  });
 }

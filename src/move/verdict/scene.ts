@@ -15,7 +15,7 @@ import { readingOf } from '../../protocol/text/reading.ts';
 import { crashesAtExpiry } from '../../protocol/text/server-bugs.ts';
 import { isRedirection } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
-import { askInfo, askWrites, fullInfo } from '../../survey/removals.ts';
+import { askInfo, askWrites, fullInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { refuseAny } from '../../transfer/slot-commands.ts';
 import { EndChanged } from '../ends.ts';
@@ -30,6 +30,7 @@ import {
   historyOf,
   isIntact,
   type JournalKey,
+  judgeBatch,
 } from './judge.ts';
 
 /** An atomic migration arrives as ordinary commands. These would count as removals. */
@@ -111,6 +112,18 @@ export class Scene {
     return ['stable', 'foreign'].includes(this.stateOf(slot));
   }
 
+  /** True if the keys of the batch may have left the target before it failed. Then clients may have deleted them elsewhere. */
+  mayHaveLeft(batch: Batch): boolean {
+    const { source } = this.leg;
+    const { sourceInfo, history } = this.shown;
+    if (!this.isAway(batch.slot) || this.masters.isGone === true) return false;
+    if (this.stateOf(batch.slot) === 'foreign') return judgeBatch(batch, history) !== 'lost';
+    // A repair closes the slots of which the target has lost all keys.
+    if (sourceInfo === undefined || !isIntact(source, sourceInfo))
+      return judgeBatch(batch, history) !== 'lost';
+    return transfersOf(sourceInfo).received !== (source.transfers?.received ?? 0);
+  }
+
   /** False while the source sends no client to the present target. */
   isServed(slot: number): boolean {
     return !['importing', 'half-open'].includes(this.stateOf(slot));
@@ -141,12 +154,15 @@ export class Scene {
     const questions = keys.flatMap(({ name, copy }) => [['ASKING'], [copy ? 'DUMP' : 'PTTL', name]]);
     const replies = await this.send(this.holderOf(slot)?.in(database), questions);
     const nowMs = this.#context.clock.nowMs();
+    // A source that has not failed has deleted each key that the target has acknowledged.
+    const isDeleted = isSent && isIntact(this.leg.source, sourceInfo);
     return keys.map((key, index) => {
       const time = times[index];
-      if (typeof time === 'number' && time !== -2) return 'on the source';
+      if (typeof time === 'number' && time !== -2) return isDeleted ? 'elsewhere' : 'on the source';
       const hasLeft =
         !isShared || isSent || time === -2 || (time instanceof ReplyError && isRedirection(time.message));
       const found = foundIn(replies[2 * index + 1], key, nowMs);
+      if (found === 'present' && isDeleted && this.isAway(slot)) return 'elsewhere';
       return found === 'absent' && !hasLeft ? 'unseen' : found;
     });
   }
@@ -201,17 +217,17 @@ export class Scene {
     const { clock, joinTimeoutMs, isPreview } = this.#context;
     const ask = () => client.pipeline(commands, { repeatable: true });
     if (isPreview === true) return ask().catch(ifFailed([]));
-    const isRefusedForNow = (reply: Reply): boolean =>
+    const mustWait = (reply: Reply): boolean =>
       reply instanceof ReplyError && reply.isPassing && !isRedirection(reply.message);
     const replies = await poll(ask, {
       clock,
       timeoutMs: joinTimeoutMs,
-      until: (all) => !all.some(isRefusedForNow),
+      until: (all) => !all.some(mustWait),
     });
     refuseAny(
       client,
       commands,
-      replies.map((reply) => (isRefusedForNow(reply) ? reply : null)),
+      replies.map((reply) => (mustWait(reply) ? reply : null)),
     );
     return replies;
   }

@@ -33,7 +33,7 @@ import { isRecoveryStep } from '../../plan/steps/recovery.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { findNodeAt } from '../../survey/ask-node.ts';
+import { findNodeAt, unlessFailed } from '../../survey/ask-node.ts';
 import { surveyNow } from '../../survey/survey.ts';
 import { loginDuring } from '../config/next-password.ts';
 
@@ -142,7 +142,9 @@ async function refuseReopened(plan: Plan, topology: Topology, context: Context):
 
 /** The plan with the nodes that answer at `seeds` at these addresses. */
 async function relocated(plan: Plan, seeds: readonly Address[], pool: ClientPool): Promise<Plan> {
-  const answers = await Promise.all(seeds.map((seed) => findNodeAt(pool, seed).catch(ifFailed([]))));
+  const asking = Promise.all(seeds.map((seed) => findNodeAt(pool, seed).catch(ifFailed([]))));
+  const members = nodesInPlan(plan).map(({ address }) => address);
+  const answers = await unlessFailed(pool, members, asking);
   const views = answers.flat();
   return views[0] === undefined ? plan : relocate(plan, mergeViews(views[0].address, views));
 }

@@ -4,6 +4,8 @@ import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { moveOptionsOf, movePlanFlags } from '../../cli/move-flags.ts';
 import { clusterOf } from '../../cli/seeds.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { isRecoveryStep } from '../../plan/steps/recovery.ts';
 import { confirmCovering } from './cover-questions.ts';
 import { output } from './lines.ts';
 import { fix } from './run.ts';
@@ -47,7 +49,15 @@ export class Fix extends TribCommand {
     const cluster = await clusterOf(words);
     const session = await this.session(flags, cluster);
     await confirmCovering(session, flags['fix-with-unreachable-masters']);
-    await this.operate(session, { output, flags, question: 'Do you want to apply these repairs?' }, fix, {
+    // As with redis-trib and redis-cli, a script needs no flag for a repair, unless that deletes keys.
+    const isScript = (process.stdin.isTTY !== true && !flags['dry-run']) || session.dialect !== undefined;
+    const setup = {
+      output,
+      flags: { ...flags, yes: session.dialect?.isApproved ?? flags.yes },
+      question: 'Do you want to apply these repairs?',
+      asksOnlyFor: isScript ? ({ steps }: Plan) => steps.some(isRecoveryStep) : undefined,
+    };
+    await this.operate(session, setup, fix, {
       searchOwners: flags['search-multiple-owners'],
       withUnreachable: flags['fix-with-unreachable-masters'],
       rollBack: flags['roll-back'],

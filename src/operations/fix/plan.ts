@@ -16,7 +16,7 @@ import { type MoveOptions, type Plan, plainPlan, refTo, type Step } from '../../
 import { shareOut } from '../../plan/share-out.ts';
 import { cancelFailedMigrations } from '../../plan/steps/cancel-migration.ts';
 import { readdressSteps } from '../../plan/steps/readdress.ts';
-import { rollBackSteps } from '../../plan/steps/roll-back.ts';
+import { rollBackOf, rollBackSteps } from '../../plan/steps/roll-back.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { recoverySteps, refuseRecovery } from './plan-recovery.ts';
@@ -78,9 +78,14 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
     }),
   );
   const cancels = cancelFailedMigrations(topology, request.leave);
-  const groups = new Groups();
-  for (const verdict of [...verdicts, ...early]) addSlot(groups, verdict, emptied);
-  const steps = [...cancels, ...onReplicas, ...groups.steps()];
+  const [groups, isBack] = [new Groups(), request.rollBack === true];
+  for (const verdict of [...verdicts, ...early]) addSlot(groups, verdict, emptied, isBack);
+  // After a failover, these slots are open only once the earlier steps have run.
+  const reversed = (step: Step): Step =>
+    isBack && step.kind === 'move-slots'
+      ? rollBackOf({ source: step.target, target: step.source, slots: step.slots }, topology)
+      : step;
+  const steps = [...cancels, ...onReplicas, ...groups.steps().map(reversed)];
   // Last, so that an address which cannot be changed holds up no slot.
   const addresses = readdressSteps(topology);
   // The last change may not have propagated yet, above all to replicas, which accept no notification.
@@ -181,7 +186,7 @@ class Groups {
   }
 }
 
-function addSlot(groups: Groups, verdict: Verdict, emptied: ReadonlySet<ClusterNode>): void {
+function addSlot(groups: Groups, verdict: Verdict, emptied: ReadonlySet<ClusterNode>, isBack: boolean): void {
   const { slot, target, closes, drops, takes, opens, gathers, strangers } = verdict;
   const owner = refTo(verdict.owner);
   const towards = target === undefined ? undefined : refTo(target);
@@ -207,8 +212,8 @@ function addSlot(groups: Groups, verdict: Verdict, emptied: ReadonlySet<ClusterN
     const step: Step = { kind: 'announce-slots', owner, slots, nodes };
     groups.add('announce', slot, [owner.id, ...nodes.map(({ id }) => id)], step);
   }
-  if (towards !== undefined && emptied.has(verdict.owner)) return;
-  const last = towards ?? owner;
+  if (towards !== undefined && !isBack && emptied.has(verdict.owner)) return;
+  const last = isBack ? owner : (towards ?? owner);
   for (const node of gathers) {
     const step: Step = { kind: 'gather-keys', source: refTo(node), target: last, slots };
     groups.add(towards === undefined ? 'gather' : 'gather-last', slot, [node.id, last.id], step);

@@ -250,7 +250,7 @@ class Repair {
     if (this.#left.size > 0) yield leftNote(this.#left, this.#cautions);
     for (const reason of moving.reasons)
       yield note(
-        `${reason} They were skipped. To repair them anyway: ${advice`trib fix ${seedsOf(topology)} --fix-moving-slots`}`,
+        `${reason} They were skipped. To repair them anyway, add --fix-moving-slots: ${advice`trib fix ${seedsOf(topology)} --fix-moving-slots`}`,
       );
     yield* await refusalNotes(this.#context.pool, topology);
     const [fault] = addressMismatches(topology).flatMap((mismatch) => mismatch.fault ?? []);

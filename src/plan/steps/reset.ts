@@ -9,7 +9,7 @@ export interface Reset {
 
 export const resetKind: StepKind<Reset> = {
   schema: ({ node }) => ({ node }),
-  describe: ({ node }) => `make ${nameOfRef(node)} forget the cluster (CLUSTER RESET SOFT)`,
+  describe: ({ node }) => `make ${nameOfRef(node)} forget the cluster (CLUSTER RESET)`,
   // The cluster no longer lists the node, so a survey cannot show whether it answers.
   needs: nodeIfBlank,
   rights: ({ node }) => on([node], 'cluster|reset'),

@@ -74,12 +74,12 @@ export function rollBackSteps(topology: Topology, leave: SlotSet | undefined): R
     }));
     pair.slots.push(slot);
   }
-  return [...pairs.values()].map((pair) => ({
-    kind: 'roll-back',
-    ...pair,
-    slots: rangesOf(pair.slots),
-    ...bystanderOf(pair, masters),
-  }));
+  return [...pairs.values()].map((pair) => rollBackOf({ ...pair, slots: rangesOf(pair.slots) }, topology));
+}
+
+/** Throws a TribError ("unsafe"). */
+export function rollBackOf(way: Pick<RollBack, 'source' | 'target' | 'slots'>, topology: Topology): RollBack {
+  return { kind: 'roll-back', ...way, ...bystanderOf(way, answeringMasters(topology)) };
 }
 
 function bystanderOf(

@@ -149,8 +149,8 @@ export class Sender {
 
   /** Waits for the keys of commands that have broken off. Throws a TribError. */
   untilNoneCanArrive({ source, target, lost }: SenderEnds): Promise<void> {
-    const { guards, emit, signal } = this.#context;
-    return guards.of(target).lateKeys.untilNoneCanArrive(source, target, { emit, signal, lost });
+    const { guards, emit } = this.#context;
+    return guards.of(target).lateKeys.untilNoneCanArrive(source, target, { emit, lost });
   }
 
   async giveWay({ source, target, lost, hurries }: SenderEnds): Promise<void> {

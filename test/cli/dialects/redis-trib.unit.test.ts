@@ -6,7 +6,7 @@ const translated = (line: string, canAsk = false): string =>
 
 describe('command lines of redis-trib.rb', () => {
   it.each([
-    ['fix --timeout 1000 a:1', 'fix --yes --timeout 1000 a:1'],
+    ['rebalance --timeout 1000 a:1', 'rebalance --yes --timeout 1000 a:1'],
     [
       'rebalance --use-empty-masters --auto-weights a:1',
       'rebalance --yes --use-empty-masters --auto-weights a:1',

@@ -85,7 +85,12 @@ it('A move does not vouch for a lost key that a client has created anew', async 
 });
 
 it('A move that stops names the keys that no replica of its target has', async () => {
-  await using live = await startCluster(6, { engine, replicas: 1, version: 'valkey-8.1' });
+  await using live = await startCluster(6, {
+    engine,
+    replicas: 1,
+    version: 'valkey-8.1',
+    nodeTimeoutMs: 60_000,
+  });
   await live.call(0, 'SET', 'b', 'value');
   const replica = live.nodes[await replicaOf(live, 1)] as TestNode;
   const move = ['reshard', live.seed, '--range', '3300-3301', '--to', live.idOf(1)];
@@ -274,10 +279,15 @@ it('add-node says so if its replica has moved to a master without replicas', asy
 });
 
 it('A move does not succeed while its source cannot close a slot for lack of its replica', async () => {
-  await using live = await startCluster(6, { engine, replicas: 1, version: 'valkey-8.1' });
+  await using live = await startCluster(6, {
+    engine,
+    replicas: 1,
+    version: 'valkey-8.1',
+    nodeTimeoutMs: 60_000,
+  });
   const replica = live.nodes[await replicaOf(live, 0)] as TestNode;
   const move = ['reshard', live.seed, '--range', '1', '--to', live.idOf(1)];
-  const { code, text } = await runUnder(move, /\nNODE\r/, () => freeze(replica, 12_000));
+  const { code, text } = await runUnder(move, /\nNODE\r/, () => freeze(replica, 40_000));
   expect([code, text]).toEqual([1, expect.stringContaining('NOREPLICAS')]);
 });
 

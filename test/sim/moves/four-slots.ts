@@ -46,10 +46,11 @@ export async function start({ range = '0-3', ...settings }: Partial<Settings> & 
   };
   const move = (flags: string[], batch?: number, fault?: Fault) =>
     disturb(['reshard', '--range', range, '--to', target.address, ...flags], batch, fault);
-  const run = async (command: string, ...flags: string[]) => {
-    const { code, stdout, stderr } = await startTrib(world, [command, third.address, ...flags]).exited;
+  const runAt = async (seed: Server, command: string, ...flags: string[]) => {
+    const { code, stdout, stderr } = await startTrib(world, [command, seed.address, ...flags]).exited;
     return { code, text: stdout + stderr };
   };
+  const run = (command: string, ...flags: string[]) => runAt(third, command, ...flags);
   /** No replica replaces the target then, so that it returns from its files. */
   const barReplica = () =>
     cluster.replicasOf(target)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
@@ -62,6 +63,7 @@ export async function start({ range = '0-3', ...settings }: Partial<Settings> & 
     disturb,
     move,
     run,
+    runAt,
     journal: join(world.dir, 'state', 'trib'),
   };
 }

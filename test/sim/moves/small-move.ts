@@ -145,6 +145,7 @@ class SmallMove {
     if (this.#has('lag')) this.#target.stallReplication();
     if (this.#has('lag') || !this.#has('early'))
       await world.sleep(this.#has('lag') ? lagMs : world.network.latencyMs() / 2);
+    if (victim.startsWith('trib and') && way === 'loses power') world.network.silence(trib.owner);
     if (victim.startsWith('trib')) trib.kill();
     if (victim === 'trib then target') await world.sleep(1000);
     const ofTarget = victim.startsWith('replica') ? this.#replica : this.#target;

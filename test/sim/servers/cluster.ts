@@ -41,6 +41,8 @@ export class Cluster {
       config: {
         'cluster-node-timeout': String(nodeTimeoutMs),
         'cluster-replica-validity-factor': '10',
+        // A replica of Redis 6 connects again within a second. Later releases also wait for five before they send a snapshot.
+        'repl-diskless-sync-delay': '1',
         ...(databases > 1 && { 'cluster-databases': String(databases) }),
         ...(hasAof ? { appendonly: 'yes' } : { save: '3600 1' }),
         ...config,

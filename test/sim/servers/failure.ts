@@ -40,6 +40,19 @@ const ways = {
     await untilAfterElection(stage);
     await node.boot();
   },
+  async reboots({ world }, node) {
+    node.cutPower();
+    await world.sleep(restartMs);
+    await node.boot();
+  },
+  async 'loses power with a replica'(stage, node) {
+    const { cluster } = stage;
+    const other = cluster.replicas.findLast((one) => cluster.masterOf(one) !== cluster.masterOf(node));
+    const nodes = other === undefined ? [node] : [node, other];
+    for (const one of nodes) one.cutPower();
+    await untilAfterElection(stage);
+    await Promise.all(nodes.map((one) => one.boot()));
+  },
   async freezes(stage, node) {
     node.pause();
     await untilAfterElection(stage);
@@ -100,7 +113,8 @@ export class Failure {
    * and emptied its replica while no trib was running.
    */
   hadToLose(key: string, wasWatched: boolean): boolean {
-    const hasEmptied = this.way === 'restarts at once' && !this.#cluster.hasAof && !wasWatched;
+    const hasEmptied =
+      ['restarts at once', 'reboots'].includes(this.way) && !this.#cluster.hasAof && !wasWatched;
     return hasEmptied || !this.#survivingKeys.has(key);
   }
 

@@ -80,6 +80,11 @@ export class SimNetwork implements Route {
     };
   }
 
+  /** From now on, nothing that a process sends arrives, nor the end of its connections: its machine has failed. */
+  silence(owner: Owner): void {
+    for (const socket of this.sockets) if (socket.owner === owner) socket.holdUntil(Number.POSITIVE_INFINITY);
+  }
+
   /** Closes the ports and connections of a process that has ended. */
   release(owner: Owner): void {
     for (const [place, server] of this.servers) if (server.owner === owner) this.servers.delete(place);

@@ -1,0 +1,214 @@
+/** Machines that fail in silence, and each precaution of a move with a false trigger and with its command denied. */
+import { describe, expect, it } from 'vitest';
+import type { Server } from '../servers/server.ts';
+import type { SimSocket } from '../world/socket.ts';
+import { simulated } from '../world/vitest.ts';
+import { type Child, currentWorld, type World } from '../world/world.ts';
+import { keyOf, start } from './four-slots.ts';
+
+simulated();
+
+const world = (): World => currentWorld() as World;
+const nowMs = (): number => world().scheduler.timeMs;
+const deny = (node: Server, command: string) => node.call('ACL', 'SETUSER', 'default', `-${command}`);
+const vanish = async (child: Child): Promise<void> => {
+  world().network.silence(child.owner);
+  child.kill('SIGKILL');
+};
+
+describe('A replica is elected', () => {
+  it('if its master has rebooted without the moved keys', async () => {
+    const { cluster, target, move } = await start();
+    const [replica] = cluster.replicasOf(target);
+    const { code, text } = await move([], 5, async () => {
+      target.cutPower();
+      await world().sleep(2000);
+      await target.boot();
+    });
+    expect([code, await replica?.call('DBSIZE')]).toEqual([0, 80]);
+    expect(text).toContain('has restarted without its latest keys');
+  });
+
+  it('not while only the client port of its master is closed', async () => {
+    const { target, move } = await start();
+    const { network } = world();
+    const place = `IPv4 ${target.port}`;
+    const { code } = await move([], 5, async () => {
+      const server = network.servers.get(place);
+      network.servers.delete(place);
+      for (const socket of network.sockets) if (socket.remotePort === target.port) socket.reset();
+      await world().sleep(2000);
+      if (server !== undefined) network.servers.set(place, server);
+    });
+    expect([code, target.role, await target.call('DBSIZE')]).toEqual([0, 'master', 80]);
+  });
+
+  it('not if its master has saved writes that it lacks', async () => {
+    const { target, move } = await start();
+    const { code } = await move([], 5, async () => {
+      target.stallReplication();
+      await target.call('SET', keyOf(6000, 0), 'saved');
+      await target.call('SAVE');
+      await target.crash().then(() => target.boot());
+    });
+    expect([code, target.role, await target.call('GET', keyOf(6000, 0))]).toEqual([0, 'master', 'saved']);
+  });
+
+  it('not if that is denied, and the move reports its loss', async () => {
+    const { cluster, target, move } = await start();
+    await deny(cluster.replicasOf(target)[0] as Server, 'cluster|failover');
+    const { code, text } = await move([], 5, () => target.crash().then(() => target.boot()));
+    expect([code, text]).toEqual([1, expect.stringMatching(/\d+ keys were lost/)]);
+  });
+});
+
+describe('A MIGRATE that arrives after its timeout', () => {
+  /** Delays the second batch. Clients delete each key as soon as the target serves it. */
+  async function moveLate(delayMs: number, prepare = async (_: Server): Promise<unknown> => 0) {
+    const { source, target, move } = await start({ range: '0' });
+    await prepare(target);
+    let link: SimSocket | undefined;
+    const unwatch = world().network.watch((to, packet) => {
+      if (packet.includes('RESTORE-ASKING')) link ??= to.peer;
+    });
+    const moved = await move([], 2, async () => link?.holdUntil(nowMs() + delayMs));
+    unwatch();
+    const keys = [await source.call('DBSIZE'), await target.call('DBSIZE')];
+    await target.call('FLUSHALL');
+    await world().sleep(delayMs);
+    return { ...moved, keys, back: await target.call('DBSIZE') };
+  }
+
+  it('is waited for, so that it brings back no key', async () => {
+    expect(await moveLate(10_000)).toEqual({
+      code: 0,
+      text: expect.not.stringContaining('old values'),
+      keys: [60, 20],
+      back: 0,
+    });
+  });
+
+  it('is named with its keys after 30 s', async () => {
+    const { code, text } = await moveLate(60_000);
+    expect([code, text]).toEqual([0, expect.stringMatching(/may still have its connection.*of 10 keys: \{/)]);
+  });
+
+  it('is named at once if CLIENT LIST is denied', async () => {
+    const { code, text } = await moveLate(10_000, (target) => deny(target, 'client|list'));
+    expect([code, text]).toEqual([0, expect.stringMatching(/denies CLIENT LIST.*of 10 keys: \{/)]);
+  });
+
+  it('is not confused with an application that has been idle for longer', async () => {
+    const { text } = await moveLate(10_000, async ({ port }) => {
+      world().network.connect({ port });
+      await world().sleep(5000);
+    });
+    expect(text).not.toContain('old values');
+  });
+});
+
+describe('A silent replica', () => {
+  it.each(['redis-7.0', 'valkey-8.1'] as const)(
+    'holds up a move on %s until it is marked',
+    async (version) => {
+      const { cluster, target, move } = await start({ version });
+      const beginMs = nowMs();
+      const { code } = await move([], 2, async () => cluster.replicasOf(target)[0]?.cutPower());
+      expect([code, await target.call('DBSIZE')]).toEqual([0, 80]);
+      expect(nowMs() - beginMs).toBeLessThan(3 * cluster.nodeTimeoutMs);
+    },
+  );
+
+  it('stops a move on Valkey if its connection may not be closed', async () => {
+    const { cluster, target, move } = await start({ version: 'valkey-8.1' });
+    await deny(target, 'client|kill');
+    const { code, text } = await move([], 1, async () => cluster.replicasOf(target)[0]?.cutPower());
+    expect([code, text]).toEqual([1, expect.stringContaining('NOREPLICAS')]);
+  });
+
+  it('keeps its connection if it only stalls', async () => {
+    const { cluster, target, move } = await start({ version: 'valkey-8.1', nodeTimeoutMs: 15_000 });
+    const replica = cluster.replicasOf(target)[0] as Server;
+    const { code } = await move([], 1, async () => {
+      replica.pause();
+      await world().sleep(10_000);
+      replica.resume();
+    });
+    expect([code, await target.call('INFO', 'commandstats')]).toEqual([
+      0,
+      expect.not.stringContaining('kill'),
+    ]);
+  });
+});
+
+it('A seed that the cluster has replaced delays resume by a second', async () => {
+  const { cluster, target, third, move, runAt } = await start();
+  await move([], 2, async (child) => child.kill('SIGKILL'));
+  third.cutPower();
+  await world().sleep(3 * cluster.nodeTimeoutMs);
+  const beginMs = nowMs();
+  expect(await runAt(target, 'resume', '--yes')).toMatchObject({ code: 0 });
+  expect(nowMs() - beginMs).toBeLessThan(5000);
+});
+
+describe('The claim of a trib that has died with its machine', () => {
+  it.each(['fix', 'resume'])('expires, and %s waits for that', async (command) => {
+    const { cluster, move, run } = await start();
+    await move([], 2, vanish);
+    await world().sleep(2000);
+    expect([(await run(command, '--yes')).code, cluster.whyNotWhole]).toEqual([0, undefined]);
+  });
+
+  it('stays if its age cannot be seen, and fix names the way out', async () => {
+    const { cluster, move, run } = await start();
+    await move([], 2, vanish);
+    for (const node of cluster.all) await deny(node, 'client|list');
+    await world().sleep(10_000);
+    expect((await run('fix', '--yes')).text).toMatch(/trib fix \S+ --fix-moving-slots/);
+    expect(cluster.whyNotWhole).toContain('open slots');
+  });
+});
+
+it('After a failure of the source, fix warns of deleted keys, and does not advise --replace', async () => {
+  const { cluster, source, target, move, run } = await start();
+  const successor = cluster.replicasOf(source)[0] as Server;
+  await move([], 2, async (child) => {
+    child.kill('SIGKILL');
+    await source.crash();
+  });
+  await world().sleep(3 * cluster.nodeTimeoutMs);
+  const [key] = (await target.call('KEYS', '*')) as string[];
+  await successor.call('SET', key ?? '', 'anew');
+  const { code, text } = await run('fix', '--yes');
+  expect([code, text]).toEqual([
+    1,
+    expect.stringMatching(/it is back.*del KEY.*migrate .* KEY 0 5000 replace/s),
+  ]);
+  expect(text).not.toMatch(/trib fix.*--replace/);
+});
+
+describe('The save at the end', () => {
+  const unsaved = async (node: Server) =>
+    /rdb_changes_since_last_save:(\d+)/.exec(String(await node.call('INFO', 'persistence')))?.[1] !== '0';
+
+  it.each([
+    [[], false],
+    [['--no-save'], true],
+  ])('with the flags %j leaves unsaved keys: %s', async (flags, isUnsaved) => {
+    const { target, move } = await start();
+    const { code, text } = await move(flags);
+    expect([code, await unsaved(target), text.includes('BGSAVE')]).toEqual([0, isUnsaved, !isUnsaved]);
+  });
+
+  it.each(['config|get', 'bgsave'])('is left to the operator if %s is denied', async (command) => {
+    const { target, move } = await start();
+    await deny(target, command);
+    const { code, text } = await move([]);
+    expect([code, text]).toEqual([0, expect.stringContaining('has not saved the moved keys')]);
+  });
+
+  it('cannot be left out with --durable', async () => {
+    const { move } = await start();
+    expect(await move(['--durable', '--no-save'])).toMatchObject({ code: 2 });
+  });
+});
