@@ -40,6 +40,10 @@ export class Directory {
     this.#shared.add(formatAddress(address));
   }
 
+  get hasOverdueRequest(): boolean {
+    return [...this.#liveness.values()].some(({ isOverdue }) => isOverdue);
+  }
+
   livenessAt(address: Address): Liveness {
     return getOrAdd(this.#liveness, formatAddress(address), () => new Liveness());
   }

@@ -27,6 +27,12 @@ export class Liveness {
     return this.#state === 'marked';
   }
 
+  /** True if a request has waited for so long that a mark would end it. */
+  get isOverdue(): boolean {
+    const [oldest] = this.#requests;
+    return oldest !== undefined && oldest.clock.monotonicMs() - oldest.sentMs > graceMs;
+  }
+
   /** Takes what the latest view of the cluster says. */
   mark(hasFailed: boolean): void {
     if (hasFailed === (this.#state !== 'unmarked')) return;

@@ -10,6 +10,7 @@ import { isFailing } from '../cluster/merge.ts';
 import type { Topology } from '../cluster/topology.ts';
 import type { Failovers, StepContext } from '../context/context.ts';
 import { note, type TribEvent } from '../context/events.ts';
+import type { Timer } from '../core/clock.ts';
 import { poll } from '../core/poll.ts';
 import type { MoveContext } from '../move/context.ts';
 import { reunionSteps, splitShardsOf } from '../move/recovery/plan-shards.ts';
@@ -38,6 +39,8 @@ export class MasterTracker implements Failovers {
   readonly #pool: ClientPool;
   readonly #reported = new Set<string>();
   readonly #restarts: RestartWatch;
+  readonly #timer: Timer;
+  #looks = 0;
   /** A replica has last reported its master as failing. */
   #seesFailure = false;
 
@@ -45,6 +48,7 @@ export class MasterTracker implements Failovers {
     this.#plan = plan;
     this.#pool = context.pool.withoutRetries();
     this.#restarts = new RestartWatch({ ...context, pool: this.#pool });
+    this.#timer = context.clock.every(answerTimeoutMs, () => void this.#lookForFailures());
   }
 
   protect(shard: Shard, runId: string, slots: SlotSet): Promise<boolean> {
@@ -127,8 +131,17 @@ export class MasterTracker implements Failovers {
   }
 
   close(): void {
+    this.#timer.cancel();
     this.#restarts.close();
     this.#pool.close();
+  }
+
+  /** While any step waits for a node, asks the members in turn whether they have marked it as failed. That ends the wait. */
+  async #lookForFailures(): Promise<void> {
+    if (!this.#pool.directory.hasOverdueRequest) return;
+    const members = shardsIn(this.#plan).flatMap(nodesOfShard);
+    const member = members[this.#looks++ % members.length];
+    if (member !== undefined) await this.#fetchNodes(member);
   }
 
   get #seeds(): NodeRef['address'][] {

@@ -16,7 +16,7 @@ import { hasBug } from '../protocol/text/releases.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
-import { presenceOf } from '../survey/presence.ts';
+import { isAbsent } from '../survey/presence.ts';
 import { lackingData, noFailover, setBack, setDirective } from './temporary-settings.ts';
 
 export async function replicaFailover(
@@ -26,7 +26,7 @@ export async function replicaFailover(
   if (!allow) {
     // A node that is gone cannot be elected.
     const hold = async (node: NodeRef): Promise<void> => {
-      if ((await presenceOf(node, context)) !== 'gone') await setDirective(node, noFailover, 'yes', context);
+      if (!(await isAbsent(node, context))) await setDirective(node, noFailover, 'yes', context);
     };
     await Promise.all(nodes.map(hold));
     return 'done';
@@ -127,7 +127,7 @@ async function whyUnsynchronised(
   context: StepContext,
 ): Promise<string | undefined> {
   const lacking = `${formatAddress(node.address)} does not have the data of its master`;
-  if ((await presenceOf(node, context)) === 'gone') return undefined;
+  if (await isAbsent(node, context)) return undefined;
   const views = await tryAskNodes(context.pool, [node]);
   if (typeof views === 'string') return views;
   const [view] = views;

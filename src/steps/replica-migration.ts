@@ -10,7 +10,7 @@ import type { NodeRef } from '../plan/plan.ts';
 import type { ReplicaMigration } from '../plan/steps/replica-migration.ts';
 import { askSettings } from '../survey/ask-settings.ts';
 import { fetchNodes } from '../survey/cluster-nodes.ts';
-import { presenceOf } from '../survey/presence.ts';
+import { isAbsent, presenceOf } from '../survey/presence.ts';
 import { probeRights } from '../survey/probe-rights.ts';
 import { allowMigration, setBack, setDirective } from './temporary-settings.ts';
 
@@ -20,7 +20,10 @@ export async function replicaMigration(
 ): Promise<Outcome> {
   if (emptiedId !== undefined) return allow ? unpin({ node, emptiedId }, context) : pin(node, context);
   const wanted = allow ? 'yes' : 'no';
-  if (allow && (await presenceOf(node, context)) === 'gone') return 'already';
+  if (await isAbsent(node, context)) {
+    if (allow) await setBack([node], allowMigration, wanted, context);
+    return 'already';
+  }
   if ((await askMigration(node, context.pool)) === wanted) return 'already';
   await setDirective(node, allowMigration, wanted, context);
   return 'done';

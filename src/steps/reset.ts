@@ -16,7 +16,7 @@ import { formatAddress } from '../protocol/text/addresses.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
-import { displacementOf, presenceOf } from '../survey/presence.ts';
+import { displacementOf, isAbsent } from '../survey/presence.ts';
 import { killCommands, noteConnectedClients } from './disconnect-clients.ts';
 import { emptyFiles } from './empty-files.ts';
 
@@ -71,6 +71,6 @@ async function keysThatStay(node: NodeRef, context: StepContext): Promise<number
 
 /** Undefined if the node does not answer. Throws a TribError if it refuses. */
 async function viewOf(node: NodeRef, context: StepContext): Promise<NodeView | undefined> {
-  if ((await presenceOf(node, context)) === 'gone') return undefined;
+  if (await isAbsent(node, context)) return undefined;
   return askNode(context.pool, node).catch(ifThrown(ConnectionLost, undefined));
 }

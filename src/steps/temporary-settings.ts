@@ -101,7 +101,9 @@ export async function setBack(
   context: Context,
 ): Promise<boolean> {
   const restoring = nodes.map(async (node) => {
-    if ((await presenceOf(node, context)) !== 'gone') return restoreDirective(node, name, value, context);
+    const presence = await presenceOf(node, context);
+    if (presence !== 'gone')
+      return (await restoreDirective(node, name, value, context)) || presence === 'failed';
     const other = await displacementOf(node, context);
     if (other === undefined) return true;
     const message = `${other.message} If that node still runs, set its ${name} to ${value} again.`;

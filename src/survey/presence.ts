@@ -5,8 +5,16 @@ import type { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
 import type { NodeRef } from '../plan/plan.ts';
 
-/** "gone": nothing listens at its address, or another server does (see `displacementOf`). */
-export type Presence = 'there' | 'silent' | 'gone';
+/**
+ * "failed": it is silent, and the cluster has marked it as failed. "gone": nothing listens at its address, or another server
+ * does (see `displacementOf`).
+ */
+export type Presence = 'there' | 'silent' | 'failed' | 'gone';
+
+/** True if no step is to wait for the node. */
+export async function isAbsent(node: NodeRef, context: { readonly pool: ClientPool }): Promise<boolean> {
+  return ['failed', 'gone'].includes(await presenceOf(node, context));
+}
 
 /** Checks a node without waiting for one that is gone. */
 export async function presenceOf(node: NodeRef, { pool }: { readonly pool: ClientPool }): Promise<Presence> {
@@ -14,7 +22,8 @@ export async function presenceOf(node: NodeRef, { pool }: { readonly pool: Clien
   const ask = async (): Promise<Presence> => {
     const answer = await client.pipeline([['PING']]).catch(asFailure);
     if (Array.isArray(answer)) return 'there';
-    return isRefused(answer) || answer instanceof OtherServer ? 'gone' : 'silent';
+    if (isRefused(answer) || answer instanceof OtherServer) return 'gone';
+    return pool.directory.livenessAt(client.address).isDown ? 'failed' : 'silent';
   };
   const first = await ask();
   // The connection may have broken long ago.

@@ -55,11 +55,10 @@ export function strayNote(slots: readonly number[]): TribEvent {
 }
 
 /** `cautions`: the hints of conflicts that --replace would resolve wrongly. */
-export function leftNote(slots: SlotSet, cautions: readonly string[]): TribEvent {
+export function leftNotes(slots: SlotSet, cautions: readonly string[]): TribEvent[] {
+  const left = `Slots ${formatRanges(slots.ranges(), ',')} were not repaired, to avoid overwriting keys.`;
   const usual = `Delete the wrong copies, or run ${advice`trib fix --replace`} to keep the values of the node that serves the slot.`;
-  return warning(
-    `Slots ${formatRanges(slots.ranges(), ',')} were not repaired, to avoid overwriting keys. ${cautions.join('\n') || usual}`,
-  );
+  return (cautions.length === 0 ? [`${left} ${usual}`] : [left, ...cautions]).map(warning);
 }
 
 /** Warns of masters that refuse writes. A repair of slots does not change that, and must not look as if all were well. */

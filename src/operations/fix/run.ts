@@ -37,7 +37,7 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { survey } from '../../survey/survey.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
-import { fixingEvent, leftNote, lossNotes, refusalNotes, strayNote, unknownLossNotes } from './notes.ts';
+import { fixingEvent, leftNotes, lossNotes, refusalNotes, strayNote, unknownLossNotes } from './notes.ts';
 import { type FixRequest, planFix } from './plan.ts';
 import { refuseEscalation } from './plan-scope.ts';
 import { askUnreadable } from './unreadable.ts';
@@ -247,7 +247,7 @@ class Repair {
     }
     const unsearched = [...strays].filter((slot) => !doubtful.has(slot) && !moving.slots.has(slot));
     if (unsearched.length > 0 && !searched) yield strayNote(unsearched);
-    if (this.#left.size > 0) yield leftNote(this.#left, this.#cautions);
+    if (this.#left.size > 0) yield* leftNotes(this.#left, this.#cautions);
     for (const reason of moving.reasons)
       yield note(
         `${reason} They were skipped. To repair them anyway, add --fix-moving-slots: ${advice`trib fix ${seedsOf(topology)} --fix-moving-slots`}`,

@@ -141,6 +141,13 @@ describe('A silent replica', () => {
   });
 });
 
+it('del-node removes a master whose machine fails during its drain', async () => {
+  const { cluster, source, disturb } = await start();
+  const id = source.id;
+  const { code } = await disturb(['del-node', source.address, '--drain'], 2, async () => source.cutPower());
+  expect([code, cluster.knowersOf(id)]).toEqual([0, [source]]);
+});
+
 it('A seed that the cluster has replaced delays resume by a second', async () => {
   const { cluster, target, third, move, runAt } = await start();
   await move([], 2, async (child) => child.kill('SIGKILL'));
