@@ -5,12 +5,13 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { migrationsIn } from '../../cluster/migrations.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
-import type { Outcome, StepContext } from '../../context/context.ts';
-import { note } from '../../context/events.ts';
+import type { Outcome } from '../../context/context.ts';
+import { note, warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { unlessSystemError } from '../../core/expected-errors.ts';
 import { retry } from '../../core/poll.ts';
 import type { DeleteOldCopies } from '../../plan/steps/recovery.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
@@ -22,12 +23,15 @@ import { databasesOf } from '../../survey/databases.ts';
 import { askInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot, keysIn, listKeys } from '../../survey/slot-keys.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
+import type { MoveContext } from '../context.ts';
 import type { Evidence } from '../journal/evidence.ts';
+import type { EvidenceFolder } from '../journal/folder.ts';
 import type { Leg } from '../journal/records.ts';
 import { deleteImported } from '../migrate/slot-drainer.ts';
 import { setSlots, setStable } from '../protocol.ts';
 import { byShards, mastersOf } from '../verdict/audit.ts';
 import { isIntact } from '../verdict/judge.ts';
+import { SetAside } from './set-aside.ts';
 
 const keysAtOnce = 500;
 const slotsAtOnce = 32;
@@ -123,8 +127,49 @@ export function oldCopiesLeft(steps: readonly DeleteOldCopies[], isRefusal = fal
   });
 }
 
-/** Throws a TribError. */
-export async function deleteOldCopies(step: DeleteOldCopies, context: StepContext): Promise<Outcome> {
+/**
+ * No server can prove that a key which the owner lacks was deleted there. So such a copy goes to a file before it is deleted.
+ * Throws a TribError.
+ */
+export async function deleteOldCopies(step: DeleteOldCopies, context: MoveContext): Promise<Outcome> {
+  const { evidence, random, emit } = context;
+  const aside = new SetAside((evidence.folder as EvidenceFolder).pathOfSetAside(random.hex(8)));
+  try {
+    return await deleteAll(step, aside, context).catch(evidence.unreadable);
+  } finally {
+    unlessSystemError(() => aside.end());
+    if (aside.count > 0)
+      emit(
+        warning(
+          `${nameOfRef(step.owner)} lacks ${counted(aside.count, 'key')} of these copies, as it does if clients have deleted them. They are kept in ${aside.path}: delete that file unless your application misses them.`,
+        ),
+      );
+  }
+}
+
+async function setLackingAside(
+  holder: NodeClient,
+  owner: NodeClient,
+  keys: readonly Buffer[],
+  add: (key: Buffer, payload: Buffer) => void,
+): Promise<void> {
+  const options = { repeatable: true };
+  const exist = await owner.callAllOrFail(
+    keys.map((key) => ['EXISTS', key]),
+    options,
+  );
+  const lacking = keys.filter((_, index) => exist[index] === 0);
+  const dumps = await holder.callAllOrFail(
+    lacking.flatMap((key) => [['ASKING'], ['DUMP', key]]),
+    options,
+  );
+  for (const [index, key] of lacking.entries()) {
+    const payload = dumps[2 * index + 1];
+    if (Buffer.isBuffer(payload)) add(key, payload);
+  }
+}
+
+async function deleteAll(step: DeleteOldCopies, aside: SetAside, context: MoveContext): Promise<Outcome> {
   const { pool, clock, joinTimeoutMs, emit } = context;
   const [holder, owner] = [pool.at(step.node), pool.at(step.owner)];
   const stillSettled = async (slots: Iterable<number>): Promise<number[]> => {
@@ -136,7 +181,8 @@ export async function deleteOldCopies(step: DeleteOldCopies, context: StepContex
   await sendAll(holder, setSlots(slots, 'IMPORTING', owner.id));
   let deleted = 0;
   // A move opens its slot before it sends a key. So what was listed before the slot was seen closed is old.
-  const deleteSome = async (client: NodeClient, some: readonly number[]): Promise<number[]> => {
+  const deleteSome = async (database: number, some: readonly number[]): Promise<number[]> => {
+    const client = holder.in(database);
     const lists = await client.callAllOrFail(
       some.map((slot) => listKeys(slot, keysAtOnce)),
       { repeatable: true },
@@ -144,16 +190,19 @@ export async function deleteOldCopies(step: DeleteOldCopies, context: StepContex
     const keysOf = new Map(some.map((slot, index) => [slot, keysIn(lists[index])]));
     const settled = await stillSettled(some);
     const keys = settled.flatMap((slot) => keysOf.get(slot) ?? []);
+    await setLackingAside(client, owner.in(database), keys, (key, payload) =>
+      aside.add(database, key, payload),
+    );
     await deleteImported(client, keys);
     deleted += keys.length;
     return settled.filter((slot) => keysOf.get(slot)?.length === keysAtOnce);
   };
-  for (const client of (await databasesOf(holder)).map((database) => holder.in(database)))
+  for (const database of await databasesOf(holder))
     for (const left = [...slots]; left.length > 0; ) {
       const some = left.splice(0, slotsAtOnce);
       // A master refuses commands for two seconds after its start.
       left.push(
-        ...(await retry(() => deleteSome(client, some), { clock, timeoutMs: joinTimeoutMs, isTemporary })),
+        ...(await retry(() => deleteSome(database, some), { clock, timeoutMs: joinTimeoutMs, isTemporary })),
       );
     }
   await sendAll(holder, setStable(await stillSettled(slots)));

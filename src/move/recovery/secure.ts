@@ -5,12 +5,14 @@ import { type Outcome, uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
+import { within } from '../../core/clock.ts';
 import { filterAsync, groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { type NodeRef, nameOfRef, skipsSave } from '../../plan/plan.ts';
 import type { DeleteOldCopies, PutBack } from '../../plan/steps/recovery.ts';
 import { distinctNodes } from '../../plan/steps/step-kind.ts';
-import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { fetchNodes, fetchOwnNode, ownLineOf } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged } from '../ends.ts';
 import type { Leg } from '../journal/records.ts';
@@ -23,6 +25,8 @@ import { NotSaved, saveTarget } from './save-target.ts';
 /** A target can fail while it saves. Then its successor is examined, and saves. */
 const maxRounds = 3;
 const answering = { timeoutMs: 1000 };
+/** A replica that hangs must not delay the move. */
+const replicasWithinMs = 200;
 
 /** The keys of open slots follow when their move continues, right before the source sends clients there. Throws a TribError. */
 export async function putBack({ legIds }: PutBack, context: MoveContext): Promise<Outcome> {
@@ -110,7 +114,24 @@ async function settle(
   // The keys of other legs were confirmed before their slots closed.
   if (legs.some((leg) => leg.isContinued === true || !evidence.isOwn(leg)))
     await guards.of(target).settle(context);
-  const [own, info] = await Promise.all([fetchOwnNode(target), target.info()]);
+  const replicas = distinctNodes(legs.flatMap(({ targetReplicas }) => targetReplicas));
+  const linesOf = (replica: NodeRef) =>
+    within(context.clock, replicasWithinMs, fetchNodes(pool.at(replica), { waitMs: 0 }).catch(ifFailed([])));
+  const [own, info, ...views] = await Promise.all([
+    fetchOwnNode(target),
+    target.info(),
+    ...replicas.map(linesOf),
+  ]);
+  // A master that is cut off from the others does not know that its replica has taken its slots.
+  const slots = SlotSet.fromRanges(own?.slots ?? []);
+  if (views.some((lines) => slots.within(ownLineOf(lines ?? [])?.slots ?? []).size > 0))
+    throw new TribError(
+      'failed',
+      `${nameOfRef(node)} has been replaced by its replica, which may lack moved keys.`,
+      {
+        hint: `When it has become a replica or is down, this counts them: ${advice`trib resume ${nameOfRef(legs[0]?.source ?? node)} --yes`}`,
+      },
+    );
   if (!legs.every((leg) => isIntact(leg.target, info)))
     throw new EndChanged(`${nameOfRef(node)} has failed over or restarted.`);
   return legs.filter((leg) => !own?.importing.some(({ slot }) => evidence.stateOf(leg).slots.has(slot)));

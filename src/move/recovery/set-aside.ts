@@ -1,4 +1,4 @@
-/** Keeps the copies that cannot be put back, because clients have written their keys, as an RDB file for the operator. */
+/** Keeps the copies that trib may neither put back nor destroy as an RDB file for the operator. */
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
 import { magicOf } from '../../protocol/rdb/version.ts';

@@ -89,6 +89,7 @@ async function* sightings(
     return waiting.map(({ batch, fate }, index) => ({
       ...{ batch, fate, activity, isReloaded, found: found[index] ?? [] },
       isServed: scene.isServed(batch.slot),
+      mayHaveSavedEmpty: scene.shown.history.has === 'empty' && !evidence.isOwn(leg),
       isOfFailedRun: !isReloaded || batch.to?.runId === leg.target.runId,
     }));
   };
@@ -145,7 +146,8 @@ export function isWithheld(batch: Batch, found: Found | undefined, scene: Scene)
 }
 
 /** For an absent key. A deletion leaves no trace on a master that has lost the key. */
-export function mayBeDeleted({ activity, isServed }: Sighting, fate: Fate): boolean {
+export function mayBeDeleted({ activity, isServed, mayHaveSavedEmpty }: Sighting, fate: Fate): boolean {
+  if (mayHaveSavedEmpty === true) return true;
   return fate === 'unknown' || (isServed && activity.sinceFailure !== 'nothing' && activity.mayHaveRemoved);
 }
 

@@ -115,6 +115,8 @@ export interface Sighting {
   readonly isServed: boolean;
   /** It has reached the run of the target that has failed. Another batch may have arrived after a restart. */
   readonly isOfFailedRun: boolean;
+  /** The target has started without keys while no run was watching. Clients may have deleted them all before it saved. */
+  readonly mayHaveSavedEmpty?: boolean;
   /** The target itself has returned from its files. */
   readonly isReloaded: boolean;
 }

@@ -20,7 +20,7 @@ import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-no
 import { membersOf, withContext } from '../../engine/with-context.ts';
 import type { LeftEvidence } from '../../move/journal/folder.ts';
 import { leftEvidence } from '../../move/journal/open.ts';
-import { isOfPlan, recoverySteps } from '../../move/recovery/earlier-runs.ts';
+import { isOfPlan, recoverySteps, slotsOf } from '../../move/recovery/earlier-runs.ts';
 import { mendingSteps } from '../../move/recovery/plan-shards.ts';
 import { nodesInPlan, remedyFor, whyStale } from '../../plan/assess.ts';
 import { followFailovers, successionsIn, withSuccessions } from '../../plan/follow-failovers.ts';
@@ -95,6 +95,7 @@ async function* runRest(
       earlierTargets,
     });
     if (finished.outcome === 'done') await refuseReopened(plan, topology, context);
+    if (finished.outcome === 'done' && plan.steps.length === 0) refuseLeftOpen(context.left, topology);
     return finished;
   }
   // The keys of the journal do not depend on the rest of the plan.
@@ -108,6 +109,20 @@ async function* runRest(
   throw new TribError('unsafe', `The plan no longer fits the cluster:\n  ${reasons.join('\n  ')}`, {
     hint: `Nothing ${recovery.length > 0 ? 'else ' : ''}was changed. ${remedyFor(plan, topology)}`,
   });
+}
+
+/** For evidence without a plan, as after --plan FILE. */
+function refuseLeftOpen(left: readonly LeftEvidence[], topology: Topology): void {
+  const migrating = new SlotSet(topology.nodes.flatMap((node) => node.migrating.map(({ slot }) => slot)));
+  const open = new SlotSet(left.flatMap((one) => [...migrating.within(slotsOf(one).ranges())]));
+  if (open.size === 0) return;
+  throw new TribError(
+    'failed',
+    `The move of ${nameSlots(open)} is not finished, and the journal does not have its plan.`,
+    {
+      hint: `If you have saved it with --plan, apply that file. This finishes only the open slots: ${advice`trib fix ${seedsOf(topology)}`}`,
+    },
+  );
 }
 
 /** A run that the operator has interrupted has not had them save. */

@@ -133,10 +133,10 @@ class Repair {
     return plainPlan('fix', seed, [], this.#context.moveOptions);
   }
 
-  /** Old copies would bring deleted keys back, so they are never gathered. Only an approved plan may delete them. */
+  /** Old copies would bring deleted keys back, so they are gathered only on request. Only an approved plan may delete them. */
   async #plan(diagnosis: Diagnosis, left: readonly LeftEvidence[]): Promise<Plan> {
     const { topology, facts, moving } = diagnosis;
-    const known = isRecovering(topology) ? [] : left;
+    const known = isRecovering(topology) || this.#context.searchOwners === true ? [] : left;
     const { deletions } = await recoverySteps(known, this.#bare(topology), topology, this.#context);
     const request = this.#request(diagnosis, SlotSet.fromRanges(deletions.flatMap(({ slots }) => slots)));
     const plan = besideMoves(planFix(topology, facts, request), moving.slots);

@@ -1,7 +1,9 @@
 /** A journal says what was true when its run ended. Keys change only if the servers show that it still is. */
+
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { expectDone } from '../../helpers/programs/run.ts';
 import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
 import { type Child, currentWorld, type World } from '../world/world.ts';
@@ -37,6 +39,16 @@ describe('Old copies', () => {
     expect(await run('fix')).toEqual({ code: 2, text: expect.stringContaining('Missing --yes') });
     expect(await source.call('DBSIZE')).not.toBe(0);
     expect([(await run('fix', '--yes')).code, await source.call('DBSIZE')]).toEqual([0, 0]);
+  });
+
+  it('go to a file if the target lacks their keys', async () => {
+    const { source, target, run } = await leaveOldCopies();
+    await target.call('DEL', keyOf(1, 1));
+    const { code, text } = await run('resume', '--yes');
+    expect([code, await source.call('DBSIZE'), await target.call('DBSIZE')]).toEqual([0, 0, 79]);
+    const file = /lacks 1 key of these copies.* (\S+\.rdb)/.exec(text)?.[1] ?? text;
+    await expectDone('restore', file, source.address, '--yes');
+    expect(await target.call('GET', keyOf(1, 1))).toBe('1');
   });
 
   it('stay if the target has lost the keys since', async () => {
@@ -154,4 +166,19 @@ it('Deletions on the target are not blamed on a restart of the source', async ()
   }
   await target.call('DEL', ...(await keysIn(target, 1)));
   expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
+});
+
+it('resume says that deleted keys can return to a target that has restarted without any', async () => {
+  const { barReplica, cluster, target, move, run } = await start();
+  await barReplica();
+  await move(['--durable'], 8, kill);
+  await target.crash().then(() => target.boot({ without: 'data' }));
+  await cluster.untilQuiet();
+  expect((await run('resume', '--yes')).text).toMatch(/have deleted can be among them.*it is back/s);
+});
+
+it('resume fails if slots are open whose plan is in a file', async () => {
+  const { move, run } = await start();
+  await move(['--plan', join(world().dir, 'plan.json')], 2, kill);
+  expect(await run('resume', '--yes')).toEqual({ code: 1, text: expect.stringContaining('apply that file') });
 });

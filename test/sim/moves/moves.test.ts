@@ -40,6 +40,10 @@ it.each([
     'a frozen Valkey target begins to import late',
     'valkey-8.1, migrate, target, freezes, IMPORTING 1, lag, early, aof',
   ],
+  [
+    'the target does not know of its successor',
+    'valkey-9.1, atomic, target, is cut off, 101, new target, lag',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',

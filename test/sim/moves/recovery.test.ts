@@ -190,7 +190,12 @@ describe('The old copies of a source that has restarted', () => {
       await target.call('DBSIZE'),
       await target.call('EXISTS', deleted),
     ];
-    expect([...sizes, existsSync(join(journal, 'moves'))]).toEqual([0, 79, 0, false]);
+    expect([...sizes, readdirSync(join(journal, 'moves'))]).toEqual([
+      0,
+      79,
+      0,
+      [expect.stringMatching(/\.rdb$/)],
+    ]);
   });
 
   it('stay in a slot that is on its way back', async () => {
