@@ -111,6 +111,7 @@ export async function execute(
       .catch(ifFailed(undefined));
     throw error;
   } finally {
+    await context.failovers.warnOfExited(context);
     context.failovers.close();
   }
 }

@@ -9,8 +9,9 @@ import type { ClientPool } from '../client/pool.ts';
 import { isFailing } from '../cluster/merge.ts';
 import type { Topology } from '../cluster/topology.ts';
 import type { Failovers, StepContext } from '../context/context.ts';
-import { note, type TribEvent } from '../context/events.ts';
-import type { Timer } from '../core/clock.ts';
+import { note, type TribEvent, warning } from '../context/events.ts';
+import { type Timer, within } from '../core/clock.ts';
+import { filterAsync } from '../core/collections.ts';
 import { poll } from '../core/poll.ts';
 import type { MoveContext } from '../move/context.ts';
 import { reunionSteps, splitShardsOf } from '../move/recovery/plan-shards.ts';
@@ -18,10 +19,12 @@ import { RestartWatch } from '../move/recovery/restart-watch.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
 import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../plan/plan.ts';
 import { nodesOfShard, shardsIn } from '../plan/shards.ts';
-import { mastersIn } from '../plan/steps/kinds.ts';
+import { mastersIn, stepsOf } from '../plan/steps/kinds.ts';
+import { distinctNodes } from '../plan/steps/step-kind.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
+import { presenceOf } from '../survey/presence.ts';
 import { survey } from '../survey/survey.ts';
 import { surveyAfterElections } from './elections.ts';
 
@@ -37,7 +40,8 @@ export class MasterTracker implements Failovers {
   #plan: Plan;
   /** Pool whose requests fail at once if a node is unreachable. */
   readonly #pool: ClientPool;
-  readonly #reported = new Set<string>();
+  /** The former masters, by their ID and that of their successor. */
+  readonly #reported = new Map<string, NodeRef>();
   readonly #restarts: RestartWatch;
   readonly #timer: Timer;
   #looks = 0;
@@ -65,6 +69,21 @@ export class MasterTracker implements Failovers {
     if (this.#reported.size === 0) return [];
     const topology = await this.#survey();
     return splitShardsOf(this.#plan, topology).flatMap((pair) => reunionSteps(pair, topology));
+  }
+
+  /** A failover during a move can end in a crash of the former master, as on Redis 8.8. */
+  async warnOfExited({ emit, clock }: StepContext): Promise<void> {
+    if (stepsOf(this.#plan.steps, 'move-slots').length === 0) return;
+    const removed = stepsOf(this.#plan.steps, 'forget').map(({ id }) => id);
+    const formers = distinctNodes([...this.#reported.values()]).filter(({ id }) => !removed.includes(id));
+    const hasExited = async (node: NodeRef): Promise<boolean> =>
+      (await within(clock, answerTimeoutMs, presenceOf(node, { pool: this.#pool }))) === 'gone';
+    for (const node of await filterAsync(formers, hasExited))
+      emit(
+        warning(
+          `The former master ${nameOfRef(node)} refuses connections. Unless somebody has stopped it, look for a crash in its log.`,
+        ),
+      );
   }
 
   #survey(): Promise<Topology> {
@@ -191,7 +210,7 @@ export class MasterTracker implements Failovers {
   #report({ former, master }: Succession, { emit }: StepContext): void {
     const key = `${former.id} ${master.id}`;
     if (this.#reported.has(key)) return;
-    this.#reported.add(key);
+    this.#reported.set(key, former);
     emit(successionNote({ former, master }));
   }
 }

@@ -1,7 +1,8 @@
 /** Lists the commands without which a plan would stop halfway, and refuses it if a node denies one. Pure. */
 
-import type { Topology } from '../../cluster/topology.ts';
+import { replicasOf, type Topology } from '../../cluster/topology.ts';
 import { groupBy } from '../../core/collections.ts';
+import { traitsOf } from '../../move/protocol.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
 import type { Right } from '../../plan/steps/step-kind.ts';
@@ -27,7 +28,9 @@ const countKeys = 'cluster|countkeysinslot';
 export function needsOf({ steps, options }: Plan, flows: readonly Flow[], topology: Topology): Need[] {
   const needsOfWay = (flow: Flow): Need[] => {
     const propagated = propagatedDeletions(flow, topology);
-    return needsOfFlow(flow).map((need) => (need.node === flow.source ? { ...need, propagated } : need));
+    return [...needsOfFlow(flow), ...needsOfTake(flow, topology)].map((need) =>
+      need.node === flow.source ? { ...need, propagated } : need,
+    );
   };
   const needsOfEngines = (flow: Flow): Need[] => {
     if (flow.way !== 'atomic') return needsOfWay(flow);
@@ -46,6 +49,14 @@ export function needsOf({ steps, options }: Plan, flows: readonly Flow[], topolo
     ...flows.flatMap(needsOfRules),
     ...(options.durable === true ? flows.flatMap(needsOfCopies) : []),
   ];
+}
+
+/** See `takeCommands`. */
+function needsOfTake({ step, way, target }: Flow, topology: Topology): Need[] {
+  if (step.kind !== 'move-slots' || way !== 'migrate') return [];
+  const { takesBy } = traitsOf(target.info, replicasOf(topology, target.id).length > 0);
+  const commands = ['cluster|bumpepoch', 'cluster|delslots', 'cluster|addslots'];
+  return takesBy === 'ADDSLOTS in a transaction' ? [{ node: target, commands }] : [];
 }
 
 function needsOfCopies({ step, source, target, sample }: Flow): Need[] {

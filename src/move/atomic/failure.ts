@@ -3,6 +3,7 @@
  * whether MIGRATE can be used instead.
  */
 
+import { advice } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
@@ -12,6 +13,7 @@ import {
   brandedVersion,
   cannotReachSource,
   disagreesAboutOwner,
+  hasOpenSlots,
   hidesCause,
   isAccessDenied,
   isLateHandOver,
@@ -85,6 +87,8 @@ function judge(said: string, source = '', target = ''): Partial<Failure> {
       advice: `${source} authenticates to ${target} with its primaryuser and primaryauth. ${remedy}.`,
     };
   }
+  if (hasOpenSlots(said))
+    return { advice: `Use --engine migrate, or close the open slots first: ${advice`trib fix ${source}`}` };
   if (isLateHandOver(said)) return { passesWith: 'stall' };
   return disagreesAboutOwner(said) ? { passesWith: 'gossip' } : {};
 }
@@ -95,8 +99,8 @@ export function migrationDenied(
   slots: readonly SlotRange[],
   said: string,
 ): AtomicMigrationFailed {
-  const advice = isAccessDenied(said) ? 'Grant your user the CLUSTER subcommands for slot migration.' : '';
-  return migrationFailure(ends, slots, said, { advice });
+  const known = { advice: 'Grant your user the CLUSTER subcommands for slot migration.' };
+  return migrationFailure(ends, slots, said, isAccessDenied(said) ? known : {});
 }
 
 /**

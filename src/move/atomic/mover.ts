@@ -27,8 +27,7 @@ import {
 import { fetchNodes, ownsAll } from '../../survey/cluster-nodes.ts';
 import { askInfo, askWrites } from '../../survey/removals.ts';
 import type { MoveContext } from '../context.ts';
-import type { Ends } from '../ends.ts';
-import { EndChanged } from '../ends.ts';
+import { EndChanged, type Ends, refuseRestarted } from '../ends.ts';
 import type { Dialect } from './dialects.ts';
 import {
   AtomicMigrationFailed,
@@ -96,6 +95,7 @@ export class AtomicMover {
     const obstacle = await this.#errors.check(slots);
     if (obstacle !== undefined) throw obstacle;
     if (this.#dialect.way === 'exclusive') await untilIdle(this.#ends, this.#context);
+    await refuseRestarted(this.#ends);
     // Not repeatable: the server would refuse the repetition because of the first command.
     const command = this.#dialect.start(this.#ends.step, slots);
     const [before, started, after] = await this.#starter.pipeline([this.#list, command, this.#list]);

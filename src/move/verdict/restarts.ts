@@ -17,7 +17,7 @@ import {
 import { sumOf } from '../../core/collections.ts';
 import { type Step, stepsOf } from '../../plan/steps/kinds.ts';
 import { distinctNodes, idsOf, refTo } from '../../plan/steps/step-kind.ts';
-import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
 import { readingOf } from '../../protocol/text/reading.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
@@ -85,9 +85,22 @@ export async function auditRestart(
   const { fate, missing } = judgeCount(before, ofReadings, found + sumOf(told, ({ keys }) => keys), unseen);
   // An append only file has all but the latest writes, which any failure can cost.
   const isHarmed = fate !== 'kept' && !(hasAppendOnlyFile(info) && found > 0);
-  if (isHarmed) evidence.add({ type: 'damage', damage: describeRestart(fate, missing, before) });
+  const slots = slotsAtRestart(before, evidence, topology);
+  if (isHarmed)
+    evidence.add({ type: 'damage', damage: describeRestart(fate, missing, { ...before, slots }) });
   // Old copies in open slots can hide a small loss, so it is counted again at the end.
   if (isHarmed || isFinal) evidence.setHoldings([{ ...before, ...readingOf(info), keys: found }]);
+}
+
+/** Those of the holding, without the ones that had moved by then. */
+function slotsAtRestart({ id, runId, slots }: Holding, evidence: Evidence, topology: Topology): SlotRange[] {
+  const owners = slotOwners(topology);
+  const legs = evidence.allLegs.filter(({ source }) => source.id === id);
+  const hadMoved = (slot: number): boolean =>
+    owners[slot]?.id !== id &&
+    legs.findLast((leg) => evidence.stateOf(leg).slots.has(slot))?.source.runId === runId;
+  const kept = [...SlotSet.fromRanges(slots)].filter((slot) => !hadMoved(slot));
+  return kept.length === 0 ? [...slots] : rangesOf(kept);
 }
 
 /** The keys in the slots of a holding, on their present masters. Undefined if one of these does not answer. */

@@ -214,6 +214,9 @@ export const hidesCause = matching(/^Connection lost to (?:target|source)/);
 /** The target has not yet received the current owner of the slots over the cluster bus. */
 export const disagreesAboutOwner = matching(/does not agree about current slot ownership/);
 
+/** An end of an atomic migration has open slots. */
+export const hasOpenSlots = matching(/Slots are being manually (?:imported|migrated)/);
+
 /** Redis: the target got no connection to the source, or no reply on it. */
 export const cannotReachSource = matching(
   /Failed to (?:connect to|sync with) (?:the )?source node: (?!Error reply|Source node \w+ was not found)/,

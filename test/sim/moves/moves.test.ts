@@ -44,6 +44,11 @@ it.each([
     'the target does not know of its successor',
     'valkey-9.1, atomic, target, is cut off, 101, new target, lag',
   ],
+  [
+    'the target restarts before an atomic migration',
+    'valkey-9.1, atomic, target, restarts at once, 69, early',
+  ],
+  ['old copies block an atomic migration', 'valkey-9.1, atomic, source, reboots, 91, new target, writes'],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',

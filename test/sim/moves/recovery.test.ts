@@ -198,6 +198,14 @@ describe('The old copies of a source that has restarted', () => {
     ]);
   });
 
+  it('stay in a slot that has just been opened', async () => {
+    const { run, source, target } = await moveAndRestart();
+    await target.call('CLUSTER', 'SETSLOT', 1, 'MIGRATING', source.id);
+    await run('resume', '--yes');
+    const counts = [1, 2].map((slot) => source.call('CLUSTER', 'COUNTKEYSINSLOT', slot));
+    expect(await Promise.all(counts)).toEqual([20, 0]);
+  });
+
   it('stay in a slot that is on its way back', async () => {
     const { run, source, target } = await moveAndRestart();
     await target.call('CLUSTER', 'SETSLOT', 1, 'MIGRATING', source.id);

@@ -1,5 +1,11 @@
 /** Machines that fail in silence, and each precaution of a move with a false trigger and with its command denied. */
-import { describe, expect, it } from 'vitest';
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { defaultClientOptions, type NodeClient } from '../../../src/client/node-client.ts';
+import { ClientPool } from '../../../src/client/pool.ts';
+import { systemClock } from '../../../src/core/clock.ts';
+import { probeFromOutside } from '../../../src/transfer/migrate/probe-port.ts';
 import type { Server } from '../servers/server.ts';
 import type { SimSocket } from '../world/socket.ts';
 import { simulated } from '../world/vitest.ts';
@@ -194,6 +200,85 @@ it('After a failure of the source, fix warns of deleted keys, and does not advis
   expect(text).not.toMatch(/trib fix.*--replace/);
 });
 
+describe('After a failover during a move, the former master', () => {
+  const warned = (text: string) => /The former master \S+ refuses connections/.test(text);
+
+  it('is named if it has exited', async () => {
+    const { source, move } = await start();
+    const { code, text } = await move([], 5, () => source.crash());
+    expect([code, warned(text)]).toEqual([0, true]);
+  });
+
+  it('is not named if it runs', async () => {
+    const { cluster, source, move } = await start();
+    const { text } = await move([], 5, async () => cluster.replicasOf(source)[0]?.failover());
+    expect([text, warned(text)]).toEqual([expect.stringContaining('failed over to'), false]);
+  });
+});
+
+describe('A move', () => {
+  async function moveWithout(version: 'redis-6.0' | 'redis-7.0' | 'valkey-8.1', ...commands: string[]) {
+    const { cluster, target, move } = await start({ version });
+    for (const node of cluster.all) for (const command of commands) await deny(node, command);
+    const { code } = await move([]);
+    return [code, await target.call('DBSIZE'), cluster.whyNotWhole];
+  }
+
+  it.each(['redis-7.0', 'valkey-8.1'] as const)(
+    'on %s ends without its optional commands',
+    async (version) => {
+      expect(await moveWithout(version, 'cluster|saveconfig', 'cluster|meet', 'publish')).toEqual([
+        0,
+        80,
+        undefined,
+      ]);
+    },
+  );
+
+  it.each(['cluster|bumpepoch', 'cluster|addslots'])('on Valkey is refused without %s', async (command) => {
+    expect(await moveWithout('valkey-8.1', command)).toEqual([4, 0, undefined]);
+  });
+});
+
+describe('The probe of a port', () => {
+  async function probe(prepare: (source: Server) => Promise<unknown>, port?: number) {
+    const { source, target } = await start();
+    const pool = new ClientPool(defaultClientOptions, systemClock);
+    onTestFinished(() => pool.close());
+    await prepare(source);
+    const beginMs = nowMs();
+    const listed = { host: target.host, port: port ?? target.port };
+    const [from, to] = [source, target].map((node) => pool.at({ id: node.id, address: node })) as [
+      NodeClient,
+      NodeClient,
+    ];
+    const error = await probeFromOutside(from, to, listed, systemClock);
+    const isQuick = nowMs() - beginMs < 2000;
+    await world().sleep(20_000);
+    const isSent = String(await source.call('INFO', 'commandstats')).includes('cmdstat_migrate:calls=1');
+    return { error, isQuick, isSent, keys: [await source.call('DBSIZE'), await target.call('DBSIZE')] };
+  }
+  const harmless = { error: undefined, isQuick: true, keys: [80, 0] };
+
+  it('stores no key', async () => {
+    expect(await probe(async () => 0)).toEqual({ ...harmless, isSent: true });
+  });
+
+  it('finds one that is closed', async () => {
+    expect(await probe(async () => 0, 1)).toMatchObject({
+      ...harmless,
+      error: expect.stringContaining('IOERR'),
+    });
+  });
+
+  it.each([
+    ['a pause holds it', (source: Server) => source.call('CLIENT', 'PAUSE', 15_000, 'WRITE')],
+    ['MIGRATE is denied', (source: Server) => deny(source, 'migrate')],
+  ])('is given up if %s', async (_, prepare) => {
+    expect(await probe(prepare)).toEqual({ ...harmless, isSent: false });
+  });
+});
+
 describe('The save at the end', () => {
   const unsaved = async (node: Server) =>
     /rdb_changes_since_last_save:(\d+)/.exec(String(await node.call('INFO', 'persistence')))?.[1] !== '0';
@@ -212,6 +297,18 @@ describe('The save at the end', () => {
     await deny(target, command);
     const { code, text } = await move([]);
     expect([code, text]).toEqual([0, expect.stringContaining('has not saved the moved keys')]);
+  });
+
+  it.each([
+    ['yes', 1, 'refuses all writes now (MISCONF)'],
+    ['no', 0, 'has not saved the moved keys: BGSAVE failed'],
+  ])('fails with stop-writes-on-bgsave-error %s', async (value, exitCode, said) => {
+    const { target, move } = await start();
+    await target.call('CONFIG', 'SET', 'stop-writes-on-bgsave-error', value);
+    const file = join(world().dir, String(target.port), 'dump.rdb');
+    rmSync(file);
+    mkdirSync(join(file, 'in the way'), { recursive: true });
+    expect(await move([])).toEqual({ code: exitCode, text: expect.stringContaining(said) });
   });
 
   it('cannot be left out with --durable', async () => {

@@ -19,6 +19,7 @@ const fullSlots = [first, first + 1, first + 2, last];
 const stayingSlots = [0, 5461, 16_383];
 const nodeTimeoutMs = 2000;
 const lagMs = 150;
+const clusterCronMs = 100;
 /** The plan begins with the announcement of the job. */
 const begin = /\nSETNAME\r/;
 
@@ -86,7 +87,7 @@ class SmallMove {
     // Claims may still be on their way.
     await world.sleep(nodeTimeoutMs);
     await application.stop();
-    const illness = (await cluster.untilWell()) ?? this.#whyUnfinished(hasPlan || move.code === 0);
+    const illness = (await cluster.untilWell()) ?? this.#whyUnfinished(hasPlan || move.code === 0, move);
     if (illness !== undefined) return [`not recovered: ${illness}`];
     if (this.#failure !== undefined) application.excuse(this.#failure.hasLost);
     const isUnavoidable = (key: string): boolean =>
@@ -155,9 +156,17 @@ class SmallMove {
     this.#target.dropStalled();
   }
 
-  #whyUnfinished(mustHaveMoved: boolean): string | undefined {
+  #whyUnfinished(mustHaveMoved: boolean, { stdout, stderr }: Exit): string | undefined {
     const { cluster } = this.#stage;
-    const masters = cluster.masters.filter((node) => node === this.#target || node === this.#replica);
+    // Also without a move, Valkey replaces a master without slots, and that returns as an empty master.
+    const isLeftOver =
+      (stdout + stderr).includes(`The former master ${this.#target.address} refuses connections`) &&
+      this.#target.isUp &&
+      this.#target.parts.databases.every(({ size }) => size === 0) &&
+      fullSlots.every((slot) => cluster.ownersOf(slot)[0] !== this.#target);
+    const masters = cluster.masters.filter(
+      (node) => (node === this.#target && !isLeftOver) || node === this.#replica,
+    );
     if (masters.length > 1) return 'the shard of the target has split';
     const isMoved = fullSlots.every((slot) => cluster.ownersOf(slot)[0] === masters[0]);
     return mustHaveMoved && !isMoved ? 'slots have not moved' : undefined;
@@ -168,8 +177,12 @@ class SmallMove {
     const failure = this.#failure;
     const isOfMaster = failure !== undefined && failure.node !== this.#replica;
     const limitMs = isOfMaster ? failure.timeMs + 3 * nodeTimeoutMs : 0;
+    // A master that returns with a first slot of which nobody has heard is still marked as failed, until the next PING.
+    const backMs = this.#has('new target') && failure?.node === this.#target ? failure.overMs : undefined;
+    const isAtReturn = (timeMs: number): boolean =>
+      backMs !== undefined && Math.abs(timeMs - backMs) <= clusterCronMs;
     const down = this.#stage.application.downs.find(
-      ({ timeMs, node }) => timeMs > limitMs && node !== failure?.node,
+      ({ timeMs, node }) => timeMs > limitMs && node !== failure?.node && !isAtReturn(timeMs),
     );
     return down ? [`outage: CLUSTERDOWN on ${down.node?.address} at ${(down.timeMs / 1000).toFixed(4)}`] : [];
   }

@@ -80,6 +80,7 @@ export class Failure {
   readonly way: Way;
   readonly timeMs: number;
   readonly over: Promise<void>;
+  overMs: number | undefined;
   /** The keys that other nodes had right after it. */
   #survivingKeys = new Set<string>();
   readonly #cluster: Cluster;
@@ -98,7 +99,10 @@ export class Failure {
     world.scheduler.after(inTransitMs, () => {
       this.#survivingKeys = application.keysOn(cluster.members.filter((other) => other !== node));
     });
-    this.over = ways[way](stage, node).then(() => world.log('The fault is over.'));
+    this.over = ways[way](stage, node).then(() => {
+      this.overMs = world.scheduler.timeMs;
+      world.log('The fault is over.');
+    });
   }
 
   /** Of the replica that has taken over with the data from before the failure. */
@@ -109,12 +113,13 @@ export class Failure {
   }
 
   /**
-   * True if no tool could have kept the key: no other node had it, or the node has returned at once with an old snapshot,
-   * and emptied its replica while no trib was running.
+   * True if no tool could have kept the key: no other node had it, or the node has returned at once with old files, and
+   * emptied its replica. A running trib prevents that, except after a reboot with an append only file, which has no offset.
    */
   hadToLose(key: string, wasWatched: boolean): boolean {
-    const hasEmptied =
-      ['restarts at once', 'reboots'].includes(this.way) && !this.#cluster.hasAof && !wasWatched;
+    const hasEmptied = this.#cluster.hasAof
+      ? this.way === 'reboots'
+      : ['restarts at once', 'reboots'].includes(this.way) && !wasWatched;
     return hasEmptied || !this.#survivingKeys.has(key);
   }
 

@@ -1,6 +1,6 @@
 /** Stands in for the process to which a node pipes the file of a BGSAVE or BGREWRITEAOF (src/node/persistence/writer-process.ts). */
 import { EventEmitter } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import { writerProgram } from '../../../src/node/persistence/writer-process.ts';
 
@@ -14,8 +14,10 @@ export function spawnWriter(
   const child = new EventEmitter();
   stdin.on('data', (piece) => pieces.push(piece));
   confirmation.on('data', () => {
-    writeFileSync(target || `${prefix}${pid}${suffix}`, Buffer.concat(pieces));
-    child.emit('close', 0, null);
+    const file = target || `${prefix}${pid}${suffix}`;
+    const isBlocked = statSync(file, { throwIfNoEntry: false })?.isDirectory() === true;
+    if (!isBlocked) writeFileSync(file, Buffer.concat(pieces));
+    child.emit('close', Number(isBlocked), null);
   });
   const kill = (signal: string): void => {
     stdin.destroy();
