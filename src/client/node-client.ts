@@ -150,7 +150,10 @@ export class NodeClient {
   /** The run ID of the server that the next request reaches. Throws like `pipeline`. */
   async runId(): Promise<string | undefined> {
     if (this.#connection?.closed === false) return this.#connection.runId;
-    return (await (this.#lender ?? this).connect()).runId;
+    const connect = () => (this.#lender ?? this).connect();
+    return (
+      await connect().catch((error) => (error instanceof ConnectionBroke ? connect() : Promise.reject(error)))
+    ).runId;
   }
 
   /** Records the run ID in the last reply, so that the connection needs no further proof. */

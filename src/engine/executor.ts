@@ -8,7 +8,7 @@ import type { Outcome } from '../context/context.ts';
 import { uninterruptible } from '../context/context.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import type { MoveContext } from '../move/context.ts';
-import { deleteOldCopies } from '../move/recovery/old-copies.ts';
+import { deleteOldCopies, recordTransfers } from '../move/recovery/old-copies.ts';
 import { putBack, secureMoves } from '../move/recovery/secure.ts';
 import { moveSlots } from '../move/run.ts';
 import { auditMoves } from '../move/verdict/audit.ts';
@@ -106,9 +106,12 @@ export async function execute(
   } catch (error) {
     await changed.setBack(context);
     // What cannot be examined at once is left to the next run.
+    const quickPool = context.pool.withoutRetries();
     await auditMoves({ ...context, joinTimeoutMs: 0 })
       .then(() => auditRestarts(context))
-      .catch(ifFailed(undefined));
+      .then(() => recordTransfers(context.evidence, quickPool))
+      .catch(ifFailed(undefined))
+      .finally(() => quickPool.close());
     throw error;
   } finally {
     await context.failovers.warnOfExited(context);

@@ -14,7 +14,7 @@ import { RulesInTransit } from '../context/rules-in-transit.ts';
 import type { LeftEvidence } from '../move/journal/folder.ts';
 import { beginEvidence, leftEvidence, unfinishedMove } from '../move/journal/open.ts';
 import { legsIn } from '../move/journal/records.ts';
-import { isOfPlan, isSuperseded, refuseToRevive } from '../move/recovery/earlier-runs.ts';
+import { hasSlotsLeft, isOfPlan, isSuperseded, refuseToRevive } from '../move/recovery/earlier-runs.ts';
 import { holdingsOf } from '../move/verdict/restarts.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
 import type { RuleResult } from '../plan/reports.ts';
@@ -180,7 +180,9 @@ async function* runApproved(
     for (const message of await askIndexesLeft(present, context.pool)) yield warning(message);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
-    evidence.close(isReported, tally.isComplete);
+    // A repair finishes only the open slots, so the run that moves the others has to repeat its verdict.
+    const hasRest = plan.operation === 'fix' && context.left?.some((one) => hasSlotsLeft(one, topology));
+    evidence.close(isReported, tally.isComplete && hasRest !== true);
     guards.close();
     claim.release();
   }

@@ -84,7 +84,8 @@ export async function gatherKeys(step: GatherKeys, context: StepContext): Promis
     }
     await sendAll(source, setStable(drained));
   }
-  warnOfOldCopies(source.address, info, gathered, context);
+  // The other keys of a stuck slot have moved.
+  warnOfOldCopies(source.address, info, [...gathered, ...stuck.map(({ slot }) => slot)], context);
   await untilReplicated(context);
   if (stuck.length > 0) throw whyLeft(source.address, owner.address, stuck);
   return did ? 'done' : 'already';
@@ -97,7 +98,8 @@ function warnOfOldCopies(
   slots: readonly number[],
   { emit }: StepContext,
 ): void {
-  if (slots.length === 0 || (infoNumber(info, 'second_repl_offset') ?? 0) <= emptyStreamBytes) return;
+  const isPromoted = (infoNumber(info, 'second_repl_offset') ?? 0) > emptyStreamBytes;
+  if (slots.length === 0 || !(isPromoted || infoNumber(info, 'rdb_last_load_keys_loaded'))) return;
   emit(
     warning(
       `${formatAddress(holder)} may have had old copies in ${nameSlots(slots)}. If a client has deleted such a key, it is back.`,

@@ -4,7 +4,8 @@
  */
 import { ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { parseClients } from '../protocol/text/client-list.ts';
+import { getOrAdd } from '../core/collections.ts';
+import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
 import { askNodeTimeoutMs } from '../survey/ask-settings.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
 
@@ -14,16 +15,21 @@ const longestWaitMs = 30_000;
 
 /**
  * Closes the silent connections of replicas, if the cluster has marked as many as failed. Returns how long after the
- * first refusal that can still happen: 0 if none is silent, or the user may not. Throws a TribError.
+ * first refusal that can still happen: 0 if none is silent, or the user may not. `seen`: kept between calls. Throws a TribError.
  */
-export async function dropFailedReplicas(master: NodeClient): Promise<number> {
+export async function dropFailedReplicas(master: NodeClient, seen: Map<string, number>): Promise<number> {
   const [[list], lines, nodeTimeoutMs] = await Promise.all([
     master.pipeline([['CLIENT', 'LIST', 'TYPE', 'slave']], { repeatable: true }),
     fetchNodes(master),
     askNodeTimeoutMs(master),
   ]);
+  // Valkey resets the idle time when it writes to a connection, so only its count of commands shows the silence.
+  const secondsSilent = ({ id, commandCount, ageSeconds, idleSeconds }: ListedClient): number =>
+    commandCount === undefined
+      ? idleSeconds
+      : ageSeconds - getOrAdd(seen, `${id} ${commandCount}`, () => ageSeconds);
   const silent = parseClients(String(list)).filter(
-    ({ command, idleSeconds }) => command === 'replconf' && idleSeconds >= silentSeconds,
+    (client) => client.command === 'replconf' && secondsSilent(client) >= silentSeconds,
   );
   const failed = lines.filter(
     ({ masterId, flags }) => masterId === ownLineOf(lines)?.id && flags.includes('fail'),

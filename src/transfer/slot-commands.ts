@@ -93,10 +93,11 @@ export async function sendUntilReplicated(
   commands: readonly Command[],
   waitMs?: number,
 ): Promise<Reply[]> {
+  const seen = new Map<string, number>();
   for (let tries = 1; ; tries++) {
     const replies = await client.pipeline(commands, { repeatable: true, waitMs });
     if (!replies.some(lacksReplicas)) return replies;
-    if (tries >= Math.max(maxTries, (await dropFailedReplicas(client)) / ackTimeoutMs)) return replies;
+    if (tries >= Math.max(maxTries, (await dropFailedReplicas(client, seen)) / ackTimeoutMs)) return replies;
   }
 }
 

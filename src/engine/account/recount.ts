@@ -5,7 +5,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { slotsInDoubt } from '../../cluster/slot-facts.ts';
-import { slotHolders, type Topology } from '../../cluster/topology.ts';
+import { nodeById, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { getOrAdd, sumOf } from '../../core/collections.ts';
 import type { Account } from '../../plan/reports.ts';
 import { masterNow, shardsIn } from '../../plan/shards.ts';
@@ -160,13 +160,17 @@ export class Recount {
 
   /** The server or its successor; undefined if its shard has no master that answers. */
   async masterOf(server: Peer): Promise<Peer | undefined> {
-    if ((await this.infoAt(server))?.get('role') === 'master') return server;
     const { id, address } = server;
     const { plan, topology } = this.#facts;
+    const info = await this.infoAt(server);
+    const self = info?.get('role') === 'master' ? server : undefined;
+    // A master without slots returns as a master, also beside its successor.
+    const runId = nodeById(topology, id)?.view?.runId;
+    if (self !== undefined && (runId === undefined || runId === info?.get('run_id'))) return self;
     const replicas = topology.nodes.filter(({ masterId }) => masterId === id);
     const master = { id, address, busPort: 0 };
     const successor = masterNow(master, await this.topology(), [...shardsIn(plan), { master, replicas }]);
-    return successor.id === id ? undefined : successor;
+    return successor.id === id ? self : successor;
   }
 }
 

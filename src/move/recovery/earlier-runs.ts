@@ -38,6 +38,12 @@ export function isOfPlan(left: LeftEvidence, { steps }: Plan): boolean {
   );
 }
 
+/** True if the source of the evidence, or its successor, still owns some of its slots. */
+export function hasSlotsLeft(left: LeftEvidence, topology: Topology): boolean {
+  const sources = legsIn(left.records).flatMap(({ source, sourceReplicas }) => [source, ...sourceReplicas]);
+  return slotsOf(left).within(sources.flatMap(({ id }) => nodeById(topology, id)?.slots ?? [])).size > 0;
+}
+
 /** True if the plan moves slots of the evidence again, and nothing has failed since: then no later run has a use for it. */
 export function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology): boolean {
   const stands = ({ id, runId, replicationId }: Witness): boolean => {

@@ -41,7 +41,7 @@ type Slots = Pick<NodeLine, 'slots' | 'migrating'>;
 /** Those that the owner serves alone. In any other slot, a key on the holder may be the only one. */
 function settledOf(slots: Iterable<number>, holder: Slots, owner: Slots): number[] {
   const [owned, claimed] = [SlotSet.fromRanges(owner.slots), SlotSet.fromRanges(holder.slots)];
-  const moving = new Set([...owner.migrating, ...holder.migrating].map(({ slot }) => slot));
+  const moving = new Set(owner.migrating.map(({ slot }) => slot));
   return [...slots].filter((slot) => owned.has(slot) && !claimed.has(slot) && !moving.has(slot));
 }
 

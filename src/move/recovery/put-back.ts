@@ -6,6 +6,8 @@ import { counted } from '../../core/counted.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isBusyKeyError } from '../../protocol/text/server-replies.ts';
+import { keyLines } from '../../transfer/keys-differ.ts';
+import { nameOfKey } from '../../transfer/live/scope.ts';
 import { refuseAny } from '../../transfer/slot-commands.ts';
 import type { MoveContext } from '../context.ts';
 import type { EvidenceFolder } from '../journal/folder.ts';
@@ -14,11 +16,15 @@ import { isWithheld, mayBeDeleted, type Restore } from '../verdict/examine.ts';
 import type { Batch, JournalKey } from '../verdict/judge.ts';
 import { SetAside } from './set-aside.ts';
 
+const maxNames = 50;
+
 export class Restorer {
   readonly #context: MoveContext;
   #restored = 0;
   /** Slots with a restored key that may have been deleted instead of lost. */
   readonly #unsure = new SlotSet();
+  readonly #unsureNames: string[] = [];
+  #unsureCount = 0;
   #aside: SetAside | undefined;
 
   constructor(context: MoveContext) {
@@ -55,7 +61,8 @@ export class Restorer {
         continue;
       }
       this.#restored++;
-      if (mayBeDeleted(sighting, after[index] ?? 'unknown')) this.#unsure.add(batch.slot);
+      if (mayBeDeleted(sighting, after[index] ?? 'unknown'))
+        this.#noteUnsure(batch, batch.keys[index] as JournalKey);
       after[index] = 'kept';
     }
     if (lost.length > 0 && !found.includes('unseen'))
@@ -78,9 +85,18 @@ export class Restorer {
     if (this.#unsure.size > 0)
       emit(
         warning(
-          `No server shows whether the keys that trib has put back in ${nameSlots(this.#unsure)} were lost or deleted. If a client had deleted one, it is back.`,
+          [
+            `No server shows whether the keys that trib has put back in ${nameSlots(this.#unsure)} were lost or deleted. If a client had deleted one, it is back:`,
+            ...keyLines(this.#unsureNames, this.#unsureCount),
+          ].join('\n'),
         ),
       );
+  }
+
+  #noteUnsure({ slot, database }: Batch, { name }: JournalKey): void {
+    this.#unsure.add(slot);
+    if (this.#unsureCount++ < maxNames)
+      this.#unsureNames.push(nameOfKey({ db: database, key: name.latin1Slice() }));
   }
 
   #setAside({ database }: Batch, { name, copy }: JournalKey): void {

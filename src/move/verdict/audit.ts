@@ -170,10 +170,8 @@ function failureOf({ leg, masters, shown }: Scene, oldCopies: number): Failure {
   if (isGone === true) return { ...failure, event: 'gone' };
   if (step.target.id !== leg.target.id) return { ...failure, event: 'replaced' };
   if (isIntact(leg.target, shown.targetInfo)) return { ...failure, event: 'unclaimed' };
-  return {
-    ...failure,
-    event: shown.targetInfo?.get('run_id') === leg.target.runId ? 'elected again' : 'restarted',
-  };
+  if (shown.targetInfo?.get('run_id') === leg.target.runId) return { ...failure, event: 'elected again' };
+  return { ...failure, event: shown.history.has === 'empty' ? 'restarted empty' : 'restarted' };
 }
 
 /** Of missing keys, on a source that has restarted too. */

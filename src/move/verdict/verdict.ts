@@ -10,6 +10,7 @@ export interface Share {
   /** How many are gone. The others exist, but may not be the moved ones. */
   readonly missing: number;
   readonly slots: readonly SlotRange[];
+  /** Of those that are gone, or of the others if none is. */
   readonly names: readonly string[];
 }
 
@@ -21,12 +22,13 @@ export class Verdict {
   /** The keys of which trib has copies, but that it has not put back. */
   readonly copies = { keys: 0, isExact: true, mayBeDeleted: false, oldestMs: Number.POSITIVE_INFINITY };
   readonly #missing = { lost: new Map<number, number>(), unknown: new Map<number, number>() };
-  readonly #names: Record<'lost' | 'unknown', string[]> = { lost: [], unknown: [] };
+  readonly #names: Record<'lost' | 'unknown' | 'present', string[]> = { lost: [], unknown: [], present: [] };
 
   add(fate: Fate, slot: number, missing: number, name?: string): void {
     if (fate === 'kept') return;
     this.#missing[fate].set(slot, getOrAdd(this.#missing[fate], slot, () => 0) + missing);
-    if (name !== undefined && this.#names[fate].length < maxNames) this.#names[fate].push(name);
+    const names = this.#names[missing > 0 ? fate : 'present'];
+    if (name !== undefined && names.length < maxNames) names.push(name);
   }
 
   missingIn(slot: number): number {
@@ -37,10 +39,11 @@ export class Verdict {
   of(fate: 'lost' | 'unknown'): Share | undefined {
     const counts = this.#missing[fate];
     if (counts.size === 0) return undefined;
+    const missing = sumOf(counts.values());
     return {
-      missing: sumOf(counts.values()),
+      missing,
       slots: new SlotSet(counts.keys()).ranges(),
-      names: this.#names[fate],
+      names: this.#names[missing > 0 ? fate : 'present'],
     };
   }
 }

@@ -9,7 +9,7 @@ import type { Share, Verdict } from './verdict.ts';
 /** What trib has seen of the failure of a leg's target. */
 export interface Failure {
   readonly leg: Leg;
-  readonly event: 'replaced' | 'restarted' | 'elected again' | 'unclaimed' | 'gone';
+  readonly event: 'replaced' | 'restarted' | 'restarted empty' | 'elected again' | 'unclaimed' | 'gone';
   /** Its present master, or the source if it is gone. */
   readonly master: NodeRef;
   /** The keys that a restarted source has of the affected slots, although it does not own them. */
@@ -24,7 +24,7 @@ export function describeVerdict(verdict: Verdict, failure: Failure): Damage[] {
   const hint =
     verdict.copies.keys > 0
       ? `This machine has copies of ${counted(verdict.copies.keys, 'key')}. To put them back: ${advice`trib resume ${nameOfRef(failure.master)}`}`
-      : whereToLook(failure, slots, lost !== undefined);
+      : whereToLook(failure, slots, lost !== undefined && failure.event !== 'restarted empty');
   return [
     ...(lost === undefined ? [] : [damageOf('lost', lost, describeLoss(lost, event, verdict.isExact), hint)]),
     ...(unknown === undefined
@@ -42,6 +42,7 @@ function describeEvent({ leg, event, master }: Failure): string {
   return {
     replaced: `${target} was replaced by ${nameOfRef(master)}`,
     restarted: `${target} has restarted`,
+    'restarted empty': `${target} has restarted without data`,
     'elected again': `${target} has been a replica since`,
     unclaimed: `${target} had lost its claim to these slots`,
     gone: `${target} is no longer a master of the cluster`,
@@ -88,6 +89,7 @@ function whereToLook(
   ].join('\n');
 }
 
+/** `isLost` is false for a master without any data, too: it may have been flushed before it stopped. */
 function restoreAdvice(master: NodeRef, slots: readonly SlotRange[], isLost: boolean): string {
   return `${isLost ? 'This' : 'Only if your application misses keys, this'} brings back only these slots, also keys that were deleted since, and overwrites nothing: ${advice`trib restore FILE ${nameOfRef(master)} --range ${formatRanges(slots, ',')}`}`;
 }
@@ -98,7 +100,7 @@ export function describeRestart(is: Damage['is'], missing: number, master: Holdi
   const event = `${name}, which had ${counted(master.keys, 'key')} when the move began, has restarted`;
   const message =
     is === 'lost' ? describeLoss(share, `${event} without data`, false) : describeDoubt(share, event);
-  const hint = `A copy may still be in your backups, or on a replica of ${name} until it synchronizes again. ${restoreAdvice(master, master.slots, is === 'lost')}`;
+  const hint = `A copy may still be in your backups, or on a replica of ${name} until it synchronizes again. ${restoreAdvice(master, master.slots, false)}`;
   return damageOf(is, share, message, hint);
 }
 

@@ -98,17 +98,23 @@ async function* runRest(
     if (finished.outcome === 'done' && plan.steps.length === 0) refuseLeftOpen(context.left, topology);
     return finished;
   }
+  const stale = new TribError('unsafe', `The plan no longer fits the cluster:\n  ${reasons.join('\n  ')}`, {
+    hint: `Nothing ${recovery.length > 0 ? 'else ' : ''}was changed. ${remedyFor(plan, topology)}`,
+  });
   // The keys of the journal do not depend on the rest of the plan.
   if (context.left.length > 0) {
     const repair = plainPlan('fix', topology.seed, recovery, plan.options);
-    const finished = yield* runPlan(repair, topology, { ...context, savePlan: undefined });
-    if (finished.outcome !== 'done') return finished;
+    try {
+      const finished = yield* runPlan(repair, topology, { ...context, savePlan: undefined });
+      if (finished.outcome !== 'done') return finished;
+    } catch (error) {
+      yield warning(`${stale.message}\n${remedyFor(plan, topology)}`);
+      throw error;
+    }
   }
   const barred = describeBarred(plan, topology);
   if (barred !== undefined) yield warning(barred);
-  throw new TribError('unsafe', `The plan no longer fits the cluster:\n  ${reasons.join('\n  ')}`, {
-    hint: `Nothing ${recovery.length > 0 ? 'else ' : ''}was changed. ${remedyFor(plan, topology)}`,
-  });
+  throw stale;
 }
 
 /** For evidence without a plan, as after --plan FILE. */

@@ -10,6 +10,8 @@ export interface ListedClient {
   readonly idleSeconds: number;
   /** Its last command in lower case; from Redis 7.0 on with the subcommand: "cluster|setslot". */
   readonly command: string;
+  /** How many commands it has sent. Older servers do not say. */
+  readonly commandCount?: number;
   readonly isBlocked: boolean;
 }
 
@@ -31,6 +33,7 @@ export function parseClients(text: string): ListedClient[] {
       ageSeconds: Number(fields.get('age')),
       idleSeconds: Number(fields.get('idle')),
       command,
+      ...(fields.has('tot-cmds') && { commandCount: Number(fields.get('tot-cmds')) }),
       isBlocked: fields.get('flags')?.includes('b') === true,
     };
   });

@@ -145,7 +145,8 @@ class Life {
     if (failure?.way === 'stays dead') await this.#replaceMachine(failure);
     exits.push(...(await this.#removeStaleCopies()));
     await this.#judge(exits, failure, resumes || exit.code !== null);
-    await this.#succeed('check', this.#seed);
+    const { stdout } = await this.#succeed('check', this.#seed);
+    if (stdout.includes('that are closed on its master')) await this.#succeed('fix', this.#seed, '--yes');
     this.#application.downs.length = 0;
   }
 
@@ -182,8 +183,7 @@ class Life {
     if (stale.length === 0) return [];
     const check = await this.#trib('check', this.#seed).exited;
     if (!check.stdout.includes('deleted since come back')) throw new Error('trib check missed stale copies.');
-    await this.#succeed('fix', this.#seed, '--search-multiple-owners', '--replace', '--yes');
-    return [check];
+    return [check, await this.#succeed('fix', this.#seed, '--search-multiple-owners', '--replace', '--yes')];
   }
 
   /** Does what trib has asked for if a removal could not reach them. */
@@ -247,8 +247,9 @@ class Life {
     return startTrib(this.#world, args);
   }
 
-  async #succeed(...args: string[]): Promise<void> {
-    const { code } = await this.#trib(...args).exited;
-    if (code !== 0) throw new Error(`trib ${args[0]} exited with ${code}.`);
+  async #succeed(...args: string[]): Promise<Exit> {
+    const exit = await this.#trib(...args).exited;
+    if (exit.code !== 0) throw new Error(`trib ${args[0]} exited with ${exit.code}.`);
+    return exit;
   }
 }

@@ -1,6 +1,6 @@
 /** A journal says what was true when its run ended. Keys change only if the servers show that it still is. */
 
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { expectDone } from '../../helpers/programs/run.ts';
@@ -86,6 +86,20 @@ describe('Old copies', () => {
       expect(await keysIn(cluster.masterOf(target), 1)).toHaveLength(20);
     },
   );
+});
+
+it('After fix has reported a loss, resume repeats that', async () => {
+  const { barReplica, cluster, target, move, run, journal } = await start();
+  await barReplica();
+  await move([], 4, (child) => kill(child).then(() => restart(target)));
+  await cluster.untilQuiet();
+  expect(await run('fix', '--yes')).toMatchObject({ code: 1 });
+  const { text } = await run('resume', '--yes');
+  expect([text, existsSync(join(journal, 'moves'))]).toEqual([
+    expect.stringContaining('An earlier run has reported this'),
+    false,
+  ]);
+  expect(text).not.toContain('No sign of a loss');
 });
 
 it('A move in the other direction replaces the journal, also if it is killed', async () => {

@@ -49,6 +49,10 @@ it.each([
     'valkey-9.1, atomic, target, restarts at once, 69, early',
   ],
   ['old copies block an atomic migration', 'valkey-9.1, atomic, source, reboots, 91, new target, writes'],
+  [
+    'the source reboots with a slot that it has given away',
+    'redis-7.0, migrate, source, reboots, 123, new target, early',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',

@@ -58,6 +58,7 @@ class SmallMove {
   readonly #target: Server;
   readonly #replica: Server;
   #failure: Failure | undefined;
+  #isTargetDownAtExit = false;
 
   constructor(stage: Stage, given: Case) {
     const { all } = stage.cluster;
@@ -81,8 +82,8 @@ class SmallMove {
     if (move.code !== 0)
       exits.push(...(await repair(this.#stage, [hasJournal ? 'resume' : 'fix', this.#seed])));
     exits.push(...(await followCheck(this.#stage, this.#seed)));
-    // Valkey's slots have stayed open until the dead target was removed.
-    if (hasJournal && /cannot end while the former target/.test(exits[1]?.stderr ?? ''))
+    // Valkey's slots have stayed open until the dead target was removed, or the cluster needed a repair first.
+    if (hasJournal && /cannot end while the former target|no longer fits/.test(exits[1]?.stderr ?? ''))
       exits.push(...(await repair(this.#stage, ['resume', this.#seed])));
     // Claims may still be on their way.
     await world.sleep(nodeTimeoutMs);
@@ -102,7 +103,13 @@ class SmallMove {
     const harms = await application.findHarm();
     return [
       ...application.failures,
-      ...judge(harms, exits, { isIdle: !this.#has('writes'), hasJournal, isUnavoidable, isProvablyDeleted }),
+      ...judge(harms, exits, {
+        isTargetDown: this.#isTargetDownAtExit,
+        isIdle: !this.#has('writes'),
+        hasJournal,
+        isUnavoidable,
+        isProvablyDeleted,
+      }),
       ...this.#outages(),
     ];
   }
@@ -134,6 +141,7 @@ class SmallMove {
       striking = this.#strike(trib);
     });
     const exit = await trib.exited.finally(unwatch);
+    this.#isTargetDownAtExit = !this.#target.isUp && this.#replica.role === 'replica';
     const open = this.#failure === undefined && exit.code === 0 ? cluster.whyNotWhole : undefined;
     if (open !== undefined) application.failures.push(`false success: ${open}`);
     await striking;
@@ -160,14 +168,15 @@ class SmallMove {
     const { cluster } = this.#stage;
     // Also without a move, Valkey replaces a master without slots, and that returns as an empty master.
     const isLeftOver =
-      (stdout + stderr).includes(`The former master ${this.#target.address} refuses connections`) &&
+      (stdout + stderr).includes(`${this.#target.address} failed over to`) &&
       this.#target.isUp &&
       this.#target.parts.databases.every(({ size }) => size === 0) &&
       fullSlots.every((slot) => cluster.ownersOf(slot)[0] !== this.#target);
     const masters = cluster.masters.filter(
       (node) => (node === this.#target && !isLeftOver) || node === this.#replica,
     );
-    if (masters.length > 1) return 'the shard of the target has split';
+    // Only a plan shows that two masters were one shard.
+    if (masters.length > 1 && mustHaveMoved) return 'the shard of the target has split';
     const isMoved = fullSlots.every((slot) => cluster.ownersOf(slot)[0] === masters[0]);
     return mustHaveMoved && !isMoved ? 'slots have not moved' : undefined;
   }

@@ -85,6 +85,7 @@ export class Failure {
   #survivingKeys = new Set<string>();
   readonly #cluster: Cluster;
   readonly #replicationId: string;
+  readonly #formerMasters: readonly unknown[];
 
   constructor(stage: Stage, node: Server, way: Way) {
     const { world, cluster, application } = stage;
@@ -95,6 +96,7 @@ export class Failure {
     this.timeMs = world.scheduler.timeMs;
     this.#cluster = cluster;
     this.#replicationId = node.parts.replication.replicationId;
+    this.#formerMasters = cluster.replicasOf(node);
     node.unsavedSinceMs = Number.POSITIVE_INFINITY;
     world.scheduler.after(inTransitMs, () => {
       this.#survivingKeys = application.keysOn(cluster.members.filter((other) => other !== node));
@@ -119,8 +121,13 @@ export class Failure {
   hadToLose(key: string, wasWatched: boolean): boolean {
     const hasEmptied = this.#cluster.hasAof
       ? this.way === 'reboots'
-      : ['restarts at once', 'reboots'].includes(this.way) && !wasWatched;
+      : ['restarts at once', 'reboots'].includes(this.way) && (!wasWatched || this.#isRace);
     return hasEmptied || !this.#survivingKeys.has(key);
+  }
+
+  /** Without a delay, its replica can have dropped its keys before any tool has seen the restart. */
+  get #isRace(): boolean {
+    return this.way === 'reboots' && this.node.parts.config.number('repl-diskless-sync-delay') === 0;
   }
 
   /** True if this master has deleted the key in a slot of its own, and its promoted replica has received that. */
@@ -132,9 +139,15 @@ export class Failure {
 
   /** True for a write that neither the successor of the node had received nor, without one, its files. */
   readonly hasLost = ({ node, replicationId, offset, timeMs }: Write): boolean => {
-    if (node !== this.node) return false;
     const { promotion } = this;
-    if (promotion === undefined) return timeMs >= node.unsavedSinceMs && timeMs <= this.timeMs;
+    // Its files may be from the time when it was a replica.
+    if (promotion === undefined)
+      return (
+        (node === this.node || this.#formerMasters.includes(node)) &&
+        timeMs >= this.node.unsavedSinceMs &&
+        timeMs <= this.timeMs + inTransitMs
+      );
+    if (node !== this.node) return false;
     // A master that returns accepts writes until it learns of its successor.
     return replicationId === this.#replicationId ? offset > promotion.offset : timeMs > this.timeMs;
   };

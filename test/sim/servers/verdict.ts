@@ -9,6 +9,8 @@ export interface Circumstances {
   readonly isIdle: boolean;
   /** False if trib was killed, and its journal was lost or not used. */
   readonly hasJournal: boolean;
+  /** The target had failed when trib ended, and had no successor yet. */
+  readonly isTargetDown?: boolean;
   /** True for a key that no tool could have kept. */
   isUnavoidable(key: string): boolean;
   /** True for a key that is back although the servers could prove its deletion. No warning excuses that. */
@@ -38,13 +40,16 @@ export function judge(
   exits: readonly Exit[],
   circumstances: Circumstances,
 ): string[] {
-  const { isIdle, hasJournal, isUnavoidable, isProvablyDeleted } = circumstances;
+  const { isIdle, hasJournal, isTargetDown, isUnavoidable, isProvablyDeleted } = circumstances;
   const failed = exits.filter(({ code }) => code === 1);
   const [reported, doubted, warned] = [said(failed, loss), said(failed, doubt), said(exits, returns)];
   const lost = harms.filter(({ kind }) => kind === 'missing' || kind === 'outdated');
   const isTold = ({ slot }: Harm): boolean => reported.slots.has(slot) || doubted.slots.has(slot);
   const isExcused = (harm: Harm): boolean => warned.slots.has(harm.slot) && !isProvablyDeleted?.(harm);
   const text = exits.map(({ stdout, stderr }) => stdout + stderr).join('');
+  const certain = isTargetDown
+    ? text.replace('cannot tell whether keys were lost: they could not be counted.', '')
+    : text;
   const missing = reported.keys + doubted.keys;
   const isMiscounted = isIdle && missing > 0 && missing !== lost.length;
   const problems = {
@@ -55,7 +60,7 @@ export function judge(
     'wrong count': isMiscounted && `${lost.length} keys are lost, not ${missing}`,
     'false alarm': lost.length === 0 && /.*(?:\d keys? (?:was|were)|are) lost\b(?! if).*/.exec(text)?.[0],
     'needless doubt':
-      isIdle && hasJournal && lost.length === 0 && /.*cannot tell whether keys were.*/.exec(text)?.[0],
+      isIdle && hasJournal && lost.length === 0 && /.*cannot tell whether keys were.*/.exec(certain)?.[0],
   };
   return Object.entries(problems).flatMap(([kind, example]) => (example ? `${kind}: ${example}` : []));
 }
