@@ -55,6 +55,7 @@ it.each([
   ['ends at the cut', at(50), at(100), 'kept'],
   ['ends right after it', at(50), at(101), 'unknown'],
   ['has no closing reading', at(99), undefined, 'unknown'],
+  ['was closed only after a restart', { ...at(500, 'earlier'), runId: 'earlier' }, at(0), 'unknown'],
   ['begins at the cut', at(100), at(150), 'lost'],
   ['is of another stream, before the cut', at(10, 'other'), at(20, 'other'), 'unknown'],
   ['is of another stream, beyond the cut', at(110, 'other'), at(120, 'other'), 'unknown'],

@@ -85,7 +85,9 @@ function forkOf(info: InfoFields): number {
 export function judgeBatch({ from, to }: Pick<Batch, 'from' | 'to'>, history: History): Fate {
   if (history.has !== 'cut')
     return ({ all: 'kept', empty: 'lost', unknown: 'unknown' } as const)[history.has];
-  if (to?.replicationId === history.replicationId && to.offset <= history.offset) return 'kept';
+  // A closing reading from after a restart says nothing about a batch that has arrived before it.
+  const isOneRun = from === undefined || from.runId === to?.runId;
+  if (isOneRun && to?.replicationId === history.replicationId && to.offset <= history.offset) return 'kept';
   return from?.replicationId === history.replicationId && from.offset >= history.offset ? 'lost' : 'unknown';
 }
 
