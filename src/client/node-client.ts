@@ -150,10 +150,7 @@ export class NodeClient {
   /** The run ID of the server that the next request reaches. Throws like `pipeline`. */
   async runId(): Promise<string | undefined> {
     if (this.#connection?.closed === false) return this.#connection.runId;
-    const connect = () => (this.#lender ?? this).connect();
-    return (
-      await connect().catch((error) => (error instanceof ConnectionBroke ? connect() : Promise.reject(error)))
-    ).runId;
+    return (await (this.#lender ?? this).connect()).runId;
   }
 
   /** Records the run ID in the last reply, so that the connection needs no further proof. */
@@ -382,6 +379,8 @@ export class NodeClient {
       throw new ConnectionLost(`The connection to ${formatAddress(this.address)} was closed.`);
     const { database = 0, noTouch = false } = this.#options;
     const connection = await this.#openProven(this.address, timeoutMs).catch((error: unknown) => {
+      // No command was sent yet, so one reset harms no request.
+      if (error instanceof ConnectionBroke && !this.#closed) return this.#openProven(this.address, timeoutMs);
       const other = error instanceof OtherServer ? this.#proof?.otherAddress : undefined;
       if (other === undefined) throw error;
       return this.#openProven(other, timeoutMs).catch((second: unknown) =>

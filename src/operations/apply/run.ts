@@ -111,6 +111,10 @@ async function* runRest(
       yield warning(`${stale.message}\n${remedyFor(plan, topology)}`);
       throw error;
     }
+    // Old copies open their slots, which may have been the only obstacle.
+    const now = deletions.length === 0 ? topology : await surveyNow(topology, context);
+    if (whyStale(plan, now).length === 0)
+      return yield* runRest(plan, now, { ...context, left: leftEvidence(plan, now, context) });
   }
   const barred = describeBarred(plan, topology);
   if (barred !== undefined) yield warning(barred);
