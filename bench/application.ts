@@ -95,10 +95,17 @@ export function aloneText({ requestsPerSecond, p99Ms }: Served): string {
 }
 
 /** Sends `command` 5,000 times a second. The result ends that, and returns the 99th percentile of the waits in ms. */
-export async function startSteadyLoad(port: number, command: string): Promise<() => Promise<number>> {
-  const child = spawn(process.execPath, ['bench/steady-load.mjs', String(port), command], {
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
+export function startSteadyLoad(port: number, command: string): Promise<() => Promise<number>> {
+  return startLoad('bench/steady-load.mjs', port, command);
+}
+
+/** The same for reads of the even ones among "key:0" and the following `keys`, in all slots. */
+export function startMixedLoad(port: number, keys: number): Promise<() => Promise<number>> {
+  return startLoad('bench/mixed-load.mjs', port, keys);
+}
+
+async function startLoad(...words: (string | number)[]): Promise<() => Promise<number>> {
+  const child = spawn(process.execPath, words.map(String), { stdio: ['pipe', 'pipe', 'inherit'] });
   await once(child.stdout, 'data');
   return async () => {
     child.stdin.end();

@@ -12,6 +12,7 @@ import { failoverRows } from './failover.ts';
 import { keysRows } from './keys.ts';
 import { largeClusterRows } from './large-cluster.ts';
 import { printHead, printRows, type Row } from './measure.ts';
+import { mixedScaleOutRows } from './mixed-scale-out.ts';
 import { networkRows } from './network.ts';
 import { nodeSpeed } from './node-speed.ts';
 import { openSlotRows } from './open-slots.ts';
@@ -34,6 +35,7 @@ const groups: Readonly<Record<string, () => Promise<Row[]>>> = {
   reshard: reshardRows,
   durable: durableRows,
   scale: async () => [await largeAtomicRow(), await scaleOutRow()],
+  mixed: mixedScaleOutRows,
   pause: clientPauseRows,
   share: shareRows,
   'open-slots': openSlotRows,

@@ -4,7 +4,7 @@ import { boolean, custom, string } from '@oclif/core/flags';
 import type { InferredFlags } from '@oclif/core/interfaces';
 import { formatDuration, parseDuration } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
-import { defaultMaxLoadPercent } from '../plan/plan.ts';
+import { defaultMaxLoadPercent, defaultRedirectTimeMs } from '../plan/plan.ts';
 import { withoutSeparators } from './habits.ts';
 
 /** The values of a set of flags. oclif's type has --json whether the set has it or not. */
@@ -165,6 +165,15 @@ export const downtimeFlags = {
   'allow-downtime': riskFlag('Proceed although a new master lacks a user with which clients are logged in.'),
 };
 
+/** For commands that remove nodes. */
+export const redirectFlags = {
+  'redirect-time': seconds({
+    summary: `How long a node that leaves may go on redirecting its clients; ${defaultRedirectTimeMs / 1000} by default.`,
+    min: 0,
+    max: 86_400,
+  }),
+};
+
 export const skipFlags = {
   'skip-unreachable': riskFlag('Change the other nodes if some are down or refuse the login.'),
 };
@@ -181,7 +190,10 @@ export const waitForNodesFlags = {
 /** A command has those of these flags that affect it. */
 export type ChangeFlags = Partial<
   FlagsOf<typeof planFlags & typeof guardFlags & typeof dataLossFlags & typeof waitForNodesFlags> &
-    FlagsOf<typeof copySetupFlags & typeof downtimeFlags> & { durable: boolean; 'no-save': boolean }
+    FlagsOf<typeof copySetupFlags & typeof downtimeFlags & typeof redirectFlags> & {
+      durable: boolean;
+      'no-save': boolean;
+    }
 >;
 
 export function changeOptionsOf(flags: ChangeFlags) {
@@ -194,6 +206,7 @@ export function changeOptionsOf(flags: ChangeFlags) {
     ignoreLaggingReplicas: flags['ignore-lagging-replicas'],
     durable: flags.durable,
     noSave: flags['no-save'],
+    redirectTimeMs: flags['redirect-time'] && Math.round(flags['redirect-time'] * 1000),
     allowDowntime: flags['allow-downtime'],
     allowDataLoss: flags['allow-data-loss'],
     waitForNodesMs: flags['wait-for-nodes'] && Math.round(flags['wait-for-nodes'] * 1000),

@@ -11,6 +11,7 @@ export type FindingKind =
   | 'partition'
   | 'split-brain'
   | 'split-shard'
+  | 'shared-shard-id'
   | 'two-clusters'
   | 'replica-without-master'
   | 'outsider'

@@ -30,7 +30,7 @@ export async function completePlan(
   inspector: Inspector,
   context: Context,
 ): Promise<Facts> {
-  const { allowEviction, ignoreLaggingReplicas, replicaTimeoutMs, maxLoadPercent } = context;
+  const { allowEviction, ignoreLaggingReplicas, replicaTimeoutMs, redirectTimeMs, maxLoadPercent } = context;
   const options = {
     ...given.options,
     ...(context.durable === true && { durable: true }),
@@ -38,6 +38,7 @@ export async function completePlan(
     ...(allowEviction === true && { allowEviction }),
     ...(ignoreLaggingReplicas === true && { ignoreLaggingReplicas }),
     ...(replicaTimeoutMs !== undefined && { replicaTimeoutMs }),
+    ...(redirectTimeMs !== undefined && { redirectTimeMs }),
     ...(maxLoadPercent !== undefined && { maxLoadPercent }),
   };
   // A resumed plan copies the libraries that are missing now, and nothing to a node that has joined since.

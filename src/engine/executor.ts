@@ -147,7 +147,12 @@ async function runGroup(group: readonly Piece[], count: number, context: Running
     return [];
   };
   const running = steps.every(isPaired)
-    ? runConcurrently(steps, (step, turn) => announce(step, { ...context, turn }), context)
+    ? runConcurrently(
+        steps,
+        (step, turn) => announce(step, { ...context, turn }),
+        context,
+        (step) => hasClients(step, context),
+      )
     : steps.map((step) => announce(step, context));
   const left: Step[] = [];
   const failures: unknown[] = [];
@@ -195,6 +200,11 @@ function worstOf(failures: readonly unknown[]): unknown {
   const differing = thrown.filter((reason) => reason instanceof KeysDiffer);
   const other = thrown.find((reason) => !(reason instanceof KeysDiffer));
   return other ?? (differing.length > 1 ? KeysDiffer.together(differing) : differing[0]);
+}
+
+function hasClients(step: Step, { pace, pool }: MoveContext): boolean {
+  const ends = step.kind === 'move-slots' ? [step.source, step.target].map((node) => pool.at(node)) : [];
+  return (pace?.throttle.trafficOn(ends) ?? 'none') !== 'none';
 }
 
 function isPaired(step: Step): step is Step & Pair {

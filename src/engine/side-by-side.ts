@@ -5,6 +5,8 @@
  * directions confuse clients, and two servers that MIGRATE to each other block until the timeout of MIGRATE. A node
  * may send atomic migrations to several targets, but a server refuses them while it has open slots, and Redis takes part
  * in only one at a time.
+ *
+ * Beside applications, a target receives from one source at a time: the others would wait for it, and their clients with them.
  */
 
 import type { StepContext, Turn } from '../context/context.ts';
@@ -37,6 +39,7 @@ export function runConcurrently<PairedStep extends Step & Pair>(
   steps: readonly PairedStep[],
   run: (step: PairedStep, turn: Turn) => Promise<Step[]>,
   context: Pick<StepContext, 'signal'>,
+  hasClients: (step: PairedStep) => boolean = () => false,
 ): Promise<Step[]>[] {
   const running = new Map<PairedStep, Entry>();
   let waiting: (Entry & { readonly step: PairedStep; readonly begin: () => void })[] = [];
@@ -45,7 +48,11 @@ export function runConcurrently<PairedStep extends Step & Pair>(
   const beginReady = (): void => {
     for (const entry of [...waiting]) {
       const free =
-        running.size < maxAtOnce && ![...running.values()].some((other) => conflictsWith(other, entry));
+        running.size < maxAtOnce &&
+        ![...running].some(
+          ([step, other]) =>
+            conflictsWith(other, entry) || (step.target.id === entry.step.target.id && hasClients(step)),
+        );
       if (!free) continue;
       waiting = waiting.filter((other) => other !== entry);
       running.set(entry.step, entry);

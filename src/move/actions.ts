@@ -97,6 +97,7 @@ export function takeEmptySlots(
       throw new EndChanged(`What ${nameOfRef(ends.step.source)} has reported is no longer recent.`);
     context.pace?.throttle.noteOwn(target, ['PUBLISH']);
     await giveToTarget(ends, empty);
+    for (const slot of empty) ends.targetSlots.add(slot);
     return counts;
   };
   if (traits.takesBy !== 'ADDSLOTS in a transaction') return take();

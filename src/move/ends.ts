@@ -51,6 +51,8 @@ export interface Ends {
   /** Address of the target as seen from the source. */
   readonly targetForSource: Address;
   readonly traits: Traits;
+  /** Those that the target had when the attempt began, and has taken with MIGRATE since. */
+  readonly targetSlots: SlotSet;
   /** The target has replicas but no slots. Redis would not elect them. */
   readonly needsFirstSlot: boolean;
   /** IDs of nodes that have not answered in time, and are not waited for again. */
@@ -137,6 +139,7 @@ async function prepare(own: Connected, context: MoveContext): Promise<Prepared> 
     targetReplicas,
     targetForSource: await targetForSource(source, target, seen),
     traits: traitsOf(infos.targetInfo, targetReplicas.length > 0),
+    targetSlots: SlotSet.fromRanges(ownLineOf(views.target)?.slots ?? []),
     needsFirstSlot: targetReplicas.length > 0 && ownLineOf(views.target)?.slots.length === 0,
     silent: new Set(),
   };

@@ -40,6 +40,8 @@ interface Holder extends Weighted {
   /** Its share, to which the threshold applies; `exact` is the value before rounding. */
   readonly expected: number;
   readonly exact: number;
+  /** Set if it keeps slots that exceed its share by weight: that share. */
+  readonly evenShare?: number;
   readonly before: number;
   load: number;
   /** Load still to give (positive) or take (negative). */
@@ -62,7 +64,8 @@ export function balance(
 ): Balance {
   // Without any load, only the number of slots can be balanced.
   const byLoad = loads !== undefined && Array.from(loads).some((load) => load > 0) ? loads : undefined;
-  const holders = byLoad === undefined ? holdersBySlots(weighted) : holdersByLoad(weighted, byLoad);
+  const holders =
+    byLoad === undefined ? holdersBySlots(weighted) : holdersByLoad(weighted, byLoad, !hotFirst);
   assignRoles(holders);
   const drains = holders.some(({ weight, own }) => weight === 0 && own.size > 0);
   const isNeeded =
@@ -79,7 +82,10 @@ export function balance(
     weight: holder.weight,
     before: holder.before,
     after: holder.load,
-    isOff: isOver(holder, thresholdPercent),
+    isOff:
+      isOver(holder, thresholdPercent) ||
+      (holder.evenShare !== undefined &&
+        isOver({ ...holder, expected: holder.evenShare, exact: holder.evenShare }, thresholdPercent)),
   }));
   return { transfers, shares };
 }
@@ -115,17 +121,33 @@ function holdersBySlots(weighted: readonly Weighted[]): Holder[] {
   return holders;
 }
 
-function holdersByLoad(weighted: readonly Weighted[], loads: SlotLoads): Holder[] {
+/** `sparesLarge`: a master whose indivisible slots exceed its share keeps these, and the others share the rest. */
+function holdersByLoad(weighted: readonly Weighted[], loads: SlotLoads, sparesLarge: boolean): Holder[] {
   const holders = weighted.map(({ node, weight }) => {
     const own = SlotSet.fromRanges(node.slots);
     return { node, weight, own, load: sumOf(own, (slot) => loadOf(loads, slot)) };
   });
-  const all = holders.reduce((sum, { load }) => sum + load, 0);
-  const total = weighted.reduce((sum, { weight }) => sum + weight, 0);
+  const kept = new Map<(typeof holders)[number], number>();
+  const loadPerWeight = (): number =>
+    (sumOf(holders, ({ load }) => load) - sumOf(kept.values())) /
+    sumOf(holders, (holder) => (kept.has(holder) ? 0 : holder.weight));
+  const even = loadPerWeight();
+  // Each master that keeps a slot lowers the shares of the others, so further slots can exceed them.
+  for (let before = -1; sparesLarge && kept.size > before; ) {
+    before = kept.size;
+    const free = holders.filter((holder) => holder.weight > 0 && !kept.has(holder));
+    const largestShare = loadPerWeight() * Math.max(...free.map(({ weight }) => weight));
+    const largeOn = ({ own }: (typeof free)[number]): number =>
+      sumOf(own, (slot) => (loadOf(loads, slot) > largestShare ? loadOf(loads, slot) : 0));
+    const holder = free.length > 1 ? free.find((one) => largeOn(one) > 0) : undefined;
+    if (holder !== undefined) kept.set(holder, largeOn(holder));
+  }
+  const each = loadPerWeight();
   return holders.map((holder): Holder => {
-    const expected = (all * holder.weight) / total;
+    const expected = kept.get(holder) ?? each * holder.weight;
     const due = holder.load - expected;
-    return { ...holder, before: holder.load, expected, exact: expected, due, role: 'rests' };
+    const ofLarge = kept.has(holder) && { evenShare: even * holder.weight };
+    return { ...holder, ...ofLarge, before: holder.load, expected, exact: expected, due, role: 'rests' };
   });
 }
 

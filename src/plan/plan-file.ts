@@ -57,6 +57,7 @@ function planSchema(): v.GenericSchema<unknown, Plan> {
     allowEviction: v.exactOptional(flag),
     ignoreLaggingReplicas: v.exactOptional(flag),
     replicaTimeoutMs: v.exactOptional(integer()),
+    redirectTimeMs: v.exactOptional(integer()),
     maxLoadPercent: v.exactOptional(integer(1, 100)),
   } satisfies Entries<MoveOptions>);
   const common = {

@@ -33,9 +33,12 @@ export interface SafetyOptions {
   readonly durable?: boolean | undefined;
   /** After a move, targets are not made to save. */
   readonly noSave?: boolean | undefined;
+  /** How long a node that leaves the cluster may go on redirecting its clients. */
+  readonly redirectTimeMs?: number | undefined;
 }
 
 export const defaultReplicaTimeoutMs = 30_000;
+export const defaultRedirectTimeMs = 10_000;
 export const defaultMaxLoadPercent = 15;
 
 /** Options for moving keys. */

@@ -11,10 +11,12 @@ import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { Forget } from '../plan/steps/forget.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { isOwnMaster, isUnknownNode } from '../protocol/text/server-replies.ts';
 import { fetchNodes } from '../survey/cluster-nodes.ts';
+import { redirectClients } from './redirect-clients.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the others. */
 const replyTimeoutMs = 5000;
@@ -29,6 +31,9 @@ interface Answer {
 }
 
 export async function forget(step: Forget, context: StepContext): Promise<Outcome> {
+  // Once it is forgotten, the node could join again by itself, so it redirects as a member.
+  const leaving = stepsOf(context.plan.steps, 'reset').find(({ node }) => node.id === step.id);
+  if (leaving !== undefined) await redirectClients(leaving.node, context);
   let [sent, slowRounds] = [false, 0];
   const unreachable = new Set<string>();
   const remaining = new Map(step.nodes.map((node) => [node.id, node]));

@@ -27,7 +27,7 @@ export async function reset({ node }: Reset, context: StepContext): Promise<Outc
     const other = await displacementOf(node, context);
     const message =
       other === undefined
-        ? `${name} does not answer, so it was not reset and still has the cluster's configuration. When it returns, run CLUSTER RESET SOFT on it.`
+        ? `${name} does not answer, so it was not reset and still has the cluster's configuration. When it returns, run CLUSTER RESET HARD on it.`
         : `${other.message} It was not reset.`;
     context.emit(warning(message));
     return 'already';
@@ -43,7 +43,7 @@ export async function reset({ node }: Reset, context: StepContext): Promise<Outc
       'unsafe',
       `${name} left the cluster but was not reset, because it is a master with ${counted(keys, 'key')}.`,
       {
-        hint: 'If the keys are not needed, run FLUSHALL, then CLUSTER RESET SOFT on that node.',
+        hint: 'If the keys are not needed, run FLUSHALL, then CLUSTER RESET HARD on that node.',
       },
     );
   }

@@ -11,7 +11,12 @@ function moveOf(text: string): MoveSlots {
 }
 
 /** The moves that start at once, and those that start when the first of them has ended. */
-async function rounds(...texts: string[]): Promise<string[][]> {
+function rounds(...texts: string[]): Promise<string[][]> {
+  return roundsBeside([], texts);
+}
+
+/** `busy`: the nodes that applications use. */
+async function roundsBeside(busy: number[], texts: string[]): Promise<string[][]> {
   const begun: string[][] = [[]];
   const enders: (() => void)[] = [];
   const all = runConcurrently(
@@ -22,6 +27,7 @@ async function rounds(...texts: string[]): Promise<string[][]> {
       return [];
     },
     { signal: new AbortController().signal },
+    ({ source }) => busy.includes(source.address.port),
   );
   while (enders.length > 0 || begun.flat().length < texts.length) {
     await new Promise((resolve) => setImmediate(resolve));
@@ -34,6 +40,10 @@ async function rounds(...texts: string[]): Promise<string[][]> {
 }
 
 describe('runConcurrently', () => {
+  it('gives a target one source at a time beside applications', async () => {
+    expect(await roundsBeside([1, 2, 4], ['1>3', '2>3', '4>5'])).toEqual([['1>3', '4>5'], ['2>3']]);
+  });
+
   it('moves slots from many sources at once', async () => {
     expect(await rounds('1>3', '2>3', '4>5')).toEqual([['1>3', '2>3', '4>5']]);
   });

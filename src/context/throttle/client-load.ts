@@ -58,10 +58,15 @@ const notOfKeys: ReadonlySet<string> = new Set(
 const ofSeveralKeys = /^(?:mget|mset|eval|fcall)/;
 const ofScripts = /^(?:eval|fcall)/;
 
+/** True for a command, in lower case, that shows an application at work. */
+export function namesKeys(command: string): boolean {
+  return !notOfApplications.has(command) && !notOfKeys.has(command);
+}
+
 /** Like `usageBetween`, with INFO errorstats too. One request is enough. */
 export function trafficBetween(before: InfoFields, after: InfoFields, own: OwnCommands): Traffic {
   const sent = [...countersBetween(before, after)]
-    .filter(([name, { requests }]) => requests > 0 && !notOfApplications.has(name) && !notOfKeys.has(name))
+    .filter(([name, { requests }]) => requests > 0 && namesKeys(name))
     .flatMap(([name]) => (own.has(name) ? [] : name));
   const refusals = after.get('errorstat_TRYAGAIN');
   if (refusals !== undefined && refusals !== before.get('errorstat_TRYAGAIN')) return 'several keys';

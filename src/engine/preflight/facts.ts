@@ -35,10 +35,17 @@ export interface Facts {
   readonly rewriteRisks?: readonly RewriteRisk[];
   readonly modules?: ModuleFacts;
   readonly brokenPaths?: readonly BrokenPath[];
+  readonly cappedStreams?: readonly CappedStreams[];
   /** Replicas that change their shard, and that the plan cannot bar from elections meanwhile. */
   readonly unheld?: readonly NodeRef[];
   /** Nodes that may follow a last slot to a master whose data they cannot read, and that the plan cannot pin. */
   readonly unreadable?: readonly { readonly node: NodeRef; readonly target: NodeRef }[];
+}
+
+/** A source with streams that have consumer groups, and have lost messages. `example`: undefined if that is only likely. */
+export interface CappedStreams {
+  readonly source: string;
+  readonly example?: Buffer;
 }
 
 /** A connection between servers that cannot be made. */

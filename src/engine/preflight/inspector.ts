@@ -39,6 +39,7 @@ import { askOutlook } from './resilience.ts';
 import { type Need, needsOf } from './rights.ts';
 import { type PlannedRoute, routesOf } from './routes.ts';
 import { mayDropImport } from './serving.ts';
+import { StreamFinder } from './streams.ts';
 
 /** Keys are measured again if the data of their source has grown by this factor, and by more than a few buffers. */
 const outdatedGrowth = 1.05;
@@ -49,6 +50,7 @@ export class Inspector {
   /** Measuring can take a second, so the second preflight uses the result of the first if it still holds. */
   readonly #measured = new Map<string, { readonly dataBytes: number; readonly loads: readonly Load[] }>();
   readonly #rules = new RuleFinder();
+  readonly #streams = new StreamFinder();
   readonly #probe: PathProbe;
 
   constructor(context: Context) {
@@ -97,6 +99,7 @@ export class Inspector {
         newcomers,
         usersInUse: await askUsersInUse(plan, newcomers, topology, this.#context),
         rewriteRisks: await askRewriteRisks(plan, topology, this.#context),
+        cappedStreams: await this.#streams.find(flows, connect),
         plan,
         topology,
         options: this.#context,
@@ -110,7 +113,10 @@ export class Inspector {
       const isRisky =
         plan.options.engine === 'auto' &&
         dialect !== undefined &&
-        (flows.some(mayDropImport) || flows.some(hasRules) || facts.modules.sources.some(missesAtomicMoves));
+        (flows.some(mayDropImport) ||
+          flows.some(hasRules) ||
+          facts.cappedStreams.length > 0 ||
+          facts.modules.sources.some(missesAtomicMoves));
       if (ofAtomic.length === 0 && !isRisky) return await this.#withPaths(facts);
       const migrating = flows.map(
         (flow): Flow => (flow.way === 'atomic' ? { ...flow, way: 'migrate' } : flow),

@@ -24,6 +24,7 @@ import type { Rule } from './rule.ts';
 import { serverBugsRule } from './server-bugs.ts';
 import { masterauthRule, replicasRule, writesRule } from './serving.ts';
 import { rewriteRule, savedRule, settingRule } from './settings.ts';
+import { streamsRule } from './streams.ts';
 
 const rules: readonly Rule[] = [
   rightsRule,
@@ -33,6 +34,7 @@ const rules: readonly Rule[] = [
   unknownModulesRule,
   bestCopyRule,
   compactionsRule,
+  streamsRule,
   roomRule,
   writesRule,
   serverBugsRule,

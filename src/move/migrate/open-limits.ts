@@ -37,6 +37,11 @@ const rounds: Readonly<Record<Exclude<Traffic, 'none'>, Size>> = {
 };
 /** Where commands fail on open slots, at most one in this many slots of a move is open at a time. */
 const slotsForEachOpen = 250;
+/**
+ * A target has at least this many slots for each that is open towards it. Clients then learn of a new master by a MOVED before
+ * an ASK names it, which some libraries cannot follow.
+ */
+const ownedForEachOpen = 64;
 const distantMs = 5;
 /** A replica that hangs must not delay the move. */
 const replicasWithinMs = 200;
@@ -73,7 +78,10 @@ export function nextRound(waiting: Counted, ends: Ends, context: StepContext): n
   const { slots, keys } = rounds[traffic === 'none' ? 'single keys' : traffic];
   const harmless =
     traffic === 'several keys' ? Math.floor(countSlots(ends.step.slots) / slotsForEachOpen) : slots;
-  const limit = { slots: Math.min(slots, harmless), keys: Math.min(keys, context.pace?.portionKeys ?? keys) };
+  const limit = {
+    slots: Math.min(slots, harmless, Math.floor(ends.targetSlots.size / ownedForEachOpen)),
+    keys: Math.min(keys, context.pace?.portionKeys ?? keys),
+  };
   return Math.max(1, fitting(waiting, limit));
 }
 

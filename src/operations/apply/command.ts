@@ -10,6 +10,7 @@ import {
   downtimeFlags,
   guardFlags,
   planFlags,
+  redirectFlags,
   waitForNodesFlags,
 } from '../../cli/flags.ts';
 import type { Unfinished } from '../../cli/journal.ts';
@@ -62,6 +63,7 @@ export class Apply extends TribCommand {
     'allow-few-masters': boolean({ summary: 'Allow a new cluster with one or two masters.' }),
     ...copySetupFlags,
     ...downtimeFlags,
+    ...redirectFlags,
     ...moveFlags,
     ...guardFlags,
     ...dataLossFlags,

@@ -19,6 +19,7 @@ import { askMisplacedSlots } from '../../survey/misplaced-keys.ts';
 import { withPauses } from '../../survey/pauses.ts';
 import { survey } from '../../survey/survey.ts';
 import { indexFindings } from './indexes.ts';
+import { shardIdFindings } from './shard-ids.ts';
 
 /** A node opens a lost link again within 100 ms. */
 const reconnectMs = 300;
@@ -56,6 +57,7 @@ export async function confirmedFindings(
   const all = [
     ...misplacedKeys(topology, await askMisplacedSlots(pool, topology), 'warning'),
     ...(await indexFindings(pool, topology)),
+    ...(await shardIdFindings(pool, topology)),
     ...wrongForClients(await announcedFaults(pool, viewsOf(topology), viewsOf(topology)), topology),
     ...findings,
   ];

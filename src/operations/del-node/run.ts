@@ -63,7 +63,7 @@ async function* remove(
   const topology = await withNamedNode(context.pool, surveyed, named);
   const leaving = nodeById(topology, nodeId) ?? named;
   if (leaving.slotCount === 0 && stateOf(topology, leaving) === 'unreachable-from-here') {
-    const message = `${nameOfNode(leaving)} seems to run, but trib cannot reach it, so it will not be reset. Afterwards, run CLUSTER RESET SOFT on it from a host that does.`;
+    const message = `${nameOfNode(leaving)} seems to run, but trib cannot reach it, so it will not be reset. Afterwards, run CLUSTER RESET HARD on it from a host that does.`;
     yield warning(message);
   }
   const room = request.drain ? await measureRoom(context.pool, topology, nodeId) : undefined;

@@ -1,20 +1,26 @@
 /** Balances masters by weight. */
 
+import { ifFailed } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
 import { findProblems } from '../../cluster/health.ts';
-import { nameOfNode, type Topology } from '../../cluster/topology.ts';
+import { nameOfNode, slotOwners, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
+import { escapeKey } from '../../core/escape.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { slotsAboveShare } from '../../plan/hot-slots.ts';
 import type { SlotLoads } from '../../plan/pick-slots.ts';
 import { isLoadUnit, type RebalancePlan } from '../../plan/plan.ts';
+import { hashTagOf } from '../../protocol/slots/key-slot.ts';
 import { askMemory } from '../../survey/measure-room.ts';
 import { measureSlots } from '../../survey/measure-slots.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
+import { keysIn, listKeys } from '../../survey/slot-keys.ts';
 import { measureLoad } from '../../survey/slot-load.ts';
 import { planRebalance, type RebalanceRequest } from './plan.ts';
 
@@ -27,6 +33,7 @@ export interface RebalanceOptions extends SeededOptions {
 
 const defaultMeasureMs = 5000;
 const maxSlotsNamed = 5;
+const sampledKeys = 100;
 
 /** Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, and others. */
 export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, void> {
@@ -51,7 +58,7 @@ export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, 
     const byLimits = by === 'memory' && [...weights.values()].every((weight) => weight === 0);
     const memory = byLimits ? await askMemory(pool, topology) : undefined;
     const plan = planRebalance(topology, request, loads, memory);
-    if (loads !== undefined && isLoadUnit(by)) yield* loadNotes(plan, loads);
+    if (loads !== undefined) yield* loadNotes(plan, loads, topology, context);
     yield yield* runPlan(plan, topology, context);
   });
 }
@@ -72,11 +79,28 @@ async function withIds(
 }
 
 /** Reasons why the load cannot be balanced. */
-function* loadNotes({ shares }: RebalancePlan, loads: SlotLoads): Iterable<TribEvent> {
-  if (shares.every(({ before }) => before === 0))
+async function* loadNotes(
+  { shares, by }: RebalancePlan,
+  loads: SlotLoads,
+  topology: Topology,
+  { pool }: Context,
+): AsyncIterable<TribEvent> {
+  if (isLoadUnit(by) && shares.every(({ before }) => before === 0))
     yield warning('No slot had any load during the measurement. Try again under traffic, or measure longer.');
+  if (!shares.some(({ isOff }) => isOff)) return;
   for (const { slot, percent } of slotsAboveShare(shares, loads).slice(0, maxSlotsNamed)) {
-    const message = `Slot ${slot} alone has ${Math.round(percent)}% of the load, more than a master's share. A slot cannot be split, so spread its keys over other slots.`;
+    const owner = slotOwners(topology)[slot];
+    const tag = owner && (await commonTagOf(slot, pool.at(owner)));
+    const ofTag = tag === undefined ? '' : ` Most of its keys have the hash tag {${escapeKey(tag)}}.`;
+    const message = `Slot ${slot} alone has ${Math.round(percent)}% of the ${isLoadUnit(by) ? 'load' : by}, more than a master's share.${ofTag} A slot cannot be split, so spread its keys over other slots.`;
     yield warning(message);
   }
+}
+
+/** The hash tag of most keys in a sample, if there is one. */
+async function commonTagOf(slot: number, owner: NodeClient): Promise<string | undefined> {
+  const [listed] = await owner.pipeline([listKeys(slot, sampledKeys)]).catch(ifFailed([]));
+  const keys = keysIn(listed);
+  const tags = [...groupBy(keys, (key) => hashTagOf(key.latin1Slice()))];
+  return tags.find(([, same]) => same.length * 2 > keys.length)?.[0];
 }

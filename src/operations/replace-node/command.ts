@@ -1,7 +1,14 @@
 /** `trib replace-node`: replaces a node with a new one. */
 
 import { TribCommand } from '../../cli/base-command.ts';
-import { copySetupFlags, dataLossFlags, downtimeFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
+import {
+  copySetupFlags,
+  dataLossFlags,
+  downtimeFlags,
+  evictionFlags,
+  planFlags,
+  redirectFlags,
+} from '../../cli/flags.ts';
 import { takeCluster } from '../../cli/seeds.ts';
 import { refuseMore, wrongWords } from '../../cli/words.ts';
 import { takeEndpoint } from '../../protocol/text/addresses.ts';
@@ -23,6 +30,7 @@ export class ReplaceNode extends TribCommand {
     ...downtimeFlags,
     ...evictionFlags,
     ...dataLossFlags,
+    ...redirectFlags,
     ...planFlags,
   };
 

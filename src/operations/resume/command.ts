@@ -12,6 +12,7 @@ import {
   dataLossFlags,
   downtimeFlags,
   guardFlags,
+  redirectFlags,
 } from '../../cli/flags.ts';
 import { Journal, type Unfinished } from '../../cli/journal.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
@@ -62,6 +63,7 @@ export class Resume extends TribCommand {
     'no-save': moveFlags['no-save'],
     ...copySetupFlags,
     ...downtimeFlags,
+    ...redirectFlags,
     ...guardFlags,
     ...dataLossFlags,
     ...changeFlags,

@@ -24,9 +24,11 @@ import {
   refTo,
   type Step,
 } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { moveStep, type Transfer } from '../../plan/steps/move-slots.ts';
+import { keepsShardId } from '../../plan/steps/release.ts';
 import { type Replicate, replicateStep } from '../../plan/steps/replicate.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { functionSteps, refuseNewcomer } from '../add-node/plan.ts';
 import { leavingSteps, refuseLoss } from '../del-node/plan.ts';
 import { failoverStep } from '../failover/plan.ts';
@@ -93,6 +95,25 @@ export function planApplyLayout(found: FoundCluster, request: ApplyLayoutRequest
   ];
   const steps = work.flatMap((part) => (part.length === 0 ? [] : [...part, waitForAll]));
   return plainPlan('topology', seedOf(request.layout, roster, cluster), steps, request.options);
+}
+
+/**
+ * The plan that must come before `plan`, if that makes masters of replicas which would keep their shard ID. They leave the
+ * cluster, get new IDs, and then join as new nodes.
+ */
+export function planRenewal({ steps, seed, options }: PlainPlan, cluster: Topology): PlainPlan | undefined {
+  const nodes = stepsOf(steps, 'release')
+    .flatMap(({ node }) => nodeById(cluster, node.id) ?? [])
+    .filter(keepsShardId);
+  if (nodes.length === 0) return undefined;
+  const staying = answeringNodes(cluster).filter((node) => !nodes.includes(node));
+  const isGone = nodes.some(({ address }) => sameAddress(address, seed));
+  return plainPlan(
+    'topology',
+    isGone && staying[0] ? refTo(staying[0]).address : seed,
+    leavingTogether(cluster, nodes, []),
+    options,
+  );
 }
 
 /** Throws a TribError ("connect") if a node of the layout does not answer. */

@@ -4,20 +4,21 @@ import type { Layout } from '../../cluster/layout.ts';
 import { mergeViews } from '../../cluster/merge.ts';
 import { type ClusterNode, type Topology, viewsOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
+import { finishedWithoutMoves, note, type TribEvent } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { withContext } from '../../engine/with-context.ts';
-import { defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
+import { defaultMoveOptions, type MoveOptions, nameOfRef, type Plan } from '../../plan/plan.ts';
 import type { Comparison } from '../../plan/reports.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { runCreatePlan } from '../create/execute.ts';
 import { createIfMissing } from '../create/if-missing.ts';
 import { type Cast, type CreateRequest, planCreateAs, requestOf, weightedCast } from '../create/plan.ts';
 import { type CreateOptions, mayPromote } from '../create/run.ts';
-import { planApplyLayout } from './plan.ts';
+import { planApplyLayout, planRenewal } from './plan.ts';
 import { compareLayout } from './plan-differences.ts';
 import { type Found, type Roster, rosterOf } from './plan-roster.ts';
 import { surveyLayout } from './survey.ts';
@@ -84,17 +85,36 @@ export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEve
     await waitForNodes(addressesIn(layout), context);
     const found = await surveyLayout(context, layout);
     if (found.cluster === undefined) return yield* make(found, context);
-    const { cluster } = found;
+    let { cluster } = found;
     yield* compare(layout, found, prune);
-    const plan = planApplyLayout({ ...found, cluster }, { layout, prune, options: moveOptions });
-    const finished = yield* runPlan(plan, cluster, context);
-    if (finished.outcome === 'done' && plan.steps.length > 0) {
-      const pool = context.pool.withoutRetries();
-      const now = await surveyLayout({ ...context, pool }, layout).finally(() => pool.close());
-      yield* compare(layout, now);
+    const request = { layout, prune, options: moveOptions };
+    let plan = planApplyLayout({ ...found, cluster }, request);
+    const renewal = planRenewal(plan, cluster);
+    if (renewal !== undefined) yield renewalNote(renewal);
+    if (renewal !== undefined && context.dryRun !== true) {
+      const first = yield* runPlan(renewal, cluster, context);
+      if (first.outcome !== 'done') return void (yield first);
+      const renewed = await surveyAfresh(context, layout);
+      cluster = renewed.cluster ?? cluster;
+      plan = planApplyLayout({ ...renewed, cluster }, request);
     }
+    const finished = yield* runPlan(plan, cluster, context);
+    if (finished.outcome === 'done' && plan.steps.length > 0)
+      yield* compare(layout, await surveyAfresh(context, layout));
     yield finished;
   });
+}
+
+function surveyAfresh(context: Context, layout: Layout): Promise<Found> {
+  const pool = context.pool.withoutRetries();
+  return surveyLayout({ ...context, pool }, layout).finally(() => pool.close());
+}
+
+function renewalNote({ steps }: Plan): TribEvent {
+  const names = stepsOf(steps, 'reset').map(({ node }) => nameOfRef(node));
+  return note(
+    `A replica needs a new node ID to become the master of a new shard. So a first plan removes ${names.join(', ')} from the cluster, and a second one adds ${names.length === 1 ? 'it' : 'them'} again. If trib stops between the two, apply the file again.`,
+  );
 }
 
 async function* compare(layout: Layout, found: Found, prune = false): AsyncGenerator<TribEvent, Comparison> {

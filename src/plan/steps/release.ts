@@ -1,6 +1,9 @@
 /** Plans the step that turns a replica into a master without slots. */
-import { type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
-import { carriesNoKeys, leavesNoTrace } from './traits.ts';
+import { type ClusterNode, nodeById } from '../../cluster/topology.ts';
+import { hasBug } from '../../protocol/text/releases.ts';
+import { versionFrom } from '../../protocol/text/server-replies.ts';
+import { type NodeRef, nameOfRef, notShown, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys } from './traits.ts';
 
 /** The replica discards its data, which its master keeps. */
 export interface Release {
@@ -8,6 +11,16 @@ export interface Release {
   readonly node: NodeRef;
   /** The other nodes, with which it has to reconnect. */
   readonly members: readonly NodeRef[];
+}
+
+/** True for a replica that would be a second master in the shard of its former one, where CLUSTER SHARDS hides its slots. */
+export function keepsShardId({ role, view }: ClusterNode): boolean {
+  return (
+    role === 'replica' &&
+    view !== undefined &&
+    view.isBundled !== true &&
+    hasBug(versionFrom(view), 'keeps-shard-id')
+  );
 }
 
 export const releaseKind: StepKind<Release> = {
@@ -18,6 +31,14 @@ export const releaseKind: StepKind<Release> = {
   changes: ({ node }) => [node.id],
   discards: ({ node }) => [{ by: 'overwriting', id: node.id }],
   predict: ({ node }, roles) => roles.setMaster(node.id, undefined),
-  ...leavesNoTrace,
+  whyNot({ node }, topology) {
+    const found = nodeById(topology, node.id);
+    return found !== undefined && keepsShardId(found)
+      ? [
+          `${nameOfRef(node)} needs a new node ID to become a master, which a saved plan cannot know: apply the topology file itself.`,
+        ]
+      : [];
+  },
+  isDone: notShown,
   ...carriesNoKeys,
 };

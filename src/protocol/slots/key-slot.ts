@@ -36,3 +36,8 @@ export function keySlot(key: string): number {
   }
   return crc16(key) & (SLOT_COUNT - 1);
 }
+
+/** Undefined if the whole key is hashed. */
+export function hashTagOf(key: string): string | undefined {
+  return /^[^{]*\{([^}]+)\}/.exec(key)?.[1];
+}

@@ -13,6 +13,10 @@ export interface ListedClient {
   /** How many commands it has sent. Older servers do not say. */
   readonly commandCount?: number;
   readonly isBlocked: boolean;
+  /** A master or a replica. */
+  readonly isServer: boolean;
+  /** It has sent READONLY. */
+  readonly isReadOnly: boolean;
 }
 
 export function parseClients(text: string): ListedClient[] {
@@ -25,6 +29,7 @@ export function parseClients(text: string): ListedClient[] {
     );
     const [id, command] = [fields.get('id'), fields.get('cmd')];
     if (id === undefined || command === undefined) return [];
+    const flags = fields.get('flags') ?? '';
     return {
       id,
       address: fields.get('addr') ?? '',
@@ -34,7 +39,9 @@ export function parseClients(text: string): ListedClient[] {
       idleSeconds: Number(fields.get('idle')),
       command,
       ...(fields.has('tot-cmds') && { commandCount: Number(fields.get('tot-cmds')) }),
-      isBlocked: fields.get('flags')?.includes('b') === true,
+      isBlocked: flags.includes('b'),
+      isServer: /[MS]/.test(flags),
+      isReadOnly: flags.includes('r'),
     };
   });
 }

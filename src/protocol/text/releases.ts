@@ -41,6 +41,8 @@ type Trait =
   /** CLIENT PAUSE with WRITE: Redis 6.2. */
   | 'pauses-writes'
   | 'replicates-setslot'
+  /** CLUSTER MYSHARDID: Redis 7.2. */
+  | 'shard-ids'
   /**
    * Since Valkey 8, a master that imports a slot takes ownership as soon as a packet of the source node does not claim
    * the slot. Its new epoch then wins against the real owner, which deletes its keys (valkey cluster_legacy.c
@@ -92,6 +94,11 @@ export type Bug =
   | 'keeps-foreign-offset'
   /** CLIENT PAUSE lasts until the end of any earlier pause, even after UNPAUSE (redis#9477). Observed on Redis 6.2.5. */
   | 'keeps-former-pause'
+  /**
+   * After CLUSTER RESET SOFT, a replica has the shard ID of its former master (redis#13362, valkey#2283). Observed on Redis 7.2
+   * and 8.8, and Valkey 8.1.1.
+   */
+  | 'keeps-shard-id'
   /**
    * With more than about 8 ranges, the source of CLUSTER MIGRATESLOTS uses freed memory, and hangs or crashes
    * (valkey#3283). Observed on Valkey 9.0.3.
@@ -148,8 +155,8 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       since: [7, 2],
       rdb: 11,
       tested: true,
-      adds: ['gossips-forgotten-nodes', 'knows-both-ports', 'no-touch'],
-      bugs: ['crashes-with-blocked-consumers'],
+      adds: ['gossips-forgotten-nodes', 'knows-both-ports', 'no-touch', 'shard-ids'],
+      bugs: ['crashes-with-blocked-consumers', 'keeps-shard-id'],
       fixes: { 'doubts-slot-owners': 4, 'crashes-with-blocked-consumers': 7 },
     },
     { since: [7, 4], rdb: 12, tested: true },
@@ -175,8 +182,14 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
         'info-sections',
         'no-touch',
         'pauses-writes',
+        'shard-ids',
       ],
-      bugs: ['crashes-with-blocked-consumers', 'crashes-with-no-touch', 'keeps-foreign-offset'],
+      bugs: [
+        'crashes-with-blocked-consumers',
+        'crashes-with-no-touch',
+        'keeps-foreign-offset',
+        'keeps-shard-id',
+      ],
       fixes: { 'crashes-with-blocked-consumers': 6 },
     },
     {
@@ -197,7 +210,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       rdb: 80,
       adds: ['atomic-migration'],
       bugs: ['overflows-slot-ranges'],
-      fixes: { 'overflows-slot-ranges': 5 },
+      fixes: { 'overflows-slot-ranges': 5, 'keeps-shard-id': 0 },
     },
     { since: [9, 1], rdb: 80, tested: true },
   ],

@@ -238,7 +238,16 @@ describe('For random clusters', () => {
     });
   });
 
-  it('keys come within the threshold if slots are light, and otherwise no master gets farther from it', () => {
+  it('the others share the rest if one slot exceeds a share', () => {
+    const keys = Array.from({ length: SLOT_COUNT }, (_, slot) => (slot === 6000 ? 20_000 : 1));
+    const { shares } = plan(clusterOf(threeMasters), { by: 'keys' }, keys);
+    const [first = 0, large, third = 0] = shares.map(({ after }) => after);
+    expect(shares.map(({ isOff }) => isOff)).toEqual([false, true, false]);
+    expect(large).toBeLessThan(20_500);
+    expect(Math.abs(first - third)).toBeLessThan(350);
+  });
+
+  it('keys come within the threshold if slots are light, and otherwise no master gets fuller than the fullest was', () => {
     const loads = fc.record({
       lightest: fc.integer({ min: 0, max: 3 }),
       step: fc.integer({ min: 1, max: 97 }),
@@ -258,18 +267,13 @@ describe('For random clusters', () => {
         const made = plan(topology, { weights: given, useEmptyMasters, by: 'keys' }, keys);
         const sets = expectSound(topology, made);
         const drainsNobody = made.shares.every(({ weight }) => weight > 0);
-        const all = made.shares.reduce((sum, { before }) => sum + before, 0);
-        const total = made.shares.reduce((sum, { weight }) => sum + weight, 0);
-        for (const { node, weight, before, after, isOff } of made.shares) {
+        const fullest = Math.max(...made.shares.map(({ before, weight }) => before / weight));
+        for (const { node, weight, after, isOff } of made.shares) {
           const own = [...(sets.get(node.id)?.after ?? [])];
           expect(own.reduce((sum, slot) => sum + (keys[slot] ?? 0), 0)).toBe(after);
           if (weight === 0) expect(own).toEqual([]);
           else if (heavy.length === 0) expect(isOff).toBe(false);
-          else if (drainsNobody) {
-            const share = (all * weight) / total;
-            const bound = Math.max(Math.abs(before - share), (2 * share) / 98, 1);
-            expect(Math.abs(after - share)).toBeLessThanOrEqual(bound + 1e-6);
-          }
+          else if (drainsNobody) expect(after / weight).toBeLessThanOrEqual(fullest);
         }
       },
     );

@@ -1,0 +1,63 @@
+/** Finds masters that have the same shard ID. CLUSTER SHARDS lists the slots of only one of them. Only reads. */
+
+import { ifFailed } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { type Finding, finding } from '../../cluster/finding.ts';
+import { describeRemedies, type Remedy, seedsOf } from '../../cluster/remedy.ts';
+import { answeringMasters } from '../../cluster/slot-facts.ts';
+import { type ClusterNode, nameOfNode, namesOf, type Topology } from '../../cluster/topology.ts';
+import { commandLine } from '../../core/advice.ts';
+import { groupBy, minBy } from '../../core/collections.ts';
+import { hasTrait } from '../../protocol/text/releases.ts';
+import { versionFrom } from '../../protocol/text/server-replies.ts';
+
+/** Empty if the user may not run CLUSTER MYSHARDID. */
+export async function shardIdFindings(pool: ClientPool, topology: Topology): Promise<Finding[]> {
+  const masters = answeringMasters(topology).filter(
+    ({ view, slotCount }) =>
+      slotCount > 0 && view !== undefined && !view.isBundled && hasTrait(versionFrom(view), 'shard-ids'),
+  );
+  const ask = async (node: ClusterNode) => {
+    const [reply] = await pool
+      .at(node)
+      .pipeline([['CLUSTER', 'MYSHARDID']])
+      .catch(ifFailed([]));
+    return { node, shardId: Buffer.isBuffer(reply) ? String(reply) : node.id };
+  };
+  const shards = groupBy(await Promise.all(masters.map(ask)), ({ shardId }) => shardId);
+  return [...shards.values()].flatMap((shard) =>
+    shard.length === 1
+      ? []
+      : describe(
+          shard.map(({ node }) => node),
+          topology,
+        ),
+  );
+}
+
+function describe(masters: readonly ClusterNode[], topology: Topology): Finding {
+  const smallest = minBy(masters, ({ slotCount }) => slotCount) as ClusterNode;
+  const [name, seed] = [
+    nameOfNode(smallest),
+    nameOfNode(masters.find((node) => node !== smallest) ?? smallest),
+  ];
+  const remedies: Remedy[] = [
+    {
+      action: 'run',
+      text: `Remove ${name}, which gives it a new shard ID`,
+      command: commandLine`trib del-node ${seedsOf(topology)} ${name} --drain`,
+    },
+    { action: 'run', text: 'Add it again', command: commandLine`trib add-node ${name} ${seed}` },
+    {
+      action: 'run',
+      text: 'Give it slots',
+      command: commandLine`trib rebalance ${seed} --use-empty-masters`,
+    },
+  ];
+  const message = `The masters ${namesOf(masters)} have the same shard ID, so clients that use CLUSTER SHARDS do not find all slots.`;
+  return {
+    ...finding('shared-shard-id', 'warning', message, masters),
+    remedies,
+    cure: describeRemedies(remedies),
+  };
+}

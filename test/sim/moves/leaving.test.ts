@@ -1,0 +1,57 @@
+/** A node that leaves the cluster first redirects the clients that still take it for a master. */
+import { expect, it } from 'vitest';
+import type { Server } from '../servers/server.ts';
+import { simulated } from '../world/vitest.ts';
+import { currentWorld, type World } from '../world/world.ts';
+import { keyOf, start } from './four-slots.ts';
+
+simulated();
+
+const world = (): World => currentWorld() as World;
+
+/** Removes a former master. `client`: it has one, which is quiet or reads at this time of the removal. */
+async function remove(client: 'none' | 'quiet' | { readsAtMs: number }, ...flags: string[]) {
+  const { cluster, source, run } = await start();
+  await (cluster.replicasOf(source)[0] as Server).failover();
+  await cluster.untilQuiet();
+  const { network, scheduler } = world();
+  const socket = client === 'none' ? undefined : network.connect({ port: source.port }).on('error', () => {});
+  let reply = '';
+  socket?.on('data', (data) => (reply += data));
+  if (typeof client === 'object')
+    scheduler.after(client.readsAtMs, () => socket?.write(`GET ${keyOf(0, 0)}\r\n`));
+  const beginMs = scheduler.timeMs;
+  const { code, text } = await run('del-node', source.address, ...flags);
+  socket?.destroy();
+  return {
+    code,
+    seconds: Math.floor((scheduler.timeMs - beginMs) / 1000),
+    note: /still has \d+ clients?/.exec(text)?.[0],
+    reply,
+  };
+}
+
+it('Without clients, nothing waits', async () => {
+  expect(await remove('none')).toEqual({ code: 0, seconds: 0, note: undefined, reply: '' });
+});
+
+it('The wait ends when each client has had a redirection', async () => {
+  expect(await remove({ readsAtMs: 4200 })).toEqual({
+    code: 0,
+    seconds: 4,
+    note: undefined,
+    reply: expect.stringMatching(/^-MOVED/),
+  });
+});
+
+it.each([
+  [[], 10],
+  [['--redirect-time', '3'], 3],
+  [['--redirect-time', '0'], 0],
+])('With the flags %j, a quiet client is waited for %i s, and counted', async (flags, seconds) => {
+  expect(await remove('quiet', ...flags)).toMatchObject({
+    code: 0,
+    seconds,
+    note: 'still has 1 client',
+  });
+});
