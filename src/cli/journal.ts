@@ -17,12 +17,13 @@ import { makeFolder } from '../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
 import { tryParseJson } from '../core/schema.ts';
 import { EvidenceFolder } from '../move/journal/folder.ts';
+import { leavesEvidence } from '../move/journal/open.ts';
 import { legsIn, membersOf } from '../move/journal/records.ts';
 import { nodesInPlan } from '../plan/assess.ts';
 import type { Plan } from '../plan/plan.ts';
 import { plainPlan, type Step } from '../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
-import { countMovedSlots, slotsOfPlan } from '../plan/slots-of-plan.ts';
+import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { idsOf } from '../plan/steps/step-kind.ts';
 import { sameAddress } from '../protocol/text/addresses.ts';
@@ -86,7 +87,7 @@ export class Journal {
 
   /** A repair for each cluster that has the evidence of a move, but no plan that would use it. */
   movesWithoutPlan(): Unfinished[] {
-    const moves = this.unfinished().filter(({ plan }) => countMovedSlots(plan) > 0);
+    const moves = this.unfinished().filter(({ plan }) => leavesEvidence(plan));
     const covered = new Set(moves.flatMap(({ plan }) => idsOf(nodesInPlan(plan))));
     return (this.dir === undefined ? [] : new EvidenceFolder(this.dir).left()).flatMap(
       ({ path, records }) => {

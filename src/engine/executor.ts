@@ -8,6 +8,7 @@ import type { Outcome } from '../context/context.ts';
 import { uninterruptible } from '../context/context.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import type { MoveContext } from '../move/context.ts';
+import { EndChanged } from '../move/ends.ts';
 import { deleteOldCopies, recordTransfers } from '../move/recovery/old-copies.ts';
 import { putBack, secureMoves } from '../move/recovery/secure.ts';
 import { moveSlots } from '../move/run.ts';
@@ -188,7 +189,8 @@ async function throughFailovers(step: Step, context: MoveContext): Promise<Outco
       const next: Step | undefined = await context.failovers.followFailure(current, context);
       if (next === undefined) return 'done';
       const mayRepeat = kindOf(step).pacing === 'none' && !runsOnce.includes(step.kind) && failovers === 0;
-      if (next === current && !(mayRepeat && error instanceof ConnectionBroke)) throw error;
+      const isPassing = error instanceof EndChanged || (mayRepeat && error instanceof ConnectionBroke);
+      if (next === current && !isPassing) throw error;
       current = next;
     }
   }

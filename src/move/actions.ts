@@ -21,7 +21,7 @@ import {
   sendUntilReplicated,
 } from '../transfer/slot-commands.ts';
 import type { MoveContext } from './context.ts';
-import { EndChanged, type Ends, fetchViews, refuseRestarted } from './ends.ts';
+import { EndChanged, type Ends, fetchViews, type Running, refuseRestarted } from './ends.ts';
 import { raiseCurrentEpoch } from './epochs.ts';
 import type { Obstacle } from './protocol.ts';
 import { commandsOf, takeCommands, type Views, whyNotTake } from './protocol.ts';
@@ -62,7 +62,7 @@ export async function openSlots(
 
 /** Waits until the replicas of the target have all that it has now, and records that offset for these slots. */
 export async function replicateSlots(
-  ends: Ends,
+  ends: Running,
   slots: readonly number[],
   context: MoveContext,
 ): Promise<number | undefined> {

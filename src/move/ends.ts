@@ -64,6 +64,9 @@ export interface Ends {
 /** A master has restarted, or its slots have changed by themselves. The move goes on with a new attempt. */
 export class EndChanged extends ConnectionLost {}
 
+/** The two servers as they ran when the attempt began. */
+export type Running = Pick<Ends, 'source' | 'target' | 'sourceInfo' | 'targetInfo' | 'lost'>;
+
 type Connected = Pick<Ends, 'step' | 'source' | 'target' | 'stream' | 'requested'>;
 
 export interface Prepared {
@@ -79,7 +82,7 @@ export async function fetchViews(ends: Pick<Ends, 'source' | 'target'>): Promise
 }
 
 /** Clients connect again by themselves, but what the move knows of a master ends with its process. Costs no request. */
-export async function refuseRestarted(ends: Ends): Promise<void> {
+export async function refuseRestarted(ends: Running): Promise<void> {
   for (const end of ['source', 'target'] as const) {
     const runId = await ends[end].runId();
     if (!runId || runId === (ends[`${end}Info`].get('run_id') ?? runId)) continue;

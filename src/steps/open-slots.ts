@@ -64,15 +64,17 @@ export async function closeOnReplica(
     const openOnMaster = new Set(openSlotsOf(kept));
     return openSlotsOf(own).filter((slot) => wanted.has(slot) && !openOnMaster.has(slot));
   };
-  const open = await leftOpen();
-  if (open.length === 0) return 'already';
-  await sendAll(leader, setStable(open));
   const giveUp = () =>
     new TribError('timeout', `Replica ${nameOfRef(replica)} still has open slots.`, {
       hint: `Check whether it is connected to its master. If it is, restart the replica, or remove it with trib del-node and add it again.`,
     });
-  await waitFor(context, giveUp, async () => ((await leftOpen()).length === 0 ? undefined : 'open'));
-  return 'done';
+  // A replica misses the command while it waits for a full synchronization.
+  return waitFor(context, giveUp, async () => {
+    const open = await leftOpen();
+    if (open.length === 0) return undefined;
+    await sendAll(leader, setStable(open));
+    return 'open';
+  });
 }
 
 function slotsOpenTo(open: readonly OpenSlot[], otherId: string): Set<number> {

@@ -6,20 +6,36 @@
  * for a moment and both masters import the slot: they accept MIGRATE, but redirect clients to each other.
  */
 
-import { type Command, ReplyError } from '../client/command.ts';
+import { type Command, ifFailed, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
 import { advice } from '../core/advice.ts';
 import { delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { replicateSlots } from '../move/actions.ts';
+import type { MoveContext } from '../move/context.ts';
+import { EndChanged, type Running, refuseRestarted } from '../move/ends.ts';
+import { BatchLog } from '../move/journal/batch-log.ts';
+import { beginLeg } from '../move/journal/leg.ts';
 import { SlotDrainer } from '../move/migrate/slot-drainer.ts';
 import { isTaken, readStates, setSlots, setStable } from '../move/protocol.ts';
+import { auditMoves } from '../move/verdict/audit.ts';
 import type { RollBack } from '../plan/steps/roll-back.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { hasAppendOnlyFile } from '../protocol/text/info.ts';
+import type { NodeLine } from '../protocol/text/nodes.ts';
 import { replicatesSetSlot } from '../protocol/text/server-replies.ts';
 import { askSettings } from '../survey/ask-settings.ts';
-import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
+import {
+  fetchNodes,
+  fetchOwnNode,
+  isMaster,
+  ownLineOf,
+  ownsAll,
+  replicasIn,
+} from '../survey/cluster-nodes.ts';
+import { countKeysBySlot } from '../survey/slot-keys.ts';
 import { SizeGuard } from '../transfer/migrate/size-guard.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
 import { refuseAny, sendAll, sendInOrder } from '../transfer/slot-commands.ts';
@@ -31,10 +47,18 @@ const redirectedMs = 100;
 const slotsAtOnce = 16;
 const fullCoverage = 'cluster-require-full-coverage';
 
-/** Returns the rest of the step after an interruption. After a TribError the slots are still open, and served. */
-export async function rollBack(step: RollBack, context: StepContext): Promise<Outcome | RollBack> {
+/**
+ * Returns the rest of the step after an interruption. After a TribError the slots are still open, and served. The journal has
+ * the returning keys like those of a move, so that a failure of the owner gets a verdict.
+ */
+export async function rollBack(step: RollBack, context: MoveContext): Promise<Outcome | RollBack> {
   const [holder, owner] = [context.pool.at(step.source), context.pool.at(step.target)];
-  const [lines, ofOwner] = await Promise.all([fetchNodes(holder), fetchOwnNode(owner)]);
+  const [lines, ofOwner, sourceInfo, targetInfo] = await Promise.all([
+    fetchNodes(holder),
+    fetchOwnNode(owner),
+    holder.info(),
+    owner.info(),
+  ]);
   const ofHolder = ownLineOf(lines);
   if (!isMaster(ofHolder) || !isMaster(ofOwner)) {
     throw new TribError('unsafe', `${nameOfRef(step.source)} or ${nameOfRef(step.target)} has failed over.`, {
@@ -42,6 +66,10 @@ export async function rollBack(step: RollBack, context: StepContext): Promise<Ou
     });
   }
   const open = new SlotSet([...ofHolder.importing, ...ofOwner.migrating].map(({ slot }) => slot));
+  // Valkey closes them when the successor of the owner claims them, although the keys have not returned.
+  const closed = [...SlotSet.fromRanges(ofOwner.slots).within(step.slots)].filter((slot) => !open.has(slot));
+  const stranded = closed.length === 0 ? [] : [...(await countKeysBySlot(holder, closed)).keys()];
+  for (const slot of stranded) open.add(slot);
   const stateOf = readStates(
     { source: step.target, target: step.source },
     { source: [{ ...ofOwner, migrating: [] }], target: [{ ...ofHolder, importing: [] }] },
@@ -50,25 +78,80 @@ export async function rollBack(step: RollBack, context: StepContext): Promise<Ou
   const mayReturn = (slot: number): boolean => !isTaken(stateOf(slot)) || stateOf(slot) === 'unclaimed';
   const slots = [...SlotSet.fromRanges(step.slots)].filter((slot) => open.has(slot) && mayReturn(slot));
   if (slots.length === 0) return 'already';
-  const seen = lines.find(({ id }) => id === step.target.id);
-  const ends = { source: holder, stream: holder, target: owner, targetServes: true, sourceImports: true };
+  const shard = { master: step.target, replicas: replicasIn(lines, step.target, context.pool) };
+  if (
+    !hasAppendOnlyFile(targetInfo) &&
+    (await context.failovers.protect(shard, targetInfo.get('run_id') ?? '', new SlotSet(slots)))
+  )
+    throw new EndChanged(`${nameOfRef(step.target)} has failed over.`);
+  // Gossip does not change the owner of an importing slot. If that has failed, the holder considers the cluster down.
+  const outdated = slots.filter((slot) => !ownsAll(lines, step.target.id, [slot]));
+  if (outdated.length > 0) await sendAll(holder, setSlots(outdated, 'NODE', step.target.id));
+  if (stranded.length > 0)
+    await sendAll(holder, setSlots(stranded, 'IMPORTING', step.bystanderId ?? step.target.id));
+
+  const ends = { step, source: holder, target: owner, sourceInfo, targetInfo, lost: new AbortController() };
+  const log = await beginLog(ends, slots, context);
+  const stopWatching = context.failovers.watch(step, [shard], () => ends.lost.abort());
+  try {
+    const drainer = await drainerOf(ends, log, lines, context);
+    await replicateSlots(ends, [], context);
+    // Replicas leave a master that has no slot.
+    const atOnce = Math.max(1, Math.min(slotsAtOnce, SlotSet.fromRanges(ofOwner.slots).size - 1));
+    for (let at = 0; at < slots.length; at += atOnce) {
+      if (context.signal.aborted) return { ...step, slots: rangesOf(slots.slice(at)) };
+      await returnKeys(step, slots.slice(at, at + atOnce), drainer, context);
+    }
+    await replicateSlots(ends, slots, context);
+    return 'done';
+  } finally {
+    stopWatching();
+    log.close();
+  }
+}
+
+async function beginLog(
+  ends: Running & { step: RollBack },
+  slots: readonly number[],
+  context: MoveContext,
+): Promise<BatchLog> {
+  const { evidence } = context;
+  // An earlier attempt is judged before clients can create its lost keys anew.
+  await auditMoves(context, 'finished');
+  const [begun, counts] = await Promise.all([
+    beginLeg(ends, 'migrate', context),
+    countKeysBySlot(ends.source, slots),
+  ]);
+  const leg = { ...begun, isReturn: true };
+  evidence.record(
+    leg,
+    Array.from(counts, ([slot, keys]) => ({ slot, keys })),
+  );
+  await evidence.sync();
+  return new BatchLog(ends, leg, context);
+}
+
+async function drainerOf(
+  running: Running,
+  log: BatchLog,
+  lines: readonly NodeLine[],
+  context: MoveContext,
+): Promise<SlotDrainer> {
+  const { source, target } = running;
+  const ends = { ...running, stream: source, targetServes: true, sourceImports: true };
+  const seen = lines.find(({ id }) => id === target.id);
   // Clients wait for these keys, so a pause or a rate limit does not apply.
   const unpaced = { ...context, pace: undefined };
-  const drainer = new SlotDrainer(
-    { ...ends, targetForSource: await targetForSource(holder, owner, seen) },
+  return new SlotDrainer(
+    {
+      ...ends,
+      log,
+      verify: () => refuseRestarted(running),
+      targetForSource: await targetForSource(source, target, seen),
+    },
     await SizeGuard.of(ends, unpaced),
     unpaced,
   );
-  const guard = context.guards.of(owner);
-  await guard.settle(context);
-  // Replicas leave a master that has no slot.
-  const atOnce = Math.max(1, Math.min(slotsAtOnce, SlotSet.fromRanges(ofOwner.slots).size - 1));
-  for (let at = 0; at < slots.length; at += atOnce) {
-    if (context.signal.aborted) return { ...step, slots: rangesOf(slots.slice(at)) };
-    await returnKeys(step, slots.slice(at, at + atOnce), drainer, context);
-  }
-  await guard.settle(context);
-  return 'done';
 }
 
 async function returnKeys(
@@ -104,7 +187,8 @@ async function returnKeys(
       ...setSlots([slot], 'NODE', target.id),
       ...setSlots([slot], 'MIGRATING', source.id),
     ];
-    await sendAll(owner, [...left].flatMap(reopen));
+    // An owner that has failed must not hide the error by which its successor takes over.
+    await sendAll(owner, [...left].flatMap(reopen)).catch(ifFailed(undefined));
     throw error instanceof StuckSlot ? whyLeft(source.address, target.address, [error]) : error;
   }
 }

@@ -137,7 +137,8 @@ async function findLosses(ended: Ended): Promise<Losses> {
   const damaged = SlotSet.fromRanges(damage.flatMap(({ slots }) => slots));
   const hasVerdict = ({ step, target }: Flow): boolean =>
     ('slots' in step && damaged.within(step.slots).size > 0) ||
-    (step.kind === 'move-slots' && failures.some(({ name }) => name === target.name));
+    ((step.kind === 'move-slots' || step.kind === 'roll-back') &&
+      failures.some(({ name }) => name === target.name));
   const judged = new Set(flows.filter(hasVerdict).map(({ target }) => target.name));
   if (judged.size + damage.length === 0) return findOtherLosses(ended, failures, guards.all);
   const others = flows.filter(({ target }) => !judged.has(target.name));

@@ -11,7 +11,8 @@ export const durabilityRule: Rule = {
   name: 'durability',
   judge(facts) {
     const moves = facts.flows.filter(({ step }) => step.kind === 'move-slots');
-    const targets = moves.flatMap(({ target, keys }) =>
+    const returns = facts.flows.filter(({ step }) => step.kind === 'roll-back');
+    const targets = [...moves, ...returns].flatMap(({ target, keys }) =>
       keys > 0 && !hasAppendOnlyFile(target.info) ? target : [],
     );
     const about = (some: readonly Server[], text: (names: string) => string): Objection[] =>

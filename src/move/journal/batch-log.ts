@@ -14,7 +14,7 @@ import { commandsOfReading } from '../../transfer/read-copies.ts';
 import { refuseAny } from '../../transfer/slot-commands.ts';
 import { replicateSlots } from '../actions.ts';
 import type { MoveContext } from '../context.ts';
-import { EndChanged, type Ends } from '../ends.ts';
+import { EndChanged, type Running } from '../ends.ts';
 import type { BatchKeeper, SendBatches, SentBatches } from '../migrate/slot-drainer.ts';
 import { saveTarget } from '../recovery/save-target.ts';
 import { isIntact } from '../verdict/judge.ts';
@@ -29,7 +29,7 @@ const maxNameBytes = { onDisk: 2 ** 25, inMemory: 2 ** 22 };
 const places = 64;
 
 export class BatchLog implements BatchKeeper {
-  readonly #ends: Ends;
+  readonly #ends: Running;
   readonly #leg: Leg;
   readonly #context: MoveContext;
   readonly #turns = new Semaphore(places);
@@ -38,7 +38,7 @@ export class BatchLog implements BatchKeeper {
   #batches = 0;
   #isClosed = false;
 
-  constructor(ends: Ends, leg: Leg, context: MoveContext) {
+  constructor(ends: Running, leg: Leg, context: MoveContext) {
     this.#ends = ends;
     this.#leg = leg;
     this.#context = context;

@@ -8,6 +8,8 @@ import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
 import type { Plan } from '../../plan/plan.ts';
+import { countMovedSlots } from '../../plan/slots-of-plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { Evidence } from './evidence.ts';
 import { EvidenceFolder, type LeftEvidence } from './folder.ts';
 
@@ -44,4 +46,9 @@ export function unfinishedMove(topology: Topology): TribEvent {
   return warning(
     `A move from this machine did not finish. This finishes it, and checks its keys: ${advice`trib resume ${seedsOf(topology)}`}`,
   );
+}
+
+/** True if the journal records the keys that the plan sends. */
+export function leavesEvidence(plan: Plan): boolean {
+  return countMovedSlots(plan) > 0 || stepsOf(plan.steps, 'roll-back').length > 0;
 }

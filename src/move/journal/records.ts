@@ -28,6 +28,8 @@ export interface Leg {
   readonly targetReplicas: readonly Witness[];
   /** The leg was judged after a failure. `target` is the master since then, which had all its remaining keys at that reading. */
   readonly isContinued?: boolean | undefined;
+  /** Of a roll-back: its target owns the slots, and its source imports them. */
+  readonly isReturn?: boolean | undefined;
 }
 
 /** What a master of a move had when the plan began. */
@@ -104,6 +106,7 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
       begunMs: v.optional(count, begunMs),
       ...{ source: witness, target: witness, sourceReplicas: nodes, targetReplicas: v.array(witness) },
       isContinued: v.optional(flag),
+      isReturn: v.optional(flag),
       replicationId: v.optional(text),
     }),
     v.transform(({ replicationId, target, ...rest }) => ({

@@ -9,7 +9,7 @@ import { counted } from '../../core/counted.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { askPresence, type SeenKey, unseen } from '../../survey/key-presence.ts';
 import { keysIn } from '../../survey/slot-keys.ts';
-import type { SlotKeys } from '../../transfer/keys-differ.ts';
+import { keyLines, type SlotKeys } from '../../transfer/keys-differ.ts';
 import { isBroken } from '../../transfer/migrate/migrate.ts';
 
 export class Leftovers {
@@ -43,12 +43,8 @@ export class Leftovers {
     this.#keys.delete(slot);
     const { present } = await askPresence(target, keys, clock, true);
     if (present.length === 0) return;
-    const names = present.slice(0, 5).map(({ key }) => escapeKey(key));
-    emit(
-      warning(
-        `A MIGRATE of slot ${slot} broke off. ${counted(present.length, 'key')} that clients then deleted may be back: ${names.join(', ')}`,
-      ),
-    );
+    const message = `A MIGRATE of slot ${slot} broke off. ${counted(present.length, 'key')} that clients then deleted may be back:`;
+    emit(warning([message, ...keyLines(present.map(({ key }) => escapeKey(key)))].join('\n')));
   }
 }
 

@@ -85,7 +85,12 @@ async function settleAll(
         )),
       );
   };
-  await allEnded(Array.from(groupBy(targets, ({ address }) => address.host).values(), saveInTurn));
+  // Until an owner has saved the keys of a roll-back, only the snapshot of their former target has them.
+  const owners = targets.filter(({ id }) =>
+    legs.some((leg) => leg.isReturn === true && leg.target.id === id),
+  );
+  for (const some of [owners, targets.filter((target) => !owners.includes(target))])
+    await allEnded(Array.from(groupBy(some, ({ address }) => address.host).values(), saveInTurn));
   evidence.earlierTargets.length = 0;
   return settled;
 }

@@ -21,7 +21,7 @@ import { refuseAny } from '../../transfer/slot-commands.ts';
 import { EndChanged } from '../ends.ts';
 import type { Masters } from '../journal/leg.ts';
 import { type Leg, membersOf, type Witness } from '../journal/records.ts';
-import { isHalfMoved, readStates, type SlotState, type Views } from '../protocol.ts';
+import { isHalfMoved, type Move, readStates, type SlotState, type Views } from '../protocol.ts';
 import {
   type Activity,
   type Batch,
@@ -80,7 +80,8 @@ export class Scene {
     this.shown = shown;
     // A replica may have been the master for a moment.
     const formerIds = [...idsOf(membersOf(leg)), ...(masters.step.formerIds ?? [])];
-    this.stateOf = readStates({ ...masters.step, formerIds }, shown.views);
+    const move = { ...masters.step, formerIds };
+    this.stateOf = leg.isReturn === true ? statesOfReturn(move, shown.views) : readStates(move, shown.views);
     this.#context = context;
   }
 
@@ -144,12 +145,12 @@ export class Scene {
   /** The source is asked first, so that a MIGRATE which is still queued cannot hide a key from both. */
   async find({ slot, database, keys, isSent }: Batch): Promise<Found[]> {
     const { sourceInfo } = this.shown;
-    const isShared = isHalfMoved(this.stateOf(slot));
+    const isShared = this.leg.isReturn === true || isHalfMoved(this.stateOf(slot));
     // Such a source would crash on an expired key.
     const mayAsk = isShared && sourceInfo !== undefined && !crashesAtExpiry(sourceInfo);
     const times = await this.send(
       this.masters.source.in(database),
-      mayAsk ? keys.map(({ name }) => ['PTTL', name]) : [],
+      mayAsk ? keys.flatMap(({ name }) => [['ASKING'], ['PTTL', name]]) : [],
     );
     const questions = keys.flatMap(({ name, copy }) => [['ASKING'], [copy ? 'DUMP' : 'PTTL', name]]);
     const replies = await this.send(this.holderOf(slot)?.in(database), questions);
@@ -157,7 +158,7 @@ export class Scene {
     // A source that has not failed has deleted each key that the target has acknowledged.
     const isDeleted = isSent && isIntact(this.leg.source, sourceInfo);
     return keys.map((key, index) => {
-      const time = times[index];
+      const time = times[2 * index + 1];
       if (typeof time === 'number' && time !== -2) return isDeleted ? 'elsewhere' : 'on the source';
       const hasLeft =
         !isShared || isSent || time === -2 || (time instanceof ReplyError && isRedirection(time.message));
@@ -240,5 +241,14 @@ function foundIn(reply: Reply | undefined, { copy }: JournalKey, nowMs: number):
     return copy && valueIn(reply).equals(valueIn(copy.payload)) ? 'same' : 'present';
   if (typeof reply === 'number' && reply !== -2) return 'present';
   if (copy !== undefined && copy.expireAtMs > 0 && copy.expireAtMs <= nowMs) return 'expired';
-  return reply === null || reply === -2 ? 'absent' : 'unseen';
+  // An owner that migrates the slot redirects for the keys that it lacks.
+  const isLacking = reply === null || reply === -2 || (reply instanceof ReplyError && reply.code === 'ASK');
+  return isLacking ? 'absent' : 'unseen';
+}
+
+/** The keys of a roll-back belong on their owner, in whichever way the two have the slot open. */
+function statesOfReturn(move: Move, { source, target }: Views): (slot: number) => SlotState {
+  const closed = (lines: Views['source']) => lines.map((line) => ({ ...line, importing: [], migrating: [] }));
+  const stateOf = readStates(move, { source: closed(source), target: closed(target) });
+  return (slot) => (stateOf(slot) === 'unclaimed' ? 'released' : stateOf(slot));
 }

@@ -28,9 +28,9 @@ import { advice, commandLine } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { roughly } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
+import { leavesEvidence } from '../../move/journal/open.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import { describeStep, type Plan } from '../../plan/plan.ts';
-import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { isRecoveryStep } from '../../plan/steps/recovery.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -102,7 +102,7 @@ export class Resume extends TribCommand {
       return forget(found, jobs, journal, session);
     }
     const isUncounted = ({ plan }: Candidate): boolean =>
-      countMovedSlots(plan) > 0 && journal.hasEvidenceOf(nodesInPlan(plan));
+      leavesEvidence(plan) && journal.hasEvidenceOf(nodesInPlan(plan));
     const done = found.filter((candidate) => isDone(candidate) && !isUncounted(candidate));
     for (const { file } of done) journal.remove(file);
     const left = found.filter((candidate) => !done.includes(candidate));

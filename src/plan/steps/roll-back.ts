@@ -42,6 +42,10 @@ export const rollBackKind: StepKind<RollBack> = {
   // It changes the claims of a master that may be the bystander of the next one.
   runs: 'alone',
   pacing: 'none',
+  follow(step, masterNow) {
+    const [source, target] = [masterNow(step.source), masterNow(step.target)];
+    return source.id === step.source.id && target.id === step.target.id ? step : { ...step, source, target };
+  },
 };
 
 /**

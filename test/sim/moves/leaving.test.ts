@@ -1,5 +1,7 @@
 /** A node that leaves the cluster first redirects the clients that still take it for a master. */
+
 import { expect, it } from 'vitest';
+import { until } from '../../helpers/servers/servers.ts';
 import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
 import { currentWorld, type World } from '../world/world.ts';
@@ -13,7 +15,8 @@ const world = (): World => currentWorld() as World;
 async function remove(client: 'none' | 'quiet' | { readsAtMs: number }, ...flags: string[]) {
   const { cluster, source, run } = await start();
   await (cluster.replicasOf(source)[0] as Server).failover();
-  await cluster.untilQuiet();
+  await until(() => source.role === 'replica', 'the failover');
+  await cluster.untilWell();
   const { network, scheduler } = world();
   const socket = client === 'none' ? undefined : network.connect({ port: source.port }).on('error', () => {});
   let reply = '';
