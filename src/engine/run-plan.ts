@@ -44,6 +44,8 @@ interface RunContext extends Context {
   readonly includeMoving?: boolean;
   /** Another plan follows, which reports what earlier runs have lost. */
   readonly hasSequel?: boolean;
+  /** It finishes only the open slots of earlier moves. */
+  readonly leavesRest?: boolean;
   /** The evidence of earlier runs that this one continues. Without it, such evidence is only mentioned. */
   readonly left?: readonly LeftEvidence[];
   /** The masters to which an earlier run of the plan has moved slots. */
@@ -180,8 +182,8 @@ async function* runApproved(
     for (const message of await askIndexesLeft(present, context.pool)) yield warning(message);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
-    // A repair finishes only the open slots, so the run that moves the others has to repeat its verdict.
-    const hasRest = plan.operation === 'fix' && context.left?.some((one) => hasSlotsLeft(one, topology));
+    // The run that moves the other slots has to repeat the verdict.
+    const hasRest = context.leavesRest === true && context.left?.some((one) => hasSlotsLeft(one, topology));
     evidence.close(isReported, tally.isComplete && hasRest !== true);
     guards.close();
     claim.release();

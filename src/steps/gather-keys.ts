@@ -137,14 +137,20 @@ async function openOnSource(
   );
 }
 
-/** Reports differing keys before others. */
-export function whyLeft(source: Address, owner: Address, stuck: readonly StuckSlot[]): TribError {
+/** Reports differing keys before others. `mayReplace`: clients have used the owner's copies. */
+export function whyLeft(
+  source: Address,
+  owner: Address,
+  stuck: readonly StuckSlot[],
+  mayReplace = true,
+): TribError {
   const [differing, large] = [stuckBecause(stuck, 'differs'), stuckBecause(stuck, 'too large')];
   if (differing.length > 0) {
     const copies = differing.map((each) => ({ ...each, nodes: [owner, source] as const }));
-    const hint =
-      "Nothing was overwritten. Delete the wrong copies, or run it again with --replace to keep the owner's values.";
-    return differOnTwoNodes(source, owner, copies, hint);
+    const way = mayReplace
+      ? "Delete the wrong copies, or run it again with --replace to keep the owner's values."
+      : 'After a restart or a failover, either copy can be the older one: compare the two, and delete the wrong one. --replace could destroy the right one.';
+    return differOnTwoNodes(source, owner, copies, `Nothing was overwritten. ${way}`, mayReplace);
   }
   const stay = 'They were not moved, so clients cannot find them.';
   if (large.length > 0) return keysTooLarge(source, large, `${stay} ${raiseTimeout}, then run fix again.`);

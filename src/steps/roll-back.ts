@@ -11,6 +11,7 @@ import type { NodeClient } from '../client/node-client.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
 import { advice } from '../core/advice.ts';
 import { delay } from '../core/clock.ts';
+import { sumOf } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { replicateSlots } from '../move/actions.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -20,11 +21,13 @@ import { beginLeg } from '../move/journal/leg.ts';
 import { SlotDrainer } from '../move/migrate/slot-drainer.ts';
 import { isTaken, readStates, setSlots, setStable } from '../move/protocol.ts';
 import { auditMoves } from '../move/verdict/audit.ts';
+import type { NodeRef, Shard } from '../plan/plan.ts';
 import type { RollBack } from '../plan/steps/roll-back.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
-import { hasAppendOnlyFile } from '../protocol/text/info.ts';
+import { hasAppendOnlyFile, type InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
+import { readingOf } from '../protocol/text/reading.ts';
 import { replicatesSetSlot } from '../protocol/text/server-replies.ts';
 import { askSettings } from '../survey/ask-settings.ts';
 import {
@@ -78,12 +81,10 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
   const mayReturn = (slot: number): boolean => !isTaken(stateOf(slot)) || stateOf(slot) === 'unclaimed';
   const slots = [...SlotSet.fromRanges(step.slots)].filter((slot) => open.has(slot) && mayReturn(slot));
   if (slots.length === 0) return 'already';
-  const shard = { master: step.target, replicas: replicasIn(lines, step.target, context.pool) };
-  if (
-    !hasAppendOnlyFile(targetInfo) &&
-    (await context.failovers.protect(shard, targetInfo.get('run_id') ?? '', new SlotSet(slots)))
-  )
-    throw new EndChanged(`${nameOfRef(step.target)} has failed over.`);
+  const shardOf = (master: NodeRef): Shard => ({ master, replicas: replicasIn(lines, master, context.pool) });
+  const [ofKeys, ofSlots] = [shardOf(step.source), shardOf(step.target)];
+  await protect(ofKeys, sourceInfo, slots, context);
+  await protect(ofSlots, targetInfo, slots, context);
   // Gossip does not change the owner of an importing slot. If that has failed, the holder considers the cluster down.
   const outdated = slots.filter((slot) => !ownsAll(lines, step.target.id, [slot]));
   if (outdated.length > 0) await sendAll(holder, setSlots(outdated, 'NODE', step.target.id));
@@ -92,7 +93,7 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
 
   const ends = { step, source: holder, target: owner, sourceInfo, targetInfo, lost: new AbortController() };
   const log = await beginLog(ends, slots, context);
-  const stopWatching = context.failovers.watch(step, [shard], () => ends.lost.abort());
+  const stopWatching = context.failovers.watch(step, [ofKeys, ofSlots], () => ends.lost.abort());
   try {
     const drainer = await drainerOf(ends, log, lines, context);
     await replicateSlots(ends, [], context);
@@ -110,6 +111,20 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
   }
 }
 
+/** Throws an EndChanged if the master has restarted, and a replica that has its keys has just been elected. */
+async function protect(
+  shard: Shard,
+  info: InfoFields,
+  slots: readonly number[],
+  { failovers }: MoveContext,
+): Promise<void> {
+  if (
+    !hasAppendOnlyFile(info) &&
+    (await failovers.protect(shard, info.get('run_id') ?? '', new SlotSet(slots)))
+  )
+    throw new EndChanged(`${nameOfRef(shard.master)} has failed over.`);
+}
+
 async function beginLog(
   ends: Running & { step: RollBack },
   slots: readonly number[],
@@ -118,15 +133,22 @@ async function beginLog(
   const { evidence } = context;
   // An earlier attempt is judged before clients can create its lost keys anew.
   await auditMoves(context, 'finished');
-  const [begun, counts] = await Promise.all([
+  const [begun, counts, onOwner] = await Promise.all([
     beginLeg(ends, 'migrate', context),
     countKeysBySlot(ends.source, slots),
+    countKeysBySlot(ends.target, slots),
   ]);
   const leg = { ...begun, isReturn: true };
   evidence.record(
     leg,
     Array.from(counts, ([slot, keys]) => ({ slot, keys })),
   );
+  // The journal of the move, or an earlier attempt, knows more of what a restart of the holder costs.
+  if (!evidence.holdings.some(({ id, keys }) => id === ends.source.id && keys > 0)) {
+    const keys = sumOf([...counts.values(), ...onOwner.values()]);
+    const holding = { ...ends.step.source, ...readingOf(ends.sourceInfo), keys, slots: rangesOf(slots) };
+    evidence.setHoldings([{ ...holding, replicas: leg.sourceReplicas, isReturn: true }]);
+  }
   await evidence.sync();
   return new BatchLog(ends, leg, context);
 }
@@ -189,7 +211,7 @@ async function returnKeys(
     ];
     // An owner that has failed must not hide the error by which its successor takes over.
     await sendAll(owner, [...left].flatMap(reopen)).catch(ifFailed(undefined));
-    throw error instanceof StuckSlot ? whyLeft(source.address, target.address, [error]) : error;
+    throw error instanceof StuckSlot ? whyLeft(source.address, target.address, [error], false) : error;
   }
 }
 

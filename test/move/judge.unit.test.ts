@@ -67,6 +67,13 @@ const idle: Activity = { mayHaveRemoved: false, hasWrites: false, sinceFailure: 
 const deleting: Activity = { mayHaveRemoved: true, hasWrites: true, sinceFailure: 'deletions' };
 const writing: Activity = { ...deleting, sinceFailure: 'writes' };
 
+it('takes no key for a survivor that may be an old copy', () => {
+  const reloaded = sighting(['absent', 'present', 'same'], { isReloaded: true, mayHaveOldCopies: true });
+  const survivors = new Survivors();
+  survivors.add(reloaded);
+  expect(judgeKeys(reloaded, survivors)).toEqual(['unknown', 'unknown', 'kept']);
+});
+
 function sighting(found: Found[], given: Partial<Sighting> = {}, batch: Partial<Batch> = {}): Sighting {
   return {
     ...{ found, fate: 'unknown', activity: deleting, isServed: true, isOfFailedRun: true, isReloaded: false },

@@ -37,6 +37,8 @@ export interface Holding extends NodeRef, Reading {
   readonly keys: number;
   readonly slots: readonly SlotRange[];
   readonly replicas: readonly NodeRef[];
+  /** Of a roll-back: it imports the slots, and `keys` includes those of their owner. */
+  readonly isReturn?: boolean | undefined;
 }
 
 /**
@@ -134,7 +136,7 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
     ),
     hint: text,
   });
-  const holding = v.object({ ...server, keys: count, slots, replicas: nodes });
+  const holding = v.object({ ...server, keys: count, slots, replicas: nodes, isReturn: v.optional(flag) });
   return v.variant('type', [
     v.object({ type: v.literal('leg'), leg }),
     v.object({ type: v.literal('holdings'), holdings: v.array(holding) }),

@@ -56,7 +56,8 @@ function keysDiffer(
   // Without a journal, only its replication history shows that the source has replaced another master.
   const isSuccessor =
     step.formerIds !== undefined || (infoNumber(sourceInfo, 'second_repl_offset') ?? -1) >= 0;
-  const mayReplace = !isSuccessor && !hasRestarted;
+  const hasFailedInReturn = legs.some((leg) => leg.isReturn === true && leg.isContinued === true);
+  const mayReplace = !isSuccessor && !hasRestarted && !hasFailedInReturn;
   const database = String(stuck[0]?.database ?? 0);
   const onSource = (...words: string[]): string =>
     inMessage(redisCli(source, ...(database === '0' ? [] : ['-n', database]), ...words));

@@ -83,11 +83,13 @@ async function* sightings(
   const { position } = evidence.stateOf(leg);
   let [waiting, keys]: [{ batch: Batch; fate: Fate }[], number] = [[], 0];
   const isReloaded = scene.masters.target.id === leg.target.id;
+  const hasSentKeys = leg.isReturn === true || (leg.target.transfers?.sent ?? 0) > 0;
+  const mayHaveOldCopies = isReloaded && hasSentKeys && scene.hasLoadedSnapshot;
   const lookUp = async (): Promise<Sighting[]> => {
     const found = await Promise.all(waiting.map(({ batch }) => scene.find(batch)));
     const activity = await scene.activity();
     return waiting.map(({ batch, fate }, index) => ({
-      ...{ batch, fate, activity, isReloaded, found: found[index] ?? [] },
+      ...{ batch, fate, activity, isReloaded, mayHaveOldCopies, found: found[index] ?? [] },
       isServed: scene.isServed(batch.slot),
       mayHaveSavedEmpty: scene.shown.history.has === 'empty' && !evidence.isOwn(leg),
       isOfFailedRun: !isReloaded || batch.to?.runId === leg.target.runId,
@@ -130,6 +132,7 @@ function addKeys(verdict: Verdict, sighting: Sighting, fates: readonly Fate[], s
     verdict.add(fate, batch.slot, Number(isGone), nameOfKey({ db: batch.database, key: name.latin1Slice() }));
     // A client may have deleted it right before its MIGRATE.
     if (copy === undefined && activity.hasWrites && activity.mayHaveRemoved) verdict.isExact = false;
+    verdict.mayHaveOldCopies ||= sighting.mayHaveOldCopies === true;
     verdict.hasUnseen ||= found[index] === 'unseen';
     if (copy === undefined || isWithheld(batch, found[index], scene)) continue;
     const { copies } = verdict;

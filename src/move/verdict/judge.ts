@@ -121,6 +121,8 @@ export interface Sighting {
   readonly mayHaveSavedEmpty?: boolean;
   /** The target itself has returned from its files. */
   readonly isReloaded: boolean;
+  /** These may be from a time when it had the slot before. Then a key that exists proves nothing. */
+  readonly mayHaveOldCopies?: boolean;
 }
 
 /** The fate of each key of a batch. */
@@ -133,7 +135,7 @@ export function judgeKeys(sighting: Sighting, survivors: Survivors): Fate[] {
 
 function judgeKey(
   found: Found,
-  { batch, fate, activity, isServed, isOfFailedRun, isReloaded }: Sighting,
+  { batch, fate, activity, isServed, isOfFailedRun, isReloaded, mayHaveOldCopies }: Sighting,
 ): Fate {
   const isLost = fate === 'lost' && batch.isSent;
   switch (found) {
@@ -148,7 +150,8 @@ function judgeKey(
       // A client may have created it anew.
       if (activity.sinceFailure === 'writes' && (isServed || fate === 'lost')) return 'unknown';
       // The snapshot is from a time when the target had the slot before.
-      return isLost && isOfFailedRun && isReloaded ? 'lost' : 'kept';
+      if (isLost && isOfFailedRun && isReloaded) return 'lost';
+      return mayHaveOldCopies === true ? 'unknown' : 'kept';
     default:
       return 'kept';
   }
@@ -164,8 +167,8 @@ export class Survivors {
   #begunMs = Number.NEGATIVE_INFINITY;
 
   /** In the order of the batches of each leg. */
-  add({ batch, found, activity, isServed, isOfFailedRun }: Sighting): void {
-    if (!batch.isSent || !isOfFailedRun) return;
+  add({ batch, found, activity, isServed, isOfFailedRun, mayHaveOldCopies }: Sighting): void {
+    if (!batch.isSent || !isOfFailedRun || mayHaveOldCopies === true) return;
     const isUntouched = activity.sinceFailure !== 'writes' || !isServed;
     const order = getOrAdd(this.#connections, connectionOf(batch), () => ({ last: -1, equal: 0 }));
     for (const [index, place] of found.entries()) {

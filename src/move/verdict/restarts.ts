@@ -20,7 +20,7 @@ import { distinctNodes, idsOf, refTo } from '../../plan/steps/step-kind.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
 import { readingOf } from '../../protocol/text/reading.ts';
-import { countKeysBySlot } from '../../survey/slot-keys.ts';
+import { countKeys, countKeysBySlot } from '../../survey/slot-keys.ts';
 import { survey } from '../../survey/survey.ts';
 import type { MoveContext } from '../context.ts';
 import type { Evidence } from '../journal/evidence.ts';
@@ -85,7 +85,7 @@ export async function auditRestart(
   const { fate, missing } = judgeCount(before, ofReadings, found + sumOf(told, ({ keys }) => keys), unseen);
   // An append only file has all but the latest writes, which any failure can cost.
   const isHarmed = fate !== 'kept' && !(hasAppendOnlyFile(info) && found > 0);
-  const slots = slotsAtRestart(before, evidence, topology);
+  const slots = before.isReturn === true ? before.slots : slotsAtRestart(before, evidence, topology);
   if (isHarmed)
     evidence.add({ type: 'damage', damage: describeRestart(fate, missing, { ...before, slots }) });
   // Old copies in open slots can hide a small loss, so it is counted again at the end.
@@ -111,6 +111,14 @@ async function countWherever(
   pool: ClientPool,
 ): Promise<number | undefined> {
   const slots = [...SlotSet.fromRanges(holding.slots)];
+  if (holding.isReturn === true) {
+    const counts = await Promise.all(
+      mastersOf(topology)
+        .filter(isUp)
+        .map((node) => countKeys(pool.at(node), slots)),
+    );
+    return sumOf(counts.flat());
+  }
   const owners = slotOwners(topology);
   const ids = new Set([
     ...slots.map((slot) => owners[slot]?.id),

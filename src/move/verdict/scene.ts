@@ -10,7 +10,7 @@ import { poll } from '../../core/poll.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { hasAppendOnlyFile, type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { readingOf } from '../../protocol/text/reading.ts';
 import { crashesAtExpiry } from '../../protocol/text/server-bugs.ts';
 import { isRedirection } from '../../protocol/text/server-replies.ts';
@@ -106,6 +106,13 @@ export class Scene {
     const { target } = this.masters;
     if (targetInfo !== undefined && !isIntact(readingOf(targetInfo), await target.info()))
       throw new EndChanged(`${formatAddress(target.address)} has failed over or restarted.`);
+  }
+
+  /** True if the target has restarted, with keys that are not from an append only file. */
+  get hasLoadedSnapshot(): boolean {
+    const { targetInfo, history } = this.shown;
+    if (targetInfo === undefined || hasAppendOnlyFile(targetInfo) || history.has === 'empty') return false;
+    return targetInfo.get('run_id') !== this.leg.target.runId;
   }
 
   /** True for a slot that neither belongs to the target's shard nor is on its way there. */

@@ -19,6 +19,8 @@ export class Verdict {
   isExact = true;
   /** A master has refused to show some of them. */
   hasUnseen = false;
+  /** The target's snapshot may be from before it had given these slots away. */
+  mayHaveOldCopies = false;
   /** The keys of which trib has copies, but that it has not put back. */
   readonly copies = { keys: 0, isExact: true, mayBeDeleted: false, oldestMs: Number.POSITIVE_INFINITY };
   readonly #missing = { lost: new Map<number, number>(), unknown: new Map<number, number>() };

@@ -29,7 +29,7 @@ export function describeVerdict(verdict: Verdict, failure: Failure): Damage[] {
     ...(lost === undefined ? [] : [damageOf('lost', lost, describeLoss(lost, event, verdict.isExact), hint)]),
     ...(unknown === undefined
       ? []
-      : [damageOf('unknown', unknown, describeDoubt(unknown, event, verdict.hasUnseen), hint)]),
+      : [damageOf('unknown', unknown, describeDoubt(unknown, event, verdict), hint)]),
   ];
 }
 
@@ -54,10 +54,11 @@ function describeLoss({ missing, slots }: Share, event: string, isExact: boolean
   return `${keys} lost in ${nameSlots(SlotSet.fromRanges(slots))}: ${event}.`;
 }
 
-function describeDoubt({ missing, slots }: Share, event: string, hasUnseen = false): string {
-  const but = hasUnseen
-    ? 'a master has refused to show some of them'
+function describeDoubt({ missing, slots }: Share, event: string, verdict?: Verdict): string {
+  const ofPresent = verdict?.mayHaveOldCopies
+    ? 'its snapshot can have older contents of them, and keys that were deleted since'
     : 'clients may have added keys, or created lost ones anew';
+  const but = verdict?.hasUnseen ? 'a master has refused to show some of them' : ofPresent;
   const seen =
     missing > 0
       ? `${counted(missing, 'key is', 'keys are')} missing, and no server shows whether through that, a deletion or an expiry.`

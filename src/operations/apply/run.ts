@@ -2,6 +2,8 @@
 
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
+import { explain } from '../../cluster/diagnosis.ts';
+import { findProblems } from '../../cluster/health.ts';
 import { mergeViews, withViews } from '../../cluster/merge.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
@@ -83,6 +85,7 @@ async function* runRest(
   topology: Topology,
   context: Context & { readonly left: readonly LeftEvidence[] },
 ): AsyncGenerator<TribEvent, Finished> {
+  if (context.left.length > 0 && plan.options.durable === true) refuseWhileReplicaIsAhead(topology);
   const { putBacks, deletions } = await recoverySteps(context.left, plan, topology, context);
   const recovery = [...putBacks, ...deletions];
   const reasons = whyStale(plan, topology);
@@ -119,6 +122,15 @@ async function* runRest(
   const barred = describeBarred(plan, topology);
   if (barred !== undefined) yield warning(barred);
   throw stale;
+}
+
+/** A replica that still has the keys has them as clients left them, and the copies of --durable do not. */
+function refuseWhileReplicaIsAhead(topology: Topology): void {
+  const emptied = findProblems(topology).filter(({ kind }) => kind === 'master-lost-data');
+  if (emptied.length === 0) return;
+  throw new TribError('unsafe', explain(emptied), {
+    hint: `Nothing was changed. Afterwards, continue with: ${advice`trib resume ${seedsOf(topology)}`}`,
+  });
 }
 
 /** For evidence without a plan, as after --plan FILE. */

@@ -62,7 +62,9 @@ const maxRounds = 100;
  * change if masters with slots do not answer, and others.
  */
 export function fix(options: FixOptions): AsyncGenerator<TribEvent, void> {
-  return withContext(options, (context) => new Repair(context).run());
+  return withContext(options, (context) =>
+    new Repair({ ...context, leavesRest: options.rollBack !== true }).run(),
+  );
 }
 
 interface Diagnosis {
@@ -82,7 +84,7 @@ class Repair {
   #slots = 0;
   #keys = 0;
 
-  constructor(context: Context & FixOptions) {
+  constructor(context: Context & FixOptions & { readonly leavesRest: boolean }) {
     this.#context = context;
   }
 

@@ -23,6 +23,8 @@ describeOnRedis7('trib del-node', (redis7) => {
       // The plan depends on whether node 7 has a replication offset, which a ping would give it at any time.
       await client.text('FLUSHALL');
       expect(await client.call('WAIT', 1, 30_000)).toBe(1);
+      // A monitoring client is not waited for.
+      await client.call('INFO');
       // Without its replica, node 6 has the fewest replicas itself, but must not be chosen.
       const removed = await cleanly(trib(['del-node', seed, live.idOf(6)], { input: 'yes\n' }));
       await expect(live.normalise(removed.stdout)).toMatchFileSnapshot('../../transcripts/del-node.txt');

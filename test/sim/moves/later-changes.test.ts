@@ -196,3 +196,11 @@ it('resume fails if slots are open whose plan is in a file', async () => {
   await move(['--plan', join(world().dir, 'plan.json')], 2, kill);
   expect(await run('resume', '--yes')).toEqual({ code: 1, text: expect.stringContaining('apply that file') });
 });
+
+it('resume puts no copy back while a replica still has the keys', async () => {
+  const { cluster, target, move, run } = await start({ config: { 'repl-diskless-sync-delay': '20' } });
+  await move(['--durable'], 6, (child) => kill(child).then(() => restart(target)));
+  const { code, text } = await run('resume', '--yes');
+  expect([code, text, await target.call('DBSIZE')]).toEqual([5, expect.stringContaining('has lost data'), 0]);
+  expect(await cluster.replicasOf(target)[0]?.call('DBSIZE')).not.toBe(0);
+});

@@ -9,8 +9,8 @@ simulated();
 
 const restart = (node: Server): Promise<void> => node.crash().then(() => node.boot());
 
-/** The target has 15 keys of each slot, and the owner has saved without them. */
-async function halfMoved(version?: 'valkey-8.1') {
+/** The target has 15 keys of each slot, and with `saves` all nodes have saved since. */
+async function halfMoved(version?: 'valkey-8.1' | 'redis-6.0', saves = true) {
   const started = await start(version && { version });
   const { cluster, source: owner, target, disturb } = started;
   for (const slot of [0, 1, 2, 3]) {
@@ -18,7 +18,7 @@ async function halfMoved(version?: 'valkey-8.1') {
     await owner.call('CLUSTER', 'SETSLOT', slot, 'MIGRATING', target.id);
     await owner.migrate((await owner.call('CLUSTER', 'GETKEYSINSLOT', slot, 15)) as string[], target);
   }
-  await cluster.save();
+  if (saves) await cluster.save();
   const replica = cluster.replicasOf(owner)[0] as Server;
   const rollBack = (fault?: (trib: Child) => Promise<unknown>) => disturb(['fix', '--roll-back'], 6, fault);
   return { ...started, owner, replica, rollBack };
@@ -80,4 +80,32 @@ it('resume follows a planned failover of the owner, without an alarm', async () 
   await replica.failover();
   const { code, text } = await run('resume', '--yes');
   expect([code, await replica.call('DBSIZE'), cluster.whyNotWhole], text).toEqual([0, 80, undefined]);
+});
+
+it('Old copies in the snapshot of the owner do not pass for returned keys, and --replace is not advised', async () => {
+  const { owner, replica, target, rollBack } = await halfMoved('redis-6.0', false);
+  for (const key of (await target.call('KEYS', '*')) as string[])
+    await target.send([['ASKING'], ['SET', key, 'new']]);
+  await replica.kill();
+  const { code, text } = await rollBack(() => restart(owner));
+  expect([code, text]).toEqual([
+    1,
+    expect.stringMatching(/cannot tell whether keys were lost|keys were lost in/),
+  ]);
+  expect(text).not.toMatch(/trib fix.*--replace/);
+});
+
+it('It reports the keys that the former target loses before they have returned', async () => {
+  const { barReplica, cluster, target, rollBack, run } = await halfMoved(undefined, false);
+  await barReplica();
+  const { code, text } = await rollBack(() => restart(target));
+  expect([code, text]).toEqual([1, expect.stringMatching(/lost in slots 0-3: .*has restarted/)]);
+  await cluster.untilQuiet();
+  expect((await run('check')).text).not.toContain('did not finish');
+});
+
+it('The replica of a former target that restarts is elected', async () => {
+  const { owner, target, rollBack } = await halfMoved(undefined, false);
+  const { code, text } = await rollBack(() => restart(target));
+  expect([code, await owner.call('DBSIZE')], text).toEqual([0, 80]);
 });
