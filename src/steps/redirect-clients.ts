@@ -5,7 +5,7 @@
 
 import { ifFailed } from '../client/command.ts';
 import { type StepContext, stillWaiting } from '../context/context.ts';
-import { note } from '../context/events.ts';
+import { note, warning } from '../context/events.ts';
 import { claimOf } from '../context/jobs/named-connections.ts';
 import { namesKeys } from '../context/throttle/client-load.ts';
 import { counted } from '../core/counted.ts';
@@ -15,20 +15,42 @@ import { defaultRedirectTimeMs, type NodeRef, nameOfRef } from '../plan/plan.ts'
 import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
 
 const pauseMs = 250;
+const questions = [
+  ['CLIENT', 'ID'],
+  ['CLIENT', 'LIST'],
+  ['PUBSUB', 'CHANNELS'],
+  ['PUBSUB', 'NUMPAT'],
+];
 const answering = { timeoutMs: 1000 };
-/** The last command of a client library that has connected, but has not used the node yet or for a while. */
-const ofLibraries: readonly string[] = ['null', 'auth', 'hello', 'client', 'select', 'ping', 'exec'];
+/** The last command of a client library that has connected, or has sent a command that no node redirects. */
+const ofLibraries: readonly string[] = [
+  'null',
+  'auth',
+  'hello',
+  'client',
+  'select',
+  'ping',
+  'exec',
+  'publish',
+];
 
 /** Waits until each of its clients has had a redirection or is gone, within the redirect time. Throws Interrupted. */
 export async function redirectClients(node: NodeRef, context: StepContext): Promise<void> {
   const { pool, clock, signal, moveOptions, emit } = context;
   const name = nameOfRef(node);
+  const timeoutMs = moveOptions.redirectTimeMs ?? defaultRedirectTimeMs;
   let unaware: ListedClient[] | undefined;
+  let hasSubscribers = false;
   const beginMs = clock.monotonicMs();
   const look = async (): Promise<number> => {
     const elapsedMs = clock.monotonicMs() - beginMs;
-    const questions = ['ID', 'LIST'].map((subcommand) => ['CLIENT', subcommand]);
-    const [ownId, list] = await pool.at(node).pipeline(questions, answering).catch(ifFailed([]));
+    const [ownId, list, channels, patterns] = await pool
+      .at(node)
+      .pipeline(questions, answering)
+      .catch(ifFailed([]));
+    hasSubscribers =
+      Number(patterns) > 0 ||
+      (Array.isArray(channels) && channels.some((one) => !String(one).startsWith('__trib__:')));
     const earlier = unaware && new Set(unaware.map(({ id }) => id));
     unaware = parseClients(String(list)).filter(
       (client) =>
@@ -38,12 +60,26 @@ export async function redirectClients(node: NodeRef, context: StepContext): Prom
     return unaware.length;
   };
   const left = await poll(look, {
-    ...{ clock, signal, pauseMs, timeoutMs: moveOptions.redirectTimeMs ?? defaultRedirectTimeMs },
+    ...{ clock, signal, pauseMs, timeoutMs },
     until: (count) => count === 0,
-    onWait: (count) => stillWaiting(context, `${name} redirects its clients before it leaves`, count),
+    onWait: (count, attempt) => {
+      if (attempt.count === 1)
+        emit(
+          note(
+            `${name} redirects its clients for up to ${timeoutMs / 1000} s (--redirect-time) before it leaves.`,
+          ),
+        );
+      stillWaiting(context, `${name} redirects its clients`, count);
+    },
   });
+  if (left > 0 && signal.aborted) throw new Interrupted();
+  if (hasSubscribers)
+    emit(
+      warning(
+        `${name} has subscribers, which no node redirects. Those that connect to it again, as node-redis does, get no more messages: restart them.`,
+      ),
+    );
   if (left === 0) return;
-  if (signal.aborted) throw new Interrupted();
   emit(
     note(
       `${name} still has ${counted(left, 'client')}. Stop that server soon: one that has had no redirection can get errors while it runs.`,

@@ -85,7 +85,7 @@ async function* runRest(
   topology: Topology,
   context: Context & { readonly left: readonly LeftEvidence[] },
 ): AsyncGenerator<TribEvent, Finished> {
-  if (context.left.length > 0 && plan.options.durable === true) refuseWhileReplicaIsAhead(topology);
+  refuseWhileReplicaIsAhead(plan, context.left, topology);
   const { putBacks, deletions } = await recoverySteps(context.left, plan, topology, context);
   const recovery = [...putBacks, ...deletions];
   const reasons = whyStale(plan, topology);
@@ -97,8 +97,9 @@ async function* runRest(
       ...context,
       earlierTargets,
     });
-    if (finished.outcome === 'done') await refuseReopened(plan, topology, context);
-    if (finished.outcome === 'done' && plan.steps.length === 0) refuseLeftOpen(context.left, topology);
+    if (finished.outcome !== 'done') return finished;
+    await refuseReopened(plan, topology, context);
+    if (plan.steps.length === 0) refuseLeftOpen(context.left, topology);
     return finished;
   }
   const stale = new TribError('unsafe', `The plan no longer fits the cluster:\n  ${reasons.join('\n  ')}`, {
@@ -125,7 +126,12 @@ async function* runRest(
 }
 
 /** A replica that still has the keys has them as clients left them, and the copies of --durable do not. */
-function refuseWhileReplicaIsAhead(topology: Topology): void {
+function refuseWhileReplicaIsAhead(
+  { options }: Plan,
+  left: readonly LeftEvidence[],
+  topology: Topology,
+): void {
+  if (left.length === 0 || options.durable !== true) return;
   const emptied = findProblems(topology).filter(({ kind }) => kind === 'master-lost-data');
   if (emptied.length === 0) return;
   throw new TribError('unsafe', explain(emptied), {

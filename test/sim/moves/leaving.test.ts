@@ -58,3 +58,20 @@ it.each([
     note: 'still has 1 client',
   });
 });
+
+it('A publisher is waited for, and a subscriber is warned of', async () => {
+  const { cluster, source, run } = await start();
+  const sockets = ['PUBLISH news 1', 'SUBSCRIBE news'].map((command) => {
+    const socket = world()
+      .network.connect({ port: source.port })
+      .on('error', () => {});
+    return socket.on('connect', () => socket.write(`${command}\r\n`));
+  });
+  const { code, text } = await run('del-node', source.address, '--drain', '--yes');
+  for (const socket of sockets) socket.destroy();
+  expect([code, text, cluster.whyNotWhole]).toEqual([
+    0,
+    expect.stringMatching(/for up to 10 s.*has subscribers.*still has 1 client/s),
+    undefined,
+  ]);
+});
