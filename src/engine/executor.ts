@@ -189,8 +189,8 @@ async function throughFailovers(step: Step, context: MoveContext): Promise<Outco
       const next: Step | undefined = await context.failovers.followFailure(current, context);
       if (next === undefined) return 'done';
       const mayRepeat = kindOf(step).pacing === 'none' && !runsOnce.includes(step.kind) && failovers === 0;
-      const isPassing = error instanceof EndChanged || (mayRepeat && error instanceof ConnectionBroke);
-      if (next === current && !isPassing) throw error;
+      const isRepeated = error instanceof EndChanged || (mayRepeat && error instanceof ConnectionBroke);
+      if (next === current && !isRepeated) throw error;
       current = next;
     }
   }
