@@ -26,6 +26,8 @@ export interface SlotFacts {
   readonly keys: ReadonlyMap<number, ReadonlyMap<string, number>>;
   /** Pairs of masters, as `unreadablePair` formats them, of which the second cannot read keys dumped by the first. */
   readonly unreadable?: ReadonlySet<string> | undefined;
+  /** Slots that a master imports only because it has restarted with keys of them; see old-copies.ts. */
+  readonly withOldCopies?: SlotSet;
 }
 
 export function unreadablePair(sourceId: string, targetId: string): string {

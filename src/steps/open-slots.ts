@@ -28,7 +28,7 @@ export async function openSlotsBetween(
   const toMigrate = wanted.filter((slot) => !migrating.has(slot));
   await sendAll(taker, setSlots(toImport, 'IMPORTING', source.id));
   await sendAll(giver, setSlots(toMigrate, 'MIGRATING', target.id));
-  await warnOfHiddenKeys({ source: giver, target: taker }, toMigrate, { emit });
+  await warnOfHiddenKeys({ owner: giver, holder: taker }, toMigrate, { emit });
   return toImport.length + toMigrate.length === 0 ? 'already' : 'done';
 }
 

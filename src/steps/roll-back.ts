@@ -8,6 +8,7 @@
 
 import { type Command, ifFailed, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { oldCopiesInDoubt } from '../cluster/old-copies.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
 import { advice } from '../core/advice.ts';
 import { delay } from '../core/clock.ts';
@@ -20,6 +21,7 @@ import { BatchLog } from '../move/journal/batch-log.ts';
 import { beginLeg } from '../move/journal/leg.ts';
 import { SlotDrainer } from '../move/migrate/slot-drainer.ts';
 import { isTaken, readStates, setSlots, setStable } from '../move/protocol.ts';
+import { warnOfHiddenKeys, warnOfOldCopies } from '../move/recovery/hidden-keys.ts';
 import { auditMoves } from '../move/verdict/audit.ts';
 import type { NodeRef, Shard } from '../plan/plan.ts';
 import type { RollBack } from '../plan/steps/roll-back.ts';
@@ -38,6 +40,7 @@ import {
   ownsAll,
   replicasIn,
 } from '../survey/cluster-nodes.ts';
+import { countOldCopies } from '../survey/old-copies.ts';
 import { countKeysBySlot } from '../survey/slot-keys.ts';
 import { SizeGuard } from '../transfer/migrate/size-guard.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
@@ -69,6 +72,7 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
     });
   }
   const open = new SlotSet([...ofHolder.importing, ...ofOwner.migrating].map(({ slot }) => slot));
+  const stale = await countOldCopies({ client: holder, own: ofHolder }, { client: owner, own: ofOwner });
   // Valkey closes them when the successor of the owner claims them, although the keys have not returned.
   const closed = [...SlotSet.fromRanges(ofOwner.slots).within(step.slots)].filter((slot) => !open.has(slot));
   const stranded = closed.length === 0 ? [] : [...(await countKeysBySlot(holder, closed)).keys()];
@@ -79,8 +83,9 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
   );
   // "unclaimed": an earlier roll-back has ended while both imported the slot.
   const mayReturn = (slot: number): boolean => !isTaken(stateOf(slot)) || stateOf(slot) === 'unclaimed';
-  const slots = [...SlotSet.fromRanges(step.slots)].filter((slot) => open.has(slot) && mayReturn(slot));
-  if (slots.length === 0) return 'already';
+  const unfinished = [...SlotSet.fromRanges(step.slots)].filter((slot) => open.has(slot) && mayReturn(slot));
+  if (unfinished.length === 0) return 'already';
+  const slots = unfinished.filter((slot) => !stale.has(slot));
   const shardOf = (master: NodeRef): Shard => ({ master, replicas: replicasIn(lines, master, context.pool) });
   const [ofKeys, ofSlots] = [shardOf(step.source), shardOf(step.target)];
   await protect(ofKeys, sourceInfo, slots, context);
@@ -92,6 +97,12 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
     await sendAll(holder, setSlots(stranded, 'IMPORTING', step.bystanderId ?? step.target.id));
 
   const ends = { step, source: holder, target: owner, sourceInfo, targetInfo, lost: new AbortController() };
+  const migrating = new Set(ofOwner.migrating.map(({ slot }) => slot));
+  const served = [...SlotSet.fromRanges(ofOwner.slots).within(rangesOf(slots))].filter(
+    (slot) => !migrating.has(slot),
+  );
+  await warnOfOldCopies(ends, slots, context);
+  await warnOfHiddenKeys({ owner, holder }, served, context);
   const log = await beginLog(ends, slots, context);
   const stopWatching = context.failovers.watch(step, [ofKeys, ofSlots], () => ends.lost.abort());
   try {
@@ -104,6 +115,8 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
       await returnKeys(step, slots.slice(at, at + atOnce), drainer, context);
     }
     await replicateSlots(ends, slots, context);
+    const left = new SlotSet(unfinished.filter((slot) => stale.has(slot)));
+    if (left.size > 0) throw oldCopiesInDoubt(holder.address, owner.address, left);
     return 'done';
   } finally {
     stopWatching();
@@ -185,6 +198,11 @@ async function returnKeys(
   const [holder, owner] = [pool.at(source), pool.at(target)];
   const owned = SlotSet.fromRanges((await fetchOwnNode(owner))?.slots ?? []);
   const left = new SlotSet(slots);
+  // Taking a slot while importing it raises the epoch, with which an owner that was cut off would win against its successor.
+  const takeBack = (slot: number): Command[] => [
+    ...setStable([slot]),
+    ...setSlots([slot], 'NODE', target.id),
+  ];
   await sendAll(holder, setSlots(slots, 'IMPORTING', bystanderId ?? target.id));
   try {
     await sendWithoutOutage(
@@ -200,13 +218,13 @@ async function returnKeys(
     await delay(clock, redirectedMs);
     for (const slot of slots) {
       await drainer.drain(slot);
-      await sendAll(owner, setSlots([slot], 'NODE', target.id));
+      await sendAll(owner, takeBack(slot));
       left.delete(slot);
       await sendAll(holder, setStable([slot]));
     }
   } catch (error) {
     const reopen = (slot: number): Command[] => [
-      ...setSlots([slot], 'NODE', target.id),
+      ...takeBack(slot),
       ...setSlots([slot], 'MIGRATING', source.id),
     ];
     // An owner that has failed must not hide the error by which its successor takes over.

@@ -11,7 +11,9 @@ export interface Witness extends NodeRef, Reading {
   /** The requests so far by command, and the expired and evicted keys. They show later whether clients have changed any key. */
   readonly counters: Readonly<Record<string, number>>;
   /** See `transfersOf`. Undefined if they are unknown. */
-  readonly transfers?: { readonly sent: number; readonly received: number } | undefined;
+  readonly transfers?:
+    | { readonly sent: number; readonly received: number; readonly atomic?: number | undefined }
+    | undefined;
   /** The path of its RDB file, if it has told it. */
   readonly file?: string | undefined;
 }
@@ -98,7 +100,7 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
   const witness = v.object({
     ...server,
     counters: v.record(text, count),
-    transfers: v.optional(v.object({ sent: count, received: count })),
+    transfers: v.optional(v.object({ sent: count, received: count, atomic: v.optional(count) })),
     file: v.optional(text),
   });
   const leg = v.pipe(

@@ -1,23 +1,44 @@
-/** A source that has lost MIGRATING, as in a failover of Redis, has served its slots without the keys that had moved. */
+/** Warns of keys that clients could not reach for a time, or that a failure has brought back, before a move or a roll-back goes on. */
 
+import type { NodeClient } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
-import { nameSlots } from '../../protocol/slots/slot-set.ts';
+import { idsOf } from '../../plan/steps/step-kind.ts';
+import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
-import type { Ends } from '../ends.ts';
+import type { MoveContext } from '../context.ts';
+import type { Running } from '../ends.ts';
+import { askHistory } from '../verdict/scene.ts';
 
-/** `reopened`: slots that were closed on the source while the target imported them. Throws a TribError. */
+/** `reopened`: slots that were not migrating on the owner, as after its failover on Redis. Throws a TribError. */
 export async function warnOfHiddenKeys(
-  { source, target }: Pick<Ends, 'source' | 'target'>,
+  { owner, holder }: Record<'owner' | 'holder', NodeClient>,
   reopened: readonly number[],
   { emit }: Pick<Context, 'emit'>,
 ): Promise<void> {
-  const hidden = reopened.length === 0 ? [] : [...(await countKeysBySlot(target, reopened)).keys()];
+  const hidden = reopened.length === 0 ? [] : [...(await countKeysBySlot(holder, reopened)).keys()];
   if (hidden.length === 0) return;
   emit(
     warning(
-      `${formatAddress(source.address)} has served ${nameSlots(hidden)} without the keys that had moved. If a client has deleted such a key meanwhile, it is back.`,
+      `${formatAddress(owner.address)} has served ${nameSlots(hidden)} without the keys that had moved. If a client has deleted such a key meanwhile, it is back.`,
+    ),
+  );
+}
+
+/** A source that has lost its latest writes has the moved keys of open slots again, and serves them. */
+export async function warnOfOldCopies(
+  { source, sourceInfo }: Running,
+  open: readonly number[],
+  context: MoveContext,
+): Promise<void> {
+  const leg = context.evidence
+    .legsOf(new SlotSet(open))
+    .findLast((one) => idsOf([one.source, ...one.sourceReplicas]).includes(source.id));
+  if (leg === undefined || (await askHistory(leg.source, source, sourceInfo, context)).has === 'all') return;
+  context.emit(
+    warning(
+      `${formatAddress(source.address)} may have old copies of moved keys in ${nameSlots(open)}. If a client has deleted such a key, it can be back.`,
     ),
   );
 }

@@ -1,8 +1,8 @@
 /** Takes up slots that an earlier attempt has left between two states: makes their keys reachable, and finds out what was lost. */
 
 import { peerOfLine } from '../../client/peer.ts';
+import { oldCopiesInDoubt } from '../../cluster/old-copies.ts';
 import { stillWaiting } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { poll } from '../../core/poll.ts';
 import { isOfOtherShard, nodesOfShard, shardsIn } from '../../plan/shards.ts';
@@ -13,6 +13,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { countOldCopies } from '../../survey/old-copies.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
 import { clearEarlierTasks } from '../atomic/tasks.ts';
 import type { MoveContext } from '../context.ts';
@@ -22,8 +23,7 @@ import { outrankFormerTarget } from '../epochs.ts';
 import { isHalfMoved, type SlotState, setSlots, type Views } from '../protocol.ts';
 import { MoveStopped } from '../stop.ts';
 import { auditMoves, auditSlots, failedIn } from '../verdict/audit.ts';
-import { askHistory } from '../verdict/scene.ts';
-import { warnOfHiddenKeys } from './hidden-keys.ts';
+import { warnOfHiddenKeys, warnOfOldCopies } from './hidden-keys.ts';
 
 /** A supervisor starts a server again within this time. After that, the operator has to act. */
 const returnWithinMs = 15_000;
@@ -38,7 +38,9 @@ export async function recover(
   states: Map<number, SlotState>,
   context: MoveContext,
 ): Promise<number[]> {
-  const { step, target } = ends;
+  const { step, source, target } = ends;
+  const stale = await slotsWithOldCopies(ends, views, states);
+  for (const slot of stale) states.delete(slot);
   const drive = async (...from: SlotState[]): Promise<void> => {
     const slots = Array.from(states, ([slot, state]) => ({ slot, state }));
     await new Driver({ ends, from }, context).drive(slots);
@@ -67,7 +69,7 @@ export async function recover(
   await warnOfOldCopies(ends, open, context);
   const migrating = new Set(ownLineOf(views.source)?.migrating.map(({ slot }) => slot));
   await warnOfHiddenKeys(
-    ends,
+    { owner: source, holder: target },
     halfMoved.filter((slot) => !migrating.has(slot)),
     context,
   );
@@ -79,6 +81,10 @@ export async function recover(
   }
   // The failure may also have cost keys of earlier steps.
   if (failedIn(ends, context.evidence.legs, context).length > 0) await auditMoves(context, 'finished');
+  if (stale.size > 0) {
+    const { code, message, hint } = oldCopiesInDoubt(target.address, source.address, stale);
+    throw new MoveStopped(code, message, { hint });
+  }
   const unconfirmed = [...ends.requested].filter((slot) => states.get(slot) === 'stable');
   const held =
     ends.traits.takesUnclaimed && formerTargets(ends, views.target, context).length > 0
@@ -86,6 +92,22 @@ export async function recover(
       : [];
   for (const [slot, state] of states) if (state === 'released' || held.includes(slot)) states.delete(slot);
   return held;
+}
+
+/** Opening these would show clients the keys with which the target has restarted. */
+async function slotsWithOldCopies(
+  { source, target }: Ends,
+  views: Views,
+  states: ReadonlyMap<number, SlotState>,
+): Promise<SlotSet> {
+  const [ofSource, ofTarget] = [ownLineOf(views.source), ownLineOf(views.target)];
+  if (ofSource === undefined || ofTarget === undefined) return new SlotSet();
+  const importing = ofTarget.importing.filter(({ slot }) => states.has(slot));
+  const counts = await countOldCopies(
+    { client: target, own: { ...ofTarget, importing } },
+    { client: source, own: ofSource },
+  );
+  return new SlotSet(counts.keys());
 }
 
 /** Replaced masters that have not become replicas yet. */
@@ -132,22 +154,5 @@ export async function untilFormerTargetFollows(
     {
       hint: `Clients can use all keys meanwhile. If the slots were closed now, Valkey could make ${name} the master again when it returns, with its old data.\nStart ${name} as it is. If it is gone for good, remove it instead, and never start it with its old nodes.conf: ${advice`trib del-node ${nameOfRef(ends.step.target)} ${name}`}`,
     },
-  );
-}
-
-/** A source that has lost its latest writes has the moved keys of open slots again, and serves them. */
-async function warnOfOldCopies(
-  { source, sourceInfo }: Ends,
-  open: readonly number[],
-  context: MoveContext,
-): Promise<void> {
-  const leg = context.evidence
-    .legsOf(new SlotSet(open))
-    .findLast((one) => idsOf([one.source, ...one.sourceReplicas]).includes(source.id));
-  if (leg === undefined || (await askHistory(leg.source, source, sourceInfo, context)).has === 'all') return;
-  context.emit(
-    warning(
-      `${formatAddress(source.address)} may have old copies of moved keys in ${nameSlots(open)}. If a client has deleted such a key, it can be back.`,
-    ),
   );
 }

@@ -1,5 +1,6 @@
 /** Keeps the copies that trib may neither put back nor destroy as an RDB file for the operator. */
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
 import { magicOf } from '../../protocol/rdb/version.ts';
 
@@ -25,7 +26,10 @@ export class SetAside {
     const name = `${database} ${key.latin1Slice()}`;
     if (this.#names.has(name)) return;
     const end = payload.length - DUMP_FOOTER_BYTES;
-    if (this.count === 0) writeFileSync(this.path, magicOf(payload.readUInt16LE(end)), { mode: 0o600 });
+    if (this.count === 0) {
+      mkdirSync(dirname(this.path), { recursive: true, mode: 0o700 });
+      writeFileSync(this.path, magicOf(payload.readUInt16LE(end)), { mode: 0o600 });
+    }
     this.#names.add(name);
     const entry = [payload.subarray(0, 1), lengthOf(key.length), key, payload.subarray(1, end)];
     appendFileSync(this.path, Buffer.concat([Buffer.of(selectDatabase), lengthOf(database), ...entry]));

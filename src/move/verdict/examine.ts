@@ -1,5 +1,6 @@
 /** Takes the batches and counts of legs from the journal, and has judge.ts compare them with the present masters. */
 
+import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import { readBatches } from '../journal/batches.ts';
 import type { Evidence } from '../journal/evidence.ts';
@@ -38,6 +39,7 @@ export async function examine(
   const failed = scenes.filter(
     ({ leg, shown }) => shown.history.has !== 'all' || evidence.stateOf(leg).unclaimed.size > 0,
   );
+  for (const scene of failed) await addOldCopies(verdict, scene, evidence);
   const survivors: Survivors[] = [];
   for (const scene of failed) survivors.push(await survivorsOf(scene, evidence));
   // A key that an attempt has left on the source has a newer copy in the next.
@@ -53,6 +55,19 @@ export async function examine(
   }
   for (const scene of scenes) await addCounts(verdict, scene, evidence);
   return verdict;
+}
+
+/** Keys that were never sent can be back too, in the slots that the target serves. */
+async function addOldCopies(verdict: Verdict, scene: Scene, evidence: Evidence): Promise<void> {
+  const { leg, masters, shown } = scene;
+  if (!scene.mayHaveOldCopies(leg) || judgeBatch({ to: leg.target }, shown.history) === 'kept') return;
+  const served = [...evidence.stateOf(leg).slots].filter(
+    (slot) => scene.isServed(slot) && !scene.isAway(slot),
+  );
+  for (const slot of (await countKeysBySlot(masters.target, served)).keys()) {
+    verdict.add('unknown', slot, 0);
+    verdict.mayHaveOldCopies = true;
+  }
 }
 
 /** Of all legs that went to the same run of the target. */
@@ -83,8 +98,7 @@ async function* sightings(
   const { position } = evidence.stateOf(leg);
   let [waiting, keys]: [{ batch: Batch; fate: Fate }[], number] = [[], 0];
   const isReloaded = scene.masters.target.id === leg.target.id;
-  const hasSentKeys = leg.isReturn === true || (leg.target.transfers?.sent ?? 0) > 0;
-  const mayHaveOldCopies = isReloaded && hasSentKeys && scene.hasLoadedSnapshot;
+  const mayHaveOldCopies = scene.mayHaveOldCopies(leg);
   const lookUp = async (): Promise<Sighting[]> => {
     const found = await Promise.all(waiting.map(({ batch }) => scene.find(batch)));
     const activity = await scene.activity();

@@ -108,11 +108,13 @@ export class Scene {
       throw new EndChanged(`${formatAddress(target.address)} has failed over or restarted.`);
   }
 
-  /** True if the target has restarted, with keys that are not from an append only file. */
-  get hasLoadedSnapshot(): boolean {
+  /** True if the target has restarted from a snapshot, which may be from a time when it had the slots of the leg before. */
+  mayHaveOldCopies({ target, isReturn }: Leg): boolean {
     const { targetInfo, history } = this.shown;
     if (targetInfo === undefined || hasAppendOnlyFile(targetInfo) || history.has === 'empty') return false;
-    return targetInfo.get('run_id') !== this.leg.target.runId;
+    const isReloaded = this.masters.target.id === target.id && targetInfo.get('run_id') !== target.runId;
+    const { sent = 0, atomic = 0 } = target.transfers ?? {};
+    return isReloaded && (isReturn === true || sent + atomic > 0);
   }
 
   /** True for a slot that neither belongs to the target's shard nor is on its way there. */

@@ -77,7 +77,7 @@ function whereToLook(
     ...(oldCopies === 0
       ? []
       : [
-          `${source} has restarted too, and has old copies of ${counted(oldCopies, 'key')} of these slots in memory. Bring those back with ${advice`trib fix ${source}`}, and then run ${advice`trib resume ${source}`}.`,
+          `${source} has restarted too, and has old copies of ${counted(oldCopies, 'key')} of these slots in memory. Bring those back with ${advice`trib fix ${source} --search-multiple-owners`}, and then run ${advice`trib resume ${source}`}.`,
         ]),
     'A copy may still be in:',
     `  - ${fileOf(leg.source)}, or that of its replicas, until the next save`,

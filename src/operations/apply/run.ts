@@ -178,7 +178,7 @@ async function refuseReopened(plan: Plan, topology: Topology, context: Context):
     'failed',
     `A source has restarted with old keys of ${nameSlots(new SlotSet(slots))}, which are open again.`,
     {
-      hint: `Run this, and then resume again. It makes these keys reachable, also those that clients have deleted since: ${advice`trib fix ${seedsOf(topology)}`}`,
+      hint: `Run this, and then resume again: ${advice`trib fix ${seedsOf(topology)}`}`,
     },
   );
 }

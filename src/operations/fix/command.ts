@@ -14,7 +14,7 @@ export class Fix extends TribCommand {
   static override group = { name: 'repair', position: 1 } as const;
   static override summary = 'Repair slots, replace lost masters by their best copies, and reconnect nodes.';
   static override description =
-    'Examines every affected slot and the keys that masters hold for it, shows the repairs and carries them out. A half-moved slot is moved to its target, and clients can reach all its keys meanwhile.\n\nNo key is overwritten. None is deleted unless another node has it, or the journal of a move shows that it is an old copy. If two nodes hold different values for a key, the key is listed, its slot stays as it is, and the exit code is 1. With --replace, the value on the node that serves the slot wins.\n\nSlots that another trib, redis-cli, valkey-cli or a server is moving are left alone. While a master with slots is unreachable, the command refuses to run (exit code 5) without --fix-with-unreachable-masters. A master that is loading or busy is never replaced.\n\nIf all nodes were restarted at new addresses, list every new address: nodes are recognised by ID and reconnected. Also list a master that has lost its nodes.conf: it gets its slots back, with its keys.\n\nAfter an interrupted trib command, use trib resume instead: it also moves the slots that were not begun.';
+    'Examines every affected slot and the keys that masters hold for it, shows the repairs and carries them out. A half-moved slot is moved to its target, and clients can reach all its keys meanwhile.\n\nNo key is overwritten. None is deleted unless another node has it, the journal of a move shows that it is an old copy, or you give --delete-old-copies. If two nodes hold different values for a key, the key is listed, its slot stays as it is, and the exit code is 1. With --replace, the value on the node that serves the slot wins.\n\nSlots that another trib, redis-cli, valkey-cli or a server is moving are left alone. While a master with slots is unreachable, the command refuses to run (exit code 5) without --fix-with-unreachable-masters. A master that is loading or busy is never replaced.\n\nIf all nodes were restarted at new addresses, list every new address: nodes are recognised by ID and reconnected. Also list a master that has lost its nodes.conf: it gets its slots back, with its keys.\n\nAfter an interrupted trib command, use trib resume instead: it also moves the slots that were not begun.';
   static override usage = 'fix HOST:PORT [HOST:PORT...]';
   static override examples = [
     '<%= config.bin %> fix 127.0.0.1:7000',
@@ -25,6 +25,10 @@ export class Fix extends TribCommand {
   static override flags = {
     'search-multiple-owners': boolean({
       summary: 'Also move misplaced keys to the owner of their slot.',
+    }),
+    'delete-old-copies': boolean({
+      summary:
+        'Delete the keys with which a master has restarted, in slots that another master serves; those that the owner lacks are kept in a file.',
     }),
     'fix-with-unreachable-masters': boolean({
       summary:
@@ -60,6 +64,7 @@ export class Fix extends TribCommand {
     await this.operate(session, setup, fix, {
       searchOwners: flags['search-multiple-owners'],
       withUnreachable: flags['fix-with-unreachable-masters'],
+      deleteOldCopies: flags['delete-old-copies'],
       rollBack: flags['roll-back'],
       includeMoving: flags['fix-moving-slots'],
       moveOptions: moveOptionsOf(flags, given),

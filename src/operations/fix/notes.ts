@@ -79,11 +79,13 @@ export async function refusalNotes(pool: ClientPool, topology: Topology): Promis
 
 /** For open slots whose target may have failed, unless this machine has the evidence of their move. */
 export function unknownLossNotes(plan: Plan, topology: Topology, context: Context): TribEvent[] {
-  // A former source imports the slots of its old copies. The step that gathers them has its own warning.
-  const gathered = SlotSet.fromRanges(stepsOf(plan.steps, 'gather-keys').flatMap(({ slots }) => slots));
+  // A former source imports the slots of its old copies, which have their own warnings.
+  const moving = SlotSet.fromRanges(
+    [...stepsOf(plan.steps, 'move-slots'), ...stepsOf(plan.steps, 'roll-back')].flatMap(({ slots }) => slots),
+  );
   const slots = openSlotsIn(topology).flatMap(({ targetId, ends, slots }) => {
     const target = nodeById(topology, targetId);
-    if (ends === 'target' && slots.every((slot) => gathered.has(slot))) return [];
+    if (ends === 'target' && !slots.some((slot) => moving.has(slot))) return [];
     return ends === 'source' || target?.view === undefined || continuesStream(target) ? slots : [];
   });
   if (slots.length === 0 || leftEvidence(plan, topology, context).length > 0) return [];

@@ -99,6 +99,10 @@ export class Picture {
     return isUnreadable && this.keysOn(slot, source) > 0;
   }
 
+  hasOldCopies(slot: number): boolean {
+    return this.#facts.withOldCopies?.has(slot) === true;
+  }
+
   /** Most keys first. */
   holders(slot: number): ClusterNode[] {
     return this.masters
@@ -183,29 +187,11 @@ function otherEndOf(picture: Picture, slot: number, owner: ClusterNode): Cluster
   const isSuccessor = (node: ClusterNode): boolean =>
     migrating !== undefined && named === undefined && continuesStream(node);
   // A former source that restarts with old copies imports the slot by itself. It was never sent a client.
-  const hasOldCopies = (node: ClusterNode): boolean =>
-    migrating === undefined &&
-    node.configEpoch < owner.configEpoch &&
-    !continuesStream(owner) &&
-    hasRestartedSince(node, owner);
+  const isTarget = (node: ClusterNode): boolean =>
+    importing(node) !== undefined && !picture.hasOldCopies(slot);
   return picture
     .holders(slot)
-    .find(
-      (node) =>
-        node !== owner &&
-        ((importing(node) !== undefined && !hasOldCopies(node)) ||
-          claims.includes(node) ||
-          isSuccessor(node)),
-    );
-}
-
-/** Servers that were started together have uptimes within this time. */
-const sameStartSeconds = 5;
-
-/** Since Redis 7.0, a master that has loaded a snapshot names the replication stream that it continues. */
-function hasRestartedSince(node: ClusterNode, other: ClusterNode): boolean {
-  const laterSeconds = (other.view?.uptimeSeconds ?? 0) - (node.view?.uptimeSeconds ?? 0);
-  return laterSeconds > (continuesStream(node) ? 0 : sameStartSeconds);
+    .find((node) => node !== owner && (isTarget(node) || claims.includes(node) || isSuccessor(node)));
 }
 
 /** Source and target of an unclaimed slot: the two masters with the most keys of it. */

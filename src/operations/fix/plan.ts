@@ -55,9 +55,10 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
       split.flatMap((pair) => reunionSteps(pair, topology)),
       request,
     );
+  const notReturned = new SlotSet([...(request.leave ?? []), ...(facts.withOldCopies ?? [])]);
   const returns = rollBackSteps(
     topology,
-    request.rollBack === true ? request.leave : slotsToReturn(picture, request.leave).complement(),
+    request.rollBack === true ? notReturned : slotsToReturn(picture, request.leave).complement(),
   );
   if (returns.length > 0) return planOf(topology, returns, request);
   const doubtful = slotsInDoubt(topology);

@@ -38,6 +38,14 @@ import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { survey } from '../../survey/survey.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
 import { fixingEvent, leftNotes, lossNotes, refusalNotes, strayNote, unknownLossNotes } from './notes.ts';
+import {
+  askOldCopies,
+  deletionOf,
+  type OldCopies,
+  oldCopiesNote,
+  slotsOfCopies,
+  thoseInDoubt,
+} from './old-copies.ts';
 import { type FixRequest, planFix } from './plan.ts';
 import { refuseEscalation } from './plan-scope.ts';
 import { askUnreadable } from './unreadable.ts';
@@ -48,6 +56,8 @@ export interface FixOptions
     Partial<Pick<FixRequest, 'searchOwners' | 'withUnreachable' | 'rollBack'>> {
   /** Also repair slots that trib, another tool or the servers are moving. */
   readonly includeMoving?: boolean;
+  /** Delete the keys with which a master has restarted, in slots that another one serves. Those that the owner lacks go to a file. */
+  readonly deleteOldCopies?: boolean;
   /** `replace`: if two nodes have different values for a key, keep the value of the node that serves its slot. */
   readonly moveOptions?: MoveOptions;
   /** Decides which remaining findings fail the repair. Default: their own severities. */
@@ -67,6 +77,20 @@ export function fix(options: FixOptions): AsyncGenerator<TribEvent, void> {
   );
 }
 
+function refuseContradictions(options: Context & FixOptions): void {
+  const { rollBack, durable, moveOptions, deleteOldCopies, searchOwners } = options;
+  if (rollBack && (durable || moveOptions?.durable))
+    throw new TribError(
+      'usage',
+      'A roll-back keeps no copies: leave out --durable, or finish the move without --roll-back.',
+    );
+  if (deleteOldCopies && searchOwners)
+    throw new TribError(
+      'usage',
+      '--delete-old-copies deletes keys that --search-multiple-owners would move: give only one of them.',
+    );
+}
+
 interface Diagnosis {
   readonly topology: Topology;
   readonly findings: readonly Finding[];
@@ -81,6 +105,8 @@ class Repair {
   readonly #cautions: string[] = [];
   /** The cluster as it was when the first plan was made. */
   #approved: Topology | undefined;
+  /** Those without a journal, which the last round has not gathered. */
+  #oldCopies: readonly OldCopies[] = [];
   #slots = 0;
   #keys = 0;
 
@@ -89,12 +115,7 @@ class Repair {
   }
 
   async *run(): AsyncGenerator<TribEvent, void> {
-    const { rollBack, durable, moveOptions } = this.#context;
-    if (rollBack && (durable || moveOptions?.durable))
-      throw new TribError(
-        'usage',
-        'A roll-back keeps no copies: leave out --durable, or finish the move without --roll-back.',
-      );
+    refuseContradictions(this.#context);
     let before = '';
     for (let round = 1; ; round++) {
       const diagnosis = await this.#diagnose();
@@ -140,8 +161,17 @@ class Repair {
     const { topology, facts, moving } = diagnosis;
     const known = isRecovering(topology) || this.#context.searchOwners === true ? [] : left;
     const { deletions } = await recoverySteps(known, this.#bare(topology), topology, this.#context);
-    const request = this.#request(diagnosis, SlotSet.fromRanges(deletions.flatMap(({ slots }) => slots)));
-    const plan = besideMoves(planFix(topology, facts, request), moving.slots);
+    const { pool, searchOwners, deleteOldCopies } = this.#context;
+    const decided = SlotSet.fromRanges(deletions.flatMap(({ slots }) => slots));
+    const leave = new SlotSet([...moving.slots, ...decided]);
+    const others = isRecovering(topology) ? [] : await askOldCopies(pool, topology, leave);
+    this.#oldCopies = deleteOldCopies ? others : await thoseInDoubt(pool, searchOwners ? [] : others);
+    if (deleteOldCopies) deletions.push(...others.map(deletionOf));
+    const request = this.#request(diagnosis, new SlotSet([...decided, ...slotsOfCopies(this.#oldCopies)]));
+    const plan = besideMoves(
+      planFix(topology, { ...facts, withOldCopies: slotsOfCopies(others) }, request),
+      moving.slots,
+    );
     return this.#approved === undefined ? { ...plan, steps: [...deletions, ...plan.steps] } : plan;
   }
 
@@ -250,6 +280,7 @@ class Repair {
     const unsearched = [...strays].filter((slot) => !doubtful.has(slot) && !moving.slots.has(slot));
     if (unsearched.length > 0 && !searched) yield strayNote(unsearched);
     if (this.#left.size > 0) yield* leftNotes(this.#left, this.#cautions);
+    yield* this.#oldCopies.map(oldCopiesNote);
     for (const reason of moving.reasons)
       yield note(
         `${reason} They were skipped. To repair them anyway, add --fix-moving-slots: ${advice`trib fix ${seedsOf(topology)} --fix-moving-slots`}`,
@@ -257,7 +288,7 @@ class Repair {
     yield* await refusalNotes(this.#context.pool, topology);
     const [fault] = addressMismatches(topology).flatMap((mismatch) => mismatch.fault ?? []);
     if (fault !== undefined) yield warning(`Not repaired: ${fault.cause}. ${fault.remedy}.`);
-    const ok = healthy && this.#left.size === 0 && plan.steps.length === 0;
+    const ok = healthy && this.#left.size + this.#oldCopies.length === 0 && plan.steps.length === 0;
     yield { type: 'finished', operation: 'fix', outcome: 'done', ok, ...this.#sums() };
   }
 

@@ -109,3 +109,35 @@ it('The replica of a former target that restarts is elected', async () => {
   const { code, text } = await rollBack(() => restart(target));
   expect([code, await owner.call('DBSIZE')], text).toEqual([0, 80]);
 });
+
+it('An owner that is cut off gets no new epoch, with which it could win against its successor', async () => {
+  const { owner, rollBack } = await halfMoved();
+  const epoch = async () => /cluster_my_epoch:\d+/.exec(String(await owner.call('CLUSTER', 'INFO')))?.[0];
+  const before = await epoch();
+  expect((await rollBack()).code).toBe(0);
+  expect(await epoch()).toBe(before);
+});
+
+it('It names the slots that the successor of the owner has served without their keys', async () => {
+  const { replica, rollBack } = await halfMoved();
+  const { code, text } = await rollBack(() => replica.failover());
+  expect([code, await replica.call('DBSIZE')], text).toEqual([0, 80]);
+  expect(text).toMatch(/has served slots? [\d,-]+ without the keys that had moved/);
+});
+
+it('It does not return keys again with which the former target restarts', async () => {
+  const { barReplica, cluster, owner, target, rollBack, run } = await halfMoved();
+  await barReplica();
+  const deleted = ((await target.call('CLUSTER', 'GETKEYSINSLOT', 0, 1)) as string[])[0] as string;
+  const { code, text } = await rollBack(async () => {
+    expect(await owner.call('DEL', deleted)).toBe(1);
+    await restart(target);
+  });
+  expect([code === 0, await owner.call('EXISTS', deleted)], text).toEqual([false, 0]);
+  const resumed = await run('resume', '--yes');
+  await cluster.untilQuiet();
+  expect(
+    [await owner.call('DBSIZE'), await target.call('DBSIZE'), cluster.whyNotWhole],
+    resumed.text,
+  ).toEqual([79, 0, undefined]);
+});
