@@ -8,13 +8,12 @@ import { nameSlots, type SlotSet } from '../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { hasAppendOnlyFile, type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
-import { emptyStreamBytes } from './broken-moves.ts';
 
 /** A master, as it describes itself. */
 export type OwnSlots = Pick<NodeLine, 'id' | 'slots' | 'importing' | 'migrating'>;
 
 /** Servers that were started together have uptimes within this time. Then the copies may be all that is left. */
-const sameStartSeconds = 5;
+const sameStartSeconds = 1;
 
 /** The slots that `holder` imports from an owner that serves them alone. */
 export function importedAlone(holder: OwnSlots, owner: OwnSlots): number[] {
@@ -30,9 +29,7 @@ export function importedAlone(holder: OwnSlots, owner: OwnSlots): number[] {
 export function hasRestartedSince(holder: InfoFields, owner: InfoFields): boolean {
   if (infoNumber(holder, 'rdb_last_load_keys_loaded') === 0 && !hasAppendOnlyFile(holder)) return false;
   const [ofHolder = 0, ofOwner = 0] = [holder, owner].map((info) => infoNumber(info, 'uptime_in_seconds'));
-  // Since Redis 7.0, a master that has loaded a snapshot names the replication stream that it continues.
-  const continues = (infoNumber(holder, 'second_repl_offset') ?? 0) > emptyStreamBytes;
-  return ofOwner - ofHolder > (continues ? 0 : sameStartSeconds);
+  return ofOwner - ofHolder > sameStartSeconds;
 }
 
 /** Only the operator can say whether such keys were deleted or lost on the owner. */
