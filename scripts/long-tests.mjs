@@ -61,6 +61,10 @@ const searches = {
     env: { TRIB_INSTALLS: 'all' },
     vitest: ['test/released/user-project.'],
   },
+  kubernetes: {
+    does: 'takes the StatefulSet of docs/guides/kubernetes.md through its events, on pods that are network namespaces',
+    args: '[PATTERN]',
+  },
   keys: {
     does: 'does the main job and all other operations with 100,000 keys',
     env: { TRIB_KEYS: '100000' },

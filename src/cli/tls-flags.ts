@@ -17,7 +17,10 @@ export const tlsFlags = inGroup('TLS', {
   cacertdir: string({ summary: 'Folder with CA certificates.', helpValue: 'DIR' }),
   cert: string({ summary: 'Client certificate.', helpValue: 'FILE' }),
   key: string({ summary: 'Private key of the client certificate.', helpValue: 'FILE' }),
-  sni: string({ summary: 'Server name to request (SNI).', helpValue: 'NAME' }),
+  sni: string({
+    summary: 'Server name to request (SNI); by default the host name of each node.',
+    helpValue: 'NAME',
+  }),
   insecure: boolean({ summary: 'Accept any certificate of the nodes.' }),
   'tls-ciphers': string({ summary: 'Ciphers for TLS 1.2 and older.', helpValue: 'LIST' }),
   'tls-ciphersuites': string({ summary: 'Cipher suites for TLS 1.3.', helpValue: 'LIST' }),

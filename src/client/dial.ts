@@ -1,7 +1,7 @@
 /** Opens the socket of a connection: directly or through a proxy, with or without TLS. */
-import type { Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { type Clock, delay } from '../core/clock.ts';
-import { messageOf, type TribError } from '../core/errors.ts';
+import { messageOf, TribError } from '../core/errors.ts';
 import { codeOf } from '../core/file-errors.ts';
 import { systemNetwork } from '../core/network.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -25,6 +25,26 @@ export interface DialOptions {
  * one side rejects the certificate of the other. Throws a ProxyGone.
  */
 export async function dial(address: Address, clock: Clock, options: DialOptions): Promise<Socket> {
+  const { tls } = options;
+  if (tls === undefined || tls.serverName !== undefined || isIP(address.host) !== 0)
+    return dialOnce(address, clock, options);
+  const serverName = address.host.replace(/\.$/, '');
+  try {
+    return await dialOnce(address, clock, { ...options, tls: { ...tls, serverName } });
+  } catch (error) {
+    if (!isHandshakeFailure(error)) throw error;
+    // A server can reject a name, or answer it with another certificate than the trusted one.
+    return dialOnce(address, clock, options).catch((other: unknown) => {
+      throw isHandshakeFailure(other) ? error : other;
+    });
+  }
+}
+
+function isHandshakeFailure(error: unknown): boolean {
+  return error instanceof ConnectionBroke || (error instanceof TribError && error.code === 'auth');
+}
+
+async function dialOnce(address: Address, clock: Clock, options: DialOptions): Promise<Socket> {
   const { tls, proxy, proxyWatch, connectTimeoutMs: timeoutMs } = options;
   if (proxy === undefined) return openSocket(address, clock, timeoutMs, tls, undefined, options.signal);
   const open = async (): Promise<Socket> => {

@@ -17,7 +17,7 @@ export interface TlsMaterial {
   readonly authorities?: readonly Buffer[];
   /** Our certificate and key, for nodes that require a client certificate. */
   readonly identity?: { readonly cert: Buffer; readonly key: Buffer } | undefined;
-  /** The server name to send (SNI). */
+  /** The server name to send (SNI). Default: the host name that is dialled. */
   readonly serverName?: string | undefined;
   /** False: accept any certificate. */
   readonly verify?: boolean;

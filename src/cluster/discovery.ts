@@ -1,10 +1,14 @@
 /** Decides which addresses a survey asks, and which of the nodes that answer are members of the cluster. Pure. */
+
 import { shortId } from '../core/short-id.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
-import { knownAddresses, mergeViews } from './merge.ts';
+import type { NodeLine } from '../protocol/text/nodes.ts';
+import { isSettled, knownAddresses, mergeViews } from './merge.ts';
 import {
+  announcedBy,
   type ClusterNode,
   distinctViews,
+  isAtOwnHostname,
   lineIn,
   type NodeView,
   type Silence,
@@ -46,7 +50,8 @@ export class Discovery {
 
   /**
    * The addresses to ask next: those that members name, and last the operator's, such as those behind NAT. Behind a
-   * tunnel the operator's come first, since the announced ones may lead nowhere or elsewhere.
+   * tunnel the operator's come first, and outside the network of the bus the hostnames, since the announced IP addresses may lead
+   * nowhere or elsewhere.
    */
   unasked(): Address[] {
     const { detours } = this.#ways;
@@ -54,7 +59,9 @@ export class Discovery {
     const known = [...knownAddresses(views)];
     const missing = known.filter(([id]) => !this.#members.has(id));
     const announced = known.map(([, address]) => address);
+    const isOutside = detours.has(this.#first.id) && isAtOwnHostname(this.#first);
     const around = [
+      ...(isOutside ? this.unaskedHostnames().map(({ address }) => address) : []),
       ...(detours.has(this.#first.id) ? this.#takeSeeds(announced) : []),
       ...this.#take(missing.flatMap(([id]) => detours.get(id)?.address ?? [])),
     ];
@@ -69,6 +76,30 @@ export class Discovery {
       }),
     );
     return sources.length > 0 ? sources : this.#takeSeeds([]);
+  }
+
+  /** True if a node that the members list has not answered. */
+  get lacksMembers(): boolean {
+    return this.#missingLines.length > 0;
+  }
+
+  /** The hostnames that are announced for those nodes, with the addresses that the members list for them. */
+  unaskedHostnames(): { readonly address: Address; readonly listed: Address }[] {
+    const usualPort = lineIn(this.#first, this.#first.id)?.port ?? 0;
+    return this.#missingLines.flatMap(({ hostname, ip, port }) =>
+      // Peers keep only the hostname of a node whose address another has taken.
+      this.#take(hostname === '' ? [] : [{ host: hostname, port: port || usualPort }]).map((address) => ({
+        address,
+        listed: { host: ip, port },
+      })),
+    );
+  }
+
+  /** Those of the addresses behind the seeds that are new. They count as listed by the operator. */
+  unaskedRecords(records: readonly Address[]): Address[] {
+    const taken = this.#take(records.filter((record) => !this.#views.some((view) => isAt(view, record))));
+    this.#listed.push(...taken);
+    return taken;
   }
 
   add(answers: readonly (NodeView | Silence)[]): void {
@@ -120,6 +151,12 @@ export class Discovery {
     return [...this.#members.values(), ...(this.#ways.isFirstShared ? [this.#first] : [])];
   }
 
+  get #missingLines(): NodeLine[] {
+    return distinctViews(this.#views).flatMap(({ lines }) =>
+      lines.filter((line) => isSettled(line) && !this.#members.has(line.id)),
+    );
+  }
+
   #takeSeeds(except: readonly Address[]): Address[] {
     const names = new Set(except.map(formatAddress));
     const taken = this.#take(this.#seeds.filter((seed) => !names.has(formatAddress(seed))));
@@ -141,6 +178,10 @@ export class Discovery {
       return isNew;
     });
   }
+}
+
+function isAt(view: NodeView, address: Address): boolean {
+  return view.isNameOfOwnIp === true && sameAddress(announcedBy(view) ?? view.address, address);
 }
 
 const displaced = 'another node uses its address';

@@ -47,13 +47,14 @@ export function missingFor(condition: Condition, topology: Topology, goals: Goal
       return [...silentOwners(topology), ...refusals(viewsOf(topology)), ...uncovered(topology)];
     case 'converged':
       return [
+        ...blank(topology),
         ...silences(topology),
         ...strangers(topology),
         ...differingRoles(topology),
         ...differingSlots(topology),
       ];
     case 'replicas':
-      return replicasBehind(topology, goals);
+      return [...blank(topology), ...replicasBehind(topology, goals)];
   }
 }
 
@@ -99,6 +100,12 @@ export function loads(nodes: readonly ClusterNode[]): string[] {
   return nodes
     .filter(({ refusal }) => refusal === 'loading')
     .map((node) => `${nameOfNode(node)} is loading its data`);
+}
+
+/** A node on its own agrees with itself, and has no replica that could be behind. */
+function blank({ nodes }: Topology): string[] {
+  const alone = nodes.length === 1 ? nodes.filter(({ slotCount }) => slotCount === 0) : [];
+  return alone.map((node) => `${nameOfNode(node)} is not part of a cluster`);
 }
 
 function silences({ nodes }: Topology): string[] {

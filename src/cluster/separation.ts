@@ -33,9 +33,10 @@ export function hasLostAddresses(topology: Topology): boolean {
   );
 }
 
-function isSoughtElsewhere(view: ClusterNode['view'], { id, address }: ClusterNode): boolean {
-  const line = settledLineIn(view, id);
+function isSoughtElsewhere(view: ClusterNode['view'], other: ClusterNode): boolean {
+  const line = settledLineIn(view, other.id);
   if (line === undefined) return false;
+  const address = other.view?.isNameOfOwnIp ? { ...other.address, host: other.ip } : other.address;
   return line.flags.includes('noaddr') || !sameAddress({ host: line.ip, port: line.port }, address);
 }
 

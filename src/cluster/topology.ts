@@ -19,6 +19,8 @@ export interface NodeView {
   readonly id: string;
   /** Address at which it was queried. */
   readonly address: Address;
+  /** Set if that is a name for the IP address that it announces. */
+  readonly isNameOfOwnIp?: true;
   /** Its CLUSTER NODES. */
   readonly lines: readonly NodeLine[];
   /** The same object for views whose lines differ only in ping times and in which node is "myself". */
@@ -200,6 +202,11 @@ export function announcedBy(view: NodeView): Address | undefined {
   const own = lineIn(view, view.id);
   const host = own?.ip || own?.hostname;
   return own === undefined || !host ? undefined : { host, port: own.port };
+}
+
+/** True if trib has reached the node under the hostname that it announces. */
+export function isAtOwnHostname(view: NodeView): boolean {
+  return lineIn(view, view.id)?.hostname === view.address.host;
 }
 
 /** Where a node runs: its announced address if trib reaches it through a port on loopback, else the one that trib uses. */

@@ -10,7 +10,8 @@ import type { RequestOptions } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import { ClientPool } from '../client/pool.ts';
 import { knownAddresses } from '../cluster/merge.ts';
-import { announcedBy, lineIn, type NodeView } from '../cluster/topology.ts';
+import { announcedBy, isAtOwnHostname, lineIn, type NodeView } from '../cluster/topology.ts';
+import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { ifSystemError } from '../core/expected-errors.ts';
 import { type Address, formatAddress, isLoopback, sameAddress } from '../protocol/text/addresses.ts';
@@ -33,8 +34,8 @@ export class SharedAddress extends TribError {
   }
 }
 
-/** Records in the directory how the node of a view was reached. Throws a SharedAddress. */
-export async function noteAddress(pool: ClientPool, view: NodeView): Promise<void> {
+/** Records in the directory how the node of a view was reached. True for the address that it announces, or a name of that. Throws a SharedAddress. */
+export async function noteAddress(pool: ClientPool, view: NodeView): Promise<boolean> {
   const { id, address, runId } = view;
   const { directory } = pool;
   if (runId !== undefined) directory.runIds.set(id, runId);
@@ -44,17 +45,18 @@ export async function noteAddress(pool: ClientPool, view: NodeView): Promise<voi
   const isKnown = detour !== undefined && sameAddress(detour.address, address);
   if (announced !== undefined && (sameAddress(announced, address) || (await isNameOf(pool, view)))) {
     directory.detours.delete(id);
-    return;
+    return true;
   }
   const mayBeOwn =
     announced === undefined &&
     lineIn(view, id)?.port === address.port &&
     (isLoopback(address.host) || (await ipsOf(pool, address.host)).length < 2);
-  if (!isKnown && !mayBeOwn && (await leadsElsewhereToo(pool, view))) {
+  if (!isKnown && !mayBeOwn && !isAtOwnHostname(view) && (await leadsElsewhereToo(pool, view))) {
     directory.noteShared(address);
     throw new SharedAddress(view);
   }
   directory.detours.set(id, { address, announced });
+  return false;
 }
 
 /** True if the address of a view is the announced one under a name that has no other record. */
@@ -62,9 +64,9 @@ async function isNameOf(pool: ClientPool, view: NodeView): Promise<boolean> {
   const own = lineIn(view, view.id);
   const { host, port } = view.address;
   if (own?.port !== port || isIP(host) !== 0) return false;
-  if (host === own.hostname) return true;
   const ips = (await ipsOf(pool, host)).filter((ip) => isIP(ip) === isIP(own.ip));
-  return ips.length > 0 && ips.every((ip) => ip === own.ip);
+  // A hostname for outside clients leads to another address than that of the bus.
+  return ips.length === 0 ? host === own.hostname : ips.every((ip) => ip === own.ip);
 }
 
 async function leadsElsewhereToo(pool: ClientPool, { address, runId }: NodeView): Promise<boolean> {
@@ -87,6 +89,15 @@ export async function ipsOf({ options }: ClientPool, host: string): Promise<stri
   if (host === '' || options.proxy !== undefined) return [];
   const found = await lookup(host, { all: true }).catch(ifSystemError([]));
   return found.map(({ address }) => address);
+}
+
+/** The addresses behind those of the seeds that have several records, as a headless Service has. */
+export async function recordsOf(pool: ClientPool, seeds: readonly Address[]): Promise<Address[]> {
+  const ofSeed = async ({ host, port }: Address): Promise<Address[]> =>
+    [...groupBy(new Set(await ipsOf(pool, host)), isIP).values()]
+      .filter((ofFamily) => ofFamily.length > 1)
+      .flatMap((ips) => ips.map((ip) => ({ host: ip, port })));
+  return (await Promise.all(seeds.map(ofSeed))).flat();
 }
 
 /** trib reaches a cluster only at a shared address. */

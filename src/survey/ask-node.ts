@@ -1,5 +1,6 @@
 /** Queries the view and the state of one node. Only reads. */
 
+import { isIP } from 'node:net';
 import {
   type Command,
   ifFailed,
@@ -114,8 +115,8 @@ export async function findNodeAt(
 ): Promise<NodeView> {
   // Drop other fields of the address: as typed, it may contain a password.
   const view = await askView(pool.whoeverIsAt({ host, port }), options);
-  await noteAddress(pool, view);
-  return view;
+  const isAnnounced = await noteAddress(pool, view);
+  return isAnnounced && isIP(host) === 0 ? { ...view, isNameOfOwnIp: true } : view;
 }
 
 const slowMs = 800;

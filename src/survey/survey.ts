@@ -8,13 +8,14 @@ import { Discovery } from '../cluster/discovery.ts';
 import { knownAddresses, mergeViews } from '../cluster/merge.ts';
 import { isAlone } from '../cluster/node-state.ts';
 import { hasAddress, lineIn, type NodeView, type Silence, type Topology } from '../cluster/topology.ts';
+import { filterAsync } from '../core/collections.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { shortId } from '../core/short-id.ts';
 import { refuseSameIds } from '../plan/same-ids.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
 import { type ServerVersion, versionFrom } from '../protocol/text/server-replies.ts';
-import { notTogether, OnlyBalancer, SharedAddress } from './addresses.ts';
+import { ipsOf, notTogether, OnlyBalancer, recordsOf, SharedAddress } from './addresses.ts';
 import { type AskOptions, findNodeAt, IsSentinel, unlessFailed } from './ask-node.ts';
 import { askMigrations } from './migrations.ts';
 import { NotClustered, silenceOf, withKeysBySlot, withLastingLinks } from './outage.ts';
@@ -59,9 +60,13 @@ export async function survey(
     : askMigrations(pool.at(first), migrationsOf).catch(ifFailed(undefined));
   const found = new Discovery(first, seeds, { isFirstShared, detours: pool.directory.detours });
   const views = isFirstShared ? [] : [first];
+  const forOthers = { ...forSeed, migrationsOf, isRecent };
   // Nodes that only others know are found in a further round.
-  for (let next = found.unasked(); next.length > 0; next = found.unasked()) {
-    const answers = await askAll(pool, next, { ...forSeed, migrationsOf, isRecent });
+  for (;;) {
+    const named = found.unasked();
+    const answers =
+      named.length > 0 ? await askAll(pool, named, forOthers) : await search(pool, found, seeds, forOthers);
+    if (answers.length === 0) break;
     views.push(...answers.filter((answer) => 'id' in answer));
     found.add(answers);
   }
@@ -71,6 +76,27 @@ export async function survey(
   const topology = found.topology(isFirstShared ? start : { ...start, migrations: await ofSeed });
   noteCluster(pool, topology, seeds);
   return withKeysBySlot(pool, await withLastingLinks(pool, topology));
+}
+
+/** Looks for missing members at the hostnames that they have announced, and behind the seeds. Returns what may be one of them. */
+async function search(
+  pool: ClientPool,
+  found: Discovery,
+  seeds: readonly Address[],
+  options: Options,
+): Promise<(NodeView | Silence)[]> {
+  const ask = async (addresses: readonly Address[]) =>
+    (await askAll(pool, addresses, { ...options, reportDenied: true })).filter(
+      (answer) => 'id' in answer || answer.refusal === 'loading' || answer.refusal === 'busy',
+    );
+  // Only a proxy knows where a name leads for it.
+  const leadsElsewhere = async (name: { address: Address; listed: Address }): Promise<boolean> =>
+    pool.options.proxy !== undefined ||
+    (await ipsOf(pool, name.address.host)).some((ip) => ip !== name.listed.host);
+  const names = await filterAsync(found.unaskedHostnames(), leadsElsewhere);
+  const answers = await ask(names.map(({ address }) => address));
+  if (answers.length > 0 || !found.lacksMembers) return answers;
+  return ask(found.unaskedRecords(await recordsOf(pool, seeds)));
 }
 
 /** Surveys the cluster after a change during which nodes may have failed. Throws a TribError if none answers. */
@@ -142,7 +168,15 @@ function noteCluster({ directory }: ClientPool, { nodes }: Topology, seeds: read
   );
 }
 
+/** A name with several records may have led to a node that knows nothing of the cluster. */
 async function askFirst(pool: ClientPool, seeds: readonly Address[], options: Options): Promise<NodeView> {
+  const view = await askSeeds(pool, seeds, options);
+  const records = isAlone({ view }) ? await recordsOf(pool, seeds) : [];
+  const other = records.length > 0 ? await askSeeds(pool, records, options).catch(ifFailed(view)) : view;
+  return isAlone({ view: other }) ? view : other;
+}
+
+async function askSeeds(pool: ClientPool, seeds: readonly Address[], options: Options): Promise<NodeView> {
   const failures: string[] = [];
   let lone: NodeView | undefined;
   for (const [index, seed] of seeds.entries()) {

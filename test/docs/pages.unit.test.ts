@@ -43,5 +43,7 @@ it('Every page that the source names exists', () => {
 
 it.each(filesIn('docs/guides'))('%s has at most 1,000 words, and all its examples are run', (page) => {
   expect(read(page).split(/\s+/).length).toBeLessThanOrEqual(1000);
-  expect(notRun.filter(([listed]) => listed === page)).toEqual([]);
+  expect(notRun.filter(([listed, , reason]) => listed === page && !reason.startsWith('is run by'))).toEqual(
+    [],
+  );
 });

@@ -52,7 +52,8 @@ export const notRun: readonly (readonly [page: string, example: string, reason: 
   ['docs/administration.md', awayFrom, needsHosts],
   ['docs/commands.md', awayFrom, needsHosts],
   ['docs/ci.md', 'yaml 3', 'is for Docker; test/e2e/clusters/start-up.engines.test.ts runs its command'],
-  ['docs/ci.md', 'yaml 4', 'is for Kubernetes; test/e2e/clusters/start-up.engines.test.ts runs its command'],
+  ['docs/guides/kubernetes.md', 'yaml 1', 'is run by test/stress/kubernetes.ts'],
+  ['docs/guides/kubernetes.md', 'sh 1', 'is run by test/stress/kubernetes.ts'],
   ['docs/safety.md', 'text 1', 'is run by test/engine/acl-users.servers.test.ts'],
   ['docs/safety.md', 'text 2', 'is run by test/engine/acl-users.servers.test.ts'],
 ];

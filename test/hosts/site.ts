@@ -1,7 +1,7 @@
 /** Makes hosts of Linux namespaces, each with its own addresses and /etc/hosts. Needs util-linux and iproute2. */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, type SpawnOptions, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -29,8 +29,7 @@ export class Site {
   /** `names`: the lines of its /etc/hosts. */
   async addHost(host: number, networks: readonly NetworkName[], names: readonly string[]): Promise<void> {
     await this.#hold(host, this.#on(hub, ['unshare', '-nm']));
-    const file = join(this.folder, `hosts-${host}`);
-    writeFileSync(file, ['127.0.0.1 localhost', ...names, ''].join('\n'));
+    const file = this.setNames(host, names);
     this.shell(host, `ip link set lo up; mount --bind ${file} /etc/hosts`);
     for (const name of networks) {
       const peer = `peer name ${name} netns ${this.#pids.get(host)}`;
@@ -38,6 +37,20 @@ export class Site {
       const address = `${prefixes[name]}${host}/${name === 'ipv6' ? '64 nodad' : 24}`;
       this.shell(host, `ip addr add ${address} dev ${name}; ip link set dev ${name} up`);
     }
+  }
+
+  /** Writes the /etc/hosts of a host, and returns that file. */
+  setNames(host: number, names: readonly string[]): string {
+    const file = join(this.folder, `hosts-${host}`);
+    // Overwritten in place and at the same length, so that no reader finds it empty.
+    const text = ['127.0.0.1 localhost', ...names, ''].join('\n').padEnd(4096, '\n');
+    writeFileSync(file, text, { flag: existsSync(file) ? 'r+' : 'w' });
+    return file;
+  }
+
+  /** The host then drops all packets, and its processes go on. */
+  setCable(host: number, state: 'up' | 'down'): void {
+    this.shell(hub, `ip link set main${host} ${state}`);
   }
 
   run(host: number, words: readonly string[], input = ''): Result {
@@ -57,9 +70,11 @@ export class Site {
     if (code !== 0) throw new Error(`${script}: ${output}`);
   }
 
-  start(host: number, words: readonly string[]): void {
+  start(host: number, words: readonly string[], options: SpawnOptions = {}): ChildProcess {
     const [program = '', ...args] = this.#on(host, words);
-    this.#children.push(spawn(program, args, { stdio: 'ignore' }));
+    const child = spawn(program, args, { stdio: 'ignore', ...options });
+    this.#children.push(child);
+    return child;
   }
 
   async close(): Promise<void> {

@@ -1,6 +1,6 @@
 /** `trib create`: creates a cluster from empty nodes, listed on the command line or in a topology file. */
 
-import { boolean } from '@oclif/core/flags';
+import { boolean, string } from '@oclif/core/flags';
 import { Asker } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { approvesAll } from '../../cli/environment.ts';
@@ -13,11 +13,11 @@ import type { Layout } from '../../cluster/layout.ts';
 import { fewestMasters, masterCount } from '../../cluster/placement.ts';
 import { counted } from '../../core/counted.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
-import { type Endpoint, formatAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
+import { type Endpoint, formatAddress, parseAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
 import { isTopologyFile, layoutIn } from '../topology/file.ts';
 import { createOutput } from '../topology/lines.ts';
 import { createFrom } from '../topology/run.ts';
-import { output } from './lines.ts';
+import { output, rejoinOutput } from './lines.ts';
 import { create } from './run.ts';
 
 type Flags = FlagsOf<typeof Create.flags>;
@@ -52,6 +52,12 @@ export class Create extends TribCommand {
     'if-not-exists': boolean({
       summary: 'Succeed if the nodes form a cluster already, and finish one that is half made.',
     }),
+    rejoin: string({
+      summary:
+        'Also bring back members that have returned at new addresses or without their files. Takes a name whose records are all nodes; see docs/guides/kubernetes.md.',
+      helpValue: 'HOST:PORT',
+      dependsOn: ['if-not-exists'],
+    }),
     ...waitForNodesFlags,
     ...planFlags,
   };
@@ -68,7 +74,7 @@ export class Create extends TribCommand {
     if (layout !== undefined) await refuseOtherCluster(layout.nodes, file, session);
     const question = 'Can I set the above configuration?';
     const runner = new Runner(session, {
-      output: layout === undefined ? output : createOutput,
+      output: layout === undefined ? (flags.rejoin === undefined ? output : rejoinOutput) : createOutput,
       flags,
       question,
       questionOnPipe: asRedisCli(question),
@@ -93,11 +99,14 @@ export class Create extends TribCommand {
       options.allowFewMasters ||= await acceptsFewMasters(nodes.length, flags, asker);
     const asks = asker.hasPrompts && !flags.yes && !approvesAll(process.env);
     const replicas = flags.replicas ?? (asks ? await askForReplicas(nodes.length, asker) : 0);
-    await runner.run(create({ ...options, nodes, replicas }));
+    const rejoin = flags.rejoin === undefined ? undefined : parseAddress(flags.rejoin);
+    await runner.run(create({ ...options, nodes, replicas, rejoin }));
   }
 }
 
-function layoutFor(file: string, { replicas }: Flags): Promise<Layout> {
+function layoutFor(file: string, { replicas, rejoin }: Flags): Promise<Layout> {
+  if (rejoin !== undefined)
+    throw new TribError('usage', '--rejoin does not work with a topology file. List the nodes instead.');
   if (replicas === undefined) return layoutIn(file);
   throw new TribError('usage', `--replicas does not work with a topology file. Set "replicas" in ${file}.`);
 }

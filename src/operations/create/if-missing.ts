@@ -5,7 +5,7 @@ import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
-import { loads } from '../../cluster/readiness.ts';
+import { loads, missingFor } from '../../cluster/readiness.ts';
 import { type ClusterNode, mastersOf, type Topology } from '../../cluster/topology.ts';
 import { type Context, notReady } from '../../context/context.ts';
 import { note, type TribEvent, unchanged, warning } from '../../context/events.ts';
@@ -20,11 +20,15 @@ import { survey, surveyEach } from '../../survey/survey.ts';
 import { lackingReplicas, runCreatePlan } from './execute.ts';
 import { type Cast, type CreateRequest, planCast } from './plan.ts';
 import { refuseBroken, remarksOn, whyNotReady } from './plan-existing.ts';
+import { successionsIn } from './plan-rejoin.ts';
 import { restOf } from './plan-rest.ts';
+import { rejoinNext, whyNotNew } from './rejoin.ts';
 
 interface Wanted {
   readonly addresses: readonly Address[];
   readonly request: CreateRequest;
+  /** See `CreateOptions`. */
+  readonly rejoin?: Address | undefined;
   /** The roles that these nodes would get if they were empty. */
   readonly castOf: (nodes: readonly ClusterNode[]) => Cast;
 }
@@ -33,20 +37,25 @@ interface Wanted {
 interface Obstacles {
   readonly reasons: readonly string[];
   readonly cluster?: Topology;
+  /** A repair has just ended. */
+  readonly hasChanged?: boolean;
 }
 
 const pauseMs = 250;
+/** More than these make no progress. */
+const maxRepairs = 100;
 
 /** Ends with a "finished" event. Throws a TribError: "unsafe" or "timeout" for a cluster that needs a repair. */
 export async function* createIfMissing(wanted: Wanted, context: Context): AsyncGenerator<TribEvent, void> {
   const { clock, pool, joinTimeoutMs } = context;
-  for (let deadlineMs: number | undefined; ; await delay(clock, pauseMs)) {
+  for (let deadlineMs: number | undefined, repairs = 0; ; await delay(clock, pauseMs)) {
     if (deadlineMs !== undefined && context.signal.aborted) throw new Interrupted();
     const { nodes } = await surveyEach(pool, wanted.addresses).catch((error: unknown) => {
       throw error instanceof NotNow ? inUse({ reasons: [error.message] }, joinTimeoutMs) : error;
     });
     const obstacles = yield* inTurn('create', nodes, context, () => attempt(wanted, context));
     if (obstacles === undefined) return;
+    if (obstacles.hasChanged === true && ++repairs <= maxRepairs) continue;
     const [example = ''] = obstacles.reasons;
     if (deadlineMs === undefined) yield note(`Waiting for the cluster: ${example.replace(/\.$/, '')}.`);
     deadlineMs ??= clock.monotonicMs() + joinTimeoutMs;
@@ -57,7 +66,7 @@ export async function* createIfMissing(wanted: Wanted, context: Context): AsyncG
 
 /** Returns undefined after the "finished" event. */
 async function* attempt(
-  { addresses, request, castOf }: Wanted,
+  { addresses, request, castOf, rejoin }: Wanted,
   context: Context,
 ): AsyncGenerator<TribEvent, Obstacles | undefined> {
   const { pool } = context;
@@ -72,6 +81,8 @@ async function* attempt(
   const rest = restOf(apart, castOf(given));
   if (rest !== undefined) {
     await refuseSuccessors(pool, given);
+    const unknown = rejoin === undefined ? [] : await whyNotNew(pool, rejoin, given);
+    if (unknown.length > 0) return { reasons: unknown };
     yield { type: 'surveyed', topology: apart };
     if (given.some(({ slotCount }) => slotCount > 0))
       yield note('Finishing a cluster whose creation was interrupted.');
@@ -80,12 +91,19 @@ async function* attempt(
     return undefined;
   }
   const seeds = given.toSorted((a, b) => Math.sign(b.slotCount) - Math.sign(a.slotCount));
-  const cluster = await survey(
-    pool,
-    seeds.map(({ address }) => address),
-  );
-  refuseBroken(given, cluster);
-  const reasons = whyNotReady(given, cluster, request);
+  const cluster = await survey(pool, [...seeds.map(({ address }) => address), ...(rejoin ? [rejoin] : [])]);
+  const repaired = rejoin && (yield* rejoinNext(cluster, context));
+  if (repaired?.outcome === 'done')
+    return { reasons: ['a repair has to be repeated'], cluster, hasChanged: true };
+  if (repaired !== undefined) return void (yield repaired);
+  // A successor joins when its shard has elected another master.
+  const successors = rejoin ? successionsIn(cluster).map(({ node }) => node.id) : [];
+  const members = given.filter(({ id }) => !successors.includes(id));
+  refuseBroken(members, cluster);
+  const reasons = [
+    ...whyNotReady(members, cluster, request),
+    ...(rejoin ? missingFor('converged', cluster) : []),
+  ];
   if (reasons.length === 0 && request.serveAtOnce === true)
     reasons.push(...(await lackingReplicas(pool, cluster)));
   if (reasons.length > 0) return { reasons, cluster };

@@ -21,6 +21,16 @@ export const output: Output<CreatePlan> = {
   terminal: { preview, ending: () => 'Created the cluster in', showsRemaining: true },
 };
 
+/** For --rejoin, whose plans are those of several commands. */
+export const rejoinOutput: Output = {
+  terminal: {
+    preview: (plan) =>
+      plan.operation === 'create' ? preview(plan) : { heading: 'Bring nodes back', steps: 'always' },
+    ending: () => 'Created the cluster in',
+    showsRemaining: true,
+  },
+};
+
 function planned(plan: Plan, topology: Topology): string[] {
   const assigned = stepsOf(plan.steps, 'assign-slots');
   const replicas = stepsOf(plan.steps, 'replicate');

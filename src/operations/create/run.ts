@@ -23,6 +23,11 @@ export interface CreateOptions
   readonly nodes: readonly Address[];
   /** Succeed if the nodes form a cluster already, and finish one that is half made. */
   readonly ifNotExists?: boolean | undefined;
+  /**
+   * With `ifNotExists`: a name whose records are all nodes. Reconnects members that have new addresses, and makes a replica of a blank
+   * node that announces the hostname of a member which is gone. Never discards keys or promotes a replica.
+   */
+  readonly rejoin?: Address | undefined;
 }
 
 /**
@@ -38,7 +43,12 @@ export function create(options: CreateOptions): AsyncGenerator<TribEvent, void> 
     if (ifNotExists) {
       // A fixed seed, so that a run continues with the placement of an interrupted one.
       yield* createIfMissing(
-        { addresses, request, castOf: (nodes) => castOf(nodes, request, seededRandom(0)) },
+        {
+          addresses,
+          request,
+          rejoin: options.rejoin,
+          castOf: (nodes) => castOf(nodes, request, seededRandom(0)),
+        },
         context,
       );
       return;

@@ -1,0 +1,84 @@
+/**
+ * Plans what `trib create --rejoin` does for members that have returned at new addresses, or without their files. Nobody watches
+ * that command, so it plans nothing unless every shard is served from its data and the network is whole. Pure.
+ *
+ * The hostname that a node announces says whom it succeeds: in a StatefulSet it belongs to one pod, whatever its address and ID.
+ */
+
+import { keysOf } from '../../cluster/copies.ts';
+import { isAlone, isGone, isUp } from '../../cluster/node-state.ts';
+import { missingFor } from '../../cluster/readiness.ts';
+import { planRecovery } from '../../cluster/recovery.ts';
+import { homeFor } from '../../cluster/replica-homes.ts';
+import { usesFormerAddress } from '../../cluster/sync-failure.ts';
+import {
+  type ClusterNode,
+  homeAddressOf,
+  lineIn,
+  nodeById,
+  replicasOf,
+  type Topology,
+  viewsOf,
+} from '../../cluster/topology.ts';
+import { type Plan, plainPlan, refTo } from '../../plan/plan.ts';
+import { planRestOfAddNode } from '../add-node/plan-rest.ts';
+import { leavingSteps } from '../del-node/plan.ts';
+
+/** A member that does not answer, and the node that announces its hostname and port now. */
+export interface Succession {
+  readonly former: ClusterNode;
+  readonly node: ClusterNode;
+}
+
+/** A successor is blank, or has become a member in an earlier run. */
+export function successionsIn(cluster: Topology): Succession[] {
+  const isBlank = (node: ClusterNode): boolean => isAlone(node) && node.slotCount + keysOf(node) === 0;
+  const running = [...cluster.nodes, ...(cluster.outsiders ?? []).filter(isBlank)].filter(isUp);
+  return cluster.nodes
+    .filter(({ view, refusal, hostname }) => view === undefined && refusal === undefined && hostname !== '')
+    .flatMap((former) => {
+      // Peers drop the port of a node whose address another has taken.
+      const hasPort = ({ id, view }: ClusterNode): boolean =>
+        [0, view && lineIn(view, id)?.port].includes(former.address.port);
+      const [node, ...others] = running.filter((one) => one.hostname === former.hostname && hasPort(one));
+      return node === undefined || others.length > 0 ? [] : { former, node };
+    });
+}
+
+/** Undefined unless members have to meet again, and all shards have their master then. */
+export function planReconnect(cluster: Topology): Plan | undefined {
+  const { outages, reconnect, isPartitioned } = planRecovery(cluster);
+  const isNeeded = reconnect === 'new-addresses' || (!reconnect && viewsOf(cluster).some(usesFormerAddress));
+  if (!isNeeded || isPartitioned || outages.length > 0) return undefined;
+  return plainPlan('fix', cluster.seed, [
+    { kind: 'reconnect', nodes: cluster.nodes.filter(isUp).map(refTo) },
+  ]);
+}
+
+/** True once the cluster has dealt with the failure by itself. */
+export function mayFollow(cluster: Topology, { former }: Succession): boolean {
+  const { outages, partitions, reconnect } = planRecovery(cluster);
+  return (
+    isGone(cluster, former) &&
+    viewsOf(cluster).every((view) => (lineIn(view, former.id)?.slots.length ?? 0) === 0) &&
+    replicasOf(cluster, former.id).every(({ view }) => view === undefined) &&
+    outages.length === 0 &&
+    partitions.length === 1 &&
+    reconnect === undefined &&
+    missingFor('ok', cluster).length === 0
+  );
+}
+
+/** Makes the successor a replica. Once it is one, forgets the former ID. Throws a TribError ("unsafe"). */
+export function planSuccession(cluster: Topology, { former, node }: Succession, libraries: number): Plan {
+  const isIdle = node.role === 'master' && node.slotCount === 0 && replicasOf(cluster, node.id).length === 0;
+  const followed = nodeById(cluster, former.masterId ?? '');
+  // The shard of a former master is the one that its failover has left with a replica less.
+  const master =
+    followed !== undefined && isUp(followed) && followed.slotCount > 0
+      ? followed
+      : homeFor(cluster, { host: homeAddressOf(node).host, except: new Set([node.id]) });
+  const request = { as: 'replica', masterId: master?.id } as const;
+  const joining = isIdle ? planRestOfAddNode(cluster, { node, libraries }, request) : undefined;
+  return joining ?? plainPlan('del-node', cluster.seed, leavingSteps(cluster, former));
+}

@@ -1,0 +1,65 @@
+/** The part of `trib create --rejoin` that asks the nodes and runs the plans of plan-rejoin.ts. */
+
+import { ifFailed } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { keysOf } from '../../cluster/copies.ts';
+import { mergeViews } from '../../cluster/merge.ts';
+import { isAlone } from '../../cluster/node-state.ts';
+import { type ClusterNode, nameOfNode, type Topology } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import type { Finished, TribEvent } from '../../context/events.ts';
+import { advice } from '../../core/advice.ts';
+import { TribError } from '../../core/errors.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { ipsOf } from '../../survey/addresses.ts';
+import { findNodeAt } from '../../survey/ask-node.ts';
+import { visibleLibrariesOf } from '../../survey/libraries.ts';
+import { mayFollow, planReconnect, planSuccession, successionsIn } from './plan-rejoin.ts';
+
+/** Runs the next plan. Undefined if there is none now. Throws a TribError. */
+export async function* rejoinNext(
+  cluster: Topology,
+  context: Context,
+): AsyncGenerator<TribEvent, Finished | undefined> {
+  const plan = planReconnect(cluster) ?? (await nextSuccession(cluster, context.pool));
+  // The next run begins with what this one has left.
+  return plan && (yield* runPlan(plan, cluster, { ...context, savePlan: undefined }));
+}
+
+async function nextSuccession(cluster: Topology, pool: ClientPool): Promise<Plan | undefined> {
+  const succession = successionsIn(cluster).find((one) => mayFollow(cluster, one));
+  if (succession === undefined) return undefined;
+  const libraries = await visibleLibrariesOf(pool.at(succession.node));
+  return planSuccession(cluster, succession, libraries?.size ?? 0);
+}
+
+/**
+ * Before the `given` nodes become a cluster: why it is not known yet that the other nodes behind `service` are blank. Throws a
+ * TribError ("unsafe") if one of them is what is left of a cluster.
+ */
+export async function whyNotNew(
+  pool: ClientPool,
+  service: Address,
+  given: readonly ClusterNode[],
+): Promise<string[]> {
+  const ips = await ipsOf(pool, service.host);
+  if (ips.length === 0) return [`${service.host} does not resolve`];
+  const quickPool = pool.withoutRetries();
+  const whyNot = async (address: Address): Promise<string[]> => {
+    const view = await findNodeAt(quickPool, address, { waitMs: 0 }).catch(ifFailed(undefined));
+    if (view === undefined || view.loadedPercent !== undefined)
+      return [`${formatAddress(address)}, a record of ${service.host}, does not answer yet`];
+    const [node] = mergeViews(address, [view]).nodes as [ClusterNode];
+    if (given.some(({ id }) => id === node.id) || (isAlone(node) && node.slotCount + keysOf(node) === 0))
+      return [];
+    throw new TribError(
+      'unsafe',
+      `The given nodes are empty, but ${nameOfNode(node)}, a record of ${service.host}, has keys or belongs to a cluster.`,
+      { hint: `Nothing was changed. See: ${advice`trib check ${formatAddress(service)}`}` },
+    );
+  };
+  const asking = Promise.all(ips.map((host) => whyNot({ host, port: service.port })));
+  return (await asking.finally(() => quickPool.close())).flat();
+}
