@@ -5,9 +5,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
 import { Cluster } from 'ioredis';
 
-const trib = new URL('../bin/run.js', import.meta.url).pathname;
+const trib = fileURLToPath(new URL('../bin/run.js', import.meta.url));
 const dir = mkdtempSync(join(tmpdir(), 'trib-demo-'));
 const keyCount = 20_000;
 

@@ -1,5 +1,6 @@
 // Generates the reference pages of the node: commands with their arguments, and directives.
 import { mkdir, rm } from 'node:fs/promises';
+import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 
 /** Bundles and imports the tables of the node. */
@@ -28,7 +29,7 @@ async function loadTables(root) {
       format: 'esm',
       outfile,
     });
-    return await import(outfile);
+    return await import(pathToFileURL(outfile).href);
   } finally {
     await rm(folder, { recursive: true, force: true });
   }

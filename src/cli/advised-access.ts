@@ -1,7 +1,10 @@
 /** Adds the cluster of this run, with its profile or connection flags, to the commands that trib advises. Pure. */
+
 import type { TribEvent } from '../context/events.ts';
 import { inMessage, isCommandLine, replaceAdvice } from '../core/advice.ts';
+import { shellWords } from '../core/platform/shell.ts';
 import { shellLine, wordsOfLine } from '../core/shell-words.ts';
+import { profileWord } from './profiles/word.ts';
 import { type Settings, settingWords } from './settings.ts';
 
 /** How this run reaches its cluster, or its source. */
@@ -81,7 +84,10 @@ function nameCluster(
   if (profile === undefined || !addresses.some((one) => profile.addresses.includes(one)))
     return { word: addresses.join(',') || placeholder, flags: settingWords(settings, of) };
   const further = addresses.filter((one) => !profile.addresses.includes(one));
-  return { word: [`@${profile.name}`, ...further].join(','), flags: settingWords(profile.besides, of) };
+  return {
+    word: [profileWord(profile.name), ...further].join(','),
+    flags: settingWords(profile.besides, of),
+  };
 }
 
 /** The words begin with -h HOST -p PORT. With --askpass, redis-cli reads the password from a pipe too. */
@@ -92,7 +98,7 @@ function redisCliLine(words: readonly string[], sides: Sides): string {
   const asks = command !== undefined || password === 'typed' || (isSource && password !== undefined);
   const flags = [...settingWords(settings, 'redisCli'), ...(asks ? ['--askpass'] : [])];
   const line = shellLine(['redis-cli', ...words.toSpliced(4, 0, ...flags)]);
-  return command === undefined ? line : `${shellLine(['sh', '-c', command])} | ${line}`;
+  return command === undefined ? line : `${shellLine([...shellWords, command])} | ${line}`;
 }
 
 export function messageWithAccess(text: string, sides: Sides): string {

@@ -14,7 +14,7 @@ import { expectSystemError, unlessSystemError } from '../core/expected-errors.ts
 import { reasonOf } from '../core/file-errors.ts';
 import { folderOfTrib } from '../core/home-folders.ts';
 import { makeFolder } from '../core/make-folder.ts';
-import { startIdOf, stillRuns } from '../core/platform.ts';
+import { startIdOf, stillRuns } from '../core/platform/processes.ts';
 import { tryParseJson } from '../core/schema.ts';
 import { EvidenceFolder } from '../move/journal/folder.ts';
 import { leavesEvidence } from '../move/journal/open.ts';

@@ -10,7 +10,8 @@ import { RateMeter } from '../context/jobs/rate-meter.ts';
 import type { Pace, PaceLimits } from '../context/throttle/pace.ts';
 import { systemClock, type Timer } from '../core/clock.ts';
 import { unlessSystemError } from '../core/expected-errors.ts';
-import { isInForeground } from '../core/platform.ts';
+import { isInForeground, signalFromKey } from '../core/platform/processes.ts';
+import { isWindows } from '../core/platform/shell.ts';
 import { kindOf } from '../plan/steps/kinds.ts';
 
 /** Signals that the terminal driver does not send in raw mode. */
@@ -94,9 +95,8 @@ export class PaceKeys {
     const signal = signals[key];
     if (signal !== undefined) {
       // A stopped process returns the terminal to the shell; SIGCONT takes it back.
-      if (signal !== 'SIGINT') this.#release();
-      // Signal the whole process group, as the terminal driver does.
-      process.kill(0, signal);
+      if (signal !== 'SIGINT' && !isWindows) this.#release();
+      signalFromKey(signal);
       return;
     }
     const change = changeFor(key, this.#pace.limits, this.#rate.perSecond);

@@ -1,12 +1,13 @@
 /** Writes plans to disk atomically; never overwrites other files. */
 
 import { readdirSync, rmSync } from 'node:fs';
-import { rename, rm, stat, writeFile } from 'node:fs/promises';
+import { rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ifThrown } from '../client/command.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { ifSystemError, unlessSystemError } from '../core/expected-errors.ts';
-import { startIdOf } from '../core/platform.ts';
+import { renameFile } from '../core/platform/files.ts';
+import { startIdOf } from '../core/platform/processes.ts';
 import type { Plan } from '../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
 import { readNamedFile } from './named-file.ts';
@@ -30,7 +31,7 @@ export async function writeWhole(file: string, text: string): Promise<void> {
   const part = `${file}.${process.pid}.part`;
   try {
     await writeFile(part, text, { mode: 0o600, flag: 'wx' });
-    await rename(part, file);
+    renameFile(part, file);
   } catch (error) {
     await rm(part, { force: true }).catch(ifSystemError(undefined));
     throw error;

@@ -15,6 +15,7 @@ import {
   takeEndpoint,
 } from '../protocol/text/addresses.ts';
 import type { Profile } from './profiles/parse.ts';
+import { isProfileName, profileWord } from './profiles/word.ts';
 import { unlessWrong } from './usage-error.ts';
 
 export interface NamedCluster {
@@ -35,10 +36,6 @@ export interface Fallbacks {
   readonly nodes?: readonly (string | undefined)[];
   /** The command changes nothing, so it may try the local cluster. */
   readonly onlyReads?: boolean;
-}
-
-export function isProfileName(word: string): boolean {
-  return word.trimStart().startsWith('@');
 }
 
 /** Throws a TribError ("usage") if neither the words nor the fallbacks name a cluster. */
@@ -93,7 +90,7 @@ async function refuseBareName([word = '', ...others]: readonly string[]): Promis
   const profile = await findProfile(word).catch(ifFailed(undefined));
   if (profile !== undefined)
     throw new TribError('usage', `"${word}" is not an address of a node.`, {
-      hint: `Did you mean @${word}?`,
+      hint: `Did you mean ${profileWord(word)}?`,
     });
 }
 
@@ -141,7 +138,7 @@ function isAmong(addresses: readonly Endpoint[], address: Endpoint): boolean {
 
 function noSeed(): TribError {
   return new TribError('usage', 'Missing HOST:PORT, a node of the cluster.', {
-    hint: 'Give an address, the @NAME of a profile, or @local for the cluster of trib up; or set TRIB_CLUSTER.',
+    hint: `Give an address, the ${profileWord('NAME')} of a profile, or ${profileWord('local')} for the cluster of trib up; or set TRIB_CLUSTER.`,
   });
 }
 

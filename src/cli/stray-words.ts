@@ -2,7 +2,8 @@
 
 import { TribError } from '../core/errors.ts';
 import { formatAddress, parseEndpoint, sameAddress } from '../protocol/text/addresses.ts';
-import { databaseNamedBy, isProfileName } from './seeds.ts';
+import { isProfileName } from './profiles/word.ts';
+import { databaseNamedBy } from './seeds.ts';
 import type { Session } from './session.ts';
 import { unlessWrong } from './usage-error.ts';
 import { writeWarning } from './views/marks.ts';

@@ -2,6 +2,7 @@
  * Builds the commands that trib advises, and finds them in messages. They name no connection flags: only the command
  * line knows those, and adds them (cli/advised-access.ts).
  */
+import { shellWords } from './platform/shell.ts';
 import { shellLine, wordPattern } from './shell-words.ts';
 
 /** A list stands for several words. */
@@ -40,8 +41,8 @@ export function inMessage(line: string): string {
   return `\`${line}\``;
 }
 
-/** `sentinel` begins a line for a Sentinel or its file; `sh -c` passes a password to redis-cli. */
-const linePattern = String.raw`(?:sh -c ${wordPattern} \| )?(?:trib|redis-cli|sentinel)(?: ${wordPattern})*`;
+/** `sentinel` begins a line for a Sentinel or its file; a shell before it passes a password to redis-cli. */
+const linePattern = String.raw`(?:${shellWords.join(' ')} ${wordPattern} \| )?(?:trib|redis-cli|sentinel)(?: ${wordPattern})*`;
 
 /** Matches a command in a message; group 1 is the line. Text from a server cannot pass for one that a shell would expand. */
 export const advicePattern = `\`(${linePattern})\``;

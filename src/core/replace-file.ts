@@ -1,7 +1,8 @@
 /** Replaces a small file atomically: after a crash, either the old or the new content is complete. */
-import { closeSync, fchmodSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
+
+import { closeSync, fchmodSync, fsyncSync, openSync, rmSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { syncFolder } from './platform.ts';
+import { renameFile, syncFolder } from './platform/files.ts';
 
 /**
  * Writes to `path`.`uniqueName`, then renames it. Throws the system's error, after it has removed the temporary file.
@@ -13,7 +14,7 @@ export function replaceFile(path: string, data: Uint8Array, uniqueName: string):
     for (let at = 0; at < data.length; ) at += writeSync(file, data, at);
     fsyncSync(file);
     fchmodSync(file, 0o644 & ~process.umask());
-    renameSync(temporary, path);
+    renameFile(temporary, path);
   } catch (error) {
     rmSync(temporary, { force: true });
     throw error;

@@ -1,9 +1,12 @@
 /** Quotes arguments for a shell, and reads them back. */
+import { isWindows } from './platform/shell.ts';
 
 const plain = String.raw`[\w./:@%+=,-]`;
+/** cmd.exe, PowerShell and Git Bash agree only on double quotes, and only without these characters. */
+const inDoubleQuotes = '[^"$`%!\u201c-\u201e]';
 
 /** Matches one word as `shellWord` writes it. A shell expands nothing in it. */
-export const wordPattern = String.raw`(?:${plain}|'[^']*'|\\'|\$'(?:\\x[0-9a-f]{2})+')+`;
+export const wordPattern = String.raw`(?:${plain}|'[^']*'|\\'|\$'(?:\\x[0-9a-f]{2})+'${isWindows ? `|"${inDoubleQuotes}*"` : ''})+`;
 
 const plainWord = new RegExp(`^(?!=)${plain}+$`);
 
@@ -14,11 +17,24 @@ export function quoted(text: string): string {
 
 /** Adds quotes only if the word needs them. Control characters become $'\xNN', so that the word can be printed. */
 export function shellWord(word: string): string {
+  if (isWindows) return windowsWord(word);
   if (plainWord.test(word)) return word;
   if (word === '') return "''";
   return word.replace(/(\p{Cc}+)|\P{Cc}+/gu, (part, controls?: string) =>
-    controls === undefined ? quoted(part) : `$'${Buffer.from(part).toString('hex').replace(/../g, '\\x$&')}'`,
+    controls === undefined ? quoted(part) : inHex(part),
   );
+}
+
+/** A word that the shells of Windows would read differently is written so that only Git Bash understands it, and none expands it. */
+export function windowsWord(word: string): string {
+  // PowerShell splits a word at its commas, and at the dot of -a.b.
+  if (/^(?:--[\w-]+|-\w+|[\w./:+][\w./:+-]*)$/.test(word)) return word;
+  if (new RegExp(`^${inDoubleQuotes}*$`).test(word) && !/\p{Cc}|\\$|\\\\/u.test(word)) return `"${word}"`;
+  return word.replace(/[^\w./:-]+/g, inHex);
+}
+
+function inHex(text: string): string {
+  return `$'${Buffer.from(text).toString('hex').replace(/../g, '\\x$&')}'`;
 }
 
 export function shellLine(words: readonly string[]): string {
@@ -28,8 +44,12 @@ export function shellLine(words: readonly string[]): string {
 /** The inverse of `shellLine`. */
 export function wordsOfLine(line: string): string[] {
   return (line.match(new RegExp(wordPattern, 'g')) ?? []).map((word) =>
-    word.replace(/\$'([^']*)'|'([^']*)'|\\'/g, (_, bytes?: string, text?: string) =>
-      bytes === undefined ? (text ?? "'") : Buffer.from(bytes.replaceAll('\\x', ''), 'hex').toString(),
+    word.replace(
+      /\$'([^']*)'|'([^']*)'|"([^"]*)"|\\'/g,
+      (_, bytes?: string, single?: string, double?: string) =>
+        bytes === undefined
+          ? (single ?? double ?? "'")
+          : Buffer.from(bytes.replaceAll('\\x', ''), 'hex').toString(),
     ),
   );
 }

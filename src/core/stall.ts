@@ -1,4 +1,4 @@
-/** Blocks the thread, for tests of slow operations. */
+/** Blocks the thread. */
 
 export function stallThread(durationMs: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs);

@@ -3,8 +3,9 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../core/clock.ts';
+import { removeFolder } from '../core/platform/files.ts';
 import { removeIfEmpty, withLock } from './lock.ts';
-import { isRunning, stopProcesses } from './process.ts';
+import { provenByPort, stopProcesses } from './process.ts';
 import { type LocalCluster, readState, stateFiles } from './state.ts';
 import { TLS_DIR } from './tls.ts';
 
@@ -23,21 +24,28 @@ export async function down(dir: string, purge = false): Promise<Down | undefined
   const result = await withLock(dir, async () => {
     const cluster = readState(dir);
     if (cluster === undefined) return undefined;
-    const stopped = cluster.nodes.filter(isRunning).length;
     const kept = cluster.kept !== undefined && !purge;
-    if (kept) await stopProcesses(cluster.nodes, systemClock);
-    else await removeCluster(dir, cluster);
+    const stopped = await (kept ? stopCluster(cluster) : removeCluster(dir, cluster));
     return { stopped, nodes: cluster.nodes.length, kept };
   });
   if (ownsDir) removeIfEmpty(dir);
   return result;
 }
 
-/** Stops the processes, then removes the folders of the nodes and the state. */
-export async function removeCluster(dir: string, cluster: LocalCluster): Promise<void> {
-  await stopProcesses(cluster.nodes, systemClock);
+/** Returns how many nodes were running. Throws a TribError if a process may be a node, but cannot prove it. */
+async function stopCluster({ nodes }: LocalCluster): Promise<number> {
+  const found = await Promise.all(nodes.map((node) => provenByPort(node, systemClock)));
+  const running = found.filter((node) => node !== undefined);
+  await stopProcesses(running, systemClock);
+  return running.length;
+}
+
+/** Like `stopCluster`, then removes the folders of the nodes and the state. */
+export async function removeCluster(dir: string, cluster: LocalCluster): Promise<number> {
+  const stopped = await stopCluster(cluster);
   for (const name of [...cluster.nodes.map((node) => node.dir), ...(cluster.starting ?? [])])
-    rmSync(join(dir, name), { recursive: true, force: true });
-  if (cluster.tls === 'made') rmSync(join(dir, TLS_DIR), { recursive: true, force: true });
+    removeFolder(join(dir, name));
+  if (cluster.tls === 'made') removeFolder(join(dir, TLS_DIR));
   for (const file of stateFiles) rmSync(join(dir, file), { force: true });
+  return stopped;
 }

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { unlessSystemError } from '../core/expected-errors.ts';
-import { startIdOf, stillRuns } from '../core/platform.ts';
+import { startIdOf, stillRuns } from '../core/platform/processes.ts';
 import { poll } from '../core/poll.ts';
 
 const pauseMs = 50;

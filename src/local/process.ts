@@ -1,27 +1,37 @@
 /**
- * Starts and stops the processes of a local cluster. Identifies them by pid and start time, because they outlive this
+ * Starts and stops the processes of a local cluster. Identifies them by pid and start ID, because they outlive this
  * program and systems reuse pids.
  */
 
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ifFailed, ReplyError } from '../client/command.ts';
+import { asFailure, ifFailed, ReplyError } from '../client/command.ts';
 import { Connection } from '../client/connection.ts';
+import { isRefused } from '../client/dial.ts';
 import type { TlsSettings } from '../client/tls.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { unlessSystemError } from '../core/expected-errors.ts';
-import { startIdOf, stillRuns } from '../core/platform.ts';
+import {
+  isSameProcess,
+  newMark,
+  onceAllowed,
+  signalProcess,
+  startIdOf,
+  stillRuns,
+} from '../core/platform/processes.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
-import { infoNumber, parseInfo } from '../protocol/text/info.ts';
+import { type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
 import { childEnvironment } from './child-environment.ts';
 
 export interface NodeProcess {
   readonly pid: number;
-  /** The start time, see core/platform.ts. */
+  /** See core/platform/processes.ts. */
   readonly startId: string;
+  /** Set if something else than its start ID shows that the pid is still that of the node. */
+  readonly isProven?: () => boolean;
 }
 
 export interface StartedNode extends NodeProcess {
@@ -45,18 +55,15 @@ export interface WaitingNode extends StartedNode {
   readonly run: () => void;
 }
 
-/** Waits for a line on its standard input, and then becomes the program in its arguments. */
-const onceAllowed = ['/bin/sh', '-c', 'read -r line && exec "$@"', 'sh'];
-
 /**
  * Prepares a node in its folder and in its own process group, so that the caller can save the process before the node
  * runs. The output of the node goes to the log file there. `text` is for its standard input: secrets belong there,
  * because other users can see the arguments.
  */
 export function prepareNodeProcess(command: readonly string[], dir: string, text?: string): WaitingNode {
-  // Windows has no such shell: the node runs at once.
-  const waits = process.platform !== 'win32';
-  const [program = '', ...args] = waits ? [...onceAllowed, ...command] : command;
+  const gate = onceAllowed();
+  const [program = '', ...args] = [...gate, ...command];
+  const mark = newMark();
   const log = openSync(join(dir, LOG_FILE), 'a', 0o600);
   let ended: string | undefined;
   try {
@@ -64,7 +71,8 @@ export function prepareNodeProcess(command: readonly string[], dir: string, text
       cwd: dir,
       detached: true,
       env: childEnvironment(process.env),
-      stdio: ['pipe', log, log],
+      stdio: ['pipe', log, log, ...(mark === undefined ? [] : [mark.file])],
+      windowsHide: true,
     });
     child.once('error', (error) => {
       ended = error.message;
@@ -81,13 +89,16 @@ export function prepareNodeProcess(command: readonly string[], dir: string, text
     }
     return {
       pid: child.pid,
-      startId: startIdOf(child.pid) ?? '',
+      startId: mark?.startId ?? startIdOf(child.pid) ?? '',
       ended: () => ended,
+      // The pid of a child stays reserved until its end is reported.
+      isProven: () => ended === undefined,
       release: () => child.unref(),
-      run: () => child.stdin?.end(`${waits ? '\n' : ''}${text ?? ''}`),
+      run: () => child.stdin?.end(`${gate.length > 0 ? '\n' : ''}${text ?? ''}`),
     };
   } finally {
     closeSync(log);
+    if (mark !== undefined) closeSync(mark.file);
   }
 }
 
@@ -104,24 +115,48 @@ export async function stopProcesses(
   killAfterMs = 5000,
 ): Promise<void> {
   signalAll(nodes, 'SIGTERM');
-  const haveEnded = await poll(() => !nodes.some(isRunning), { clock, timeoutMs: killAfterMs, pauseMs: 10 });
+  const haveEnded = await poll(() => !nodes.some(isNode), { clock, timeoutMs: killAfterMs, pauseMs: 10 });
   if (!haveEnded) await killProcesses(nodes, clock);
 }
 
 /** Sends SIGKILL to all, which also ends paused processes. Returns when all have ended. */
 export async function killProcesses(nodes: readonly NodeProcess[], clock: Clock): Promise<void> {
   signalAll(nodes, 'SIGKILL');
-  await poll(() => !nodes.some(isRunning), { clock, pauseMs: 5 });
+  await poll(() => !nodes.some(isNode), { clock, pauseMs: 5 });
 }
 
+/** Only to processes that are known to be these nodes. Throws a TribError if the system lacks the signal. */
 export function signalAll(nodes: readonly NodeProcess[], signal: NodeJS.Signals): void {
-  // A killed node cannot end the child that saves its data, which would go on writing to its folder.
-  const toGroup = signal === 'SIGKILL' && process.platform !== 'win32';
-  // A process can end between the check and the signal.
-  for (const { pid } of nodes.filter(isRunning)) {
-    if (toGroup) unlessSystemError(() => process.kill(-pid, signal));
-    unlessSystemError(() => process.kill(pid, signal));
-  }
+  for (const { pid } of nodes.filter(isNode)) signalProcess(pid, signal);
+}
+
+function isNode(node: NodeProcess): boolean {
+  return isSameProcess(node.pid, node.startId) || (node.isProven?.() === true && isRunning(node));
+}
+
+/**
+ * Asks a node whose start ID proves nothing, as those of earlier versions on Windows, which process serves its port. Returns
+ * undefined if the node has ended. Throws a TribError ("unsafe") if that is unknown.
+ */
+export async function provenByPort<Node extends NodeProcess & { readonly port: number }>(
+  node: Node,
+  clock: Clock,
+): Promise<Node | undefined> {
+  if (!isRunning(node)) return undefined;
+  if (isNode(node)) return node;
+  const info = await askInfo(node.port, clock, {}).catch((error: unknown) => {
+    const failure = asFailure(error);
+    return failure instanceof TribError && isRefused(failure) ? new Map() : failure;
+  });
+  if (info instanceof Map)
+    return infoNumber(info, 'process_id') === node.pid ? { ...node, isProven: () => true } : undefined;
+  throw new TribError(
+    'unsafe',
+    `trib cannot tell whether process ${node.pid} is the node on port ${node.port}.`,
+    {
+      hint: `Nothing was stopped. Stop each node, as with redis-cli -p ${node.port} shutdown, and run the command again.`,
+    },
+  );
 }
 
 /**
@@ -161,8 +196,19 @@ async function stateOf(
   port: number,
   pid: number,
   clock: Clock,
-  { credentials, tls }: NodeAccess,
+  access: NodeAccess,
 ): Promise<'serves' | 'loads' | 'silent'> {
+  const info = await askInfo(port, clock, access);
+  if (info instanceof ReplyError) return info.code === 'NOAUTH' ? 'serves' : 'silent';
+  if (infoNumber(info, 'process_id') !== pid) return 'silent';
+  return info.get('loading') === '1' ? 'loads' : 'serves';
+}
+
+async function askInfo(
+  port: number,
+  clock: Clock,
+  { credentials, tls }: NodeAccess,
+): Promise<InfoFields | ReplyError> {
   const { username = 'default', password } = credentials ?? {};
   const auth = password === undefined ? [] : [['AUTH', username, password]];
   const connection = await Connection.open({ host: '127.0.0.1', port }, clock, {
@@ -170,11 +216,7 @@ async function stateOf(
     connectTimeoutMs: 1000,
   });
   const replies = await connection.send([...auth, ['INFO']], 1000).finally(() => connection.close());
-  const error = replies.find((reply) => reply instanceof ReplyError);
-  if (error !== undefined) return error.code === 'NOAUTH' ? 'serves' : 'silent';
-  const info = parseInfo(String(replies.at(-1)));
-  if (infoNumber(info, 'process_id') !== pid) return 'silent';
-  return info.get('loading') === '1' ? 'loads' : 'serves';
+  return replies.find((reply) => reply instanceof ReplyError) ?? parseInfo(String(replies.at(-1)));
 }
 
 function lastLogLines(dir: string): string {

@@ -1,8 +1,10 @@
 /** Starts the processes of a local cluster and waits until all of them reply. If one fails, stops the others. */
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { removeFolder } from '../core/platform/files.ts';
 import { freePorts, portsFrom } from '../core/ports.ts';
 import type { Random } from '../core/random.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
@@ -93,7 +95,7 @@ export async function startNodes(
       return nodes;
     } catch (error) {
       await stopProcesses(nodes, clock);
-      for (const { dir } of nodes) rmSync(join(request.dir, dir), { recursive: true, force: true });
+      for (const { dir } of nodes) removeFolder(join(request.dir, dir));
       onStart([]);
       const portTaken = error instanceof TribError && /listening|in use/i.test(error.message);
       if (request.firstPort !== 0 || !portTaken || attempt === maxPortAttempts) throw error;
@@ -161,7 +163,7 @@ function prepareNewNode(request: NodeRequest, port: number, nodesConf: string | 
       writeFileSync(join(path, configFileOf(file.isSentinel)), file.text(port), { mode: 0o600 });
     return prepareNode(request, { port, dir, sentinel: file?.isSentinel || undefined });
   } catch (error) {
-    rmSync(path, { recursive: true });
+    removeFolder(path);
     throw error;
   }
 }

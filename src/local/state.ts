@@ -1,10 +1,22 @@
 /** Saves the state of a local cluster from `trib up` to `trib down`, as one file that is replaced atomically. */
 
-import { lstatSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import {
+  accessSync,
+  constants,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import * as v from 'valibot';
 import { messageOf, TribError } from '../core/errors.ts';
+import { unlessSystemError } from '../core/expected-errors.ts';
+import { folderOfTrib } from '../core/home-folders.ts';
+import { renameFile } from '../core/platform/files.ts';
 import { integer, tryParseJson } from '../core/schema.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import type { Engine } from './engine.ts';
@@ -72,11 +84,30 @@ export function engineName({ engine, program }: Pick<LocalCluster, 'engine' | 'p
 
 const STATE_FILE = 'cluster.json';
 
-/** TRIB_DIR, or else one folder per user. */
+/**
+ * TRIB_DIR, or else one folder per user. That is not among the temporary files, which systems delete after some days, unless an
+ * earlier version has started a cluster there, or the user has no other place.
+ */
 export function defaultDir(): string {
   const given = process.env['TRIB_DIR'];
   if (given) return resolve(given);
-  return join(tmpdir(), `trib-${process.getuid?.() ?? process.env['USERNAME'] ?? 'user'}`);
+  const temporary = join(tmpdir(), `trib-${process.getuid?.() ?? process.env['USERNAME'] ?? 'user'}`);
+  const ofUser = folderOfTrib('XDG_STATE_HOME');
+  if (ofUser === undefined || existsSync(join(temporary, STATE_FILE)) || !mayCreate(ofUser)) return temporary;
+  // Machines can share a home folder, and jobs on one machine keep their clusters apart by TMPDIR.
+  const machine = unlessSystemError(() => readFileSync('/etc/machine-id', 'latin1')) ?? '';
+  return resolve(
+    ofUser,
+    `local-${createHash('sha256')
+      .update(machine + temporary)
+      .digest('hex')
+      .slice(0, 8)}`,
+  );
+}
+
+function mayCreate(path: string): boolean {
+  if (!existsSync(path)) return dirname(path) !== path && mayCreate(dirname(path));
+  return unlessSystemError(() => accessSync(path, constants.W_OK) ?? true) === true;
 }
 
 /** Creates the folder if it is missing, and returns true if it did. Throws if the folder belongs to another user. */
@@ -104,7 +135,7 @@ export function refuseForeignDir(dir: string): void {
 export function writeState(dir: string, cluster: LocalCluster): void {
   const path = join(dir, STATE_FILE);
   writeFileSync(`${path}.new`, `${JSON.stringify(cluster, undefined, 2)}\n`, { mode: 0o600, flush: true });
-  renameSync(`${path}.new`, path);
+  renameFile(`${path}.new`, path);
 }
 
 /** Returns the cluster of a folder, or undefined if there is none. Throws a TribError if the file is damaged. */

@@ -1,10 +1,11 @@
 /** Keeps the progress of a sync in a file, so that the same command continues after a crash, and a cutover stays final. */
 
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { unlessSystemError } from '../core/expected-errors.ts';
 import { makeFolder } from '../core/make-folder.ts';
+import { renameFile } from '../core/platform/files.ts';
 import { systemRandom } from '../core/random.ts';
 import { integer, tryParseJson } from '../core/schema.ts';
 import { savedSelection, savedSelectionFields } from '../core/selection.ts';
@@ -278,7 +279,7 @@ function markReleased(dir: string, { name, ...saved }: Saved): void {
 
 function replaceFile(file: string, text: string, flush: boolean): void {
   writeFileSync(`${file}.part`, text, { mode: 0o600, flush });
-  renameSync(`${file}.part`, file);
+  renameFile(`${file}.part`, file);
 }
 
 function readAll(dir: string | undefined): { readonly all: Saved[]; readonly unreadable: string[] } {

@@ -1,10 +1,12 @@
 /** The password and the certificates of the nodes of a test. */
-import { mkdtempSync, rmSync } from 'node:fs';
+
+import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TlsSettings } from '../client/tls.ts';
 import { systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { removeFolder } from '../core/platform/files.ts';
 import { systemRandom } from '../core/random.ts';
 import { type GeneratedCertificates, generateCertificates } from '../local/certificates.ts';
 import { type ClusterTls, readTls, writeTlsFiles } from '../local/tls.ts';
@@ -67,6 +69,6 @@ export class Access {
   }
 
   removeFiles(): void {
-    if (this.#dir !== undefined) rmSync(this.#dir, { recursive: true, force: true });
+    if (this.#dir !== undefined) removeFolder(this.#dir);
   }
 }

@@ -1,16 +1,18 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { closeSync, ftruncateSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { append, linkFile, openToAppend, renameFile, syncFolder } from '../../src/core/platform/files.ts';
 import {
   isInForeground,
-  linkFile,
-  type System,
+  isSameProcess,
+  signalFromKey,
+  signalProcess,
   startIdOf,
   stillRuns,
-  syncFolder,
-  thisSystem,
-} from '../../src/core/platform.ts';
+} from '../../src/core/platform/processes.ts';
+import { type System, thisSystem } from '../../src/core/platform/system.ts';
+import { windowsWord } from '../../src/core/shell-words.ts';
 import { useTempDir } from '../helpers/data/temp-dirs.ts';
 
 const dir = useTempDir();
@@ -33,19 +35,21 @@ async function unusedPid(): Promise<number> {
   return child.pid ?? 0;
 }
 
-describe('start times of processes', () => {
+describe('start IDs of processes', () => {
   it('are one word on every system', () => {
-    expect(startIdOf(process.pid)).toMatch(/^\d+$/);
+    expect(startIdOf(process.pid)).toMatch(/^\w+$/);
     expect(startIdOf(process.pid, mac)).toBe('SatDec192236172026');
   });
 
   it.each([
     ['this system', thisSystem],
     ['macOS', mac],
-    ['Windows', windows],
   ])('identify a process that runs on %s', (_, system) => {
     const startId = startIdOf(process.pid, system) ?? 'none';
-    expect(stillRuns(process.pid, startId, system)).toBe(true);
+    expect([stillRuns(process.pid, startId, system), isSameProcess(process.pid, startId, system)]).toEqual([
+      true,
+      true,
+    ]);
   });
 
   it('tell that a process has ended, with and without ps', async () => {
@@ -55,7 +59,62 @@ describe('start times of processes', () => {
   });
 
   it('tell a process from an earlier one with its pid', () => {
-    for (const system of [thisSystem, mac]) expect(stillRuns(process.pid, 'earlier', system)).toBe(false);
+    for (const system of [thisSystem, mac])
+      for (const earlier of ['earlier', 'mark0123'])
+        expect(stillRuns(process.pid, earlier, system)).toBe(false);
+  });
+
+  it('prove nothing if they are unknown', () => {
+    expect([stillRuns(process.pid, ''), isSameProcess(process.pid, '')]).toEqual([true, false]);
+    expect(isSameProcess(process.pid, 'SatDec192236172026', { ...mac, ps: failing('ENOENT') })).toBe(false);
+  });
+
+  it('do not come from the ps of Git Bash', () => {
+    expect(stillRuns(process.ppid, '', { ...windows, ps: failing('', 1) })).toBe(true);
+  });
+});
+
+describe('On Windows', () => {
+  it('pausing a process is an error', () => {
+    expect(() => signalProcess(process.pid, 'SIGSTOP', windows)).toThrow('Windows has no SIGSTOP');
+  });
+
+  it('Ctrl-C reaches the listeners, and no key ends the process', () => {
+    const heard: string[] = [];
+    process.once('SIGINT', (name) => heard.push(name));
+    for (const signal of ['SIGQUIT', 'SIGTSTP', 'SIGINT'] as const) signalFromKey(signal, windows);
+    expect(heard).toEqual(['SIGINT']);
+  });
+
+  it('a rename waits for a program that holds the file', () => {
+    const renamed: string[] = [];
+    let refusals = 2;
+    const rename = (source: string) => void (refusals-- > 0 ? failing('EPERM')() : renamed.push(source));
+    renameFile('one', 'two', { ...windows, rename });
+    expect(renamed).toEqual(['one']);
+    expect(() => renameFile('one', 'two', { ...mac, rename: failing('EPERM') })).toThrow('EPERM');
+  });
+
+  it('a file is truncated between two appends', () => {
+    writeFileSync(dir('log'), 'old ');
+    const file = openToAppend(dir('log'), 0o600, 0, windows);
+    append(file, Buffer.from('torn'), windows);
+    ftruncateSync(file, 4);
+    append(file, Buffer.from('new'), windows);
+    closeSync(file);
+    expect(readFileSync(dir('log'), 'utf8')).toBe('old new');
+  });
+
+  it.each([
+    ['10.0.0.1:6379', '10.0.0.1:6379'],
+    ['--dry-run', '--dry-run'],
+    ['C:\\My Projects\\c', '"C:\\My Projects\\c"'],
+    ['a:1,b:2', '"a:1,b:2"'],
+    ['@7', '"@7"'],
+    ['', '""'],
+    ['a&%b%', "a$'\\x26\\x25'b$'\\x25'"],
+  ])('%j is advised as %s', (word, expected) => {
+    expect(windowsWord(word)).toBe(expected);
   });
 });
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
-import { stillRuns } from '../../src/core/platform.ts';
+import { stillRuns } from '../../src/core/platform/processes.ts';
 import { describeOn, programOf } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { start } from './processes.shared.ts';

@@ -1,4 +1,5 @@
 /** Reads and changes the file of profiles. A change keeps its comments, its line ends, and a link that leads to it. */
+
 import { chmodSync, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Document } from 'yaml';
@@ -13,6 +14,7 @@ import { withLock } from '../../local/lock.ts';
 import { readNamedFile } from '../named-file.ts';
 import { readYaml, type YamlFile } from '../yaml-file.ts';
 import { type Profile, profileAt, profileFormat, profilesIn } from './parse.ts';
+import { profileWord } from './word.ts';
 
 /** Throws a TribError ("usage") for a user without a home folder. */
 export function profileFile(): string {
@@ -59,10 +61,10 @@ export function noSuchProfile(name: string, names: readonly string[]): TribError
   const meant = suggestionFor(name, [...names, 'local']);
   return new TribError('usage', `There is no profile "${name}" in ${profileFile()}.`, {
     hint: [
-      ...(meant === undefined ? [] : [`Did you mean @${meant}?`]),
+      ...(meant === undefined ? [] : [`Did you mean ${profileWord(meant)}?`]),
       names.length === 0
         ? `To add it: ${advice`trib profile add ${name} HOST:PORT`}`
-        : `Profiles: ${names.map((each) => `@${each}`).join(', ')}.`,
+        : `Profiles: ${names.map(profileWord).join(', ')}.`,
     ].join('\n'),
   });
 }

@@ -1,9 +1,10 @@
 /** Keeps what is known about moved keys from before any failure: in memory, and in the journal for a later run. */
-import { renameSync } from 'node:fs';
+
 import { getOrAdd, groupBy, sumOf } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { expectSystemError, unlessSystemError } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
+import { renameFile } from '../../core/platform/files.ts';
 import { Semaphore } from '../../core/semaphore.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -237,7 +238,7 @@ export class Evidence {
     const isKept = this.legs.length > 0 || this.isNeeded || hasNews;
     if (!isKept) folder.remove([...this.#leftPaths, ...(file === undefined ? [] : [file.path])]);
     else if (file !== undefined)
-      unlessSystemError(() => renameSync(file.path, folder.pathAfterEnd(file.path)));
+      unlessSystemError(() => renameFile(file.path, folder.pathAfterEnd(file.path)));
   }
 
   #begin(leg: Leg): void {

@@ -7,7 +7,7 @@ import { uptime } from 'node:os';
 import { basename, join } from 'node:path';
 import { systemClock } from '../../core/clock.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
-import { startIdOf, stillRuns } from '../../core/platform.ts';
+import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { tryParseJson } from '../../core/schema.ts';
 import { type EvidenceRecord, type Leg, legsIn, membersOf, recordSchema } from './records.ts';
 

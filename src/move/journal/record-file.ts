@@ -5,13 +5,13 @@ import {
   createReadStream,
   existsSync,
   fdatasync,
-  ftruncateSync,
   openSync,
   rmSync,
+  truncateSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { makeFolder } from '../../core/make-folder.ts';
-import { syncFolder } from '../../core/platform.ts';
+import { syncFolder } from '../../core/platform/files.ts';
 
 export interface RecordStore<Item> {
   /** Undefined in memory. */
@@ -75,7 +75,7 @@ export class RecordFile<Item> implements RecordStore<Item> {
       appendFileSync(this.#file, line);
     } catch (error) {
       // A part of this line would spoil the next one.
-      ftruncateSync(this.#file, this.#bytes);
+      truncateSync(this.path, this.#bytes);
       throw error;
     }
     this.#bytes += line.length;

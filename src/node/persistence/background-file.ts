@@ -81,6 +81,7 @@ export class BackgroundFile {
       stdio: ['pipe', 'ignore', 'pipe', 'pipe'],
       argv0: title,
       env: {},
+      windowsHide: true,
     });
     this.startMicroseconds = Math.round((clock.monotonicMs() - beforeMs) * 1000);
     this.pid = this.#process.pid;

@@ -2,10 +2,11 @@
  * Writes a file atomically, for SAVE and the final save: to a temp file, synced, then renamed.
  * Source: Redis rdb.c rdbSave; util.c fsyncFileDir.
  */
-import { closeSync, fdatasyncSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
+
+import { closeSync, fdatasyncSync, fsyncSync, openSync, rmSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { messageOf } from '../../core/errors.ts';
-import { syncFolder } from '../../core/platform.ts';
+import { renameFile, syncFolder } from '../../core/platform/files.ts';
 import type { WriteFailure } from './writer-process.ts';
 
 /** A step failed. The temp file is deleted. */
@@ -53,7 +54,7 @@ export function* writingFile(
     file = undefined;
     closeSync(written);
     operation = 'rename';
-    renameSync(tempPath, target);
+    renameFile(tempPath, target);
     hasTemp = false;
     operation = 'fsyncFileDir';
     syncFolder(dirname(target));

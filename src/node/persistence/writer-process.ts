@@ -7,6 +7,8 @@
  * Source: the child of Redis (rdb.c rdbSave; rio.c rioSetAutoSync).
  */
 
+import { cannotSync, heldFile } from '../../core/platform/files.ts';
+
 /** Reported as JSON on standard error. */
 export interface WriteFailure {
   readonly operation: 'open' | 'write' | 'fsync' | 'fclose' | 'rename' | 'fsyncFileDir';
@@ -22,6 +24,8 @@ export const writerProgram = `
 const fs = require('fs');
 const [prefix, suffix, target, syncBytes] = process.argv.slice(1);
 const path = prefix + process.pid + suffix;
+const isWindows = process.platform === 'win32';
+const held = ${JSON.stringify(heldFile)};
 let operation = 'open';
 let fd;
 try {
@@ -47,10 +51,21 @@ try {
   }
   if (target !== '') {
     operation = 'rename';
-    fs.renameSync(path, target);
+    for (let tries = 1; ; tries++) {
+      try {
+        fs.renameSync(path, target);
+        break;
+      } catch (error) {
+        if (!isWindows || !held.codes.includes(error.code) || tries === held.tries) throw error;
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, held.pauseMs);
+      }
+    }
     operation = 'fsyncFileDir';
-    const dir = fs.openSync(require('path').dirname(target), 'r');
-    fs.fsyncSync(dir);
+    try {
+      if (!isWindows) fs.fsyncSync(fs.openSync(require('path').dirname(target), 'r'));
+    } catch (error) {
+      if (!${JSON.stringify([...cannotSync])}.includes(error.code)) throw error;
+    }
   }
 } catch (error) {
   fs.writeSync(2, JSON.stringify({ operation, code: error.code }));

@@ -4,11 +4,13 @@
  * Only one data set is in memory at a time.
  * Source: Redis replication.c readSyncBulkPayload, rdb.c rdbLoad.
  */
-import { closeSync, existsSync, fdatasync, openSync, readSync, renameSync, rmSync, writeSync } from 'node:fs';
+
+import { closeSync, existsSync, fdatasync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ByteReader } from '../../core/bytes.ts';
 import type { Timer } from '../../core/clock.ts';
 import { messageOf } from '../../core/errors.ts';
+import { renameFile } from '../../core/platform/files.ts';
 import { decoderOf, nameOfValue } from '../../protocol/rdb/objects.ts';
 import { printableKey, RdbError, RdbReader } from '../../protocol/rdb/reader.ts';
 import { type RdbItem, RdbScanner } from '../../protocol/rdb/scanner.ts';
@@ -130,7 +132,7 @@ export class SpooledData implements IncomingData {
     const name = config.text('dbfilename');
     try {
       const target = join(this.#folder, toPath(name));
-      renameSync(this.#path, target);
+      renameFile(this.#path, target);
       this.#path = target;
       this.#renamed = true;
     } catch (reason) {

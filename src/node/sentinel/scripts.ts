@@ -89,6 +89,7 @@ export class ScriptQueue {
     const child = spawn(resolve(cwd, path), args, {
       argv0: path,
       cwd,
+      windowsHide: true,
       stdio: ['ignore', 'inherit', 'inherit'],
     });
     job.process = child;

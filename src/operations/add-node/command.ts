@@ -3,7 +3,8 @@
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, copySetupFlags, planFlags, waitForNodesFlags } from '../../cli/flags.ts';
-import { impliedCluster, isProfileName, type NamedCluster, takeCluster } from '../../cli/seeds.ts';
+import { isProfileName } from '../../cli/profiles/word.ts';
+import { impliedCluster, type NamedCluster, takeCluster } from '../../cli/seeds.ts';
 import { writeHeadline } from '../../cli/session.ts';
 import { refuseMore, wrongWords } from '../../cli/words.ts';
 import type { Topology } from '../../cluster/topology.ts';

@@ -8,6 +8,7 @@ import { connectionFlags } from '../../cli/connection.ts';
 import { outputFlags } from '../../cli/flags.ts';
 import { changeProfiles, noSuchProfile, profileFile, readProfiles } from '../../cli/profiles/file.ts';
 import { faultOf, type Profile, whyNameIsWrong, withHome } from '../../cli/profiles/parse.ts';
+import { profileWord } from '../../cli/profiles/word.ts';
 import { findProfile } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
 import {
@@ -36,7 +37,7 @@ const actions = ['add', 'list', 'show', 'remove'];
 export class ProfileCommand extends BareCommand {
   static override summary = 'Name a cluster with its connection flags, for use as @NAME.';
   static override description =
-    '@NAME stands wherever the address of a cluster does. Flags beside it override those of the profile. @local is the cluster of "trib up".\n\nProfiles are in ~/.config/trib/profiles.yaml (XDG_CONFIG_HOME), which you may edit and commit. Under "profiles:", each name has "addresses" and connection flags without their dashes, such as "tls: true". Paths may begin with ~ or be relative to the file. The file never holds a password: use --pass-command or REDISCLI_AUTH.';
+    '@NAME stands wherever the address of a cluster does. Flags beside it override those of the profile. @local is the cluster of "trib up". In PowerShell, which drops a bare @NAME, write +NAME.\n\nProfiles are in ~/.config/trib/profiles.yaml (XDG_CONFIG_HOME), which you may edit and commit. Under "profiles:", each name has "addresses" and connection flags without their dashes, such as "tls: true". Paths may begin with ~ or be relative to the file. The file never holds a password: use --pass-command or REDISCLI_AUTH.';
   static override usage = 'profile add NAME HOST:PORT... | list | show NAME | remove NAME';
   static override examples = [
     "<%= config.bin %> profile add prod 10.0.0.1:6379,10.0.0.2:6379 --tls --cacert ca.crt --user ops --pass-command 'pass show redis'",
@@ -66,7 +67,7 @@ export class ProfileCommand extends BareCommand {
       return list(await readProfiles((text) => writeWarning(text, session)), session);
     }
     if (given === undefined) throw wrongWords('Missing NAME, the name of the profile.', ProfileCommand.usage);
-    const name = given.replace(/^@/, '');
+    const name = given.replace(/^[@+]/, '');
     if (action === 'add') return add(await profileOf(name, rest, settings), flags.replace, session);
     refuseMore(rest, ProfileCommand.usage);
     if (action === 'remove') return remove(name, session);
@@ -128,7 +129,7 @@ async function add(profile: Profile, replace: boolean, session: Session): Promis
   if (session.mode !== 'human')
     return writeResult(session, 'profile', { ok: true, file: profileFile(), name, ...fieldsOf(profile) });
   session.write(`${marked('done', `Saved @${name} in ${profileFile()}`, session)}\n`);
-  if (!session.isQuiet) session.write(`To try it: ${commandLine`trib check @${name}`}\n`);
+  if (!session.isQuiet) session.write(`To try it: ${commandLine`trib check ${profileWord(name)}`}\n`);
 }
 
 async function remove(name: string, session: Session): Promise<void> {
@@ -145,7 +146,7 @@ async function remove(name: string, session: Session): Promise<void> {
 /** With --quiet only the names, for completion. */
 function list(profiles: readonly Profile[], session: Session): void {
   const rows = profiles.map(({ name, addresses, settings }) => [
-    `@${name}`,
+    session.isQuiet ? `@${name}` : profileWord(name),
     addresses.map(formatAddress).join(','),
     settings.user ?? '',
     settings.tls ? 'yes' : 'no',

@@ -9,8 +9,8 @@ import { Journal } from '../../cli/journal.ts';
 import type { RestartFlags } from '../../cli/restart-flags.ts';
 import type { NodeToRestart, RestartMeans } from '../../context/restarts.ts';
 import { TribError } from '../../core/errors.ts';
-import { expectSystemError } from '../../core/expected-errors.ts';
 import { passwordVariables } from '../../core/password-variables.ts';
+import { terminateGroup } from '../../core/platform/processes.ts';
 import { OutputTail } from './output-tail.ts';
 import { PendingFiles } from './pending-files.ts';
 
@@ -65,14 +65,8 @@ async function exec(
   }
 }
 
-/** Signals the children of the shell too. The next run waits for a command that ignores the signal. */
+/** The next run waits for a command that ignores the signal. */
 function terminate(child: ChildProcess): void {
   child.unref();
-  try {
-    if (child.pid !== undefined) process.kill(-child.pid, 'SIGTERM');
-  } catch (error) {
-    expectSystemError(error);
-    // Windows has no process groups.
-    child.on('error', () => {}).kill();
-  }
+  terminateGroup(child);
 }

@@ -42,7 +42,9 @@ export class OutputTail {
   #trim(): void {
     if (this.file === undefined || fstatSync(this.file).size < maxFileBytes) return;
     this.#beforeTrim = this.#read();
-    ftruncateSync(this.file);
+    // Windows refuses that for a file which is open for appending. The file then grows until the command ends.
+    const { file } = this;
+    unlessSystemError(() => ftruncateSync(file));
   }
 }
 

@@ -5,10 +5,11 @@ import { dirname, join } from 'node:path';
 import type { NodeToRestart, PendingRestarts } from '../../context/restarts.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { makeFolder } from '../../core/make-folder.ts';
-import { startIdOf, stillRuns } from '../../core/platform.ts';
+import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
+import { isWindows } from '../../core/platform/shell.ts';
 import { quoted } from '../../core/shell-words.ts';
 
-const hasPosixShell = process.platform !== 'win32';
+const hasPosixShell = !isWindows;
 
 export class PendingFiles implements PendingRestarts {
   readonly #dir: string | undefined;

@@ -16,6 +16,7 @@ import {
 } from '../../cli/flags.ts';
 import { Journal, type Unfinished } from '../../cli/journal.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
+import { profileWord } from '../../cli/profiles/word.ts';
 import { restartFlags } from '../../cli/restart-flags.ts';
 import { impliedCluster, noCluster, parseCluster } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
@@ -198,7 +199,7 @@ function refuseSurprise(candidate: Candidate): void {
       'Nothing was changed. To run it anyway:',
       `  ${advice`trib apply ${file} --yes`}`,
       'To delete it:',
-      `  ${advice`trib resume ${plan.profile === undefined ? formatAddress(plan.seed) : `@${plan.profile}`} --forget`}`,
+      `  ${advice`trib resume ${plan.profile === undefined ? formatAddress(plan.seed) : profileWord(plan.profile)} --forget`}`,
     ].join('\n'),
   });
 }

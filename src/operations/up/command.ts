@@ -56,7 +56,7 @@ export class Up extends BareCommand {
       default: 'bundled',
     }),
     dir: string({
-      summary: 'Folder for the files of the nodes; by default TRIB_DIR, or a temporary folder for each user.',
+      summary: 'Folder for the files of the nodes; by default TRIB_DIR, or a folder in ~/.local/state/trib.',
       helpValue: 'DIR',
     }),
     keep: boolean({

@@ -1,14 +1,15 @@
 /** Stores entries of a fixed size in the order of their arrival: in a file, or in memory while there is none. */
+
 import {
   appendFileSync,
   closeSync,
   openSync,
   readSync,
-  renameSync,
   statSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs';
+import { renameFile } from '../../core/platform/files.ts';
 
 const entryBytes = 32;
 const firstPieceBytes = 128 * entryBytes;
@@ -96,7 +97,7 @@ export class LedgerPart {
       return;
     }
     writeFileSync(`${this.#file}.part`, bytes, { mode: 0o600 });
-    renameSync(`${this.#file}.part`, this.#file);
+    renameFile(`${this.#file}.part`, this.#file);
     [this.#fileBytes, this.#unsavedBytes] = [bytes.length, 0];
   }
 }

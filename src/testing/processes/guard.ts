@@ -2,9 +2,10 @@
  * Program that a test process starts beside its cluster, and tells the nodes, one JSON object per line. Its standard
  * input ends with the test process, even by SIGKILL; it then kills the nodes, paused ones too, and removes their folder.
  */
-import { rmSync } from 'node:fs';
+
 import { text } from 'node:stream/consumers';
 import { systemClock } from '../../core/clock.ts';
+import { removeFolder } from '../../core/platform/files.ts';
 import { killProcesses, type NodeProcess } from '../../local/process.ts';
 
 async function guard(dir: string): Promise<void> {
@@ -13,7 +14,7 @@ async function guard(dir: string): Promise<void> {
     lines.map((line): NodeProcess => JSON.parse(line)),
     systemClock,
   );
-  rmSync(dir, { recursive: true, force: true });
+  removeFolder(dir);
 }
 
 void guard(process.argv[2] ?? '');

@@ -113,13 +113,13 @@ export class ProcessNode extends TestNode {
   }
 
   pause(): void {
-    this.paused = true;
     signalAll([this.#process], 'SIGSTOP');
+    this.paused = true;
   }
 
   resume(): void {
+    if (this.paused) signalAll([this.#process], 'SIGCONT');
     this.paused = false;
-    signalAll([this.#process], 'SIGCONT');
   }
 
   heal(): void {

@@ -5,6 +5,7 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '../../core/clock.ts';
+import { removeFolder } from '../../core/platform/files.ts';
 import { systemRandom } from '../../core/random.ts';
 import { childEnvironment } from '../../local/child-environment.ts';
 import { packageProgram } from '../../local/engine.ts';
@@ -29,6 +30,7 @@ export class Processes {
       [packageProgram('dist', 'programs', 'test-guard.cjs'), request.dir],
       {
         detached: true,
+        windowsHide: true,
         env: childEnvironment(process.env),
         stdio: ['pipe', 'ignore', 'ignore'],
       },
@@ -69,8 +71,7 @@ export class Processes {
     const dir = join(this.#request.dir, former.dir);
     if (!withNodesConf) rmSync(join(dir, 'nodes.conf'), { force: true });
     if (!withData)
-      for (const name of readdirSync(dir))
-        if (!keptFiles.has(name)) rmSync(join(dir, name), { recursive: true });
+      for (const name of readdirSync(dir)) if (!keptFiles.has(name)) removeFolder(join(dir, name));
     await restartNodes(this.#request, [former], systemClock, (nodes) => {
       this.#guardAll(nodes);
       this.started = this.started.flatMap((node) => (node === former ? nodes : node));
@@ -79,7 +80,7 @@ export class Processes {
 
   async stop(): Promise<void> {
     await killProcesses(this.started, systemClock);
-    rmSync(this.#request.dir, { recursive: true, force: true });
+    removeFolder(this.#request.dir);
     this.#guard.stdin?.end();
   }
 

@@ -4,13 +4,14 @@
  */
 
 import { createHash } from 'node:crypto';
-import { type FileHandle, open, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { type FileHandle, open, readdir, rm, rmdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { ifSystemError } from '../../core/expected-errors.ts';
 import { codeOf, reasonOf } from '../../core/file-errors.ts';
 import { makeFolder } from '../../core/make-folder.ts';
+import { renameFile, syncFolder } from '../../core/platform/files.ts';
 import { MANIFEST_FILE, PART_SUFFIX } from '../../plan/backup-manifest.ts';
 import { RdbError } from '../../protocol/rdb/errors.ts';
 import type { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -96,8 +97,8 @@ export class BackupFolder {
   /** Renames all files to their final names, in the order in which they were begun, and syncs the folder. */
   async complete(): Promise<void> {
     try {
-      for (const part of this.#parts) await rename(part, part.slice(0, -PART_SUFFIX.length));
-      await syncFolder(this.dir);
+      for (const part of this.#parts) renameFile(part, part.slice(0, -PART_SUFFIX.length));
+      syncFolder(this.dir);
       await rm(join(this.dir, MAKER_FILE), { force: true });
     } catch (error) {
       throw cannotWrite(this.dir, error);
@@ -154,19 +155,6 @@ function inUse(dir: string): TribError {
 
 function unusable(message: string): TribError {
   return new TribError('usage', message, { hint: 'Give a new or an empty folder.' });
-}
-
-/** The errors of systems that cannot open or sync a folder. */
-const cannotSyncFolders = ['EACCES', 'EBADF', 'EINVAL', 'EISDIR', 'ENOSYS', 'ENOTSUP', 'EPERM'];
-
-/** Syncs the folder, so that new names are on disk. */
-async function syncFolder(dir: string): Promise<void> {
-  try {
-    const handle = await open(dir, 'r');
-    await handle.sync().finally(() => handle.close());
-  } catch (error) {
-    if (!cannotSyncFolders.includes(codeOf(error))) throw error;
-  }
 }
 
 function cannotWrite(dir: string, error: unknown): TribError {

@@ -8,7 +8,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Clock } from '../../core/clock.ts';
 import { expectSystemError } from '../../core/expected-errors.ts';
-import { startIdOf, stillRuns } from '../../core/platform.ts';
+import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { MANIFEST_FILE, masterIdOfFile, NODES_FILE, PART_SUFFIX } from '../../plan/backup-manifest.ts';
 
 /** Identifies the process that writes the backup. */

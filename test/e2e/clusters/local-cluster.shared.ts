@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { expect } from 'vitest';
-import { startIdOf } from '../../../src/core/platform.ts';
+import { startIdOf } from '../../../src/core/platform/processes.ts';
 import { readState } from '../../../src/local/state.ts';
 import { cleanly, signalled, trib } from '../../helpers/programs/run.ts';
 import { textAt } from '../../helpers/servers/clusters.ts';

@@ -13,7 +13,7 @@ import timers from 'node:timers/promises';
 import v8 from 'node:v8';
 import { systemClock, type Timer } from '../../../src/core/clock.ts';
 import { systemNetwork } from '../../../src/core/network.ts';
-import { thisSystem } from '../../../src/core/platform.ts';
+import { thisSystem } from '../../../src/core/platform/system.ts';
 import { type Random, systemRandom } from '../../../src/core/random.ts';
 import { systemTimers } from '../../../src/core/real-time.ts';
 import { callbackIn, endpointIn, type SimNetwork } from './network.ts';

@@ -3,19 +3,12 @@
  * Source: Redis 7.0 cluster.c clusterLoadConfig, clusterSaveConfig, clusterLockConfig. Redis locks the file with
  * flock, which Node.js lacks: here a lock file next to it names the process that uses it.
  */
-import {
-  closeSync,
-  fsyncSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeSync,
-} from 'node:fs';
+
+import { closeSync, fsyncSync, openSync, readFileSync, rmSync, statSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { messageOf } from '../../../core/errors.ts';
-import { linkFile, startIdOf, stillRuns, syncFolder } from '../../../core/platform.ts';
+import { linkFile, renameFile, syncFolder } from '../../../core/platform/files.ts';
+import { startIdOf, stillRuns } from '../../../core/platform/processes.ts';
 
 /** The file is in use by another node or unusable. The message is Redis's. */
 export class ConfFileError extends Error {
@@ -42,7 +35,7 @@ const systemDisk: ConfDisk = {
   write: (file, bytes) => writeSync(file, bytes),
   sync: fsyncSync,
   close: closeSync,
-  rename: renameSync,
+  rename: renameFile,
   syncFolder,
 };
 
@@ -122,7 +115,7 @@ export class ConfFile implements ConfStore {
   #putAside(dead: string): void {
     const aside = `${this.#lockPath}.${process.pid}.stale`;
     try {
-      renameSync(this.#lockPath, aside);
+      renameFile(this.#lockPath, aside);
     } catch {
       return;
     }

@@ -2,6 +2,7 @@
  * File system calls of the append only file, one per step, so that tests can crash between any two. Each throws the
  * system's error.
  */
+
 import {
   close,
   closeSync,
@@ -13,15 +14,11 @@ import {
   mkdirSync,
   openSync,
   readFileSync,
-  renameSync,
   statSync,
   unlinkSync,
-  writeSync,
 } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { syncFolder } from '../../../core/platform.ts';
-
-const { O_WRONLY, O_CREAT, O_TRUNC, O_APPEND } = constants;
+import { append, openToAppend, renameFile, syncFolder } from '../../../core/platform/files.ts';
 
 export interface Disk {
   exists(path: string): boolean;
@@ -88,9 +85,9 @@ export const systemDisk: Disk = {
   sizeOf: (path) => statSync(path).size,
   readText: (path) => readFileSync(path, 'latin1'),
   pieces: piecesOf,
-  openToAppend: (path) => openSync(path, 'a', 0o644),
-  openNew: (path) => openSync(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND, 0o644),
-  write: (file, bytes) => writeSync(file, bytes),
+  openToAppend: (path) => openToAppend(path, 0o644),
+  openNew: (path) => openToAppend(path, 0o644, constants.O_TRUNC),
+  write: (file, bytes) => append(file, bytes),
   sync: fdatasyncSync,
   syncSoon: (file) =>
     new Promise((resolve, reject) => {
@@ -98,7 +95,7 @@ export const systemDisk: Disk = {
     }),
   truncate: ftruncateSync,
   close: closeSync,
-  rename: renameSync,
+  rename: renameFile,
   removeSoon,
   syncFolder,
 };

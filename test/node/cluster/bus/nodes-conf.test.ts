@@ -13,7 +13,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { startIdOf } from '../../../../src/core/platform.ts';
+import { startIdOf } from '../../../../src/core/platform/processes.ts';
 import { seededRandom } from '../../../../src/core/random.ts';
 import { type ConfDisk, ConfFile, ConfFileError } from '../../../../src/node/cluster/bus/conf-file.ts';
 import { nodesText } from '../../../../src/node/cluster/bus/describe.ts';
