@@ -40,6 +40,12 @@ const whileKeysMove: StopTexts = {
   stopped: 'Stopped. Slots may be open; clients can still reach every key.',
 };
 
+const whileKeysReturn: StopTexts = {
+  stopping:
+    'Finishing the slots in progress.\nPress Ctrl-C again to exit at once; clients then cannot use these slots.',
+  stopped: 'Stopped. Clients cannot use the slots that were returning until you continue.',
+};
+
 const whileServersMigrate: StopTexts = {
   stopping:
     'Cancelling the slot migrations.\nPress Ctrl-C again to exit at once; the migrations may continue.',
@@ -90,6 +96,7 @@ export class Interrupts {
   saw(event: TribEvent): void {
     const { texts } = this.#options;
     if (event.type === 'step-started' || event.type === 'file-started') this.#hasWorkBegun = true;
+    if (event.type === 'step-started' && event.step.kind === 'roll-back') this.#texts = whileKeysReturn;
     if (event.type === texts?.from) this.#texts = texts;
     if (event.type === 'progress' && event.state !== undefined) this.#texts = whileServersMigrate;
   }

@@ -1,29 +1,26 @@
 /**
- * Tells old copies from keys that are on their way, without a journal. A Redis that starts with keys of a slot which it has
- * given away imports that slot by itself, from its owner. Clients were never sent there, and may have deleted the keys since. Pure.
+ * Judges hidden keys: those that one master has in slots which another serves without sending clients there. They are either keys
+ * of an unfinished move, and the only copies, or old copies from a snapshot or a replica that was behind, of which clients may have
+ * deleted some since. Only a journal proves which. Without one, trib uses them only if nothing speaks for old copies. Pure.
  */
 import { advice } from '../core/advice.ts';
+import { sumOf } from '../core/collections.ts';
+import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
-import { nameSlots, type SlotSet } from '../protocol/slots/slot-set.ts';
+import { nameSlots, SlotSet } from '../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { hasAppendOnlyFile, type InfoFields, infoNumber } from '../protocol/text/info.ts';
-import type { NodeLine } from '../protocol/text/nodes.ts';
+import { emptyStreamBytes } from './broken-moves.ts';
 
-/** A master, as it describes itself. */
-export type OwnSlots = Pick<NodeLine, 'id' | 'slots' | 'importing' | 'migrating'>;
-
-/** Servers that were started together have uptimes within this time. Then the copies may be all that is left. */
-const sameStartSeconds = 1;
-
-/** The slots that `holder` imports from an owner that serves them alone. */
-export function importedAlone(holder: OwnSlots, owner: OwnSlots): number[] {
-  const migrating = new Set(owner.migrating.map(({ slot }) => slot));
-  const isOwned = (slot: number): boolean =>
-    owner.slots.some(({ first, last }) => first <= slot && slot <= last);
-  return holder.importing.flatMap(({ slot, nodeId }) =>
-    nodeId === owner.id && isOwned(slot) && !migrating.has(slot) ? slot : [],
-  );
+export interface HiddenKeys {
+  readonly slot: number;
+  readonly keys: number;
+  /** How many of them the owner has too. */
+  readonly shared: number;
 }
+
+/** Servers that were started together have uptimes within this time. */
+const sameStartSeconds = 1;
 
 /** True if the holder may have started with keys while the owner was running. Takes the INFO of both. */
 export function hasRestartedSince(holder: InfoFields, owner: InfoFields): boolean {
@@ -32,14 +29,39 @@ export function hasRestartedSince(holder: InfoFields, owner: InfoFields): boolea
   return ofOwner - ofHolder > sameStartSeconds;
 }
 
-/** Only the operator can say whether such keys were deleted or lost on the owner. */
-export function oldCopiesInDoubt(holder: Address, owner: Address, slots: SlotSet): TribError {
+/** False for a server that has got each of its keys as a master, since its start. */
+export function mayHaveOldData(holder: InfoFields, owner: InfoFields): boolean {
+  const isPromoted = (infoNumber(holder, 'second_repl_offset') ?? 0) > emptyStreamBytes;
+  return (
+    isPromoted || Boolean(infoNumber(holder, 'rdb_last_load_keys_loaded')) || hasRestartedSince(holder, owner)
+  );
+}
+
+/** The slots in which clients would see keys again that the owner lacks. */
+export function withLackingKeys(copies: readonly HiddenKeys[]): HiddenKeys[] {
+  return copies.filter(({ keys, shared }) => shared < keys);
+}
+
+export function slotsOfKeys(hidden: readonly HiddenKeys[]): SlotSet {
+  return new SlotSet(hidden.map(({ slot }) => slot));
+}
+
+/** Leaves the choice to the operator. What the counts make more likely comes first. */
+export function oldCopiesInDoubt(holder: Address, owner: Address, hidden: readonly HiddenKeys[]): TribError {
   const [from, to] = [formatAddress(holder), formatAddress(owner)];
+  const [keys, shared] = [sumOf(hidden, (one) => one.keys), sumOf(hidden, (one) => one.shared)];
+  const ways = [
+    `If a move of these slots to ${from} was not finished, they are the only copies. To give them to ${to}: ${advice`trib fix ${to} --search-multiple-owners`}`,
+    `If these slots have moved away from the shard of ${from}, they are old copies. To delete them, and keep those that ${to} lacks in a file: ${advice`trib fix ${to} --delete-old-copies --yes`}`,
+  ];
   return new TribError(
     'unsafe',
-    `${from} has restarted with keys of ${nameSlots(slots)}, which ${to} serves. They can be old copies of keys that clients have deleted since, so trib has left them there.`,
+    `${from} has ${counted(keys, 'key')} of ${nameSlots(slotsOfKeys(hidden))}, which ${to} serves. ${to} has ${shared} of them too, and trib cannot tell whether clients have deleted the others.`,
     {
-      hint: `Clients do not see them. To delete them, and keep those that ${to} lacks in a file: ${advice`trib fix ${to} --delete-old-copies --yes`}\nOnly if your application misses keys of these slots, move them to ${to} instead: ${advice`trib fix ${to} --search-multiple-owners`}`,
+      hint: [
+        'trib has left them where they are, and clients do not see them.',
+        ...(2 * shared > keys ? ways.toReversed() : ways),
+      ].join('\n'),
     },
   );
 }

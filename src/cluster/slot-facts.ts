@@ -26,7 +26,7 @@ export interface SlotFacts {
   readonly keys: ReadonlyMap<number, ReadonlyMap<string, number>>;
   /** Pairs of masters, as `unreadablePair` formats them, of which the second cannot read keys dumped by the first. */
   readonly unreadable?: ReadonlySet<string> | undefined;
-  /** Slots that a master imports only because it has restarted with keys of them; see old-copies.ts. */
+  /** Slots of which another master than the owner may have old copies; see old-copies.ts. */
   readonly withOldCopies?: SlotSet;
 }
 

@@ -8,7 +8,7 @@
 
 import { type Command, ifFailed, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { oldCopiesInDoubt } from '../cluster/old-copies.ts';
+import { oldCopiesInDoubt, withLackingKeys } from '../cluster/old-copies.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
 import { advice } from '../core/advice.ts';
 import { delay } from '../core/clock.ts';
@@ -22,6 +22,7 @@ import { beginLeg } from '../move/journal/leg.ts';
 import { SlotDrainer } from '../move/migrate/slot-drainer.ts';
 import { isTaken, readStates, setSlots, setStable } from '../move/protocol.ts';
 import { warnOfHiddenKeys, warnOfOldCopies } from '../move/recovery/hidden-keys.ts';
+import { findPossibleCopies } from '../move/recovery/possible-copies.ts';
 import { auditMoves } from '../move/verdict/audit.ts';
 import type { NodeRef, Shard } from '../plan/plan.ts';
 import type { RollBack } from '../plan/steps/roll-back.ts';
@@ -40,7 +41,6 @@ import {
   ownsAll,
   replicasIn,
 } from '../survey/cluster-nodes.ts';
-import { countOldCopies } from '../survey/old-copies.ts';
 import { countKeysBySlot } from '../survey/slot-keys.ts';
 import { SizeGuard } from '../transfer/migrate/size-guard.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
@@ -72,7 +72,6 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
     });
   }
   const open = new SlotSet([...ofHolder.importing, ...ofOwner.migrating].map(({ slot }) => slot));
-  const stale = await countOldCopies({ client: holder, own: ofHolder }, { client: owner, own: ofOwner });
   // Valkey closes them when the successor of the owner claims them, although the keys have not returned.
   const closed = [...SlotSet.fromRanges(ofOwner.slots).within(step.slots)].filter((slot) => !open.has(slot));
   const stranded = closed.length === 0 ? [] : [...(await countKeysBySlot(holder, closed)).keys()];
@@ -85,7 +84,15 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
   const mayReturn = (slot: number): boolean => !isTaken(stateOf(slot)) || stateOf(slot) === 'unclaimed';
   const unfinished = [...SlotSet.fromRanges(step.slots)].filter((slot) => open.has(slot) && mayReturn(slot));
   if (unfinished.length === 0) return 'already';
-  const slots = unfinished.filter((slot) => !stale.has(slot));
+  const doubtful = withLackingKeys(
+    await findPossibleCopies(
+      { client: holder, own: ofHolder, info: sourceInfo },
+      { client: owner, own: ofOwner, info: targetInfo },
+      unfinished,
+      context.evidence.journaled,
+    ),
+  );
+  const slots = unfinished.filter((slot) => !doubtful.some((one) => one.slot === slot));
   const shardOf = (master: NodeRef): Shard => ({ master, replicas: replicasIn(lines, master, context.pool) });
   const [ofKeys, ofSlots] = [shardOf(step.source), shardOf(step.target)];
   await protect(ofKeys, sourceInfo, slots, context);
@@ -115,8 +122,7 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
       await returnKeys(step, slots.slice(at, at + atOnce), drainer, context);
     }
     await replicateSlots(ends, slots, context);
-    const left = new SlotSet(unfinished.filter((slot) => stale.has(slot)));
-    if (left.size > 0) throw oldCopiesInDoubt(holder.address, owner.address, left);
+    if (doubtful.length > 0) throw oldCopiesInDoubt(holder.address, owner.address, doubtful);
     return 'done';
   } finally {
     stopWatching();

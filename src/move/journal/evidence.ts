@@ -96,6 +96,11 @@ export class Evidence {
     return sumOf(this.#stores.values(), ({ bytes }) => bytes);
   }
 
+  /** Each leg with its slots. */
+  get journaled(): { readonly leg: Leg; readonly slots: SlotSet }[] {
+    return this.legs.map((leg) => ({ leg, slots: this.stateOf(leg).slots }));
+  }
+
   legsOf(slots: SlotSet): Leg[] {
     return this.legs.filter((leg) => this.stateOf(leg).slots.within(slots.ranges()).size > 0);
   }

@@ -1,6 +1,7 @@
 /** Moves slots with MIGRATE: decides their order, lets the driver move them, and checks the result. */
 
 import { ifThrown, NotNow } from '../../client/command.ts';
+import { mayHaveOldData } from '../../cluster/old-copies.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { delay } from '../../core/clock.ts';
 import { minBy } from '../../core/collections.ts';
@@ -20,6 +21,7 @@ import { closeOnReplicas, notifyOthers } from '../gossip.ts';
 import { BatchLog } from '../journal/batch-log.ts';
 import { countAndRecord, slotMoved } from '../journal/count.ts';
 import { isTaken, readStates, type SlotState } from '../protocol.ts';
+import { oldCopiesWarning } from '../recovery/hidden-keys.ts';
 import { reclaimSlots } from '../recovery/reclaim.ts';
 import { auditSlots } from '../verdict/audit.ts';
 import { type DrainedSlot, MigrateDriver, type MigrateParts } from './driver.ts';
@@ -57,6 +59,9 @@ export async function moveWithMigrate(
       movedKeys: 0,
     }));
     if (slots.some(({ keys }) => keys > 0)) await refuseKeys(ends, slots, guard, context);
+    const revealed = [...onTarget.keys()].filter((slot) => states.get(slot) === 'stable');
+    if (revealed.length > 0 && mayHaveOldData(ends.targetInfo, ends.sourceInfo))
+      context.emit(oldCopiesWarning(ends.target.address, revealed));
     log = new BatchLog(ends, leg, context);
     const isNewToTarget = (slot: number): boolean => !onTarget.has(slot);
     const verify = (): Promise<void> => refuseRestarted(ends);

@@ -2,10 +2,10 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
+import { type TribEvent, warning } from '../../context/events.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
 import type { Running } from '../ends.ts';
@@ -36,9 +36,11 @@ export async function warnOfOldCopies(
     .legsOf(new SlotSet(open))
     .findLast((one) => idsOf([one.source, ...one.sourceReplicas]).includes(source.id));
   if (leg === undefined || (await askHistory(leg.source, source, sourceInfo, context)).has === 'all') return;
-  context.emit(
-    warning(
-      `${formatAddress(source.address)} may have old copies of moved keys in ${nameSlots(open)}. If a client has deleted such a key, it can be back.`,
-    ),
+  context.emit(oldCopiesWarning(source.address, open));
+}
+
+export function oldCopiesWarning(holder: Address, slots: readonly number[]): TribEvent {
+  return warning(
+    `${formatAddress(holder)} may have old copies of moved keys in ${nameSlots(slots)}. If a client has deleted such a key, it can be back.`,
   );
 }

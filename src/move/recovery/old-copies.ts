@@ -141,7 +141,7 @@ export async function deleteOldCopies(step: DeleteOldCopies, context: MoveContex
     if (aside.count > 0)
       emit(
         warning(
-          `${nameOfRef(step.owner)} lacks ${counted(aside.count, 'key')} of these copies, as it does if clients have deleted them. They are kept in ${aside.path}: delete that file unless your application misses them.`,
+          `${nameOfRef(step.owner)} lacks ${counted(aside.count, 'key')} of these copies, as it does if clients have deleted them. They are kept in ${aside.path}. If your application misses them: ${advice`trib restore ${aside.path} ${nameOfRef(step.owner)}`}`,
         ),
       );
   }

@@ -1,7 +1,7 @@
 /** Takes up slots that an earlier attempt has left between two states: makes their keys reachable, and finds out what was lost. */
 
 import { peerOfLine } from '../../client/peer.ts';
-import { oldCopiesInDoubt } from '../../cluster/old-copies.ts';
+import { type HiddenKeys, oldCopiesInDoubt, withLackingKeys } from '../../cluster/old-copies.ts';
 import { stillWaiting } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { poll } from '../../core/poll.ts';
@@ -13,7 +13,6 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
-import { countOldCopies } from '../../survey/old-copies.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
 import { clearEarlierTasks } from '../atomic/tasks.ts';
 import type { MoveContext } from '../context.ts';
@@ -24,6 +23,7 @@ import { isHalfMoved, type SlotState, setSlots, type Views } from '../protocol.t
 import { MoveStopped } from '../stop.ts';
 import { auditMoves, auditSlots, failedIn } from '../verdict/audit.ts';
 import { warnOfHiddenKeys, warnOfOldCopies } from './hidden-keys.ts';
+import { findPossibleCopies } from './possible-copies.ts';
 
 /** A supervisor starts a server again within this time. After that, the operator has to act. */
 const returnWithinMs = 15_000;
@@ -39,8 +39,8 @@ export async function recover(
   context: MoveContext,
 ): Promise<number[]> {
   const { step, source, target } = ends;
-  const stale = await slotsWithOldCopies(ends, views, states);
-  for (const slot of stale) states.delete(slot);
+  const doubtful = withLackingKeys(await possibleCopiesOf(ends, views, states, context));
+  for (const { slot } of doubtful) states.delete(slot);
   const drive = async (...from: SlotState[]): Promise<void> => {
     const slots = Array.from(states, ([slot, state]) => ({ slot, state }));
     await new Driver({ ends, from }, context).drive(slots);
@@ -81,8 +81,8 @@ export async function recover(
   }
   // The failure may also have cost keys of earlier steps.
   if (failedIn(ends, context.evidence.legs, context).length > 0) await auditMoves(context, 'finished');
-  if (stale.size > 0) {
-    const { code, message, hint } = oldCopiesInDoubt(target.address, source.address, stale);
+  if (doubtful.length > 0) {
+    const { code, message, hint } = oldCopiesInDoubt(target.address, source.address, doubtful);
     throw new MoveStopped(code, message, { hint });
   }
   const unconfirmed = [...ends.requested].filter((slot) => states.get(slot) === 'stable');
@@ -94,20 +94,18 @@ export async function recover(
   return held;
 }
 
-/** Opening these would show clients the keys with which the target has restarted. */
-async function slotsWithOldCopies(
-  { source, target }: Ends,
+/** Opening their slots would show these keys to clients. */
+async function possibleCopiesOf(
+  { source, target, sourceInfo, targetInfo }: Ends,
   views: Views,
   states: ReadonlyMap<number, SlotState>,
-): Promise<SlotSet> {
+  { evidence }: MoveContext,
+): Promise<HiddenKeys[]> {
   const [ofSource, ofTarget] = [ownLineOf(views.source), ownLineOf(views.target)];
-  if (ofSource === undefined || ofTarget === undefined) return new SlotSet();
-  const importing = ofTarget.importing.filter(({ slot }) => states.has(slot));
-  const counts = await countOldCopies(
-    { client: target, own: { ...ofTarget, importing } },
-    { client: source, own: ofSource },
-  );
-  return new SlotSet(counts.keys());
+  if (ofSource === undefined || ofTarget === undefined) return [];
+  const holder = { client: target, own: ofTarget, info: targetInfo };
+  const owner = { client: source, own: ofSource, info: sourceInfo };
+  return findPossibleCopies(holder, owner, states.keys(), evidence.journaled);
 }
 
 /** Replaced masters that have not become replicas yet. */

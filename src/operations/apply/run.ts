@@ -6,7 +6,8 @@ import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { mergeViews, withViews } from '../../cluster/merge.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
-import { nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
+import { openSlotsOf } from '../../cluster/replica-slots.ts';
+import { mastersOf, nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { joinLimits, stillWaiting } from '../../context/context.ts';
 import { type Finished, type TribEvent, warning } from '../../context/events.ts';
@@ -99,7 +100,7 @@ async function* runRest(
     });
     if (finished.outcome !== 'done') return finished;
     await refuseReopened(plan, topology, context);
-    if (plan.steps.length === 0) refuseLeftOpen(context.left, topology);
+    if (plan.steps.length === 0) await refuseLeftOpen(topology, context);
     return finished;
   }
   const stale = new TribError('unsafe', `The plan no longer fits the cluster:\n  ${reasons.join('\n  ')}`, {
@@ -140,9 +141,15 @@ function refuseWhileReplicaIsAhead(
 }
 
 /** For evidence without a plan, as after --plan FILE. */
-function refuseLeftOpen(left: readonly LeftEvidence[], topology: Topology): void {
-  const migrating = new SlotSet(topology.nodes.flatMap((node) => node.migrating.map(({ slot }) => slot)));
-  const open = new SlotSet(left.flatMap((one) => [...migrating.within(slotsOf(one).ranges())]));
+async function refuseLeftOpen(
+  before: Topology,
+  context: Context & { readonly left: readonly LeftEvidence[] },
+): Promise<void> {
+  const { left } = context;
+  if (left.length === 0) return;
+  const topology = await surveyNow(before, context);
+  const all = new SlotSet(mastersOf(topology).flatMap(openSlotsOf));
+  const open = new SlotSet(left.flatMap((one) => [...all.within(slotsOf(one).ranges())]));
   if (open.size === 0) return;
   throw new TribError(
     'failed',

@@ -3,13 +3,19 @@
 import { NotNow } from '../../client/command.ts';
 import { isPutOff } from '../../cluster/node-state.ts';
 import { copiesUnderWay } from '../../cluster/readiness.ts';
-import { nameOfId, type Topology } from '../../cluster/topology.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
+import { openSlotsOf } from '../../cluster/replica-slots.ts';
+import { type ClusterNode, nameOfId, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { finishedWithoutMoves, note, type TribEvent } from '../../context/events.ts';
+import { finishedWithoutMoves, note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { advice } from '../../core/advice.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { outageWaitMs, surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { hasTrait } from '../../protocol/text/releases.ts';
+import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { nodeNamed, withNamedNode } from '../../survey/named-node.ts';
 import { unlessSentinel } from '../../survey/survey.ts';
 import { failoverGroup, type GroupFailover } from './group.ts';
@@ -59,8 +65,28 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
       return;
     }
     const present = await withNamedNode(context.pool, topology, replica);
-    yield yield* runPlan(planFailover(present, request), present, context);
+    const plan = planFailover(present, request);
+    yield* openSlotNotes(present, replica);
+    yield yield* runPlan(plan, present, context);
   });
+}
+
+/** Redis tells a replica nothing of open slots, so their moved keys are out of reach after its promotion. */
+function openSlotNotes(topology: Topology, { masterId = '' }: ClusterNode): TribEvent[] {
+  const master = nodeById(topology, masterId);
+  const open = master === undefined ? [] : openSlotsOf(master);
+  if (
+    master?.view === undefined ||
+    open.length === 0 ||
+    hasTrait(versionFrom(master.view), 'replicates-setslot')
+  )
+    return [];
+  const seeds = seedsOf(topology);
+  return [
+    warning(
+      `${nameOfNode(master)} has ${nameSlots(new SlotSet(open))} open, and its replica does not know that. Unless trib is moving them right now, clients miss their moved keys from the failover until you run ${advice`trib fix ${seeds}`}`,
+    ),
+  ];
 }
 
 /** A manual failover needs a master that answers and a replica that has its data. */

@@ -28,7 +28,7 @@ export class Fix extends TribCommand {
     }),
     'delete-old-copies': boolean({
       summary:
-        'Delete the keys with which a master has restarted, in slots that another master serves; those that the owner lacks are kept in a file.',
+        'Delete keys that may be old copies, on masters that do not serve their slots; those that the owner lacks are kept in a file.',
     }),
     'fix-with-unreachable-masters': boolean({
       summary:

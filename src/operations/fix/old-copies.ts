@@ -1,70 +1,73 @@
-/** Finds the old copies of which a repair has no journal, and words what it may do with them. */
+/** Finds the keys that a repair has to take for possible old copies, and words what it may do with them. */
 import type { ClientPool } from '../../client/pool.ts';
-import { oldCopiesInDoubt } from '../../cluster/old-copies.ts';
-import { answeringMasters } from '../../cluster/slot-facts.ts';
-import type { Topology } from '../../cluster/topology.ts';
+import { type HiddenKeys, oldCopiesInDoubt, slotsOfKeys, withLackingKeys } from '../../cluster/old-copies.ts';
+import { answeringMasters, claimantsBySlot, type SlotFacts } from '../../cluster/slot-facts.ts';
+import type { ClusterNode, Topology } from '../../cluster/topology.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
-import { filterAsync, sumOf } from '../../core/collections.ts';
+import { groupBy, sumOf } from '../../core/collections.ts';
+import type { LeftEvidence } from '../../move/journal/folder.ts';
+import { legsIn } from '../../move/journal/records.ts';
+import { slotsOf } from '../../move/recovery/earlier-runs.ts';
+import { findPossibleCopies } from '../../move/recovery/possible-copies.ts';
 import type { DeleteOldCopies } from '../../plan/steps/recovery.ts';
 import { type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
-import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { countOldCopies, hasAllKeys } from '../../survey/old-copies.ts';
+import type { SlotSet } from '../../protocol/slots/slot-set.ts';
 
 export interface OldCopies {
   readonly node: NodeRef;
   readonly owner: NodeRef;
-  /** By slot. */
-  readonly counts: ReadonlyMap<number, number>;
+  readonly hidden: readonly HiddenKeys[];
 }
 
-/** `leave`: slots that are moving, or that the journal decides. Throws a TribError. */
+/** Among the `slots`. Throws a TribError. */
 export async function askOldCopies(
   pool: ClientPool,
-  topology: Topology,
-  leave: SlotSet,
+  { topology, facts }: { readonly topology: Topology; readonly facts: SlotFacts },
+  slots: SlotSet,
+  left: readonly LeftEvidence[],
 ): Promise<OldCopies[]> {
-  const masters = answeringMasters(topology).map((own) => ({ own, client: pool.at(own) }));
+  const claimants = claimantsBySlot(topology);
+  // A leg that was continued is in its journal twice.
+  const journal = left.flatMap((one) =>
+    Array.from(new Map(legsIn(one.records).map((leg) => [leg.id, leg])).values(), (leg) => ({
+      leg,
+      slots: slotsOf(one),
+    })),
+  );
+  const masterOf = async (own: ClusterNode) => ({
+    own,
+    client: pool.at(own),
+    info: await pool.at(own).info(),
+  });
   const found: OldCopies[] = [];
-  for (const holder of masters.filter(({ own }) => own.importing.length > 0))
-    for (const owner of masters) {
-      const counts = new Map([...(await countOldCopies(holder, owner))].filter(([slot]) => !leave.has(slot)));
-      if (counts.size > 0) found.push({ node: refTo(holder.own), owner: refTo(owner.own), counts });
+  for (const holder of answeringMasters(topology)) {
+    const held = [...slots].filter((slot) => facts.keys.get(slot)?.has(holder.id));
+    for (const [owner, some] of groupBy(held, (slot) => claimants[slot]?.[0])) {
+      if (owner === undefined || owner === holder) continue;
+      const hidden = await findPossibleCopies(await masterOf(holder), await masterOf(owner), some, journal);
+      if (hidden.length > 0) found.push({ node: refTo(holder), owner: refTo(owner), hidden });
     }
-  return found;
-}
-
-/** Without the slots of which the owner has every key: gathering these brings nothing back. Throws a TribError. */
-export async function thoseInDoubt(pool: ClientPool, all: readonly OldCopies[]): Promise<OldCopies[]> {
-  const found: OldCopies[] = [];
-  for (const { node, owner, counts } of all) {
-    const lacking = await filterAsync(
-      [...counts],
-      async ([slot, keys]) => !(await hasAllKeys(pool.at(owner), pool.at(node), slot, keys)),
-    );
-    if (lacking.length > 0) found.push({ node, owner, counts: new Map(lacking) });
   }
   return found;
 }
 
+/** Without the slots of which the owner has every key: gathering these brings nothing back. */
+export function thoseInDoubt(all: readonly OldCopies[]): OldCopies[] {
+  return all
+    .map((copies) => ({ ...copies, hidden: withLackingKeys(copies.hidden) }))
+    .filter(({ hidden }) => hidden.length > 0);
+}
+
 export function slotsOfCopies(all: readonly OldCopies[]): SlotSet {
-  return new SlotSet(all.flatMap(({ counts }) => [...counts.keys()]));
+  return slotsOfKeys(all.flatMap(({ hidden }) => hidden));
 }
 
-export function deletionOf({ node, owner, counts }: OldCopies): DeleteOldCopies {
-  return {
-    kind: 'delete-old-copies',
-    node,
-    owner,
-    slots: rangesOf([...counts.keys()]),
-    keys: sumOf(counts.values()),
-  };
+export function deletionOf({ node, owner, hidden }: OldCopies): DeleteOldCopies {
+  const [slots, keys] = [slotsOfKeys(hidden).ranges(), sumOf(hidden, (one) => one.keys)];
+  return { kind: 'delete-old-copies', node, owner, slots, keys };
 }
 
-export function oldCopiesNote(copies: OldCopies): TribEvent {
-  const { message, hint } = oldCopiesInDoubt(
-    copies.node.address,
-    copies.owner.address,
-    slotsOfCopies([copies]),
-  );
+export function oldCopiesNote({ node, owner, hidden }: OldCopies): TribEvent {
+  const { message, hint } = oldCopiesInDoubt(node.address, owner.address, hidden);
   return warning(`${message}\n${hint}`);
 }

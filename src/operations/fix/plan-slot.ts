@@ -186,7 +186,7 @@ function otherEndOf(picture: Picture, slot: number, owner: ClusterNode): Cluster
   // The replica that has replaced a dead target does not import the slot on Redis.
   const isSuccessor = (node: ClusterNode): boolean =>
     migrating !== undefined && named === undefined && continuesStream(node);
-  // A former source that restarts with old copies imports the slot by itself. It was never sent a client.
+  // A node with old copies may import the slot, but was never sent a client.
   const isTarget = (node: ClusterNode): boolean =>
     importing(node) !== undefined && !picture.hasOldCopies(slot);
   return picture

@@ -81,6 +81,9 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   const cancels = cancelFailedMigrations(topology, request.leave);
   const [groups, isBack] = [new Groups(), request.rollBack === true];
   for (const verdict of [...verdicts, ...early]) addSlot(groups, verdict, emptied, isBack);
+  // Gossip does not change the owner of an importing slot, and a node that knows only a former one refuses all clients.
+  const spared = new SlotSet([...(facts.withOldCopies ?? [])].filter((slot) => !doubtful.has(slot)));
+  for (const verdict of judgeAll(picture, spared)) addAnnouncement(groups, verdict);
   // After a failover, these slots are open only once the earlier steps have run.
   const reversed = (step: Step): Step =>
     isBack && step.kind === 'move-slots'
@@ -90,7 +93,7 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   // Last, so that an address which cannot be changed holds up no slot.
   const addresses = readdressSteps(topology);
   // The last change may not have propagated yet, above all to replicas, which accept no notification.
-  const plan = planOf(topology, steps, request, doubtful.size + cancels.length + onReplicas.length > 0);
+  const plan = planOf(topology, steps, request, doubtful.size + steps.length > 0);
   return { ...plan, steps: [...plan.steps, ...addresses] };
 }
 
@@ -188,7 +191,7 @@ class Groups {
 }
 
 function addSlot(groups: Groups, verdict: Verdict, emptied: ReadonlySet<ClusterNode>, isBack: boolean): void {
-  const { slot, target, closes, drops, takes, opens, gathers, strangers } = verdict;
+  const { slot, target, closes, drops, takes, opens, gathers } = verdict;
   const owner = refTo(verdict.owner);
   const towards = target === undefined ? undefined : refTo(target);
   const slots = rangesOf([slot]);
@@ -208,11 +211,7 @@ function addSlot(groups: Groups, verdict: Verdict, emptied: ReadonlySet<ClusterN
     groups.add('open', slot, [owner.id, towards.id], step);
   }
   // Announce before any key moves: nodes that miss the owner of a slot refuse commands.
-  if (strangers.length > 0) {
-    const nodes = strangers.map(refTo);
-    const step: Step = { kind: 'announce-slots', owner, slots, nodes };
-    groups.add('announce', slot, [owner.id, ...nodes.map(({ id }) => id)], step);
-  }
+  addAnnouncement(groups, verdict);
   if (towards !== undefined && !isBack && emptied.has(verdict.owner)) return;
   const last = isBack ? owner : (towards ?? owner);
   for (const node of gathers) {
@@ -222,4 +221,11 @@ function addSlot(groups: Groups, verdict: Verdict, emptied: ReadonlySet<ClusterN
   if (towards === undefined) return;
   const step: Step = { kind: 'move-slots', source: owner, target: towards, slots };
   groups.add('move', slot, [owner.id, towards.id], step);
+}
+
+function addAnnouncement(groups: Groups, { slot, owner, strangers }: Verdict): void {
+  if (strangers.length === 0) return;
+  const nodes = strangers.map(refTo);
+  const step: Step = { kind: 'announce-slots', owner: refTo(owner), slots: rangesOf([slot]), nodes };
+  groups.add('announce', slot, [owner.id, ...nodes.map(({ id }) => id)], step);
 }

@@ -33,6 +33,7 @@ import { leftEvidence } from '../../move/journal/open.ts';
 import { recoverySteps, slotsOf } from '../../move/recovery/earlier-runs.ts';
 import { defaultMoveOptions, type MoveOptions, type Plan, plainPlan, type Step } from '../../plan/plan.ts';
 import { withoutSlots } from '../../plan/slots-of-plan.ts';
+import type { DeleteOldCopies } from '../../plan/steps/recovery.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { survey } from '../../survey/survey.ts';
@@ -56,7 +57,7 @@ export interface FixOptions
     Partial<Pick<FixRequest, 'searchOwners' | 'withUnreachable' | 'rollBack'>> {
   /** Also repair slots that trib, another tool or the servers are moving. */
   readonly includeMoving?: boolean;
-  /** Delete the keys with which a master has restarted, in slots that another one serves. Those that the owner lacks go to a file. */
+  /** Delete keys that may be old copies, on masters that do not serve their slots. Those that the owner lacks go to a file. */
   readonly deleteOldCopies?: boolean;
   /** `replace`: if two nodes have different values for a key, keep the value of the node that serves its slot. */
   readonly moveOptions?: MoveOptions;
@@ -98,6 +99,13 @@ interface Diagnosis {
   readonly moving: ExternalMigrations;
 }
 
+interface CopiesFound {
+  readonly deletions: readonly DeleteOldCopies[];
+  /** Those of which no journal tells, and those of them that are not to reach the owner. */
+  readonly unjournaled: readonly OldCopies[];
+  readonly notGathered: readonly OldCopies[];
+}
+
 class Repair {
   readonly #context: Context & FixOptions;
   /** Slots with differing keys, which stay unchanged. */
@@ -120,9 +128,11 @@ class Repair {
     for (let round = 1; ; round++) {
       const diagnosis = await this.#diagnose();
       const { topology, findings } = diagnosis;
-      yield { type: 'checked', topology, findings: findings.map((one) => this.#advised(one, diagnosis)) };
       const left = this.#evidenceBeside(diagnosis);
-      const plan = await this.#plan(diagnosis, left);
+      const copies = await this.#oldCopiesIn(diagnosis, left);
+      this.#oldCopies = copies.notGathered;
+      yield { type: 'checked', topology, findings: findings.map((one) => this.#advised(one, diagnosis)) };
+      const plan = this.#plan(diagnosis, copies);
       // A node that has followed its peers needs a second round. Addresses that routes cause return after each.
       const isReaddressing = plan.steps.every(({ kind }) => kind === 'readdress');
       const steps = isReaddressing && round > 1 ? 'readdress' : JSON.stringify(plan.steps);
@@ -156,34 +166,55 @@ class Repair {
     return plainPlan('fix', seed, [], this.#context.moveOptions);
   }
 
-  /** Old copies would bring deleted keys back, so they are gathered only on request. Only an approved plan may delete them. */
-  async #plan(diagnosis: Diagnosis, left: readonly LeftEvidence[]): Promise<Plan> {
+  /** Old copies would bring deleted keys back, so they are gathered only on request. */
+  async #oldCopiesIn(diagnosis: Diagnosis, left: readonly LeftEvidence[]): Promise<CopiesFound> {
     const { topology, facts, moving } = diagnosis;
-    const known = isRecovering(topology) || this.#context.searchOwners === true ? [] : left;
-    const { deletions } = await recoverySteps(known, this.#bare(topology), topology, this.#context);
+    if (isRecovering(topology)) return { deletions: [], unjournaled: [], notGathered: [] };
     const { pool, searchOwners, deleteOldCopies } = this.#context;
-    const decided = SlotSet.fromRanges(deletions.flatMap(({ slots }) => slots));
-    const leave = new SlotSet([...moving.slots, ...decided]);
-    const others = isRecovering(topology) ? [] : await askOldCopies(pool, topology, leave);
-    this.#oldCopies = deleteOldCopies ? others : await thoseInDoubt(pool, searchOwners ? [] : others);
-    if (deleteOldCopies) deletions.push(...others.map(deletionOf));
-    const request = this.#request(diagnosis, new SlotSet([...decided, ...slotsOfCopies(this.#oldCopies)]));
-    const plan = besideMoves(
-      planFix(topology, { ...facts, withOldCopies: slotsOfCopies(others) }, request),
-      moving.slots,
+    const { deletions } = await recoverySteps(
+      searchOwners ? [] : left,
+      this.#bare(topology),
+      topology,
+      this.#context,
     );
+    // Keys in slots that are in order stay where they are, unless a flag is given.
+    const slots = deleteOldCopies ? slotsWithStrays(topology, facts) : slotsInDoubt(topology);
+    for (const slot of this.#approved?.nodes.flatMap(openSlotsOf) ?? []) slots.add(slot);
+    for (const slot of [...moving.slots, ...SlotSet.fromRanges(deletions.flatMap((step) => step.slots))])
+      slots.delete(slot);
+    const unjournaled = await askOldCopies(pool, diagnosis, slots, left);
+    if (deleteOldCopies)
+      return {
+        deletions: [...deletions, ...unjournaled.map(deletionOf)],
+        unjournaled,
+        notGathered: unjournaled,
+      };
+    return { deletions, unjournaled, notGathered: searchOwners ? [] : thoseInDoubt(unjournaled) };
+  }
+
+  /** Only an approved plan may delete old copies. */
+  #plan(diagnosis: Diagnosis, { deletions, unjournaled, notGathered }: CopiesFound): Plan {
+    const { topology, facts, moving } = diagnosis;
+    const spared = [...deletions.flatMap(({ slots }) => slots), ...slotsOfCopies(notGathered).ranges()];
+    const request = this.#request(diagnosis, SlotSet.fromRanges(spared));
+    const withCopies = { ...facts, withOldCopies: slotsOfCopies(unjournaled) };
+    const plan = besideMoves(planFix(topology, withCopies, request), moving.slots);
     return this.#approved === undefined ? { ...plan, steps: [...deletions, ...plan.steps] } : plan;
   }
 
   /** A finding that this run leaves must not advise the same run. */
   #advised(finding: Finding, { topology, moving }: Diagnosis): Finding {
     const isMoving = isOfMoves(finding, moving.slots);
-    if (this.#approved === undefined && !isMoving) return finding;
+    const hasOldCopies = slotsOfCopies(this.#oldCopies).within(finding.slots).size > 0;
+    if (this.#approved === undefined && !isMoving && !hasOldCopies) return finding;
     const flags = this.#context.withUnreachable ? ['--fix-with-unreachable-masters'] : [];
     const same = [[], flags].map((words) => advice`trib fix ${seedsOf(topology)} ${words}`);
     const isSame = (cure = ''): boolean => same.some((command) => cure.includes(command));
     if (!isSame(finding.cure)) return finding;
-    const text = this.#left.size > 0 ? 'Resolve the keys that differ' : 'See the logs of these nodes';
+    const otherwise = this.#left.size > 0 ? 'Resolve the keys that differ' : 'See the logs of these nodes';
+    const text = hasOldCopies
+      ? 'Decide on the old copies, with one of the commands in the warning'
+      : otherwise;
     const remedy: Remedy = isMoving
       ? { action: 'wait', text: 'Let the move end' }
       : { action: 'inspect', text };

@@ -1,12 +1,17 @@
 /** A former source restarts from a snapshot of the time when it had the slots, long after the journal has ended. */
+
+import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
+import { currentWorld } from '../world/world.ts';
 import { keyOf, start } from './four-slots.ts';
 
 simulated();
 
 const restart = (node: Server): Promise<void> => node.crash().then(() => node.boot());
+/** Until the former master has heard of it. */
+const promote = (replica: Server) => replica.failover().then(() => currentWorld()?.sleep(12_000));
 const deleted = keyOf(3, 3);
 
 async function moved() {
@@ -31,7 +36,9 @@ it('A move back does not show its keys to clients', async () => {
   const { target, moveBack } = await restarted();
   const { code, text } = await moveBack();
   expect([code, await target.call('EXISTS', deleted)], text).toEqual([5, 0]);
-  expect(text).toMatch(/has restarted with keys of slots 0-3.*--delete-old-copies/s);
+  expect(text).toMatch(
+    /has 20 keys of slot 3,.* has 19 of them too.*--delete-old-copies.*--search-multiple-owners/s,
+  );
 });
 
 it.each([[[]], [['--durable']]])('A restart during the move back is no success (%j)', async (flags) => {
@@ -45,7 +52,7 @@ it.each([[[]], [['--roll-back']]])('fix leaves the slot in which a key would be 
   const { source, target, run } = await restarted();
   const { code, text } = await run('fix', '--yes', ...flags);
   expect([code, await target.call('DBSIZE'), await source.call('DBSIZE')], text).toEqual([1, 79, 20]);
-  expect(text).toContain('has restarted with keys of slot 3,');
+  expect(text).toContain('has 20 keys of slot 3,');
 });
 
 it('fix --delete-old-copies needs approval, and keeps in a file what the owner lacks', async () => {
@@ -66,4 +73,69 @@ it('fix --search-multiple-owners gives them to the owner', async () => {
   const { code, text } = await run('fix', '--search-multiple-owners');
   expect([code, await target.call('DBSIZE')], text).toEqual([0, 80]);
   expect((await run('fix', '--search-multiple-owners', '--delete-old-copies')).code).toBe(2);
+});
+
+it('A failover of the owner does not make fix move the slots back', async () => {
+  const { cluster, source, target, run } = await restarted();
+  const successor = cluster.replicasOf(target)[0] as Server;
+  await promote(successor);
+  const { code, text } = await run('fix', '--yes');
+  expect(
+    [code, cluster.ownersOf(3), await successor.call('DBSIZE'), await source.call('DBSIZE')],
+    text,
+  ).toEqual([1, [successor], 79, 20]);
+});
+
+it('Nor does a move use them on a replica that has copied them and was promoted', async () => {
+  const { cluster, source, target, run } = await restarted();
+  const successor = cluster.replicasOf(source)[0] as Server;
+  await promote(successor);
+  const { code, text } = await run('reshard', '--range', '0-3', '--to', successor.address, '--yes');
+  expect([code, await target.call('EXISTS', deleted)], text).toEqual([5, 0]);
+  expect([(await run('fix', '--delete-old-copies', '--yes')).code, await successor.call('DBSIZE')]).toEqual([
+    0, 0,
+  ]);
+});
+
+/** The target has restarted before the move, and the source has lost its open slots in a failover and back. */
+async function withOnlyCopies() {
+  const started = await start();
+  const { barReplica, cluster, source, target, move } = started;
+  await target.call('SET', keyOf(6000, 0), 'v');
+  await cluster.save();
+  await barReplica();
+  await restart(target);
+  await cluster.untilQuiet();
+  await move([], 3, async (child) => child.kill('SIGKILL'));
+  for (const next of [cluster.replicasOf(source)[0] as Server, source]) await promote(next);
+  return started;
+}
+
+it.each([['resume'], ['fix'], ['fix', '--delete-old-copies']])(
+  'The keys of an unfinished move are no old copies to %s %s',
+  async (command, ...flags) => {
+    const { source, target, run } = await withOnlyCopies();
+    const { code, text } = await run(command, ...flags, '--yes');
+    expect([code, Number(await source.call('DBSIZE')) + Number(await target.call('DBSIZE'))], text).toEqual([
+      0, 81,
+    ]);
+  },
+);
+
+it('Without its journal, the first advice keeps them', async () => {
+  const { journal, run } = await withOnlyCopies();
+  rmSync(journal, { recursive: true });
+  expect((await run('fix', '--yes')).text).toMatch(
+    /has 0 of them too.*--search-multiple-owners.*--delete-old-copies/s,
+  );
+});
+
+it('failover warns of open slots, and resume does not call them finished', async () => {
+  const { cluster, source, move, run } = await start();
+  await move([], 3, async (child) => child.kill('SIGKILL'));
+  const failover = await run('failover', (cluster.replicasOf(source)[0] as Server).address);
+  expect(failover.text).toContain('its replica does not know that');
+  await cluster.untilQuiet();
+  const { code, text } = await run('resume', '--yes');
+  expect(code === 0, text).toBe(cluster.whyNotWhole === undefined);
 });

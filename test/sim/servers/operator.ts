@@ -10,10 +10,17 @@ interface Finding {
 
 const maxAdvice = 3;
 
-/** Merges the copies of a key if trib asks for that, and then runs the command again. */
-export async function repair({ world, application }: Stage, args: readonly string[]): Promise<Exit[]> {
+/** Merges the copies of a key or decides on old ones if trib asks for that, and then runs the command again. */
+export async function repair(stage: Stage, args: readonly string[]): Promise<Exit[]> {
+  const { world, application } = stage;
   const run = (): Promise<Exit> => startTrib(world, [...args, '--yes']).exited;
   const exit = await run();
+  // Of the two ways with possible old copies, the first is the more likely one.
+  const [, way] = /clients do not see them\.\n.*: trib (fix .*)/.exec(exit.stdout + exit.stderr) ?? [];
+  if (way !== undefined) {
+    const chosen = await repair(stage, way.replace(' --yes', '').split(' '));
+    return [exit, ...chosen, ...(args[0] === 'resume' ? [await run()] : [])];
+  }
   if (!/different values|two values/.test(exit.stdout + exit.stderr)) return [exit];
   await application.stop();
   application.mergeCopies();

@@ -1,0 +1,74 @@
+/** Finds the hidden keys that may be old copies, for moves, roll-backs and repairs; see cluster/old-copies.ts. Only reads. */
+import type { NodeClient } from '../../client/node-client.ts';
+import { type HiddenKeys, hasRestartedSince, mayHaveOldData } from '../../cluster/old-copies.ts';
+import { inChunks, sumOf } from '../../core/collections.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
+import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { countKeysBySlot, keysIn, listKeys } from '../../survey/slot-keys.ts';
+import type { Leg } from '../journal/records.ts';
+
+const keysAtOnce = 1000;
+
+export interface Master {
+  readonly client: NodeClient;
+  /** As it describes itself. */
+  readonly own: Pick<NodeLine, 'id' | 'slots' | 'importing' | 'migrating'>;
+  readonly info: InfoFields;
+}
+
+export interface Journaled {
+  readonly leg: Leg;
+  readonly slots: SlotSet;
+}
+
+/** Among the `slots`. Empty if nothing speaks for old copies. Throws a TribError. */
+export async function findPossibleCopies(
+  holder: Master,
+  owner: Master,
+  slots: Iterable<number>,
+  journal: readonly Journaled[],
+): Promise<HiddenKeys[]> {
+  if (!mayHaveOldData(holder.info, owner.info)) return [];
+  const served = SlotSet.fromRanges(owner.own.slots);
+  for (const { slot } of owner.own.migrating) served.delete(slot);
+  for (const slot of SlotSet.fromRanges(holder.own.slots)) served.delete(slot);
+  const watched = journal.filter(({ leg }) => isWatched(holder, leg));
+  const unknown = [...slots].filter(
+    (slot) => served.has(slot) && !watched.some((one) => one.slots.has(slot)),
+  );
+  if (unknown.length === 0) return [];
+  const hidden: HiddenKeys[] = [];
+  for (const [slot, keys] of await countKeysBySlot(holder.client, unknown))
+    hidden.push({ slot, keys, shared: await countShared(holder.client, owner.client, slot, keys) });
+  // A key that has moved is gone from its source.
+  if (hidden.some(({ shared }) => shared > 0)) return hidden;
+  // A Redis that starts with keys of another master's slot imports it from there by itself.
+  const imported = new Set(
+    holder.own.importing.flatMap(({ slot, nodeId }) => (nodeId === owner.own.id ? slot : [])),
+  );
+  return hasRestartedSince(holder.info, owner.info) ? hidden.filter(({ slot }) => imported.has(slot)) : [];
+}
+
+/** True if the leg has begun with this process of the holder, so that its keys of those slots are from that move. */
+function isWatched({ own, info }: Master, leg: Leg): boolean {
+  const witnesses =
+    leg.isReturn === true
+      ? [leg.source]
+      : leg.isContinued === true
+        ? []
+        : [leg.target, ...leg.targetReplicas];
+  return witnesses.some(({ id, runId }) => id === own.id && runId === info.get('run_id'));
+}
+
+async function countShared(
+  holder: NodeClient,
+  owner: NodeClient,
+  slot: number,
+  count: number,
+): Promise<number> {
+  const keys = keysIn(await holder.callOrFail(listKeys(slot, count), { repeatable: true }));
+  const questions = inChunks(keys, keysAtOnce).map((some) => ['EXISTS', ...some]);
+  const replies = await owner.pipeline(questions, { repeatable: true });
+  return sumOf(replies, (reply) => (typeof reply === 'number' ? reply : 0));
+}
