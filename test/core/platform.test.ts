@@ -14,6 +14,7 @@ import {
 import { type System, thisSystem } from '../../src/core/platform/system.ts';
 import { windowsWord } from '../../src/core/shell-words.ts';
 import { useTempDir } from '../helpers/data/temp-dirs.ts';
+import { itOnPosix } from '../helpers/programs/posix.ts';
 
 const dir = useTempDir();
 
@@ -130,7 +131,7 @@ describe('syncFolder', () => {
       expect(() => syncFolder(dir(), system)).not.toThrow();
   });
 
-  it('reports a failure of the disk', () => {
+  itOnPosix('reports a failure of the disk', () => {
     expect(() => syncFolder(dir(), { ...thisSystem, fsync: failing('EIO') })).toThrow('EIO');
   });
 });

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { findProblems } from '../../src/cluster/health.ts';
 import type { NodeView, Silence, Topology } from '../../src/cluster/topology.ts';
+import { wordsOfLine } from '../../src/core/shell-words.ts';
 import { planFailover } from '../../src/operations/failover/plan.ts';
 import { planFix } from '../../src/operations/fix/plan.ts';
 import { refuseEscalation } from '../../src/operations/fix/plan-scope.ts';
@@ -34,7 +35,7 @@ const lossOf = (plan: Plan, topology: Topology) => findDataLoss(plan, topology).
 function advice(topology: Topology): string[] {
   return findProblems(topology)
     .flatMap(({ severity, remedies = [] }) => (severity === 'error' ? remedies : []))
-    .map(({ action, command = action }) => short(command));
+    .map(({ action, command = action }) => short(wordsOfLine(command).join(' ')));
 }
 
 function copy(keyCount: number, offset: number, id = 'shard', downSeconds = 5): ViewOptions {

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
 import { stillRuns } from '../../src/core/platform/processes.ts';
 import { describeOn, programOf } from '../helpers/servers/engines.ts';
@@ -49,14 +49,14 @@ describeOn(['bundled', 'redis-6', 'redis-server', 'valkey-9'], (engine) => {
 
   it('ends with a test process that is killed, paused nodes too', async () => {
     const program = `
-        const { startCluster } = await import(${JSON.stringify(resolve('dist/testing.js'))});
+        const { startCluster } = await import(${JSON.stringify(pathToFileURL('dist/testing.js'))});
         const cluster = await startCluster(${JSON.stringify({ ...options, masters: 1, replicas: 1 })});
         const ask = async (node) => {
           const pid = /process_id:(\\d+)/.exec(await node.call('INFO', 'server'))[1];
           return [Number(pid), (await node.call('CONFIG', 'GET', 'dir'))[1]];
         };
         const nodes = await Promise.all(cluster.nodes.map(ask));
-        cluster.nodes[0].pause();
+        if (process.platform !== 'win32') cluster.nodes[0].pause();
         console.log(JSON.stringify(nodes));
       `;
     const child = spawn(process.execPath, ['--input-type=module', '-e', program], {

@@ -11,7 +11,8 @@ const user = tempDir();
 
 beforeAll(() => {
   mkdirSync(join(user, 'node_modules'));
-  symlinkSync(project, join(user, 'node_modules/trib'));
+  // On Windows, only a junction needs no privilege.
+  symlinkSync(project, join(user, 'node_modules/trib'), 'junction');
 });
 
 const program = `
@@ -37,7 +38,9 @@ it('strict TypeScript compiles with the declarations, as a module and as CommonJ
   for (const name of files) writeFileSync(join(user, name), head + program);
   const flags = ['--noEmit', '--strict', '--skipDefaultLibCheck', '--module', 'node16', '--target', 'es2022'];
   const types = ['--types', 'node', '--typeRoots', join(project, 'node_modules/@types')];
-  const tsc = join(project, 'node_modules/.bin/tsc');
-  const failed = await run(tsc, [...flags, ...types, ...files], { cwd: user }).catch((error) => error.stdout);
+  const tsc = join(project, 'node_modules/typescript/bin/tsc');
+  const failed = await run(process.execPath, [tsc, ...flags, ...types, ...files], { cwd: user }).catch(
+    (error) => error.stdout,
+  );
   expect(failed).toMatchObject({ stdout: '' });
 });
