@@ -43,6 +43,8 @@ export type FindingKind =
   | 'master-without-replica'
   | 'not-serving'
   | 'refuses-writes'
+  | 'many-clients'
+  | 'client-buffers'
   | 'incompatible-servers'
   | 'failed-migration'
   | 'untested-version'

@@ -12,6 +12,7 @@ import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { isStuck } from '../protocol/text/slot-migrations.ts';
 import { findAddressProblems } from './address-findings.ts';
 import { findSplitShards } from './broken-moves.ts';
+import { findClientLimits } from './client-limits.ts';
 import { diagnose } from './diagnosis.ts';
 import { findDisagreements } from './disagreement.ts';
 import { findDrift } from './drift.ts';
@@ -70,6 +71,7 @@ export function findProblems(given: Topology): Finding[] {
     ...mastersWithoutReplica(topology),
     ...notServing(topology),
     ...findRefusedWrites(topology),
+    ...findClientLimits(topology),
     ...incompatibleServers(topology),
     ...findRisks(topology),
     ...findIneligibleReplicas(topology),

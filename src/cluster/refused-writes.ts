@@ -6,6 +6,7 @@
 
 import { commandLine } from '../core/advice.ts';
 import { type InfoFields, infoKeyCount, infoNumber, infoVolatileKeys } from '../protocol/text/info.ts';
+import { findClientsRemedy, whatClientsFill } from './client-limits.ts';
 import { type Finding, finding } from './finding.ts';
 import { memoryOf } from './memory.ts';
 import { inspect, type Remedy, redisCli, seedsOf } from './remedy.ts';
@@ -136,11 +137,21 @@ export function writeRefusalsOf(
     found.push({
       code: 'OOM',
       reason: `it has reached maxmemory, and its maxmemory-policy ${full} (OOM)`,
-      remedy: inspect(
-        'Raise maxmemory, or move slots to other masters',
-        commandLine`trib rebalance ${seed} --by memory`,
-      ),
-      inGroup: inspect('Raise maxmemory, or delete keys'),
+      ...(whatClientsFill(info) === undefined
+        ? {
+            remedy: inspect(
+              'Raise maxmemory, or move slots to other masters',
+              commandLine`trib rebalance ${seed} --by memory`,
+            ),
+            inGroup: inspect('Raise maxmemory, or delete keys'),
+          }
+        : {
+            remedy: findClientsRemedy(seed),
+            inGroup: inspect(
+              'Buffers of clients fill it. Find them by their omem',
+              redisCli({ address }, 'client', 'list'),
+            ),
+          }),
     });
   }
   return found;

@@ -10,6 +10,7 @@ import type { SlotReport } from '../cluster/slot-report.ts';
 import type { Topology } from '../cluster/topology.ts';
 import type { BackupManifest } from '../plan/backup-manifest.ts';
 import type { KeyReport, ListedKey } from '../plan/key-reports.ts';
+import type { ClientsReport, SlowlogReport, Unavailable } from '../plan/load-reports.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import type {
   Account,
@@ -239,6 +240,10 @@ export type TribEvent =
       readonly isExact: boolean;
       readonly isComplete: boolean;
     }
+  /** The slow logs of the nodes were read. */
+  | ({ readonly type: 'slowlog-read' } & SlowlogReport)
+  /** The connections of the nodes were listed. */
+  | ({ readonly type: 'clients-listed' } & ClientsReport)
   /** A key was looked up. */
   | { readonly type: 'key-located'; readonly location: KeyLocation }
   /** A cluster was compared with a topology file. */
@@ -264,6 +269,8 @@ export interface Finished {
     | 'export'
     | 'keys'
     | 'locate'
+    | 'slowlog'
+    | 'clients'
     | 'survey'
     | 'wait'
     | 'backup'
@@ -286,6 +293,11 @@ export function note(message: string): TribEvent {
 
 export function warning(message: string): TribEvent {
   return { type: 'note', severity: 'warning', message };
+}
+
+/** A warning for each node that a report lacks. */
+export function leftOut(unavailable: readonly Unavailable[]): TribEvent[] {
+  return unavailable.map(({ node, reason }) => warning(`${node} is left out. ${reason}`));
 }
 
 export function keyProgress(of: string, done: number, total: number | null): TribEvent {

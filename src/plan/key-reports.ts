@@ -1,4 +1,5 @@
 /** Defines what `trib keys` reports as data. */
+import type { Unavailable } from './load-reports.ts';
 
 export interface ListedKey {
   /** As UTF-8. */
@@ -15,6 +16,15 @@ export interface BigKey extends ListedKey {
   readonly length: number | null;
   /** null: the key does not expire. */
   readonly ttlMs: number | null;
+  readonly slot: number;
+  readonly master: string;
+}
+
+export type HeatMethod = 'hotkeys' | 'lfu' | 'monitor';
+
+export interface HotKey extends ListedKey {
+  /** By method: microseconds of processor time a second; the LFU counter, which is logarithmic; commands a second. */
+  readonly heat: number;
   readonly slot: number;
   readonly master: string;
 }
@@ -36,4 +46,8 @@ export interface KeyReport {
   /** Each if it was requested, the largest first. */
   readonly biggest?: readonly BigKey[];
   readonly prefixes?: readonly PrefixRow[];
+  readonly hottest?: readonly HotKey[];
+  /** With `hottest`: how it was measured, and the masters on which it was not. */
+  readonly method?: HeatMethod;
+  readonly unavailable?: readonly Unavailable[];
 }

@@ -19,6 +19,7 @@ const plainNames: readonly string[] = [
   ...writeSettings,
   ...failoverSettings,
   ...networkSettings,
+  'maxclients',
 ];
 /** The hashes of all passwords seen; the index is the number. */
 const secrets: string[] = [];

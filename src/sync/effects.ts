@@ -2,8 +2,9 @@
  * Tells from a command in a replication stream what may have changed. It may name too much, which only costs a read,
  * but never too little. Pure.
  */
-import type { Reply } from '../client/command.ts';
+
 import { isSlot, type SlotRange } from '../protocol/slots/slot-set.ts';
+import { type KeyPositions, keysAt } from '../survey/command-keys.ts';
 import { allSlots, type Position } from '../transfer/live/shard.ts';
 
 /** A command of the stream, at the position of its end. */
@@ -30,22 +31,6 @@ export type Effect =
   | { readonly kind: 'anything' }
   /** A command of a module that has no keys, such as one that creates a search index. */
   | { readonly kind: 'keyless' };
-
-/** By the lower-case name of a command, as COMMAND reports them. `first` is 0 if it has no keys. */
-export type KeyPositions = ReadonlyMap<string, { first: number; last: number; step: number }>;
-
-/** Leaves out commands whose keys have no fixed positions. Empty for an error. */
-export function keyPositionsIn(reply: Reply | undefined): KeyPositions {
-  const rows = (Array.isArray(reply) ? reply : []).filter((row) => Array.isArray(row));
-  return new Map(
-    rows
-      .filter(([, , flags]) => !String(flags).includes('movablekeys'))
-      .map(([name, , , first, last, step]) => [
-        String(name).toLowerCase(),
-        { first: Number(first), last: Number(last), step: Math.max(1, Number(step)) },
-      ]),
-  );
-}
 
 const none: Effect = { kind: 'none' };
 const withoutData = new Set(['ping', 'replconf', 'multi', 'exec', 'publish', 'spublish', 'script']);
@@ -97,10 +82,7 @@ function keysOf(args: readonly string[], positions: ReturnType<KeyPositions['get
   if (positions === undefined && args.slice(1).every((arg) => /^a?sync$/i.test(arg)))
     return { kind: 'anything' };
   if (positions === undefined) return { kind: 'keys', keys: args.slice(1), named: namedBy(args) };
-  const { first, last, step } = positions;
-  if (first === 0) return { kind: 'keyless' };
-  const keys = args.slice(first, (last < 0 ? args.length + last : last) + 1);
-  return { kind: 'keys', keys: step === 1 ? keys : keys.filter((_, index) => index % step === 0) };
+  return positions.first === 0 ? { kind: 'keyless' } : { kind: 'keys', keys: keysAt(args, positions) };
 }
 
 /** For commands whose keys have no fixed positions, or all if the server denies COMMAND. */

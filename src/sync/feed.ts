@@ -10,10 +10,11 @@ import { within } from '../core/clock.ts';
 import { type Attempt, growing, poll } from '../core/poll.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
+import { type KeyPositions, keyPositionsIn } from '../survey/command-keys.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
 import { continues, hasBacklog, positionIn, type Shard } from '../transfer/live/shard.ts';
 import type { FeedState } from './checkpoint.ts';
-import { type Effect, effectOf, type KeyPositions, keyPositionsIn, type Write } from './effects.ts';
+import { type Effect, effectOf, type Write } from './effects.ts';
 
 const replicaTimeoutMs = 500;
 const replicaConnectMs = 1000;

@@ -51,6 +51,7 @@ const steps: Readonly<Record<string, Record<string, Step>>> = {
       moves: [old.slice(0, 3), fresh],
     },
   },
+  'slow-or-full': { 'trib check 10.0.0.1:6379': { before: three } },
   'back-up-and-restore': { 'trib backup 10.0.0.1:6379 backups/today': { before: three } },
   migrate: {
     'trib sync 10.0.1.1:6379 --from 10.0.0.1:6379 --cutover --dry-run': {

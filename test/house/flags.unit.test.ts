@@ -61,7 +61,7 @@ const lines: Readonly<Record<string, readonly string[]>> = {
   drain: ['a:1 b:2'],
   failover: ['a:1 b:2', 'a:1'],
   import: ['a:1 --from b:2'],
-  keys: ['a:1', 'a:1 --by-prefix'],
+  keys: ['a:1', 'a:1 --by-prefix', 'a:1 --hottest 3'],
   locate: ['a:1 key'],
   profile: ['add prod a:1'],
   rebalance: ['a:1', 'a:1 --by cpu'],

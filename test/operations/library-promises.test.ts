@@ -44,6 +44,8 @@ const withoutPlan: Table = {
       trib.backup({ ...common, dir: join(live.dir, 'backup') }),
   call: () => (common) => trib.call({ ...common, command: ['PING'], only: 'all' }),
   check: () => trib.check,
+  clients: () => trib.clients,
+  slowlog: () => trib.slowlog,
   configDiff: () => trib.configDiff,
   async diff(scene) {
     const layout = await layoutOf(scene, 1, 0, 1, 2, 3, 4, 5);

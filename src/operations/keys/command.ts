@@ -1,17 +1,21 @@
 /** `trib keys`: lists, counts or measures the keys of a cluster. */
+
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { consentGiven, loadFlags, wholeNumber } from '../../cli/flags.ts';
+import { consentGiven, loadFlags, seconds, wholeNumber } from '../../cli/flags.ts';
+import { onSignals } from '../../cli/interrupts.ts';
+import type { Session } from '../../cli/session.ts';
 import { refuseStrayPattern, warnOfSecondAddress } from '../../cli/stray-words.ts';
 import { chosenKeysOf, filterFlags } from './flags.ts';
-import { keys } from './run.ts';
+import { maxHottest } from './hottest/hotkeys.ts';
+import { type KeysOptions, keys } from './run.ts';
 import { showKeys } from './view.ts';
 
 export class Keys extends TribCommand {
   static override group = { name: 'contents', position: 1 } as const;
-  static override summary = 'List or count keys, or find the biggest keys and prefixes.';
+  static override summary = 'List or count keys, or find the biggest and the hottest.';
   static override description =
-    'Scans every master and database, and prints one name a line, with backslashes and bytes outside printable ASCII escaped. Every key that exists throughout is seen. If slots move or fail over meanwhile, a key can come twice, and a warning says so.\n\n--biggest and --by-prefix ask for the MEMORY USAGE of every key, which is an estimate for collections. --biggest then measures the largest exactly.';
+    'Scans every master and database, and prints one name a line, with backslashes and bytes outside printable ASCII escaped. Every key that exists throughout is seen. If slots move or fail over meanwhile, a key can come twice, and a warning says so.\n\n--biggest and --by-prefix ask for the MEMORY USAGE of every key, which is an estimate for collections. --biggest then measures the largest exactly.\n\n--hottest uses HOTKEYS on Redis 8.6 and newer, or else the LFU counters if the maxmemory-policy has them. Otherwise it needs --monitor. The exit code is 1 if a master is left out.';
   static override usage = 'keys HOST:PORT';
   static override examples = [
     "<%= config.bin %> keys 127.0.0.1:7000 --match 'session:*'",
@@ -26,6 +30,23 @@ export class Keys extends TribCommand {
       helpValue: 'N',
       min: 1,
       max: 1000,
+    }),
+    hottest: wholeNumber({
+      summary: 'Show the N most used keys.',
+      helpValue: 'N',
+      min: 1,
+      max: maxHottest,
+      exclusive: ['count', 'biggest', 'by-prefix', 'match', 'exclude', 'type', 'no-ttl', 'database'],
+    }),
+    monitor: boolean({
+      summary: 'Find them with MONITOR, which slows busy masters down while it runs.',
+      dependsOn: ['hottest'],
+    }),
+    measure: seconds({
+      summary: 'How long to measure with HOTKEYS or MONITOR, 3 seconds by default.',
+      min: 1,
+      max: 60,
+      dependsOn: ['hottest'],
     }),
     'by-prefix': boolean({ summary: 'Show keys and memory for each prefix.' }),
     separator: string({
@@ -59,6 +80,10 @@ export class Keys extends TribCommand {
       depth,
       maxLoadPercent,
     };
+    if (flags.hottest !== undefined) {
+      const { hottest, monitor, measure } = flags;
+      return showHottest({ ...request, hottest, monitor, measureMs: measure && measure * 1000 }, session);
+    }
     const listsNames = !count && !byPrefix && biggest === undefined;
     await showKeys(
       (printLines) => keys({ ...session.connection, ...request, printLines }),
@@ -66,4 +91,19 @@ export class Keys extends TribCommand {
       session,
     );
   }
+}
+
+/** A signal ends the measurement, so that its results do not stay on the servers. */
+async function showHottest(request: Omit<KeysOptions, 'seeds'>, session: Session): Promise<void> {
+  const [{ showReport }, { hottestLines }] = await Promise.all([
+    import('../../cli/views/report.ts'),
+    import('./lines.ts'),
+  ]);
+  const stopping = new AbortController();
+  const stopListening = onSignals(() => {
+    stopListening();
+    stopping.abort();
+  });
+  const events = keys({ ...session.connection, ...request, signal: stopping.signal });
+  await showReport(events, 'keys-counted', hottestLines, session).finally(stopListening);
 }

@@ -1,11 +1,12 @@
 /** The count and the tables of `trib keys`. Pipes get plain numbers, with the name last, since it may have spaces. */
+
 import type { Session } from '../../cli/session.ts';
-import { tableLines } from '../../cli/views/table.ts';
+import { tableOf } from '../../cli/views/report.ts';
 import { type Column, columns } from '../../cli/views/terminal/columns.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import { roughly } from '../../core/duration.ts';
-import type { BigKey, KeyReport, PrefixRow } from '../../plan/key-reports.ts';
+import type { BigKey, HeatMethod, KeyReport, PrefixRow } from '../../plan/key-reports.ts';
 import { escapedName } from './names.ts';
 import { sumOf } from './prefixes.ts';
 
@@ -18,16 +19,36 @@ export function reportLines({ count, biggest, prefixes }: KeyReport, session: Se
     ...(prefixes ? [ofPrefixes(prefixes, session)] : []),
   ];
   if (tables.length === 0) return [String(count)];
-  if (!session.isTerminal) return tables.flatMap((table) => ['', ...forPipe(table)]).slice(1);
+  if (!session.isTerminal) return tables.flatMap((table) => ['', ...tableOf(table, session)]).slice(1);
   if (count === 0) return ['No keys.'];
   const total = `${counted(count, 'key')}${prefixes ? `, an estimated ${byteCount(sumOf(prefixes).bytes)}` : ''} in all`;
   return [...tables.flatMap((table) => [...columns(table, session, 0), '']), total];
 }
 
-function forPipe(table: readonly Column[]): string[] {
-  const ordered = [...table.slice(1), ...table.slice(0, 1)].filter(({ head }) => head !== '');
-  const rows = Array.from(table[0]?.cells ?? [], (_, row) => ordered.map(({ cells }) => cells[row] ?? ''));
-  return tableLines({ head: ordered.map(({ head }) => head), rows });
+const heatHeads: Record<HeatMethod, string> = {
+  hotkeys: 'CPU-US/S',
+  lfu: 'LFU-COUNTER',
+  monitor: 'COMMANDS/S',
+};
+
+export function hottestLines(
+  { hottest: keys = [], method = 'monitor' }: KeyReport,
+  session: Session,
+): string[] {
+  if (keys.length === 0) return ['No key was used.'];
+  const showsDatabase = !session.isTerminal || keys.some(({ database }) => database !== 0);
+  const table: Column[] = [
+    { head: 'KEY', cells: keys.map(escapedName) },
+    { head: heatHeads[method], align: 'right', cells: keys.map(({ heat }) => String(heat)) },
+    {
+      head: 'DB',
+      align: 'right',
+      cells: keys.map(({ database }) => (showsDatabase ? String(database) : '')),
+    },
+    { head: 'SLOT', align: 'right', cells: keys.map(({ slot }) => String(slot)) },
+    { head: 'MASTER', cells: keys.map(({ master }) => master) },
+  ];
+  return tableOf(table, session);
 }
 
 function ofBiggest(keys: readonly BigKey[], { isTerminal }: Session): Column[] {

@@ -1,7 +1,7 @@
 /** Lists, counts or measures the keys of a whole cluster. Only reads. */
+
 import type { Context } from '../../context/context.ts';
-import { finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
-import type { SeededOptions } from '../../context/options.ts';
+import { finishedWithoutMoves, leftOut, type TribEvent, warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { checkedFilter, type KeyFilter } from '../../core/key-filter.ts';
 import { surveySettled } from '../../engine/settle.ts';
@@ -15,6 +15,8 @@ import { forReading, openDataSet } from '../../transfer/live/open.ts';
 import { accepted } from '../../transfer/live/read-keys.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 import { Biggest } from './biggest.ts';
+import { maxHottest } from './hottest/hotkeys.ts';
+import { findHottest, type HottestOptions } from './hottest/run.ts';
 import { listedKey } from './names.ts';
 import { maxPrefixes, Prefixes } from './prefixes.ts';
 
@@ -23,8 +25,8 @@ export interface ChosenKeys extends KeyFilter {
   readonly node?: string | undefined;
 }
 
-/** With `count`, `biggest` or `byPrefix`, no names are listed. */
-export interface KeysOptions extends SeededOptions, ChosenKeys {
+/** With `count`, `biggest`, `byPrefix` or `hottest`, no names are listed. */
+export interface KeysOptions extends HottestOptions, ChosenKeys {
   readonly count?: boolean | undefined;
   /** How many of the largest keys to report. */
   readonly biggest?: number | undefined;
@@ -45,6 +47,14 @@ export function keys(options: KeysOptions): AsyncGenerator<TribEvent, void> {
     const filter = checkedFilter(context);
     refuseWrongReport(context);
     context.pace?.start({ ...defaultMoveOptions, maxLoadPercent });
+    const { hottest } = context;
+    if (hottest !== undefined) {
+      const report = await findHottest({ ...context, hottest });
+      yield { type: 'keys-counted', ...report };
+      yield* leftOut(report.unavailable ?? []);
+      yield finishedWithoutMoves('keys', !report.unavailable?.length, context.elapsedMs());
+      return;
+    }
     const master =
       node === undefined ? undefined : await masterNamed(pool, await surveySettled(context, seeds), node);
     const data = await openDataSet(seeds, context, forReading(context.pool));
@@ -62,9 +72,16 @@ export function keys(options: KeysOptions): AsyncGenerator<TribEvent, void> {
   });
 }
 
-function refuseWrongReport({ biggest = 1, depth = 1, separator }: KeysOptions): void {
+function refuseWrongReport(options: KeysOptions): void {
+  const { biggest = 1, depth = 1, hottest = 1, separator } = options;
+  const others = ['match', 'exclude', 'type', 'noTtl', 'database', 'count', 'biggest', 'byPrefix'] as const;
+  if (
+    options.hottest !== undefined &&
+    (hottest > maxHottest || others.some((name) => String(options[name] || '') !== ''))
+  )
+    throw new TribError('usage', `--hottest takes a number up to ${maxHottest}, and no filter but --node.`);
   if (separator === '') throw new TribError('usage', '--separator needs a text, such as ":".');
-  for (const [name, value] of Object.entries({ biggest, depth }))
+  for (const [name, value] of Object.entries({ biggest, depth, hottest }))
     if (!Number.isInteger(value) || value < 1)
       throw new TribError('usage', `${name} takes a whole number from 1, not ${value}.`);
 }

@@ -12,6 +12,8 @@ export interface ListedClient {
   readonly command: string;
   /** How many commands it has sent. Older servers do not say. */
   readonly commandCount?: number;
+  /** Its buffers, and what else it takes. */
+  readonly bufferBytes: number;
   readonly isBlocked: boolean;
   /** A master or a replica. */
   readonly isServer: boolean;
@@ -39,9 +41,15 @@ export function parseClients(text: string): ListedClient[] {
       idleSeconds: Number(fields.get('idle')),
       command,
       ...(fields.has('tot-cmds') && { commandCount: Number(fields.get('tot-cmds')) }),
+      bufferBytes: Number(fields.get('tot-mem') ?? fields.get('omem') ?? 0),
       isBlocked: flags.includes('b'),
       isServer: /[MS]/.test(flags),
       isReadOnly: flags.includes('r'),
     };
   });
+}
+
+/** The address of a client without its port. */
+export function hostOfClient(address: string): string {
+  return address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
 }

@@ -96,6 +96,14 @@ export const commands = {
     words: ['pace', seeds, '--json'],
     afterSuccess: ({ stdout }) => expect(JSON.parse(stdout).jobs).toEqual([]),
   }),
+  slowlog: ({ seeds }) => ({
+    words: ['slowlog', seeds, '--json'],
+    afterSuccess: ({ stdout }) => expect(JSON.parse(stdout).unavailable).toEqual([]),
+  }),
+  clients: ({ seeds }) => ({
+    words: ['clients', seeds, '--json'],
+    afterSuccess: ({ stdout }) => expect(JSON.parse(stdout).nodes).toHaveLength(members),
+  }),
   async keys({ seeds, live }) {
     await live.call(1, 'SET', 'c', 'value');
     return {

@@ -55,6 +55,8 @@ const showsHeat = ({ engine }: Site): Exit[] => [
   /^(valkey|redis-8\.)/.test(engine) ? 0 : [1, /requires Valkey 8.0 or Redis 8.2/],
 ];
 
+const findsHottest = ({ engine }: Site): Exit[] => [/^redis-8\.[68]/.test(engine) ? 0 : [1, /--monitor/]];
+
 const reading: readonly Row[] = [
   row('check', 0, commands.check),
   row('info', 0, commands.info),
@@ -68,6 +70,10 @@ const reading: readonly Row[] = [
   row('diff', 0, commands.diff),
   row('locate', 0, commands.locate, { writesKeys: true }),
   row('keys', 0, commands.keys),
+  row('keys --hottest', findsHottest, line('keys CLUSTER --hottest 3 --measure 1')),
+  row('keys --monitor', 0, line('keys CLUSTER --hottest 3 --monitor --measure 1')),
+  row('slowlog', 0, commands.slowlog),
+  row('clients', 0, commands.clients),
   row('rebalance --by memory', 0, line('rebalance CLUSTER --by memory --dry-run')),
 ];
 

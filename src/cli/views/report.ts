@@ -1,0 +1,47 @@
+/** Shows an operation whose result is one event: as tables, as a JSON document or as events. Notes go to standard error. */
+import type { TribEvent } from '../../context/events.ts';
+import { exitCodes } from '../../core/errors.ts';
+import { type Session, writeJson } from '../session.ts';
+import { eventLine } from './data.ts';
+import { marked } from './marks.ts';
+import type { EventOf } from './output.ts';
+import { tableLines } from './table.ts';
+import { type Column, columns } from './terminal/columns.ts';
+
+export async function showReport<Type extends TribEvent['type']>(
+  events: AsyncIterable<TribEvent>,
+  type: Type,
+  linesOf: (report: EventOf<Type>, session: Session) => string[],
+  session: Session,
+): Promise<void> {
+  const [report, notes] = [{}, [] as object[]];
+  for await (const event of events) {
+    if (event.type === 'finished' && !event.ok) process.exitCode = exitCodes.failed;
+    if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
+    else if (event.type === type && session.mode === 'json')
+      Object.assign(report, { ...event, type: undefined });
+    else if (event.type === type) session.write(`${linesOf(event as EventOf<Type>, session).join('\n')}\n`);
+    else if (event.type === 'note') notes.push(showNote(event, session));
+    else if (event.type === 'finished' && session.mode === 'json')
+      writeJson(session, { ok: event.ok, ...report, ...(notes.length > 0 && { notes }) });
+  }
+}
+
+function showNote({ severity, message }: EventOf<'note'>, session: Session): object {
+  if (session.mode === 'human' && !(session.isQuiet && severity === 'note'))
+    session.writeError(`${marked(severity, message, session)}\n`);
+  return { severity, message };
+}
+
+/** A pipe gets plain columns, with the first one last, since it may have spaces. */
+export function tableOf(table: readonly Column[], session: Session): string[] {
+  if (session.isTerminal) return columns(table, session, 0);
+  const ordered = [...table.slice(1), ...table.slice(0, 1)].filter(({ head }) => head !== '');
+  const rows = Array.from(table[0]?.cells ?? [], (_, row) => ordered.map(({ cells }) => cells[row] ?? ''));
+  return tableLines({ head: ordered.map(({ head }) => head), rows });
+}
+
+/** For a cell of a terminal's table. */
+export function shortened(text: string, width: number, { isTerminal }: Session): string {
+  return isTerminal && text.length > width ? `${text.slice(0, width - 3)}...` : text;
+}

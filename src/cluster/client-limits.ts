@@ -1,0 +1,56 @@
+/** Finds nodes whose clients use up their connections or their memory. Pure. */
+import { commandLine } from '../core/advice.ts';
+import { byteCount } from '../core/byte-count.ts';
+import { sumOf } from '../core/collections.ts';
+import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
+import { type Finding, finding } from './finding.ts';
+import { isNearLimit, memoryOf } from './memory.ts';
+import { inspect, type Remedy, seedsOf } from './remedy.ts';
+import { nameOfNode, type Topology } from './topology.ts';
+
+const nearShare = 0.9;
+/** Of maxmemory. */
+const fillingShare = 0.25;
+
+/** `limit`: undefined if it is unknown. Redis 6.0 has it only among its settings. */
+export function connectionsOf(
+  info: InfoFields,
+  settings: ReadonlyMap<string, string> | undefined,
+): { readonly used: number; readonly limit: number | undefined } {
+  const kinds = ['connected_clients', 'connected_slaves', 'cluster_connections'];
+  const limit = infoNumber(info, 'maxclients') ?? (Number(settings?.get('maxclients')) || undefined);
+  return { used: sumOf(kinds, (name) => infoNumber(info, name) ?? 0), limit };
+}
+
+/** A clause. Undefined unless they are what fills a server. */
+export function whatClientsFill(info: InfoFields): string | undefined {
+  const [memory, bytes] = [memoryOf(info), infoNumber(info, 'mem_clients_normal') ?? 0];
+  if (!isNearLimit(memory) || bytes < memory.limitBytes * fillingShare) return undefined;
+  return `buffers of clients take ${byteCount(bytes)}, and its maxmemory is ${byteCount(memory.limitBytes)}`;
+}
+
+export function findClientsRemedy(seed: string): Remedy {
+  return inspect('Moving slots does not help. Find these clients', commandLine`trib clients ${seed}`);
+}
+
+/** Empty if INFO was not queried. */
+export function findClientLimits(topology: Topology): Finding[] {
+  return topology.nodes.flatMap((node) => {
+    const { info, settings } = node.view ?? {};
+    if (info === undefined) return [];
+    const { used, limit = Number.POSITIVE_INFINITY } = connectionsOf(info, settings);
+    const filled = whatClientsFill(info);
+    const found = [
+      used > nearShare * limit &&
+        finding(
+          'many-clients',
+          'warning',
+          `Node ${nameOfNode(node)} uses ${used} of its ${limit} connections (maxclients).`,
+          [node],
+        ),
+      filled !== undefined &&
+        finding('client-buffers', 'warning', `Node ${nameOfNode(node)} is full: ${filled}.`, [node]),
+    ];
+    return found.flatMap((one) => (one ? { ...one, remedies: [findClientsRemedy(seedsOf(topology))] } : []));
+  });
+}

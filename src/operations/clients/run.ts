@@ -1,0 +1,60 @@
+/** Lists the connections of all nodes. Changes nothing. */
+import type { NodeClient } from '../../client/node-client.ts';
+import { connectionsOf } from '../../cluster/client-limits.ts';
+import { memoryOf } from '../../cluster/memory.ts';
+import { type ClusterNode, nameOfNode } from '../../cluster/topology.ts';
+import { finishedWithoutMoves, leftOut, type TribEvent } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
+import { sumOf } from '../../core/collections.ts';
+import { withContext } from '../../engine/with-context.ts';
+import type { NodeClients } from '../../plan/load-reports.ts';
+import { parseClients } from '../../protocol/text/client-list.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
+import { askEachNode, patiently, surveyMembers } from '../../survey/each-node.ts';
+import { groupsOf, type Share, sharesOf } from './groups.ts';
+
+/** Without maxmemory, buffers are weighed against the memory in use, but against no less than this. */
+const leastMemoryBytes = 64 * 2 ** 20;
+/** A list of 10,000 connections has 4 MB. */
+const nodesAtOnce = 4;
+
+/** Yields "clients-listed", and ends with a "finished" event; `ok` if every node was read. Throws a TribError. */
+export function clients(options: SeededOptions): AsyncGenerator<TribEvent, void> {
+  return withContext(options, async function* ({ pool, seeds, elapsedMs }) {
+    const topology = await surveyMembers(pool, seeds);
+    const { answers, unavailable } = await askEachNode(pool, topology.nodes, readClients, nodesAtOnce);
+    const shareOf = ({ connections, maxClients }: NodeClients): number =>
+      connections / (maxClients ?? Number.POSITIVE_INFINITY);
+    const nodes = answers.map(({ ofNode }) => ofNode).sort((a, b) => shareOf(b) - shareOf(a));
+    yield {
+      type: 'clients-listed',
+      groups: groupsOf(answers.flatMap(({ shares }) => shares)),
+      nodes,
+      unavailable,
+    };
+    yield* leftOut(unavailable);
+    yield finishedWithoutMoves('clients', unavailable.length === 0, elapsedMs());
+  });
+}
+
+async function readClients(
+  client: NodeClient,
+  member: ClusterNode,
+): Promise<{ ofNode: NodeClients; shares: Share[] }> {
+  const list = await client.callOrFail(['CLIENT', 'LIST'], patiently);
+  const [[ownId], info] = await Promise.all([
+    client.pipeline([['CLIENT', 'ID']], patiently),
+    client.info('default', patiently),
+  ]);
+  const settings = info.has('maxclients') ? undefined : await askSettings(client, ['maxclients']);
+  const others = parseClients(Buffer.isBuffer(list) ? list.latin1Slice() : '').filter(
+    ({ id }) => id !== String(ownId),
+  );
+  const [{ used, limit }, { limitBytes, usedBytes }] = [connectionsOf(info, settings), memoryOf(info)];
+  const limits = { node: nameOfNode(member), maxClients: limit ?? null };
+  const memoryBytes = Number.isFinite(limitBytes) ? limitBytes : Math.max(usedBytes, leastMemoryBytes);
+  return {
+    ofNode: { ...limits, connections: used, bufferBytes: sumOf(others, ({ bufferBytes }) => bufferBytes) },
+    shares: sharesOf(others, { ...limits, memoryBytes }),
+  };
+}

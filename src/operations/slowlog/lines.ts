@@ -1,0 +1,48 @@
+/** The table of `trib slowlog`. Pipes get milliseconds and seconds as plain numbers. */
+import type { Session } from '../../cli/session.ts';
+import { shortened, tableOf } from '../../cli/views/report.ts';
+import { counted } from '../../core/counted.ts';
+import { roughly } from '../../core/duration.ts';
+import type { SlowCommand, SlowlogReport } from '../../plan/load-reports.ts';
+
+const maxRows = 15;
+
+export function slowlogLines({ commands }: SlowlogReport, session: Session): string[] {
+  if (commands.length === 0) return ['No slow commands.'];
+  const { isTerminal } = session;
+  const rows = commands.slice(0, maxRows);
+  const time = (ms: number): string => (isTerminal ? duration(ms) : ms.toFixed(1));
+  const first = (names: readonly string[]): string =>
+    `${names[0]}${names.length > 1 ? `+${names.length - 1}` : ''}`;
+  const number = (head: string, cell: (row: SlowCommand) => string, spare?: number) =>
+    ({ head, align: 'right', cells: rows.map(cell), ...(spare && { spare }) }) as const;
+  const table = [
+    { head: 'COMMAND', cells: rows.map((row) => shortened(titleOf(row), 36, session)) },
+    number('COUNT', ({ count }) => String(count)),
+    number(isTerminal ? 'TOTAL' : 'TOTAL-MS', ({ totalMs }) => time(totalMs)),
+    number(isTerminal ? 'LONGEST' : 'LONGEST-MS', ({ longestMs }) => time(longestMs), 1),
+    number(isTerminal ? 'AGO' : 'AGO-S', ({ lastAgoSeconds: ago }) =>
+      isTerminal ? roughly(1000 * ago) : String(ago),
+    ),
+    { head: 'NODE', cells: rows.map(({ nodes }) => first(nodes)) },
+    { head: 'CLIENT', cells: rows.map(({ clients }) => shortened(first(clients), 28, session)) },
+  ];
+  const values = rows.flatMap(({ command, arguments: args }) =>
+    args === undefined ? [] : `${command} ${args?.join(' ') ?? '(arguments not shown)'}`,
+  );
+  return [
+    ...tableOf(table, session),
+    ...(commands.length > maxRows
+      ? [`and ${counted(commands.length - maxRows, 'more row')}, which --json has`]
+      : []),
+    ...(values.length > 0 ? ['', 'The longest occurrence of each:', ...values] : []),
+  ];
+}
+
+function titleOf({ command, key }: SlowCommand): string {
+  return key === null ? command : `${command} ${key}`;
+}
+
+function duration(ms: number): string {
+  return ms < 1000 ? `${ms.toFixed(ms < 10 ? 1 : 0)} ms` : `${(ms / 1000).toFixed(1)} s`;
+}

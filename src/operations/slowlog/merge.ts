@@ -1,0 +1,131 @@
+/** Merges the slow logs of nodes by command and key, and says what they lack. Pure. */
+import { getOrAdd } from '../../core/collections.ts';
+import { counted } from '../../core/counted.ts';
+import { roughly } from '../../core/duration.ts';
+import { escapeKey } from '../../core/escape.ts';
+import type { SlowCommand } from '../../plan/load-reports.ts';
+import { hostOfClient } from '../../protocol/text/client-list.ts';
+import { type KeyPositions, keysOfCommand, titleOfCommand } from '../../survey/command-keys.ts';
+
+export interface Entry {
+  readonly id: number;
+  readonly agoSeconds: number;
+  readonly microseconds: number;
+  /** Latin1, like the two fields of its client. */
+  readonly args: readonly string[];
+  readonly address: string;
+  readonly name: string;
+}
+
+/** How far a node's log reaches. */
+export interface Reach {
+  readonly node: string;
+  /** Undefined if CONFIG is denied. */
+  readonly isOff: boolean | undefined;
+  /** Set if it has dropped entries: the age of the oldest that is left. */
+  readonly fullForSeconds: number | undefined;
+  readonly uptimeSeconds: number;
+}
+
+interface Sum {
+  readonly command: string;
+  readonly key: string | undefined;
+  count: number;
+  microseconds: number;
+  longest: Pick<Entry, 'microseconds'> & { readonly args?: readonly string[] | null };
+  lastAgoSeconds: number;
+  readonly nodes: Map<string, number>;
+  readonly clients: Map<string, number>;
+}
+
+/** Older servers log these with their passwords. */
+const withPasswords = /^(?:auth|hello|acl|migrate|sentinel|module|debug)$|config/i;
+
+export class SlowCommands {
+  readonly #sums = new Map<string, Sum>();
+  readonly #positions: KeyPositions;
+  readonly #keepsValues: boolean;
+
+  constructor(positions: KeyPositions, keepsValues: boolean) {
+    this.#positions = positions;
+    this.#keepsValues = keepsValues;
+  }
+
+  add(node: string, { agoSeconds, microseconds, args, address, name }: Entry): void {
+    const command = titleOfCommand(args);
+    const key = command === 'KEYS' ? args[1] : keysOfCommand(args, this.#positions)[0];
+    const sum = getOrAdd(
+      this.#sums,
+      JSON.stringify([command, key]),
+      (): Sum => ({
+        ...{ command, key, count: 0, microseconds: 0, lastAgoSeconds: agoSeconds },
+        ...{ longest: { microseconds: -1 }, nodes: new Map(), clients: new Map() },
+      }),
+    );
+    sum.count++;
+    sum.microseconds += microseconds;
+    sum.lastAgoSeconds = Math.min(sum.lastAgoSeconds, agoSeconds);
+    if (microseconds > sum.longest.microseconds)
+      sum.longest = { microseconds, ...(this.#keepsValues && { args: this.#valuesOf(args) }) };
+    const client = `${hostOfClient(address)}${name === '' ? '' : `/${name}`}`;
+    sum.nodes.set(node, (sum.nodes.get(node) ?? 0) + microseconds);
+    sum.clients.set(client, (sum.clients.get(client) ?? 0) + microseconds);
+  }
+
+  /** The most total time first. */
+  get all(): SlowCommand[] {
+    const byTime = (times: ReadonlyMap<string, number>): string[] =>
+      [...times].sort((a, b) => b[1] - a[1]).map(([name]) => escapeKey(name));
+    return [...this.#sums.values()]
+      .sort((a, b) => b.microseconds - a.microseconds)
+      .map(({ command, key, count, microseconds, longest, lastAgoSeconds, nodes, clients }) => ({
+        command: escapeKey(command),
+        key: key === undefined ? null : escapeKey(key),
+        count,
+        totalMs: microseconds / 1000,
+        longestMs: longest.microseconds / 1000,
+        lastAgoSeconds,
+        nodes: byTime(nodes),
+        clients: byTime(clients),
+        ...(longest.args !== undefined && { arguments: longest.args?.map((arg) => escapeKey(arg)) ?? null }),
+      }));
+  }
+
+  /** A command that is not known to have keys may be a renamed CONFIG. */
+  #valuesOf(args: readonly string[]): readonly string[] | null {
+    const [name = ''] = args;
+    const isKnown = keysOfCommand(args, this.#positions).length > 0 || /^(?:keys|scan|publish)$/i.test(name);
+    return isKnown && !withPasswords.test(name) ? args.slice(1) : null;
+  }
+}
+
+/** A sentence for each way in which the logs miss slow commands. */
+export function gapsIn(logs: readonly Reach[], sinceSeconds: number | undefined): string[] {
+  const off = logs.filter(({ isOff }) => isOff === true);
+  const on = logs.filter((log) => !off.includes(log));
+  const short = on.filter(
+    ({ fullForSeconds }) =>
+      fullForSeconds !== undefined && fullForSeconds < (sinceSeconds ?? Number.POSITIVE_INFINITY),
+  );
+  const young = on.filter((log) => !short.includes(log) && log.uptimeSeconds < (sinceSeconds ?? 0));
+  const shortest = roughly(1000 * Math.min(...short.map(({ fullForSeconds = 0 }) => fullForSeconds)));
+  return [
+    [off, 'The slow log is off', 'See slowlog-log-slower-than and slowlog-max-len.'] as const,
+    [
+      short,
+      'The slow log has dropped older entries',
+      `The shortest reaches back ${shortest}. To keep more, raise slowlog-max-len.`,
+    ] as const,
+    [young, 'The slow log begins with a start within that time', ''] as const,
+  ].flatMap(([nodes, what, remedy]) =>
+    nodes.length === 0 ? [] : `${what} on ${named(nodes)}. ${remedy}`.trim(),
+  );
+}
+
+function named(logs: readonly Reach[]): string {
+  const names = logs
+    .slice(0, 3)
+    .map(({ node }) => node)
+    .join(', ');
+  return logs.length > 3 ? `${names} and ${counted(logs.length - 3, 'more node')}` : names;
+}
