@@ -32,9 +32,10 @@ export class Asker {
     else this.#session.writeError(`${reason}\n`);
   }
 
-  /** True only for "yes". */
+  /** True for "yes", and on a terminal also for "y". */
   async confirm(question: string, onPipe = question.replace(/\?$/, ' (yes/no)? ')): Promise<boolean> {
-    if (!this.hasPrompts) return (await this.line(onPipe, '--yes')) === 'yes';
+    if (!this.hasPrompts)
+      return (this.#session.canAsk ? /^y(?:es)?$/i : /^yes$/).test(await this.line(onPipe, '--yes'));
     const answer = await inquire({ type: 'confirm', message: printable(question), default: false });
     return answer === true;
   }

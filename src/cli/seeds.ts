@@ -163,7 +163,24 @@ export async function clusterOfFile(
   return implied?.profile === undefined ? { seeds: [], passedOver: implied?.passedOver } : implied;
 }
 
-/** The database in the URLs of these arguments, or else in that of TRIB_CLUSTER. Throws a TribError ("usage"). */
-export function databaseNamedBy(words: readonly string[], given?: number): number | undefined {
-  return chosenDatabase(words.length > 0 ? words : [process.env['TRIB_CLUSTER'] ?? ''], given);
+/** The database of the cluster's profile, or of the URLs in `words` or else in TRIB_CLUSTER. Throws a TribError ("usage"). */
+export function databaseNamedBy(
+  { profile }: NamedCluster,
+  words: readonly string[],
+  given?: number,
+): number | undefined {
+  // As any flag beside a profile, `given` overrides it.
+  return chosenDatabase(
+    words.length > 0 ? words : [process.env['TRIB_CLUSTER'] ?? ''],
+    given ?? profile?.database,
+  );
+}
+
+/** Throws a TribError ("usage") if a copy from this source would take another database than its profile names. */
+export function requireFromDb({ profile }: NamedCluster, fromDb: number | undefined): void {
+  if (profile?.database !== undefined && fromDb === undefined)
+    throw new TribError(
+      'usage',
+      `The profile of the source names database ${profile.database}: add --from-db ${profile.database}.`,
+    );
 }

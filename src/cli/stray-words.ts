@@ -33,10 +33,10 @@ export function warnOfSecondValues(followers: readonly Follower[], session: Sess
 
 /** For commands that copy or compare keys. `words`: the arguments that name the cluster. */
 export function warnOfTargetDatabase(words: readonly string[], session: Session): void {
-  const database = databaseNamedBy(words);
+  const database = databaseNamedBy(session.cluster, words);
   if (database)
     writeWarning(
-      `Database ${database} in the URL of the cluster is ignored: keys keep their database, or go to database 0 if you choose one of the source.`,
+      `Database ${database} in the URL or profile of the cluster is ignored: keys keep their database, or go to database 0 if you choose one of the source.`,
       session,
     );
 }
@@ -55,7 +55,7 @@ const severalValues = 'To give several, separate them with commas: --from A,B';
 /** `word`: the argument B of "--from A B", which is an address of the cluster. */
 export function warnOfStray(word: string | undefined, session: Session): void {
   // A profile is no slip, and a URL may hold a password.
-  if (word === undefined || word.includes('@')) return;
+  if (word === undefined || word.includes('@') || isProfileName(word)) return;
   const text = `${word} is taken as an address of the cluster, not as a value of --from. ${severalValues}`;
   writeWarning(text, session);
 }

@@ -2,7 +2,7 @@
 
 import { boolean, string } from '@oclif/core/flags';
 import type { FlagsOf } from './flags.ts';
-import { type NamedCluster, parseCluster } from './seeds.ts';
+import { type NamedCluster, parseCluster, requireFromDb } from './seeds.ts';
 import { type DatabaseFlags, selectionFlags, selectionOf } from './selection-flags.ts';
 import { sourceFlags, sourceTlsFlags } from './source-flags.ts';
 import { requireFrom } from './words.ts';
@@ -28,6 +28,8 @@ export function scopeOf(flags: SyncFlags) {
 }
 
 /** Throws a TribError ("usage"). */
-export function sourceOf({ from }: { readonly from: string | undefined }): Promise<NamedCluster> {
-  return parseCluster([requireFrom(from, 'a node of the source')]);
+export async function sourceOf(flags: DatabaseFlags): Promise<NamedCluster> {
+  const source = await parseCluster([requireFrom(flags.from, 'a node of the source')]);
+  requireFromDb(source, flags['from-db']);
+  return source;
 }

@@ -7,8 +7,9 @@
 
 import { sumOf } from '../core/collections.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { infoVolatileKeys } from '../protocol/text/info.ts';
 import { isAlone } from './node-state.ts';
-import { type ClusterNode, lineIn, mastersOf, nodeById, type Topology } from './topology.ts';
+import { type ClusterNode, lineIn, mastersOf, type NodeView, nodeById, type Topology } from './topology.ts';
 
 /** A smaller lag is normal under load. */
 export const tolerableLagBytes = 1_000_000;
@@ -73,6 +74,15 @@ export function hasFarFewerKeys(node: ClusterNode, other: ClusterNode): boolean 
   return keysOf(node) < keysOf(other) / 2;
 }
 
+/** True if lag and expiry do not explain why a detached replica has more keys than its master. Replicas keep expired keys. */
+export function hasKeysBeyond(replica: NodeView, master: NodeView): boolean {
+  const lasting = ({ keyCount, info }: NodeView): number => keyCount - (info ? infoVolatileKeys(info) : 0);
+  const missing = lasting(replica) - lasting(master);
+  return (
+    missing > Math.max(0, lasting(replica) * tolerableKeyShare) || master.keyCount < replica.keyCount / 2
+  );
+}
+
 /** Sorts copies of the same slots, the best first. Of equal ones, those that may be elected come first. */
 export function rankCopies(copies: readonly ClusterNode[]): ClusterNode[] {
   return copies.toSorted((a, b) => {
@@ -119,10 +129,10 @@ export function slotsFollowedBy({ view, masterId = '' }: ClusterNode): SlotSet {
   return SlotSet.fromRanges((view && lineIn(view, masterId))?.slots ?? []);
 }
 
-/** True for a replica that was given a new master and still has the data of its former shard. */
+/** True for a replica with the data of another shard: its former one, or one whose master has taken the address of its own. */
 export function hasForeignData(topology: Topology, replica: ClusterNode): boolean {
   const { view } = replica;
-  if (view?.masterLinkUp !== false || view.replication.id === undefined) return false;
+  if (view?.masterLinkUp === undefined || view.replication.id === undefined) return false;
   const root = rootOf(topology, replica);
   return topology.nodes.some(
     (other) => other.slotCount > 0 && other !== root && other.view?.replication.id === view.replication.id,

@@ -22,24 +22,22 @@ export interface HiddenKeys {
 /** Servers that were started together have uptimes within this time. */
 const sameStartSeconds = 1;
 
-/** True if the holder may have started with keys while the owner was running. Takes the INFO of both. */
-export function hasRestartedSince(holder: InfoFields, owner: InfoFields): boolean {
-  if (infoNumber(holder, 'rdb_last_load_keys_loaded') === 0 && !hasAppendOnlyFile(holder)) return false;
-  const [ofHolder = 0, ofOwner = 0] = [holder, owner].map((info) => infoNumber(info, 'uptime_in_seconds'));
-  return ofOwner - ofHolder > sameStartSeconds;
+/** False only if the server shows that it has started empty. Redis 6 does not count loaded keys, and none counts those of appended commands. */
+export function mayHaveLoadedKeys(info: InfoFields): boolean {
+  return infoNumber(info, 'rdb_last_load_keys_loaded') !== 0 || hasAppendOnlyFile(info);
 }
 
-/** False for a server that has got each of its keys as a master, since its start. */
+/** True if the holder was promoted, has loaded keys, or may have while the owner was running. Takes the INFO of both. */
 export function mayHaveOldData(holder: InfoFields, owner: InfoFields): boolean {
   const isPromoted = (infoNumber(holder, 'second_repl_offset') ?? 0) > emptyStreamBytes;
-  return (
-    isPromoted || Boolean(infoNumber(holder, 'rdb_last_load_keys_loaded')) || hasRestartedSince(holder, owner)
-  );
+  const [ofHolder = 0, ofOwner = 0] = [holder, owner].map((info) => infoNumber(info, 'uptime_in_seconds'));
+  const hasRestarted = mayHaveLoadedKeys(holder) && ofOwner - ofHolder > sameStartSeconds;
+  return isPromoted || hasRestarted || Boolean(infoNumber(holder, 'rdb_last_load_keys_loaded'));
 }
 
-/** The slots in which clients would see keys again that the owner lacks. */
-export function withLackingKeys(copies: readonly HiddenKeys[]): HiddenKeys[] {
-  return copies.filter(({ keys, shared }) => shared < keys);
+/** All of them if clients would see any key again that the owner lacks, because the others are evidence. Otherwise none. */
+export function thoseInDoubt(hidden: readonly HiddenKeys[]): readonly HiddenKeys[] {
+  return hidden.some(({ keys, shared }) => shared < keys) ? hidden : [];
 }
 
 export function slotsOfKeys(hidden: readonly HiddenKeys[]): SlotSet {

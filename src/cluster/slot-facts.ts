@@ -9,7 +9,7 @@ import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Finding } from './finding.ts';
 import { isUp } from './node-state.ts';
-import { describeRemedies, type Remedy, seedsOf } from './remedy.ts';
+import { alternative, describeRemedies, type Remedy, seedsOf } from './remedy.ts';
 import { openSlotsOf } from './replica-slots.ts';
 import {
   allAgreeAboutSlots,
@@ -98,7 +98,15 @@ export function misplacedKeys(topology: Topology, slots: SlotSet, severity: Seve
   if (slots.size === 0) return [];
   const command = commandLine`trib fix ${seedsOf(topology)} --search-multiple-owners`;
   const text = 'Move them to the owners. If they are old copies, keys that were deleted since come back';
-  const remedies: Remedy[] = [{ action: 'run', text, command }];
+  const deletion = commandLine`trib fix ${seedsOf(topology)} --delete-old-copies`;
+  const remedies: Remedy[] = [
+    { action: 'run', text, command },
+    alternative({
+      action: 'run',
+      text: 'If these slots have moved away from there, delete the old copies',
+      command: deletion,
+    }),
+  ];
   const message = `Keys of slots ${formatRanges(slots.ranges(), ',')} are on masters that do not own them, where clients cannot reach them.`;
   const cure = describeRemedies(remedies);
   return [{ kind: 'misplaced-keys', severity, message, nodes: [], slots: slots.ranges(), remedies, cure }];

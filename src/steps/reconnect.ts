@@ -6,6 +6,7 @@
  * older data.
  */
 
+import { hasKeysBeyond } from '../cluster/copies.ts';
 import { missingAmong } from '../cluster/links.ts';
 import { usesFormerAddress } from '../cluster/sync-failure.ts';
 import type { NodeView } from '../cluster/topology.ts';
@@ -58,7 +59,12 @@ async function pointReplicasAnew(nodes: readonly NodeRef[], { pool }: StepContex
   if (typeof views === 'string') return;
   for (const view of views.filter(usesFormerAddress)) {
     const master = views.find(({ id }) => id === ownLineOf(view.lines)?.masterId);
-    if (master !== undefined && master.masterLinkUp === undefined && master.keyCount >= view.keyCount)
+    if (master === undefined || master.masterLinkUp !== undefined) continue;
+    const isOfOtherShard = views.some(
+      (other) =>
+        other !== master && other.masterLinkUp === undefined && other.replication.id === view.replication.id,
+    );
+    if (isOfOtherShard || !hasKeysBeyond(view, master))
       await pool.at(view).callOrFail(['CLUSTER', 'REPLICATE', master.id], { repeatable: true });
   }
 }

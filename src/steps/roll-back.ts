@@ -8,7 +8,7 @@
 
 import { type Command, ifFailed, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { oldCopiesInDoubt, withLackingKeys } from '../cluster/old-copies.ts';
+import { oldCopiesInDoubt, thoseInDoubt } from '../cluster/old-copies.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
 import { advice } from '../core/advice.ts';
 import { delay } from '../core/clock.ts';
@@ -84,7 +84,7 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
   const mayReturn = (slot: number): boolean => !isTaken(stateOf(slot)) || stateOf(slot) === 'unclaimed';
   const unfinished = [...SlotSet.fromRanges(step.slots)].filter((slot) => open.has(slot) && mayReturn(slot));
   if (unfinished.length === 0) return 'already';
-  const doubtful = withLackingKeys(
+  const doubtful = thoseInDoubt(
     await findPossibleCopies(
       { client: holder, own: ofHolder, info: sourceInfo },
       { client: owner, own: ofOwner, info: targetInfo },

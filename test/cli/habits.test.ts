@@ -73,7 +73,6 @@ it.each([
   ['add-node 7001 7000 --replica-of 7002', '--master-id'],
   ['-p 7000 --scan', 'with redis-cli itself'],
   ['-p 7000 config set hz 20', 'without -h, -p or -u'],
-  ['profile add one redis://127.0.0.1:7000/1', 'cannot keep the database'],
   ['config set 7000 hz=20', 'taken as the NAME'],
   ['drain 7000 --node 7001', 'Give NODE as an argument'],
   ['rebalance 7000 --dry-run=client', 'write --dry-run alone'],
@@ -123,6 +122,28 @@ it('trib call uses the database of a URL', async () => {
   expect(await node?.call('DBSIZE')).toBe(1);
 });
 
+it('trib call needs the database of a URL only for commands that use it', async () => {
+  await using cluster = await startCluster({ masters: 1 });
+  const [node] = cluster.nodes;
+  await node?.call('SET', 'stays', 1);
+  expect((await typed(`call redis://${node?.address}/1 config get hz`)).code).toBe(0);
+  expect((await typed(`call redis://${node?.address}/1 flushdb`)).code).toBe(1);
+  expect(await node?.call('DBSIZE')).toBe(1);
+});
+
+it('a profile keeps the database of a URL, and is also named with a plus', async () => {
+  await using cluster = await startCluster({ masters: 1, config: { 'cluster-databases': '2' } });
+  const [node] = cluster.nodes;
+  await node?.call('SET', 'stays', 1);
+  expect((await typed(`profile add one redis://${node?.address}/1`)).code).toBe(0);
+  expect((await typed('call +one flushdb')).code).toBe(0);
+  expect((await typed('delete-keys +one --match s* --yes')).code).toBe(0);
+  expect((await typed('keys @one --database 0')).stdout).toBe('stays\n');
+  for (const name of ['import', 'sync'])
+    expectFailure(await typed(`${name} ${node?.address} --from +one`), 2, 'add --from-db 1');
+  expectFailure(await typed('apply missing.json +one'), 2, 'missing.json');
+});
+
 it.each(['config', 'acl'])('trib %s diff refuses the addresses of two clusters', async (name) => {
   await using one = await startCluster({ masters: 1 });
   await using other = await startCluster({ masters: 1 });
@@ -139,7 +160,7 @@ it.each([
   ['restore dir A B', 'use --match'],
   ['call A del key --master one', '--master follows the command'],
   ['keys A B', 'use --match'],
-  ['verify redis://A/2 --from B', 'Database 2 in the URL of the cluster is ignored'],
+  ['verify redis://A/2 --from B', 'Database 2 in the URL or profile of the cluster is ignored'],
   ['-n 1 --cluster call A ping', '-n is ignored'],
   ['--cluster set-timeout A 5000 --cluster-simulate', 'this set-timeout is real'],
   ['restart A B --dry-run', 'trib restarts all nodes'],

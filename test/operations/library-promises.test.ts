@@ -196,7 +196,16 @@ describe('an operation', () => {
       expect(events.filter(({ type }) => type === 'replied')).toHaveLength(6);
     }));
 
-  it('call sends nothing in a dry run', () =>
+  it.each([['DBSIZE'], ['CONFIG', 'GET', 'hz'], ['cluster', 'info']])(
+    'call reads in a dry run: %s',
+    (...command) =>
+      withScene(async ({ seeds }) => {
+        const events = await eventsOf(trib.call({ seeds, command, only: 'masters', dryRun: true }));
+        expect(events[0]).toMatchObject({ type: 'replied', ok: true });
+      }),
+  );
+
+  it('call changes nothing in a dry run', () =>
     withScene(async ({ seeds, live }) => {
       const events = await eventsOf(
         trib.call({ seeds, command: ['FLUSHALL'], only: 'masters', dryRun: true }),

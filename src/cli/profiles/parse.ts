@@ -12,9 +12,11 @@ export interface Profile {
   readonly addresses: readonly Endpoint[];
   /** Paths are absolute. */
   readonly settings: Settings;
+  /** Above 0. It counts as the database in a URL does. */
+  readonly database?: number | undefined;
 }
 
-const profileFields = ['addresses', ...settingNames];
+const profileFields = ['addresses', 'database', ...settingNames];
 const passwordFields = ['pass', 'password'];
 const usePassCommand = 'use pass-command, a command that prints it';
 
@@ -76,10 +78,23 @@ export function profileAt(file: YamlFile, { name, at, value }: Field, folder: st
     return field === undefined ? [] : [[setting, settingAt(file, field, setting, folder)]];
   });
   const byUrl = addresses.some(({ tls }) => tls) && { tls: true };
-  const profile = { name, addresses, settings: { ...Object.fromEntries(entries), ...byUrl } };
+  const database = databaseAt(file, values.get('database'));
+  const profile = {
+    name,
+    addresses,
+    ...(database && { database }),
+    settings: { ...Object.fromEntries(entries), ...byUrl },
+  };
   const [field, fault] = faultOf(profile) ?? [];
   if (fault !== undefined) throw file.wrong(values.get(field ?? '')?.at ?? at, fault);
   return profile;
+}
+
+function databaseAt(file: YamlFile, field: Field | undefined): number | undefined {
+  if (field === undefined) return undefined;
+  const text = file.text(field);
+  if (!/^\d{1,9}$/.test(text)) throw file.wrong(field.at, '"database" must be a number, such as 1');
+  return Number(text);
 }
 
 function addressesAt(file: YamlFile, field: Field): Endpoint[] {

@@ -1,6 +1,6 @@
 /** Finds the hidden keys that may be old copies, for moves, roll-backs and repairs; see cluster/old-copies.ts. Only reads. */
 import type { NodeClient } from '../../client/node-client.ts';
-import { type HiddenKeys, hasRestartedSince, mayHaveOldData } from '../../cluster/old-copies.ts';
+import { type HiddenKeys, mayHaveLoadedKeys, mayHaveOldData } from '../../cluster/old-copies.ts';
 import { inChunks, sumOf } from '../../core/collections.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
@@ -13,7 +13,7 @@ const keysAtOnce = 1000;
 export interface Master {
   readonly client: NodeClient;
   /** As it describes itself. */
-  readonly own: Pick<NodeLine, 'id' | 'slots' | 'importing' | 'migrating'>;
+  readonly own: Pick<NodeLine, 'id' | 'slots' | 'migrating'>;
   readonly info: InfoFields;
 }
 
@@ -29,7 +29,8 @@ export async function findPossibleCopies(
   slots: Iterable<number>,
   journal: readonly Journaled[],
 ): Promise<HiddenKeys[]> {
-  if (!mayHaveOldData(holder.info, owner.info)) return [];
+  const isSuspect = mayHaveOldData(holder.info, owner.info);
+  if (!isSuspect && !mayHaveLoadedKeys(holder.info)) return [];
   const served = SlotSet.fromRanges(owner.own.slots);
   for (const { slot } of owner.own.migrating) served.delete(slot);
   for (const slot of SlotSet.fromRanges(holder.own.slots)) served.delete(slot);
@@ -42,12 +43,7 @@ export async function findPossibleCopies(
   for (const [slot, keys] of await countKeysBySlot(holder.client, unknown))
     hidden.push({ slot, keys, shared: await countShared(holder.client, owner.client, slot, keys) });
   // A key that has moved is gone from its source.
-  if (hidden.some(({ shared }) => shared > 0)) return hidden;
-  // A Redis that starts with keys of another master's slot imports it from there by itself.
-  const imported = new Set(
-    holder.own.importing.flatMap(({ slot, nodeId }) => (nodeId === owner.own.id ? slot : [])),
-  );
-  return hasRestartedSince(holder.info, owner.info) ? hidden.filter(({ slot }) => imported.has(slot)) : [];
+  return isSuspect || hidden.some(({ shared }) => shared > 0) ? hidden : [];
 }
 
 /** True if the leg has begun with this process of the holder, so that its keys of those slots are from that move. */

@@ -1,7 +1,7 @@
 /** Takes up slots that an earlier attempt has left between two states: makes their keys reachable, and finds out what was lost. */
 
 import { peerOfLine } from '../../client/peer.ts';
-import { type HiddenKeys, oldCopiesInDoubt, withLackingKeys } from '../../cluster/old-copies.ts';
+import { type HiddenKeys, oldCopiesInDoubt, thoseInDoubt } from '../../cluster/old-copies.ts';
 import { stillWaiting } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { poll } from '../../core/poll.ts';
@@ -39,7 +39,7 @@ export async function recover(
   context: MoveContext,
 ): Promise<number[]> {
   const { step, source, target } = ends;
-  const doubtful = withLackingKeys(await possibleCopiesOf(ends, views, states, context));
+  const doubtful = thoseInDoubt(await possibleCopiesOf(ends, views, states, context));
   for (const { slot } of doubtful) states.delete(slot);
   const drive = async (...from: SlotState[]): Promise<void> => {
     const slots = Array.from(states, ([slot, state]) => ({ slot, state }));

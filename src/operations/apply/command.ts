@@ -17,6 +17,7 @@ import type { Unfinished } from '../../cli/journal.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { nameOfFile, readNamedFile } from '../../cli/named-file.ts';
 import { refuseOtherCluster } from '../../cli/profiles/own-cluster.ts';
+import { isProfileName } from '../../cli/profiles/word.ts';
 import { type RestartFlags, restartFlags } from '../../cli/restart-flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { clusterOfFile, type NamedCluster, parseCluster } from '../../cli/seeds.ts';
@@ -77,7 +78,8 @@ export class Apply extends TribCommand {
     const { flags, words, given } = await this.read(Apply);
     const [file, ...others] = words;
     const oneFile = new TribError('usage', 'Expected one FILE: a plan or a topology file.');
-    if (file === undefined || !others.every((word) => /^@|(^|:)\d+\b/.test(word))) throw oneFile;
+    if (file === undefined || !others.every((word) => isProfileName(word) || /(^|:)\d+\b/.test(word)))
+      throw oneFile;
     const named = await parseCluster(others);
     const text = await readNamedFile(file, { mayBePlan: true });
     if (!isPlan(text)) {

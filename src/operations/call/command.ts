@@ -73,7 +73,7 @@ export class Call extends TribCommand {
     const only = (['masters', 'replicas', 'sentinels'] as const).find((name) => flags[name]) ?? 'all';
     const input = session.dialect?.input;
     const sent = command.map((word, at) => (at - command.length === input?.at ? input.bytes : word));
-    const database = databaseNamedBy(words.slice(0, -command.length));
+    const database = databaseNamedBy(cluster, words.slice(0, -command.length));
     const request = {
       command: sent,
       database,

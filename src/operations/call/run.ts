@@ -22,6 +22,7 @@ import {
   surveySentinel,
 } from '../../survey/sentinels.ts';
 import { surveySeed, unlessSentinel } from '../../survey/survey.ts';
+import { ignoresDatabase, onlyReads } from './kinds.ts';
 
 const groups = ['all', 'masters', 'replicas', 'sentinels'] as const;
 
@@ -49,7 +50,7 @@ type Replied = TribEvent & { readonly type: 'replied' };
 export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
   return withContext(withoutWaiting(options), async function* ({ pool, clock, emit, signal, elapsedMs }) {
     const wanted = await nodesToCall(pool, options);
-    if (options.dryRun)
+    if (options.dryRun && !(await isHarmless(pool, wanted, options.command)))
       return yield { ...finishedWithoutMoves('call', true, elapsedMs()), outcome: 'planned' };
     if (signal.aborted)
       return yield { ...finishedWithoutMoves('call', false, elapsedMs()), outcome: 'interrupted' };
@@ -114,6 +115,14 @@ async function nodesToCall(
     }));
 }
 
+/** A dry run sends only a command that reads. */
+async function isHarmless(pool: ClientPool, callees: readonly Callee[], command: Command): Promise<boolean> {
+  const answers = callees
+    .filter(hasAddress)
+    .map(async ({ find }) => onlyReads(pool.at(await find()), command));
+  return Promise.any(answers).catch(() => false);
+}
+
 async function ask(
   pool: ClientPool,
   callee: Callee,
@@ -123,7 +132,8 @@ async function ask(
   if (!hasAddress(callee)) return failed(address, 'Its address is unknown.');
   const send = async (client: NodeClient): Promise<Reply> =>
     (await client.pipeline([command], { timeoutMs }))[0] ?? null;
-  const sendProven = async (): Promise<Reply> => send(pool.at(await callee.find()).in(database));
+  const sendProven = async (): Promise<Reply> =>
+    send(pool.at(await callee.find()).in(ignoresDatabase(command) ? 0 : database));
   try {
     let reply = await sendProven().catch((error: unknown) => {
       if (error instanceof NotNow && error.cause instanceof ReplyError) return error.cause;

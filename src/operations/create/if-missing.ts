@@ -8,7 +8,7 @@ import { findProblems } from '../../cluster/health.ts';
 import { loads, missingFor } from '../../cluster/readiness.ts';
 import { type ClusterNode, mastersOf, type Topology } from '../../cluster/topology.ts';
 import { type Context, notReady } from '../../context/context.ts';
-import { note, type TribEvent, unchanged, warning } from '../../context/events.ts';
+import { finishedWithoutMoves, note, type TribEvent, unchanged, warning } from '../../context/events.ts';
 import { inTurn } from '../../context/jobs/take-turns.ts';
 import { delay } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
@@ -22,7 +22,7 @@ import { type Cast, type CreateRequest, planCast } from './plan.ts';
 import { refuseBroken, remarksOn, whyNotReady } from './plan-existing.ts';
 import { successionsIn } from './plan-rejoin.ts';
 import { restOf } from './plan-rest.ts';
-import { rejoinNext, whyNotNew } from './rejoin.ts';
+import { rejoinNext, whyNotOnlyCluster } from './rejoin.ts';
 
 interface Wanted {
   readonly addresses: readonly Address[];
@@ -51,15 +51,15 @@ export async function* createIfMissing(wanted: Wanted, context: Context): AsyncG
   for (let deadlineMs: number | undefined, repairs = 0; ; await delay(clock, pauseMs)) {
     if (deadlineMs !== undefined && context.signal.aborted) throw new Interrupted();
     const { nodes } = await surveyEach(pool, wanted.addresses).catch((error: unknown) => {
-      throw error instanceof NotNow ? inUse({ reasons: [error.message] }, joinTimeoutMs) : error;
+      throw error instanceof NotNow ? inUse({ reasons: [error.message] }, joinTimeoutMs, repairs > 0) : error;
     });
-    const obstacles = yield* inTurn('create', nodes, context, () => attempt(wanted, context));
+    const obstacles = yield* inTurn('create', nodes, context, () => attempt(wanted, context, repairs > 0));
     if (obstacles === undefined) return;
     if (obstacles.hasChanged === true && ++repairs <= maxRepairs) continue;
     const [example = ''] = obstacles.reasons;
     if (deadlineMs === undefined) yield note(`Waiting for the cluster: ${example.replace(/\.$/, '')}.`);
     deadlineMs ??= clock.monotonicMs() + joinTimeoutMs;
-    if (clock.monotonicMs() >= deadlineMs) throw inUse(obstacles, joinTimeoutMs);
+    if (clock.monotonicMs() >= deadlineMs) throw inUse(obstacles, joinTimeoutMs, repairs > 0);
     yield { type: 'waiting', missing: obstacles.reasons.length, example };
   }
 }
@@ -68,6 +68,7 @@ export async function* createIfMissing(wanted: Wanted, context: Context): AsyncG
 async function* attempt(
   { addresses, request, castOf, rejoin }: Wanted,
   context: Context,
+  hasRepaired: boolean,
 ): AsyncGenerator<TribEvent, Obstacles | undefined> {
   const { pool } = context;
   const apart = await surveyEach(pool, addresses);
@@ -81,7 +82,7 @@ async function* attempt(
   const rest = restOf(apart, castOf(given));
   if (rest !== undefined) {
     await refuseSuccessors(pool, given);
-    const unknown = rejoin === undefined ? [] : await whyNotNew(pool, rejoin, given);
+    const unknown = rejoin === undefined ? [] : await whyNotOnlyCluster(pool, rejoin, given);
     if (unknown.length > 0) return { reasons: unknown };
     yield { type: 'surveyed', topology: apart };
     if (given.some(({ slotCount }) => slotCount > 0))
@@ -99,10 +100,11 @@ async function* attempt(
   // A successor joins when its shard has elected another master.
   const successors = rejoin ? successionsIn(cluster).map(({ node }) => node.id) : [];
   const members = given.filter(({ id }) => !successors.includes(id));
-  refuseBroken(members, cluster);
+  refuseBroken(members, cluster, hasRepaired);
+  if (rejoin) await whyNotOnlyCluster(pool, rejoin, cluster.nodes);
   const reasons = [
     ...whyNotReady(members, cluster, request),
-    ...(rejoin ? missingFor('converged', cluster) : []),
+    ...(rejoin ? [...missingFor('converged', cluster), ...missingFor('replicas', cluster)] : []),
   ];
   if (reasons.length === 0 && request.serveAtOnce === true)
     reasons.push(...(await lackingReplicas(pool, cluster)));
@@ -111,7 +113,10 @@ async function* attempt(
   for (const message of remarksOn(cluster, request)) yield warning(message);
   const masters = mastersOf(cluster).length;
   const shape = `${counted(masters, 'master')} and ${counted(cluster.nodes.length - masters, 'replica')}`;
-  yield* unchanged('create', `The cluster exists already, with ${shape}.`, context.elapsedMs());
+  const state = `The cluster exists already, with ${shape}.`;
+  yield* hasRepaired
+    ? [note(state), finishedWithoutMoves('create', true, context.elapsedMs())]
+    : unchanged('create', state, context.elapsedMs());
   return undefined;
 }
 
@@ -134,9 +139,10 @@ async function refuseSuccessors(pool: ClientPool, nodes: readonly Peer[]): Promi
   );
 }
 
-function inUse({ reasons, cluster }: Obstacles, waitedMs: number): TribError {
-  const heading = `The nodes are in use, but their cluster is not ready after ${formatDuration(waitedMs)}:`;
+function inUse({ reasons, cluster }: Obstacles, waitedMs: number, hasRepaired: boolean): TribError {
+  const subject = cluster === undefined ? 'The nodes are' : 'The nodes are in use, but their cluster is';
+  const heading = `${subject} not ready after ${formatDuration(waitedMs)}:`;
   const advice = cluster === undefined ? '' : explain(findProblems(cluster));
   const next = advice === '' ? 'To wait longer, raise --join-timeout.' : advice;
-  return notReady(heading, reasons, `Nothing was changed.\n${next}`);
+  return notReady(heading, [...new Set(reasons)], hasRepaired ? next : `Nothing was changed.\n${next}`);
 }

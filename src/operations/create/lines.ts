@@ -26,7 +26,7 @@ export const rejoinOutput: Output = {
   terminal: {
     preview: (plan) =>
       plan.operation === 'create' ? preview(plan) : { heading: 'Bring nodes back', steps: 'always' },
-    ending: () => 'Created the cluster in',
+    ending: () => 'The cluster is ready after',
     showsRemaining: true,
   },
 };
@@ -111,8 +111,5 @@ export function preview(plan: CreatePlan): Preview {
       { head: 'replicas', cells: cellsAt(3) },
     ],
     warnings: plan.antiAffinity === 'perfect' ? [] : [where],
-    notes: assigned.some(({ through }) => through !== undefined)
-      ? ['The replicas get the slots first, and the masters take over: so the cluster accepts writes sooner.']
-      : [],
   };
 }

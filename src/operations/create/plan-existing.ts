@@ -26,14 +26,16 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { CreateRequest } from './plan.ts';
 
 /** Throws a TribError ("unsafe") for what waiting does not cure. `cluster`: that of the `given` nodes. */
-export function refuseBroken(given: readonly ClusterNode[], cluster: Topology): void {
+export function refuseBroken(given: readonly ClusterNode[], cluster: Topology, hasRepaired: boolean): void {
   const assigned = viewsOf(cluster).map(({ lines }) => countSlots(lines.flatMap(({ slots }) => slots)));
   if (given.every(isAlone) && !assigned.includes(SLOT_COUNT)) refuseAnyUsed(given);
   const seed = formatAddress(cluster.seed);
   const findings = findProblems(cluster);
   const refusal = (message: string, ...advice: string[]): TribError =>
     new TribError('unsafe', message, {
-      hint: ['Nothing was changed.', explain(findings), ...advice].filter((line) => line !== '').join('\n'),
+      hint: [hasRepaired ? '' : 'Nothing was changed.', explain(findings), ...advice]
+        .filter((line) => line !== '')
+        .join('\n'),
     });
   const outside = given.filter(
     (node) => nodeById(cluster, node.id) === undefined || (isAlone(node) && cluster.nodes.length > 1),

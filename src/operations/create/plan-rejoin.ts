@@ -5,22 +5,29 @@
  * The hostname that a node announces says whom it succeeds: in a StatefulSet it belongs to one pod, whatever its address and ID.
  */
 
-import { keysOf } from '../../cluster/copies.ts';
+import { hasForeignData, hasKeysBeyond, keysOf } from '../../cluster/copies.ts';
 import { isAlone, isGone, isUp } from '../../cluster/node-state.ts';
 import { missingFor } from '../../cluster/readiness.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
 import { homeFor } from '../../cluster/replica-homes.ts';
 import { usesFormerAddress } from '../../cluster/sync-failure.ts';
 import {
   type ClusterNode,
   homeAddressOf,
   lineIn,
+  nameOfNode,
   nodeById,
   replicasOf,
+  slotHolders,
   type Topology,
   viewsOf,
 } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
+import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
 import { type Plan, plainPlan, refTo } from '../../plan/plan.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { planRestOfAddNode } from '../add-node/plan-rest.ts';
 import { leavingSteps } from '../del-node/plan.ts';
 
@@ -45,11 +52,45 @@ export function successionsIn(cluster: Topology): Succession[] {
     });
 }
 
-/** Undefined unless members have to meet again, and all shards have their master then. */
+/** Throws a TribError ("unsafe") for what a person has to decide, because a master or replica would give up its keys. */
+function refuseOverwriting(cluster: Topology): void {
+  const seeds = seedsOf(cluster);
+  for (const master of slotHolders(cluster).filter(isUp)) {
+    const slots = SlotSet.fromRanges(master.slots);
+    const successor = slotHolders(cluster).find(
+      (other) => !isUp(other) && other.configEpoch > master.configEpoch && slots.within(other.slots).size > 0,
+    );
+    if (successor !== undefined)
+      throw new TribError(
+        'unsafe',
+        `${nameOfNode(master)} may have the only copy of its keys: the node that has replaced it, ${successor.id.slice(0, 8)}, does not answer.`,
+        {
+          hint: `If that node will not return with its files: ${advice`trib fix ${seeds} --fix-with-unreachable-masters`}`,
+        },
+      );
+    for (const replica of replicasOf(cluster, master.id)) {
+      if (replica.view?.masterLinkUp !== false || hasForeignData(cluster, replica)) continue;
+      if (master.view !== undefined && hasKeysBeyond(replica.view, master.view))
+        throw new TribError(
+          'unsafe',
+          `${nameOfNode(replica)} has ${counted(keysOf(replica), 'key')}, and would replace them by the ${keysOf(master)} of its master ${nameOfNode(master)}.`,
+          {
+            hint: [
+              `If the master has the right data: ${advice`trib fix ${seeds}`}`,
+              `If the replica has, first run: ${advice`trib failover ${nameOfNode(replica)} --takeover --allow-data-loss`}`,
+            ].join('\n'),
+          },
+        );
+    }
+  }
+}
+
+/** Undefined unless members have to meet again, and all shards have their master then. Throws a TribError ("unsafe"). */
 export function planReconnect(cluster: Topology): Plan | undefined {
   const { outages, reconnect, isPartitioned } = planRecovery(cluster);
   const isNeeded = reconnect === 'new-addresses' || (!reconnect && viewsOf(cluster).some(usesFormerAddress));
   if (!isNeeded || isPartitioned || outages.length > 0) return undefined;
+  refuseOverwriting(cluster);
   return plainPlan('fix', cluster.seed, [
     { kind: 'reconnect', nodes: cluster.nodes.filter(isUp).map(refTo) },
   ]);

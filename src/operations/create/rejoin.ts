@@ -36,10 +36,10 @@ async function nextSuccession(cluster: Topology, pool: ClientPool): Promise<Plan
 }
 
 /**
- * Before the `given` nodes become a cluster: why it is not known yet that the other nodes behind `service` are blank. Throws a
- * TribError ("unsafe") if one of them is what is left of a cluster.
+ * Why it is not known that the nodes behind `service` are blank or among the `given` ones. Throws a TribError ("unsafe") if one of them
+ * belongs to another cluster.
  */
-export async function whyNotNew(
+export async function whyNotOnlyCluster(
   pool: ClientPool,
   service: Address,
   given: readonly ClusterNode[],
@@ -56,8 +56,8 @@ export async function whyNotNew(
       return [];
     throw new TribError(
       'unsafe',
-      `The given nodes are empty, but ${nameOfNode(node)}, a record of ${service.host}, has keys or belongs to a cluster.`,
-      { hint: `Nothing was changed. See: ${advice`trib check ${formatAddress(service)}`}` },
+      `${nameOfNode(node)}, a record of ${service.host}, has keys or belongs to a cluster, but not to one with the given nodes.`,
+      { hint: `trib does not merge clusters. See: ${advice`trib check ${nameOfNode(node)}`}` },
     );
   };
   const asking = Promise.all(ips.map((host) => whyNot({ host, port: service.port })));

@@ -30,7 +30,11 @@ export class DeleteKeysCommand extends TribCommand {
     const session = await this.session(flags, cluster);
     if (flags.node === undefined)
       warnOfSecondAddress(words, 'To choose keys, use --match. To choose a master, use --node.', session);
-    const request = { ...chosenKeysOf(flags, words), match: flags.match ?? [], keysPerSecond: flags.rate };
+    const request = {
+      ...chosenKeysOf(flags, cluster, words),
+      match: flags.match ?? [],
+      keysPerSecond: flags.rate,
+    };
     const question = 'Do you want to delete these keys?';
     await this.operate(session, { output, flags, question }, deleteKeys, request);
   }

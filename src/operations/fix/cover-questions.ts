@@ -20,7 +20,7 @@ const questions = [
   ['keys in multiple nodes', 'moving keys into a single node'],
 ] as const;
 
-/** Asks only with --cluster, on a terminal. Throws a TribError unless each answer is "yes". */
+/** Asks only with --cluster, on a terminal. Throws a TribError unless each is confirmed. */
 export async function confirmCovering(session: Session, withUnreachable: boolean): Promise<void> {
   if (!session.canAsk || session.dialect?.isApproved !== false || approvesAll(process.env)) return;
   // The repair waits for nodes that are not ready, and reports those that it cannot reach.
@@ -31,11 +31,9 @@ export async function confirmCovering(session: Session, withUnreachable: boolean
       .map(({ slot }) => slot);
     if (slots.length === 0) continue;
     session.write(`The following uncovered slots have ${state}:\n${formatRanges(rangesOf(slots), ',')}\n`);
-    const answer = await new Asker(session).line(
-      `Fix these slots by ${repair}? (type 'yes' to accept): `,
-      '--cluster-yes',
-    );
-    if (answer !== 'yes') throw new TribError('failed', 'Nothing was changed.');
+    const question = `Fix these slots by ${repair}?`;
+    if (!(await new Asker(session).confirm(question, `${question} (type 'yes' to accept): `)))
+      throw new TribError('failed', 'Nothing was changed.');
   }
 }
 

@@ -50,7 +50,7 @@ export function fixingEvent(topology: Topology, plan: Plan): TribEvent {
 }
 
 export function strayNote(slots: readonly number[]): TribEvent {
-  const message = `Keys of slots ${formatRanges(rangesOf(slots), ',')} are on masters that do not own them. To move them to the owners, add --search-multiple-owners.`;
+  const message = `Keys of slots ${formatRanges(rangesOf(slots), ',')} are on masters that do not own them. To move them to the owners, add --search-multiple-owners; if they are old copies, that brings deleted keys back, and --delete-old-copies removes them.`;
   return warning(message);
 }
 

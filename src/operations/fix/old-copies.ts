@@ -1,6 +1,6 @@
 /** Finds the keys that a repair has to take for possible old copies, and words what it may do with them. */
 import type { ClientPool } from '../../client/pool.ts';
-import { type HiddenKeys, oldCopiesInDoubt, slotsOfKeys, withLackingKeys } from '../../cluster/old-copies.ts';
+import { type HiddenKeys, oldCopiesInDoubt, slotsOfKeys } from '../../cluster/old-copies.ts';
 import { answeringMasters, claimantsBySlot, type SlotFacts } from '../../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../../cluster/topology.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
@@ -49,13 +49,6 @@ export async function askOldCopies(
     }
   }
   return found;
-}
-
-/** Without the slots of which the owner has every key: gathering these brings nothing back. */
-export function thoseInDoubt(all: readonly OldCopies[]): OldCopies[] {
-  return all
-    .map((copies) => ({ ...copies, hidden: withLackingKeys(copies.hidden) }))
-    .filter(({ hidden }) => hidden.length > 0);
 }
 
 export function slotsOfCopies(all: readonly OldCopies[]): SlotSet {

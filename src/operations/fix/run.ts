@@ -9,6 +9,7 @@ import { findProblems, hasErrors } from '../../cluster/health.ts';
 import type { Judge } from '../../cluster/judge.ts';
 import { addressMismatches } from '../../cluster/listed-addresses.ts';
 import { isUp } from '../../cluster/node-state.ts';
+import { thoseInDoubt } from '../../cluster/old-copies.ts';
 import { describeRemedies, describeRemedy, type Remedy, seedsOf } from '../../cluster/remedy.ts';
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
@@ -39,14 +40,7 @@ import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { survey } from '../../survey/survey.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
 import { fixingEvent, leftNotes, lossNotes, refusalNotes, strayNote, unknownLossNotes } from './notes.ts';
-import {
-  askOldCopies,
-  deletionOf,
-  type OldCopies,
-  oldCopiesNote,
-  slotsOfCopies,
-  thoseInDoubt,
-} from './old-copies.ts';
+import { askOldCopies, deletionOf, type OldCopies, oldCopiesNote, slotsOfCopies } from './old-copies.ts';
 import { type FixRequest, planFix } from './plan.ts';
 import { refuseEscalation } from './plan-scope.ts';
 import { askUnreadable } from './unreadable.ts';
@@ -189,7 +183,8 @@ class Repair {
         unjournaled,
         notGathered: unjournaled,
       };
-    return { deletions, unjournaled, notGathered: searchOwners ? [] : thoseInDoubt(unjournaled) };
+    const inDoubt = unjournaled.filter(({ hidden }) => thoseInDoubt(hidden).length > 0);
+    return { deletions, unjournaled, notGathered: searchOwners ? [] : inDoubt };
   }
 
   /** Only an approved plan may delete old copies. */

@@ -5,7 +5,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { isProfileName } from '../../cli/profiles/word.ts';
-import { clusterOf, parseCluster } from '../../cli/seeds.ts';
+import { clusterOf, parseCluster, requireFromDb } from '../../cli/seeds.ts';
 import { databaseFlags, fromDbOf } from '../../cli/selection-flags.ts';
 import { writeHeadline } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
@@ -57,6 +57,7 @@ export class Import extends TribCommand {
     const from = isProfileName(word) ? await parseCluster([word]) : { seeds: [parseEndpoint(word)] };
     const [source = parseEndpoint(word)] = from.seeds;
     const fromDb = fromDbOf(flags);
+    requireFromDb(from, fromDb);
     const session = await this.session(flags, cluster, { source: from, sharesTls: true });
     if (words.length > 1) warnOfStray(afterFrom, session);
     warnOfTargetDatabase(words, session);

@@ -72,7 +72,7 @@ export class Keys extends TribCommand {
     warnOfSecondAddress(words, 'To choose keys, use --match. To choose a master, use --node.', session);
     const { count, biggest, 'by-prefix': byPrefix, separator, depth, 'max-load': maxLoadPercent } = flags;
     const request = {
-      ...chosenKeysOf(flags, words),
+      ...chosenKeysOf(flags, session.cluster, words),
       count,
       biggest,
       byPrefix,

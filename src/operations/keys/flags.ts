@@ -1,7 +1,7 @@
 /** Flags that choose keys, for `trib keys` and `trib delete-keys`. */
 import { boolean, string } from '@oclif/core/flags';
 import { type FlagsOf, wholeNumber } from '../../cli/flags.ts';
-import { databaseNamedBy } from '../../cli/seeds.ts';
+import { databaseNamedBy, type NamedCluster } from '../../cli/seeds.ts';
 import { selectionFlags } from '../../cli/selection-flags.ts';
 import type { ChosenKeys } from './run.ts';
 
@@ -20,7 +20,11 @@ export const filterFlags = {
 };
 
 /** `words`: the arguments that name the cluster. Throws a TribError ("usage"). */
-export function chosenKeysOf(flags: FlagsOf<typeof filterFlags>, words: readonly string[]): ChosenKeys {
+export function chosenKeysOf(
+  flags: FlagsOf<typeof filterFlags>,
+  cluster: NamedCluster,
+  words: readonly string[],
+): ChosenKeys {
   const { match, exclude, type, 'no-ttl': noTtl, node } = flags;
-  return { match, exclude, type, noTtl, node, database: databaseNamedBy(words, flags.database) };
+  return { match, exclude, type, noTtl, node, database: databaseNamedBy(cluster, words, flags.database) };
 }

@@ -2,6 +2,7 @@
 
 import { TribCommand } from '../../cli/base-command.ts';
 import { wholeNumber } from '../../cli/flags.ts';
+import { isProfileName } from '../../cli/profiles/word.ts';
 import { impliedCluster, takeCluster } from '../../cli/seeds.ts';
 import { writeJson } from '../../cli/session.ts';
 import { eventLine } from '../../cli/views/data.ts';
@@ -34,7 +35,9 @@ export class Locate extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Locate);
     // A key such as user:42 looks like an address.
-    const isOnlyKey = words.length === 1 && !/^(?:@|localhost:|\[|[\d.]+:\d+$)|:\/\//.test(words[0] ?? '');
+    const [first = ''] = words;
+    const isOnlyKey =
+      words.length === 1 && !isProfileName(first) && !/^(?:localhost:|\[|[\d.]+:\d+$)|:\/\//.test(first);
     const implied = isOnlyKey ? await impliedCluster({ onlyReads: true }) : undefined;
     const { cluster, rest: keys } =
       implied === undefined

@@ -81,15 +81,11 @@ async function profileOf(name: string, words: readonly string[], given: Settings
   if (wrongName !== undefined) throw wrongWords(`${capital(wrongName)}.`, ProfileCommand.usage);
   if (words.length === 0) throw wrongWords('Missing HOST:PORT, a node of the cluster.', ProfileCommand.usage);
   const addresses = parseEndpoints(words);
-  // Otherwise delete-keys would delete in all databases.
-  if (chosenDatabase(words, undefined))
-    throw new TribError('usage', 'A profile cannot keep the database of a URL.', {
-      hint: 'Leave it out of the URL, and give --database or --from-db to the commands that need it.',
-    });
   const byUrl = addresses.some(({ tls }) => tls) && { tls: true };
   const profile = {
     name,
     addresses,
+    database: chosenDatabase(words, undefined) || undefined,
     settings: { ...withPaths(given, (path) => resolve(withHome(path))), ...byUrl },
   };
   proxyOf('--proxy', given.proxy);
@@ -110,8 +106,8 @@ function fromHome(path: string): string {
   return home !== undefined && path.startsWith(home + sep) ? `~/${relative(home, path)}` : path;
 }
 
-function fieldsOf({ addresses, settings }: Profile): object {
-  return { addresses: addresses.map(formatAddress), ...settingsIn(settings) };
+function fieldsOf({ addresses, database, settings }: Profile): object {
+  return { addresses: addresses.map(formatAddress), ...(database && { database }), ...settingsIn(settings) };
 }
 
 async function add(profile: Profile, replace: boolean, session: Session): Promise<void> {

@@ -66,6 +66,6 @@ it('fix asks as redis-cli does before it covers slots', async () => {
   const empty = "Fix these slots by covering with a random node? (type 'yes' to accept):";
   const filled = "Fix these slots by covering with those nodes? (type 'yes' to accept):";
   expect(await converse(line, [empty, 'no'])).toBe(1);
-  expect(await converse(line, [empty, 'yes'], [filled, 'yes'])).toBe(0);
+  expect(await converse(line, [empty, 'y'], [filled, 'yes'])).toBe(0);
   expect(await converse(line)).toBe(0);
 });

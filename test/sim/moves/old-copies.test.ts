@@ -37,7 +37,7 @@ it('A move back does not show its keys to clients', async () => {
   const { code, text } = await moveBack();
   expect([code, await target.call('EXISTS', deleted)], text).toEqual([5, 0]);
   expect(text).toMatch(
-    /has 20 keys of slot 3,.* has 19 of them too.*--delete-old-copies.*--search-multiple-owners/s,
+    /has 80 keys of slots 0-3,.* has 79 of them too.*--delete-old-copies.*--search-multiple-owners/s,
   );
 });
 
@@ -48,11 +48,11 @@ it.each([[[]], [['--durable']]])('A restart during the move back is no success (
   expect(text).toContain('keys that were deleted since');
 });
 
-it.each([[[]], [['--roll-back']]])('fix leaves the slot in which a key would be back (%j)', async (flags) => {
+it.each([[[]], [['--roll-back']]])('fix leaves the slots if a key would be back (%j)', async (flags) => {
   const { source, target, run } = await restarted();
   const { code, text } = await run('fix', '--yes', ...flags);
-  expect([code, await target.call('DBSIZE'), await source.call('DBSIZE')], text).toEqual([1, 79, 20]);
-  expect(text).toContain('has 20 keys of slot 3,');
+  expect([code, await target.call('DBSIZE'), await source.call('DBSIZE')], text).toEqual([1, 79, 80]);
+  expect(text).toContain('has 80 keys of slots 0-3,');
 });
 
 it('fix --delete-old-copies needs approval, and keeps in a file what the owner lacks', async () => {
@@ -83,7 +83,16 @@ it('A failover of the owner does not make fix move the slots back', async () => 
   expect(
     [code, cluster.ownersOf(3), await successor.call('DBSIZE'), await source.call('DBSIZE')],
     text,
-  ).toEqual([1, [successor], 79, 20]);
+  ).toEqual([1, [successor], 79, 80]);
+});
+
+it('Nor does it if clients have deleted all keys of those slots', async () => {
+  const { cluster, target, run } = await restarted();
+  await target.call('FLUSHALL');
+  const successor = cluster.replicasOf(target)[0] as Server;
+  await promote(successor);
+  const { code, text } = await run('fix', '--yes');
+  expect([code, cluster.ownersOf(3), await successor.call('DBSIZE')], text).toEqual([1, [successor], 0]);
 });
 
 it('Nor does a move use them on a replica that has copied them and was promoted', async () => {

@@ -1,0 +1,62 @@
+/** What the unattended `create --rejoin` plans when all nodes have returned at new addresses. */
+import { expect, it } from 'vitest';
+import { hasForeignData } from '../../../src/cluster/copies.ts';
+import { missingFor } from '../../../src/cluster/readiness.ts';
+import type { ClusterNode } from '../../../src/cluster/topology.ts';
+import { planReconnect } from '../../../src/operations/create/plan-rejoin.ts';
+import {
+  clusterOf,
+  type Member,
+  threeAndThree,
+  topologyOf,
+  type ViewOptions,
+  viewOf,
+} from '../../helpers/fakes/views.ts';
+
+function moved(self: number, members: readonly Member[], options: ViewOptions = {}) {
+  const seen = members.map(
+    (one): Member => (one.number === self ? { ...one, host: '10.0.0.2' } : { ...one, link: 'disconnected' }),
+  );
+  return viewOf(self, seen, { keyCount: 100, masterLinkUp: false, state: 'fail', ...options });
+}
+
+const withReplica = (options: ViewOptions) =>
+  topologyOf(threeAndThree.map(({ number }) => moved(number, threeAndThree, number === 4 ? options : {})));
+
+it.each([
+  ['as many keys', {}],
+  ['keys that have expired', { keyCount: 140, info: new Map([['db0', 'keys=140,expires=40']]) }],
+])('reconnects a replica with %s', (_, options) => {
+  expect(planReconnect(withReplica(options))?.steps).toMatchObject([{ kind: 'reconnect' }]);
+});
+
+it('leaves a replica with more keys to a person', () => {
+  expect(() => planReconnect(withReplica({ keyCount: 140 }))).toThrow(
+    'has 140 keys, and would replace them by the 100',
+  );
+});
+
+it('does not tell a master of its successor if that is gone', () => {
+  const after: Member[] = [
+    { number: 1 },
+    { number: 4, slots: '0-5460', epoch: 7 },
+    ...threeAndThree.filter(({ number }) => ![1, 4].includes(number)),
+  ];
+  const views = [moved(1, threeAndThree), ...[2, 3, 5, 6].map((number) => moved(number, after))];
+  for (const order of [views, views.toReversed()])
+    expect(() => planReconnect(topologyOf(order))).toThrow('may have the only copy');
+});
+
+it('sees that a replica follows the master of another shard', () => {
+  const histories = ['a', 'b', 'c', 'b', 'b', 'c'];
+  const cluster = topologyOf(
+    histories.map((id, index) => viewOf(index + 1, threeAndThree, { replication: { id } })),
+  );
+  expect(cluster.nodes.filter((node: ClusterNode) => hasForeignData(cluster, node))).toEqual([
+    cluster.nodes[3],
+  ]);
+});
+
+it.each(['replicas', 'converged'] as const)('a blank node is not ready for %s', (condition) => {
+  expect(missingFor(condition, clusterOf([{ number: 1 }]))).toHaveLength(1);
+});
