@@ -10,6 +10,7 @@ import { asFailure, ifFailed, ReplyError } from '../client/command.ts';
 import { Connection } from '../client/connection.ts';
 import { isRefused } from '../client/dial.ts';
 import type { TlsSettings } from '../client/tls.ts';
+import { commandLine } from '../core/advice.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { unlessSystemError } from '../core/expected-errors.ts';
@@ -154,7 +155,7 @@ export async function provenByPort<Node extends NodeProcess & { readonly port: n
     'unsafe',
     `trib cannot tell whether process ${node.pid} is the node on port ${node.port}.`,
     {
-      hint: `Nothing was stopped. Stop each node, as with redis-cli -p ${node.port} shutdown, and run the command again.`,
+      hint: `Nothing was stopped. Stop each node, as with ${commandLine`redis-cli -p ${node.port} shutdown`}, and run the command again.`,
     },
   );
 }

@@ -3,7 +3,7 @@ import { Interrupts } from '../../src/cli/interrupts.ts';
 import type { TribEvent } from '../../src/context/events.ts';
 import { output as failover } from '../../src/operations/failover/lines.ts';
 
-const started = { type: 'step-started' } as TribEvent;
+const started = { type: 'step-started', step: { kind: 'failover' } } as TribEvent;
 
 /** What a failover says at two signals after these events. */
 function saidAfter(...events: TribEvent[]): string[] {

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { ci, filesOf, patternOf, quick, subjects, type Tier, tiers } from '../tiers/table.ts';
+import { ci, filesOf, patternOf, quick, slow, subjects, type Tier, tiers } from '../tiers/table.ts';
 
 const root = join(import.meta.dirname, '../..');
 const files = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
@@ -32,6 +32,7 @@ describe('the table of test/tiers/table.ts', () => {
     const unused = (patterns: readonly string[], among: string[]): string[] =>
       patterns.filter((pattern) => !among.some((file) => file.startsWith(pattern)));
     expect(unused(quick, filesOf('bundled'))).toEqual([]);
+    expect(unused(slow, [...filesOf('unit'), ...filesOf('bundled')])).toEqual([]);
     expect(unused(ci, filesOf('servers'))).toEqual([]);
   });
 

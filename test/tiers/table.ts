@@ -21,7 +21,7 @@ export const subjects: Readonly<Record<string, readonly string[]>> = {
   docs: ['docs/'],
 };
 
-/** `npm test` runs the unit tier and, of the bundled tier, the subject `moves` and these files. */
+/** `npm test` runs the unit tier and, of the bundled tier, the subject `moves` and these files, but none that is `slow`. */
 export const quick: readonly string[] = [
   // Has each command that connects. The other files have the remaining commands.
   'house/',
@@ -36,7 +36,26 @@ export const quick: readonly string[] = [
   ...within('operations', 'check', 'create', 'membership/del-node'),
 ];
 
-/** After `npm test`, `.ci/run` runs the rest of the bundled tier and, of the server tier, these files. */
+/** Searches, failures of machines, and large data of the bundled node. */
+export const slow: readonly string[] = [
+  ...within(
+    'sim/moves',
+    'later-changes',
+    'leaving',
+    'old-copies',
+    'recovery',
+    'restarts',
+    'roll-back',
+    'silence',
+  ),
+  ...within('sim', 'bus/failover', 'chaos', 'lives/lives', 'lives/races'),
+  'engine/hazards',
+  'node/keyspace/types/stream/stream.',
+  'node/persistence/aof/writer',
+  ...within('protocol/rdb', 'collections', 'file.'),
+];
+
+/** After `npm test`, `.ci/run` runs the rest of the unit and bundled tiers and, of the server tier, these files. */
 export const ci: readonly string[] = [
   ...within('e2e', 'moves/main-job', 'releases/'),
   ...within('operations', 'fix.', 'rebalance', 'reshard', 'resume'),
@@ -65,7 +84,7 @@ export function patternOf(file: string): string | undefined {
 function runs(mode: string, tier: Tier, file: string): boolean {
   const isIn = (patterns: readonly string[]): boolean => patterns.some((pattern) => file.startsWith(pattern));
   if (mode === 'quick')
-    return tier === 'bundled' ? isIn(quick) || runs('moves', tier, file) : tier === 'unit';
+    return !isIn(slow) && (tier === 'bundled' ? isIn(quick) || runs('moves', tier, file) : tier === 'unit');
   if (mode === 'ci') return tier === 'servers' ? isIn(ci) : !runs('quick', tier, file);
   return subjects[mode]?.includes(patternOf(file) ?? '') ?? true;
 }

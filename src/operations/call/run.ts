@@ -1,7 +1,7 @@
 /** Sends one command to every node and reports each reply. */
 
 import { isUtf8 } from 'node:buffer';
-import { asFailure, type Command, NotNow, type Reply, ReplyError } from '../../client/command.ts';
+import { asFailure, type Command, ifFailed, NotNow, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
@@ -117,10 +117,12 @@ async function nodesToCall(
 
 /** A dry run sends only a command that reads. */
 async function isHarmless(pool: ClientPool, callees: readonly Callee[], command: Command): Promise<boolean> {
-  const answers = callees
-    .filter(hasAddress)
-    .map(async ({ find }) => onlyReads(pool.at(await find()), command));
-  return Promise.any(answers).catch(() => false);
+  const reads = async ({ find }: Callee): Promise<boolean> => onlyReads(pool.at(await find()), command);
+  for (const callee of callees.filter(hasAddress)) {
+    const answer = await reads(callee).catch(ifFailed(undefined));
+    if (answer !== undefined) return answer;
+  }
+  return false;
 }
 
 async function ask(

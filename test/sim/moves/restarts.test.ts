@@ -134,7 +134,12 @@ it('After a restart of both masters, the move and resume advise the fix that bri
   expect(await move([], 7, restart)).toEqual(advised);
   expect(await run('resume', '--yes')).toEqual(advised);
   expect((await run('check')).text).not.toContain('trib resume');
-  for (const command of ['fix', 'resume']) expect(await run(command, '--yes')).toMatchObject({ code: 0 });
+  expect(await run('fix', '--yes')).toEqual({
+    code: 1,
+    text: expect.stringMatching(/only copies.*old copies/s),
+  });
+  expect(await run('fix', '--search-multiple-owners', '--yes')).toMatchObject({ code: 0 });
+  expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
   expect(await target.call('DBSIZE')).toBe(80);
 });
 

@@ -104,10 +104,12 @@ it('It reports the keys that the former target loses before they have returned',
   expect((await run('check')).text).not.toContain('did not finish');
 });
 
-it('The replica of a former target that restarts is elected', async () => {
-  const { owner, target, rollBack } = await halfMoved(undefined, false);
+it('The replica of a former target that restarts is elected, and its keys need a decision', async () => {
+  const { owner, target, rollBack, run } = await halfMoved(undefined, false);
   const { code, text } = await rollBack(() => restart(target));
-  expect([code, await owner.call('DBSIZE')], text).toEqual([0, 80]);
+  expect([code, text]).toEqual([5, expect.stringMatching(/only copies.*old copies/s)]);
+  const repair = await run('fix', '--search-multiple-owners', '--yes');
+  expect([repair.code, await owner.call('DBSIZE')], repair.text).toEqual([0, 80]);
 });
 
 it('An owner that is cut off gets no new epoch, with which it could win against its successor', async () => {

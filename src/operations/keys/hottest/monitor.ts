@@ -2,9 +2,11 @@
  * Counts the commands for each key with MONITOR. The master keeps in its memory what trib has not read yet, so the sample ends
  * early if trib falls behind. It also ends with the connection.
  */
-import { ConnectionLost, encodeCommands, ReplyError, refusal } from '../../../client/command.ts';
+
+import { encodeCommands, ReplyError, refusal } from '../../../client/command.ts';
 import type { NodeClient } from '../../../client/node-client.ts';
 import type { Context } from '../../../context/context.ts';
+import { TribError } from '../../../core/errors.ts';
 import { splitArgs } from '../../../protocol/resp/split-args.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
 import { isScript, type KeyPositions, keysOfCommand } from '../../../survey/command-keys.ts';
@@ -119,7 +121,10 @@ export async function sampleCommands(
   });
   if (counts.error !== undefined) throw refusal(master.address, ['MONITOR'], new ReplyError(counts.error));
   if (isLost)
-    throw new ConnectionLost(`${formatAddress(master.address)} has closed the connection of MONITOR.`);
+    throw new TribError(
+      'unreachable',
+      `${formatAddress(master.address)} has closed the connection of MONITOR.`,
+    );
   const hasFallenBehind = behindMs > maxBehindMs;
   const sampledMs = clock.monotonicMs() - startMs - (hasFallenBehind ? behindMs : 0);
   return { keys: counts.keysOver(sampledMs), hasFallenBehind };
