@@ -114,7 +114,12 @@ export class AtomicPeers {
 
   #info(): string {
     const version = `valkey_version:${this.version}`;
-    return [version, `used_memory_dataset:${this.datasetBytes}`, 'db0:keys=100,expires=0'].join('\r\n');
+    return [
+      version,
+      'rdb_last_load_keys_loaded:0',
+      `used_memory_dataset:${this.datasetBytes}`,
+      'db0:keys=100,expires=0',
+    ].join('\r\n');
   }
 
   #commandInfo(end: End, names: readonly string[]): string {

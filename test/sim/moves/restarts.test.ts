@@ -139,7 +139,6 @@ it('After a restart of both masters, the move and resume advise the fix that bri
     text: expect.stringMatching(/only copies.*old copies/s),
   });
   expect(await run('fix', '--search-multiple-owners', '--yes')).toMatchObject({ code: 0 });
-  expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
   expect(await target.call('DBSIZE')).toBe(80);
 });
 

@@ -121,10 +121,7 @@ export async function sampleCommands(
   });
   if (counts.error !== undefined) throw refusal(master.address, ['MONITOR'], new ReplyError(counts.error));
   if (isLost)
-    throw new TribError(
-      'unreachable',
-      `${formatAddress(master.address)} has closed the connection of MONITOR.`,
-    );
+    throw new TribError('connect', `${formatAddress(master.address)} has closed the connection of MONITOR.`);
   const hasFallenBehind = behindMs > maxBehindMs;
   const sampledMs = clock.monotonicMs() - startMs - (hasFallenBehind ? behindMs : 0);
   return { keys: counts.keysOver(sampledMs), hasFallenBehind };
