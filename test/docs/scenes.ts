@@ -13,14 +13,16 @@ const needsHosts = 'needs several hosts; test/operations/membership/placement.se
 /** Examples that are not run, with the reason. An entry that no longer occurs on its page fails the test. */
 export const notRun: readonly (readonly [page: string, example: string, reason: string])[] = [
   ['README.md', 'npm ci && npm pack', 'installs packages, which needs the network'],
-  ['README.md', 'npm install --global ./trib-0.4.0.tgz', 'changes this machine, and needs the network'],
-  ['README.md', 'npm install --save-dev ../trib/trib-0.4.0.tgz', 'needs the network'],
+  ['README.md', 'npm install --global ./trib-0.5.0.tgz', 'changes this machine, and needs the network'],
+  ['docs/install.md', 'npm ci && npm pack', 'installs packages, which needs the network'],
+  ['docs/install.md', 'npm install --global ./trib-0.5.0.tgz', 'changes this machine, and needs the network'],
+  ['docs/install.md', 'npm install --save-dev ../trib/trib-0.5.0.tgz', 'needs the network'],
   [
-    'README.md',
+    'docs/install.md',
     'npm install --global "$(npm pack --silent git+URL)"',
     'npm run test:long -- installs runs it',
   ],
-  ['README.md', 'npm install --save-dev git+URL', 'npm run test:long -- installs runs it'],
+  ['docs/install.md', 'npm install --save-dev git+URL', 'npm run test:long -- installs runs it'],
   ['README.md', 'npm ci && npm test', 'needs the network; .ci/run runs it'],
   ['docs/ci.md', 'yaml 1', 'is for GitHub; test/ci/action.servers.test.ts runs the steps of the action'],
   ['docs/ci.md', 'npm ci && npm pack', 'installs packages, which needs the network'],

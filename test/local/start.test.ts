@@ -1,13 +1,15 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { dirname, join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { systemClock } from '../../src/core/clock.ts';
 import { freePorts, isPortFree, portsFrom } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
+import { startNode } from '../../src/index.ts';
 import {
   isRunning,
   killProcesses,
   prepareNodeProcess,
+  provenByPort,
   stopProcesses,
   waitUntilReady,
 } from '../../src/local/process.ts';
@@ -141,11 +143,31 @@ describe('the state of a local cluster', () => {
     expect(() => readState(dir())).toThrow('was not written by trib up');
   });
 
-  it('has a default folder per user', () => {
-    expect(defaultDir()).toMatch(/trib-/);
+  it('is not among the temporary files, unless an earlier version has put it there', () => {
+    onTestFinished(() => void vi.unstubAllEnvs());
+    for (const name of ['TMPDIR', 'TEMP']) vi.stubEnv(name, dir());
+    vi.stubEnv('TRIB_DIR', '');
+    vi.stubEnv('XDG_STATE_HOME', dir('state'));
+    expect(dirname(defaultDir())).toBe(dir('state', 'trib'));
+    const earlier = dir(`trib-${process.getuid?.() ?? process.env['USERNAME'] ?? 'user'}`);
+    ensureDir(earlier);
+    writeFileSync(join(earlier, 'cluster.json'), '{}');
+    expect(defaultDir()).toBe(earlier);
+  });
+
+  it('makes its folder once', () => {
     const made = dir('a', 'b');
     expect(ensureDir(made)).toBe(true);
     expect(ensureDir(made)).toBe(false);
     expect(existsSync(made)).toBe(true);
   });
+});
+
+it('A process without a start ID counts as a node only if it serves the port', async () => {
+  const node = await startNode({ anyPort: true });
+  onTestFinished(() => node.close());
+  const on = (pid: number, port: number) => provenByPort({ pid, startId: '', port }, systemClock);
+  expect((await on(process.pid, node.port))?.isProven?.()).toBe(true);
+  expect(await on(process.ppid, node.port)).toBeUndefined();
+  expect(await on(process.pid, await freePort())).toBeUndefined();
 });

@@ -1,0 +1,40 @@
+/** The server name that trib sends with TLS. */
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
+import { createSecureContext, createServer } from 'node:tls';
+import { afterAll, expect, it } from 'vitest';
+import { dial } from '../../src/client/dial.ts';
+import { tlsSettings } from '../../src/client/tls.ts';
+import { systemClock } from '../../src/core/clock.ts';
+import { Authority, type CertificateFiles } from '../helpers/servers/certificates.ts';
+
+const authority = new Authority();
+afterAll(() => authority.remove());
+const read = ({ cert, key }: CertificateFiles) => ({ cert: readFileSync(cert), key: readFileSync(key) });
+const trusted = read(authority.sign('node'));
+const foreign = read(authority.selfSigned('gateway'));
+
+it.each([
+  ['the dialled name', 'localhost', undefined, trusted, ['localhost']],
+  ['that of --sni', 'localhost', 'other', trusted, ['other']],
+  ['none to an IP address', '127.0.0.1', undefined, trusted, []],
+  ['none again if the name gets another certificate', 'localhost', undefined, foreign, ['localhost']],
+])('sends %s', async (_, host, serverName, forName, expected) => {
+  const names: string[] = [];
+  const server = createServer({
+    ...trusted,
+    SNICallback(name, done) {
+      names.push(name);
+      done(null, createSecureContext(forName));
+    },
+  }).on('secureConnection', (socket) => socket.on('error', () => {}));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const tls = tlsSettings({ authorities: [readFileSync(authority.cert)], serverName });
+  const { port } = server.address() as AddressInfo;
+  const socket = await dial({ host, port }, systemClock, { tls, connectTimeoutMs: 10_000 }).finally(() =>
+    server.close(),
+  );
+  socket.destroy();
+  expect(names).toEqual(expected);
+});
