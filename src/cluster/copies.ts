@@ -7,7 +7,6 @@
 
 import { sumOf } from '../core/collections.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { infoVolatileKeys } from '../protocol/text/info.ts';
 import { isAlone } from './node-state.ts';
 import { type ClusterNode, lineIn, mastersOf, type NodeView, nodeById, type Topology } from './topology.ts';
 
@@ -70,17 +69,18 @@ export function hasSynced({ view }: ClusterNode): boolean {
 }
 
 /** True if lag or expiry cannot explain the difference. */
-export function hasFarFewerKeys(node: ClusterNode, other: ClusterNode): boolean {
+function hasFarFewerKeys(node: ClusterNode, other: ClusterNode): boolean {
   return keysOf(node) < keysOf(other) / 2;
 }
 
-/** True if lag and expiry do not explain why a detached replica has more keys than its master. Replicas keep expired keys. */
+/** The keys of a detached replica, without those that its master may have let expire. */
+export function unexpiredKeys(replica: NodeView | undefined, master: NodeView | undefined): number {
+  return (replica?.keyCount ?? 0) - Math.min(replica?.expiry?.volatile ?? 0, master?.expiry?.expired ?? 0);
+}
+
+/** True if lag and expiry do not explain why a detached replica has more keys than its master. */
 export function hasKeysBeyond(replica: NodeView, master: NodeView): boolean {
-  const lasting = ({ keyCount, info }: NodeView): number => keyCount - (info ? infoVolatileKeys(info) : 0);
-  const missing = lasting(replica) - lasting(master);
-  return (
-    missing > Math.max(0, lasting(replica) * tolerableKeyShare) || master.keyCount < replica.keyCount / 2
-  );
+  return unexpiredKeys(replica, master) * (1 - tolerableKeyShare) > master.keyCount;
 }
 
 /** Sorts copies of the same slots, the best first. Of equal ones, those that may be elected come first. */

@@ -6,7 +6,6 @@
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import {
-  hasFarFewerKeys,
   hasForeignData,
   hasSynced,
   keysIn,
@@ -16,6 +15,7 @@ import {
   rankCopies,
   rootOf,
   slotsFollowedBy,
+  unexpiredKeys,
   unplacedCopies,
 } from './copies.ts';
 import { writesMissed } from './copy-age.ts';
@@ -285,7 +285,7 @@ function hasLostDataOf(master: ClusterNode, replica: ClusterNode): boolean {
   const isOlderFile =
     !hasSynced(replica) &&
     (master.view?.uptimeSeconds ?? 0) > (replica.view?.uptimeSeconds ?? 0) + sameRestartSeconds;
-  return !isOlderFile && hasFarFewerKeys(master, replica);
+  return !isOlderFile && keysOf(master) < unexpiredKeys(replica.view, master.view) / 2;
 }
 
 /** Nodes that started within this time were restarted by the same event. */

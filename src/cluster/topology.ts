@@ -30,6 +30,8 @@ export interface NodeView {
   readonly currentEpoch: number;
   /** Keys in all databases. */
   readonly keyCount: number;
+  /** Those of them that can expire, and the keys that have expired since its start. A detached replica keeps expired keys. */
+  readonly expiry?: { readonly volatile: number; readonly expired: number };
   /** Counted only if its role does not tell which slots its keys belong to. */
   readonly keysBySlot?: ReadonlyMap<number, number>;
   /** Why `keysBySlot` is missing although it is needed. */

@@ -114,7 +114,13 @@ export function awaitingElection(steps: readonly Step[], plan: Plan, topology: T
 
 function mastersOfToday(plan: Plan, topology: Topology): Situation['now'] {
   const shards = shardsIn(plan);
-  return (node) => masterNow(node, topology, shards);
+  // A master that the plan has replaced, or its replicas, may have migrated to another shard since.
+  const hasSlots = ({ id }: NodeRef): boolean => (nodeById(topology, id)?.slotCount ?? 0) > 0;
+  const done = stepsOf(plan.steps, 'take-over').filter(
+    ({ node, master }) => hasSlots(node) && !hasSlots(master),
+  );
+  return (node) =>
+    done.find(({ master }) => master.id === node.id)?.node ?? masterNow(node, topology, shards);
 }
 
 function follow(step: Step, situation: Situation): Step | undefined {

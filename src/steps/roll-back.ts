@@ -109,6 +109,7 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
     (slot) => !migrating.has(slot),
   );
   await warnOfOldCopies(ends, slots, context);
+  await warnOfOldCopies({ source: owner, sourceInfo: targetInfo }, slots, context);
   await warnOfHiddenKeys({ owner, holder }, served, context);
   const log = await beginLog(ends, slots, context);
   const stopWatching = context.failovers.watch(step, [ofKeys, ofSlots], () => ends.lost.abort());

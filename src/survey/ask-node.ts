@@ -22,9 +22,11 @@ import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import {
   type InfoFields,
+  infoExpiredKeys,
   infoKeyCount,
   infoLoadedModules,
   infoNumber,
+  infoVolatileKeys,
   parseInfo,
 } from '../protocol/text/info.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
@@ -177,6 +179,7 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
     state: clusterInfo.get('cluster_state') === 'ok' ? 'ok' : 'fail',
     currentEpoch: infoNumber(clusterInfo, 'cluster_current_epoch') ?? 0,
     keyCount: infoKeyCount(info),
+    expiry: { volatile: infoVolatileKeys(info), expired: infoExpiredKeys(info) },
     loadedPercent: loadedPercentIn(info),
     uptimeSeconds: infoNumber(info, 'uptime_in_seconds'),
     ...(getOrAdd(listsFailing, kind, () => lines.some(isFailing)) && {

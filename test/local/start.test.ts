@@ -8,6 +8,7 @@ import { startNode } from '../../src/index.ts';
 import {
   isRunning,
   killProcesses,
+  type NodeProcess,
   prepareNodeProcess,
   provenByPort,
   stopProcesses,
@@ -166,7 +167,8 @@ describe('the state of a local cluster', () => {
 it('A process without a start ID counts as a node only if it serves the port', async () => {
   const node = await startNode({ anyPort: true });
   onTestFinished(() => node.close());
-  const on = (pid: number, port: number) => provenByPort({ pid, startId: '', port }, systemClock);
+  const on = (pid: number, port: number) =>
+    provenByPort<NodeProcess & { port: number }>({ pid, startId: '', port }, systemClock);
   expect((await on(process.pid, node.port))?.isProven?.()).toBe(true);
   expect(await on(process.ppid, node.port)).toBeUndefined();
   expect(await on(process.pid, await freePort())).toBeUndefined();

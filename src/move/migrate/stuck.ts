@@ -27,7 +27,7 @@ import type { Leg } from '../journal/records.ts';
 const chooseCopies =
   'Delete the wrong copies, or move the slots again with --replace to keep the values of the source.';
 const afterFailover =
-  'After a failover or a restart, the source may have old copies of these keys, or clients may have created them anew there. --replace would destroy the contents on the target: compare the two copies of each key, merge them if need be, and keep one.';
+  'After a failover or a restart, the source may have old copies of these keys, or clients may have created them anew there. --replace would destroy the contents on the target: compare the two copies of each key, merge them if need be, and keep one. If a client has deleted one by then, the other is back.';
 
 /** The error for slots that stay open. Differing keys are reported before others. */
 export function whyStuck(ends: Ends, stuck: readonly StuckSlot[], legs: readonly Leg[]): TribError {

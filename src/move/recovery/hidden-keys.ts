@@ -28,7 +28,7 @@ export async function warnOfHiddenKeys(
 
 /** A source that has lost its latest writes has the moved keys of open slots again, and serves them. */
 export async function warnOfOldCopies(
-  { source, sourceInfo }: Running,
+  { source, sourceInfo }: Pick<Running, 'source' | 'sourceInfo'>,
   open: readonly number[],
   context: MoveContext,
 ): Promise<void> {

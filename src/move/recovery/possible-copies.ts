@@ -1,10 +1,12 @@
 /** Finds the hidden keys that may be old copies, for moves, roll-backs and repairs; see cluster/old-copies.ts. Only reads. */
+
 import type { NodeClient } from '../../client/node-client.ts';
 import { type HiddenKeys, mayHaveLoadedKeys, mayHaveOldData } from '../../cluster/old-copies.ts';
 import { inChunks, sumOf } from '../../core/collections.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { askInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot, keysIn, listKeys } from '../../survey/slot-keys.ts';
 import type { Leg } from '../journal/records.ts';
 
@@ -43,7 +45,9 @@ export async function findPossibleCopies(
   for (const [slot, keys] of await countKeysBySlot(holder.client, unknown))
     hidden.push({ slot, keys, shared: await countShared(holder.client, owner.client, slot, keys) });
   // A key that has moved is gone from its source.
-  return isSuspect || hidden.some(({ shared }) => shared > 0) ? hidden : [];
+  if (isSuspect || hidden.length === 0 || hidden.some(({ shared }) => shared > 0)) return hidden;
+  const statistics = await askInfo(holder.client);
+  return statistics === undefined || transfersOf(statistics).received === 0 ? hidden : [];
 }
 
 /** True if the leg has begun with this process of the holder, so that its keys of those slots are from that move. */

@@ -64,9 +64,8 @@ export async function recover(
   await drive('half-open');
   // Before the source redirects clients to the target, where they would create lost keys anew.
   await auditSlots(ends, SlotSet.fromRanges(step.slots), context);
-  const open = halfMoved.filter((slot) => states.get(slot) === 'open');
   await drive('importing', 'taken', 'known');
-  await warnOfOldCopies(ends, open, context);
+  await warnOfOldCopies(ends, halfMoved, context);
   const migrating = new Set(ownLineOf(views.source)?.migrating.map(({ slot }) => slot));
   await warnOfHiddenKeys(
     { owner: source, holder: target },

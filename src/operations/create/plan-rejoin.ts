@@ -65,7 +65,7 @@ function refuseOverwriting(cluster: Topology): void {
         'unsafe',
         `${nameOfNode(master)} may have the only copy of its keys: the node that has replaced it, ${successor.id.slice(0, 8)}, does not answer.`,
         {
-          hint: `If that node will not return with its files: ${advice`trib fix ${seeds} --fix-with-unreachable-masters`}`,
+          hint: `If that node will not return with its files, start no pod, and run this twice, to reconnect the nodes and then to promote this copy: ${advice`trib fix ${seeds} --fix-with-unreachable-masters --allow-data-loss`}`,
         },
       );
     for (const replica of replicasOf(cluster, master.id)) {
@@ -77,7 +77,8 @@ function refuseOverwriting(cluster: Topology): void {
           {
             hint: [
               `If the master has the right data: ${advice`trib fix ${seeds}`}`,
-              `If the replica has, first run: ${advice`trib failover ${nameOfNode(replica)} --takeover --allow-data-loss`}`,
+              `If the replica has, promote it: ${advice`trib failover ${seeds} ${nameOfNode(replica)} --takeover --allow-data-loss`}`,
+              `Then let the others follow: ${advice`trib fix ${seeds} --allow-data-loss`}`,
             ].join('\n'),
           },
         );

@@ -1,8 +1,11 @@
 /** Finds the keys that a repair has to take for possible old copies, and words what it may do with them. */
+
 import type { ClientPool } from '../../client/pool.ts';
+import { rootOf } from '../../cluster/copies.ts';
 import { type HiddenKeys, oldCopiesInDoubt, slotsOfKeys } from '../../cluster/old-copies.ts';
 import { answeringMasters, claimantsBySlot, type SlotFacts } from '../../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../../cluster/topology.ts';
+import { nodeById } from '../../cluster/topology.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import { groupBy, sumOf } from '../../core/collections.ts';
 import type { LeftEvidence } from '../../move/journal/folder.ts';
@@ -44,11 +47,42 @@ export async function askOldCopies(
     const held = [...slots].filter((slot) => facts.keys.get(slot)?.has(holder.id));
     for (const [owner, some] of groupBy(held, (slot) => claimants[slot]?.[0])) {
       if (owner === undefined || owner === holder) continue;
-      const hidden = await findPossibleCopies(await masterOf(holder), await masterOf(owner), some, journal);
+      // A move to a third master says nothing about the keys of this one.
+      const migrating = owner.migrating.filter(({ nodeId }) => !isThirdShard(topology, nodeId, holder));
+      const hidden = await findPossibleCopies(
+        await masterOf(holder),
+        await masterOf({ ...owner, migrating }),
+        some,
+        journal,
+      );
       if (hidden.length > 0) found.push({ node: refTo(holder), owner: refTo(owner), hidden });
     }
   }
   return found;
+}
+
+function isThirdShard(topology: Topology, id: string, holder: ClusterNode): boolean {
+  const node = nodeById(topology, id);
+  const master = node && rootOf(topology, node);
+  return master !== undefined && master !== holder && (master.slotCount > 0 || master.importing.length > 0);
+}
+
+/** Those of slots that the owner moves to a third master. That move is finished first, as if they were not there. */
+export function besideOpenSlots(all: readonly OldCopies[], topology: Topology): OldCopies[] {
+  return all
+    .map((copies) => {
+      const open = new Set(nodeById(topology, copies.owner.id)?.migrating.map(({ slot }) => slot));
+      return { ...copies, hidden: copies.hidden.filter(({ slot }) => open.has(slot)) };
+    })
+    .filter(({ hidden }) => hidden.length > 0);
+}
+
+export function withoutCopies(facts: SlotFacts, all: readonly OldCopies[]): SlotFacts {
+  const keys = new Map(facts.keys);
+  for (const { node, hidden } of all)
+    for (const { slot } of hidden)
+      keys.set(slot, new Map([...(keys.get(slot) ?? [])].filter(([id]) => id !== node.id)));
+  return { ...facts, keys };
 }
 
 export function slotsOfCopies(all: readonly OldCopies[]): SlotSet {

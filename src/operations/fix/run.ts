@@ -40,7 +40,15 @@ import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { survey } from '../../survey/survey.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
 import { fixingEvent, leftNotes, lossNotes, refusalNotes, strayNote, unknownLossNotes } from './notes.ts';
-import { askOldCopies, deletionOf, type OldCopies, oldCopiesNote, slotsOfCopies } from './old-copies.ts';
+import {
+  askOldCopies,
+  besideOpenSlots,
+  deletionOf,
+  type OldCopies,
+  oldCopiesNote,
+  slotsOfCopies,
+  withoutCopies,
+} from './old-copies.ts';
 import { type FixRequest, planFix } from './plan.ts';
 import { refuseEscalation } from './plan-scope.ts';
 import { askUnreadable } from './unreadable.ts';
@@ -190,9 +198,15 @@ class Repair {
   /** Only an approved plan may delete old copies. */
   #plan(diagnosis: Diagnosis, { deletions, unjournaled, notGathered }: CopiesFound): Plan {
     const { topology, facts, moving } = diagnosis;
-    const spared = [...deletions.flatMap(({ slots }) => slots), ...slotsOfCopies(notGathered).ranges()];
-    const request = this.#request(diagnosis, SlotSet.fromRanges(spared));
-    const withCopies = { ...facts, withOldCopies: slotsOfCopies(unjournaled) };
+    const spared = SlotSet.fromRanges([
+      ...deletions.flatMap(({ slots }) => slots),
+      ...slotsOfCopies(notGathered).ranges(),
+    ]);
+    const withOldCopies = slotsOfCopies(unjournaled);
+    const ignored = besideOpenSlots(notGathered, topology);
+    for (const slot of slotsOfCopies(ignored)) for (const set of [spared, withOldCopies]) set.delete(slot);
+    const request = this.#request(diagnosis, spared);
+    const withCopies = { ...withoutCopies(facts, ignored), withOldCopies };
     const plan = besideMoves(planFix(topology, withCopies, request), moving.slots);
     return this.#approved === undefined ? { ...plan, steps: [...deletions, ...plan.steps] } : plan;
   }

@@ -53,6 +53,11 @@ export function infoVolatileKeys(fields: InfoFields): number {
   return [...counts].reduce((sum, [, count]) => sum + Number(count), 0);
 }
 
+/** Returns the number of keys that have expired since the start, also while they were loaded. */
+export function infoExpiredKeys(fields: InfoFields): number {
+  return (infoNumber(fields, 'expired_keys') ?? 0) + (infoNumber(fields, 'rdb_last_load_keys_expired') ?? 0);
+}
+
 /** The loaded modules, from the text of INFO: the field "module" is repeated for each. */
 export function infoLoadedModules(text: string): { name: string; version: number }[] {
   const lines = text.matchAll(/^module:name=([^,\s]+)(?:,ver=(\d+))?/gm);

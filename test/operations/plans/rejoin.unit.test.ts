@@ -23,11 +23,13 @@ function moved(self: number, members: readonly Member[], options: ViewOptions = 
 const withReplica = (options: ViewOptions) =>
   topologyOf(threeAndThree.map(({ number }) => moved(number, threeAndThree, number === 4 ? options : {})));
 
-it.each([
-  ['as many keys', {}],
-  ['keys that have expired', { keyCount: 140, info: new Map([['db0', 'keys=140,expires=40']]) }],
-])('reconnects a replica with %s', (_, options) => {
-  expect(planReconnect(withReplica(options))?.steps).toMatchObject([{ kind: 'reconnect' }]);
+it.each([0, 40, 700])('reconnects a replica with %i keys that have expired on its master', (expired) => {
+  const views = threeAndThree.map(({ number }) =>
+    number === 4
+      ? { ...moved(4, threeAndThree, { keyCount: 100 + expired }), expiry: { volatile: expired, expired: 0 } }
+      : { ...moved(number, threeAndThree), expiry: { volatile: 0, expired } },
+  );
+  expect(planReconnect(topologyOf(views))?.steps).toMatchObject([{ kind: 'reconnect' }]);
 });
 
 it('leaves a replica with more keys to a person', () => {

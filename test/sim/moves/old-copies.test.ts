@@ -106,6 +106,33 @@ it('Nor does a move use them on a replica that has copied them and was promoted'
   ]);
 });
 
+it.each([[[]], [['--delete-old-copies']]])(
+  'fix %j finishes a move to a third master without them',
+  async (flags) => {
+    const { cluster, source, target, third, disturb, run } = await moved();
+    await disturb(['reshard', '--range', '0-3', '--to', third.address], 3, async (child) =>
+      child.kill('SIGKILL'),
+    );
+    await restart(source);
+    await cluster.untilQuiet();
+    const { code, text } = await run('fix', '--yes', ...flags);
+    const served = async () => Number(await target.call('DBSIZE')) + Number(await third.call('DBSIZE'));
+    expect([code, await served()], text).toEqual([1, 79]);
+    const deletion = await run('fix', '--yes', '--delete-old-copies');
+    expect([deletion.code, await served(), await source.call('DBSIZE')], deletion.text).toEqual([0, 79, 0]);
+  },
+);
+
+it('A roll-back warns that a restarted owner has old copies', async () => {
+  const { barReplica, cluster, source, move, run } = await start();
+  await barReplica();
+  await cluster.replicasOf(source)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+  await move([], 3, async (child) => child.kill('SIGKILL'));
+  await restart(source);
+  await cluster.untilQuiet();
+  expect((await run('fix', '--roll-back', '--yes')).text).toContain(`${source.address} may have old copies`);
+});
+
 /** The target has restarted before the move, and the source has lost its open slots in a failover and back. */
 async function withOnlyCopies() {
   const started = await start();

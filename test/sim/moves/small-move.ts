@@ -83,7 +83,10 @@ class SmallMove {
       exits.push(...(await repair(this.#stage, [hasJournal ? 'resume' : 'fix', this.#seed])));
     exits.push(...(await followCheck(this.#stage, this.#seed)));
     // Valkey's slots have stayed open until the dead target was removed, or the cluster needed a repair first.
-    if (hasJournal && /cannot end while the former target|no longer fits/.test(exits[1]?.stderr ?? ''))
+    if (
+      hasJournal &&
+      /cannot end while the former target|no longer fits/.test(`${exits[1]?.stdout}${exits[1]?.stderr}`)
+    )
       exits.push(...(await repair(this.#stage, ['resume', this.#seed])));
     // Claims may still be on their way.
     await world.sleep(nodeTimeoutMs);

@@ -109,7 +109,9 @@ export class Failure {
 
   /** Of the replica that has taken over with the data from before the failure. */
   get promotion(): Promotion | undefined {
+    // CLUSTER RESET makes a master of a replica too, but without its data.
     return this.#cluster.all
+      .filter((node) => !this.#cluster.spares.includes(node))
       .flatMap(({ promotions }) => promotions)
       .find(({ replicationId, timeMs }) => replicationId === this.#replicationId && timeMs >= this.timeMs);
   }
