@@ -84,6 +84,7 @@ const questions: readonly Command[] = [
   ['INFO', 'replication'],
   ['INFO', 'keyspace'],
   ['INFO', 'persistence'],
+  ['INFO', 'stats'],
 ];
 
 /** By the kind of a view, which a thousand nodes can share. */

@@ -115,8 +115,15 @@ const events: Readonly<Record<string, (story: Story) => Promise<void>>> = {
     await set.kill(six);
     await set.start(six);
   },
-  'all pods are deleted at once': async ({ set }) => {
+  'all pods are deleted at once, and most keys expire meanwhile': async ({ set }) => {
+    const expiryMs = Date.now() + 5000;
+    set.cli(
+      0,
+      ['-c'],
+      Array.from({ length: 2000 }, (_, index) => `set brief${index} v pxat ${expiryMs}\n`).join(''),
+    );
     await set.stop(six);
+    await set.until(() => Date.now() > expiryMs, 'the keys have not expired');
     await set.start(six);
   },
   'a replica returns without its volume': (story) => returnWithoutVolume(story, story.shard[1]),
