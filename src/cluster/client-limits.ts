@@ -12,14 +12,15 @@ const nearShare = 0.9;
 /** Of maxmemory. */
 const fillingShare = 0.25;
 
-/** `limit`: undefined if it is unknown. Redis 6.0 has it only among its settings. */
+/** `limit`: undefined if it is unknown. Redis 6.0 has it only among its settings, and does not count its two links to each of the other `nodes`. */
 export function connectionsOf(
   info: InfoFields,
   settings: ReadonlyMap<string, string> | undefined,
+  nodes: number,
 ): { readonly used: number; readonly limit: number | undefined } {
-  const kinds = ['connected_clients', 'connected_slaves', 'cluster_connections'];
+  const clients = sumOf(['connected_clients', 'connected_slaves'], (name) => infoNumber(info, name) ?? 0);
   const limit = infoNumber(info, 'maxclients') ?? (Number(settings?.get('maxclients')) || undefined);
-  return { used: sumOf(kinds, (name) => infoNumber(info, name) ?? 0), limit };
+  return { used: clients + (infoNumber(info, 'cluster_connections') ?? 2 * (nodes - 1)), limit };
 }
 
 /** A clause. Undefined unless they are what fills a server. */
@@ -38,7 +39,7 @@ export function findClientLimits(topology: Topology): Finding[] {
   return topology.nodes.flatMap((node) => {
     const { info, settings } = node.view ?? {};
     if (info === undefined) return [];
-    const { used, limit = Number.POSITIVE_INFINITY } = connectionsOf(info, settings);
+    const { used, limit = Number.POSITIVE_INFINITY } = connectionsOf(info, settings, topology.nodes.length);
     const filled = whatClientsFill(info);
     const found = [
       used > nearShare * limit &&

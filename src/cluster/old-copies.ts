@@ -19,20 +19,15 @@ export interface HiddenKeys {
   readonly shared: number;
 }
 
-/** Servers that were started together have uptimes within this time. */
-const sameStartSeconds = 1;
-
 /** False only if the server shows that it has started empty. Redis 6 does not count loaded keys, and none counts those of appended commands. */
 export function mayHaveLoadedKeys(info: InfoFields): boolean {
   return infoNumber(info, 'rdb_last_load_keys_loaded') !== 0 || hasAppendOnlyFile(info);
 }
 
-/** True if the holder was promoted, has loaded keys, or may have while the owner was running. Takes the INFO of both. */
-export function mayHaveOldData(holder: InfoFields, owner: InfoFields): boolean {
-  const isPromoted = (infoNumber(holder, 'second_repl_offset') ?? 0) > emptyStreamBytes;
-  const [ofHolder = 0, ofOwner = 0] = [holder, owner].map((info) => infoNumber(info, 'uptime_in_seconds'));
-  const hasRestarted = mayHaveLoadedKeys(holder) && ofOwner - ofHolder > sameStartSeconds;
-  return isPromoted || hasRestarted || Boolean(infoNumber(holder, 'rdb_last_load_keys_loaded'));
+/** True if its INFO shows that it was promoted, or has started with keys. */
+export function mayHaveOldData(info: InfoFields): boolean {
+  const isPromoted = (infoNumber(info, 'second_repl_offset') ?? 0) > emptyStreamBytes;
+  return isPromoted || Boolean(infoNumber(info, 'rdb_last_load_keys_loaded'));
 }
 
 /** All of them if clients would see any key again that the owner lacks, because the others are evidence. Otherwise none. */

@@ -3,6 +3,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../core/clock.ts';
+import { TribError } from '../core/errors.ts';
+import { reasonOf } from '../core/file-errors.ts';
 import { removeFolder } from '../core/platform/files.ts';
 import { removeIfEmpty, withLock } from './lock.ts';
 import { provenByPort, stopProcesses } from './process.ts';
@@ -43,9 +45,21 @@ async function stopCluster({ nodes }: LocalCluster): Promise<number> {
 /** Like `stopCluster`, then removes the folders of the nodes and the state. */
 export async function removeCluster(dir: string, cluster: LocalCluster): Promise<number> {
   const stopped = await stopCluster(cluster);
-  for (const name of [...cluster.nodes.map((node) => node.dir), ...(cluster.starting ?? [])])
-    removeFolder(join(dir, name));
-  if (cluster.tls === 'made') removeFolder(join(dir, TLS_DIR));
+  const folders = [...cluster.nodes.map((node) => node.dir), ...(cluster.starting ?? [])];
+  for (const name of cluster.tls === 'made' ? [...folders, TLS_DIR] : folders) {
+    try {
+      removeFolder(join(dir, name));
+    } catch (cause) {
+      throw new TribError(
+        'failed',
+        `The nodes have stopped, but ${join(dir, name)} cannot be deleted: ${reasonOf(cause)}.`,
+        {
+          hint: 'Close what uses that folder, such as a shell or a node whose start was interrupted, and run the command again.',
+          cause,
+        },
+      );
+    }
+  }
   for (const file of stateFiles) rmSync(join(dir, file), { force: true });
   return stopped;
 }

@@ -2,6 +2,7 @@
  * Updates the steps of a plan after failovers, so that they name the present masters of the shards. Steps that mean
  * one machine, such as a node that leaves the cluster, stay unchanged. Pure.
  */
+
 import { withViews } from '../cluster/merge.ts';
 import { isGone } from '../cluster/node-state.ts';
 import {
@@ -19,6 +20,7 @@ import { versionFrom } from '../protocol/text/server-replies.ts';
 import type { Plan } from './plan.ts';
 import { masterNow, ownsSlots, shardsIn } from './shards.ts';
 import { followStep, mastersIn, type Step, stepsOf } from './steps/kinds.ts';
+import type { MoveSlots } from './steps/move-slots.ts';
 import type { Replicate } from './steps/replicate.ts';
 import { distinctNodes, type NodeRef } from './steps/step-kind.ts';
 
@@ -125,7 +127,17 @@ function mastersOfToday(plan: Plan, topology: Topology): Situation['now'] {
 
 function follow(step: Step, situation: Situation): Step | undefined {
   const followed = followStep(step, situation.now);
+  if (followed?.kind === 'move-slots') return withPassingMasters(followed, situation.topology);
   return followed?.kind === 'replicate' ? afterPromotion(followed, situation) : followed;
+}
+
+/** Open slots can name a replica that was the master of its shard for a moment. */
+function withPassingMasters(step: MoveSlots, topology: Topology): MoveSlots {
+  const [source, target] = [nodeById(topology, step.source.id), nodeById(topology, step.target.id)];
+  const named = (open: readonly OpenSlot[] = [], master: NodeRef): string[] =>
+    open.map(({ nodeId }) => nodeId).filter((id) => nodeById(topology, id)?.masterId === master.id);
+  const ids = [...named(source?.migrating, step.target), ...named(target?.importing, step.source)];
+  return ids.length === 0 ? step : { ...step, formerIds: [...new Set([...(step.formerIds ?? []), ...ids])] };
 }
 
 /** A new plan would leave such a replica out too. The step that forgets its master warns of it. */

@@ -64,7 +64,7 @@ export function refuseTransfers(
   doing: string,
 ): void {
   refuse(doing, whyNotMoved(topology, transfers, involved));
-  const open = mastersOf(topology).flatMap((node) => openBesides(node, transfers));
+  const open = mastersOf(topology).flatMap((node) => openBesides(topology, node, transfers));
   if (open.length > 0)
     refuse(doing, [...open, `Finish or cancel that move first: ${advice`trib fix ${seedsOf(topology)}`}`]);
 }
@@ -130,12 +130,20 @@ function holdsSlots(topology: Topology, id: string): boolean {
   return (nodeById(topology, id)?.slotCount ?? 0) > 0;
 }
 
+/** An open slot can name a replica that was the master for a moment. */
+function isOfShard(topology: Topology, id: string, masterId: string): boolean {
+  return id === masterId || nodeById(topology, id)?.masterId === masterId;
+}
+
 /** True if all open slots of the node belong to one of the moves. */
 function isPartOf(topology: Topology, id: string, moves: readonly Move[]): boolean {
   const node = nodeById(topology, id);
   if (node === undefined) return false;
   const isMove = (sourceId: string, targetId: string): boolean =>
-    moves.some(({ source, target }) => source.id === sourceId && target.id === targetId);
+    moves.some(
+      ({ source, target }) =>
+        isOfShard(topology, sourceId, source.id) && isOfShard(topology, targetId, target.id),
+    );
   return (
     node.migrating.every(({ nodeId }) => isMove(id, nodeId)) &&
     // A source that restarts with old copies of moved keys imports their slots.
@@ -148,10 +156,13 @@ function isPartOf(topology: Topology, id: string, moves: readonly Move[]): boole
 }
 
 /** A sentence about open slots of the node that are not part of the planned moves. */
-function openBesides(node: ClusterNode, transfers: readonly Transfer[]): string[] {
+function openBesides(topology: Topology, node: ClusterNode, transfers: readonly Transfer[]): string[] {
   const planned = (sourceId: string, targetId: string): SlotSet =>
     new SlotSet(
-      transfers.find(({ source, target }) => source.id === sourceId && target.id === targetId)?.slots ?? [],
+      transfers.find(
+        ({ source, target }) =>
+          isOfShard(topology, sourceId, source.id) && isOfShard(topology, targetId, target.id),
+      )?.slots ?? [],
     );
   const besides = [
     ...node.migrating.filter(({ slot, nodeId }) => !planned(node.id, nodeId).has(slot)),

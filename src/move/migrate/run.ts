@@ -60,7 +60,7 @@ export async function moveWithMigrate(
     }));
     if (slots.some(({ keys }) => keys > 0)) await refuseKeys(ends, slots, guard, context);
     const revealed = [...onTarget.keys()].filter((slot) => states.get(slot) === 'stable');
-    if (revealed.length > 0 && mayHaveOldData(ends.targetInfo, ends.sourceInfo))
+    if (revealed.length > 0 && mayHaveOldData(ends.targetInfo))
       context.emit(oldCopiesWarning(ends.target.address, revealed));
     log = new BatchLog(ends, leg, context);
     const isNewToTarget = (slot: number): boolean => !onTarget.has(slot);

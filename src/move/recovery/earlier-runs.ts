@@ -17,9 +17,14 @@ import { examine } from '../verdict/examine.ts';
 import { Scene } from '../verdict/scene.ts';
 import { findOldCopies, oldCopiesLeft } from './old-copies.ts';
 
-export function slotsOf({ records }: LeftEvidence): SlotSet {
+/** Those of all legs, or of one. */
+export function slotsOf({ records }: LeftEvidence, legId?: string): SlotSet {
   return new SlotSet(
-    records.flatMap((record) => (record.type === 'slots' ? record.slots.map(({ slot }) => slot) : [])),
+    records.flatMap((record) =>
+      record.type === 'slots' && (legId ?? record.legId) === record.legId
+        ? record.slots.map(({ slot }) => slot)
+        : [],
+    ),
   );
 }
 

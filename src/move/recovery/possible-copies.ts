@@ -5,6 +5,7 @@ import { type HiddenKeys, mayHaveLoadedKeys, mayHaveOldData } from '../../cluste
 import { inChunks, sumOf } from '../../core/collections.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
+import { commandStats } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { askInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot, keysIn, listKeys } from '../../survey/slot-keys.ts';
@@ -31,7 +32,7 @@ export async function findPossibleCopies(
   slots: Iterable<number>,
   journal: readonly Journaled[],
 ): Promise<HiddenKeys[]> {
-  const isSuspect = mayHaveOldData(holder.info, owner.info);
+  const isSuspect = mayHaveOldData(holder.info);
   if (!isSuspect && !mayHaveLoadedKeys(holder.info)) return [];
   const served = SlotSet.fromRanges(owner.own.slots);
   for (const { slot } of owner.own.migrating) served.delete(slot);
@@ -46,8 +47,13 @@ export async function findPossibleCopies(
     hidden.push({ slot, keys, shared: await countShared(holder.client, owner.client, slot, keys) });
   // A key that has moved is gone from its source.
   if (isSuspect || hidden.length === 0 || hidden.some(({ shared }) => shared > 0)) return hidden;
-  const statistics = await askInfo(holder.client);
-  return statistics === undefined || transfersOf(statistics).received === 0 ? hidden : [];
+  return sumOf(hidden, ({ keys }) => keys) > (await askArrivals(holder.client)) ? hidden : [];
+}
+
+/** The commands since the start of a server that can have put a key into a slot of another master. 0 if it does not tell. */
+async function askArrivals(client: NodeClient): Promise<number> {
+  const info = await askInfo(client);
+  return info === undefined ? 0 : transfersOf(info).received + (commandStats(info).get('asking')?.calls ?? 0);
 }
 
 /** True if the leg has begun with this process of the holder, so that its keys of those slots are from that move. */

@@ -22,7 +22,12 @@ const nodesAtOnce = 4;
 export function clients(options: SeededOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* ({ pool, seeds, elapsedMs }) {
     const topology = await surveyMembers(pool, seeds);
-    const { answers, unavailable } = await askEachNode(pool, topology.nodes, readClients, nodesAtOnce);
+    const { answers, unavailable } = await askEachNode(
+      pool,
+      topology.nodes,
+      (client, member) => readClients(client, member, topology.nodes.length),
+      nodesAtOnce,
+    );
     const shareOf = ({ connections, maxClients }: NodeClients): number =>
       connections / (maxClients ?? Number.POSITIVE_INFINITY);
     const nodes = answers.map(({ ofNode }) => ofNode).sort((a, b) => shareOf(b) - shareOf(a));
@@ -40,6 +45,7 @@ export function clients(options: SeededOptions): AsyncGenerator<TribEvent, void>
 async function readClients(
   client: NodeClient,
   member: ClusterNode,
+  nodes: number,
 ): Promise<{ ofNode: NodeClients; shares: Share[] }> {
   const list = await client.callOrFail(['CLIENT', 'LIST'], patiently);
   const [[ownId], info] = await Promise.all([
@@ -50,7 +56,7 @@ async function readClients(
   const others = parseClients(Buffer.isBuffer(list) ? list.latin1Slice() : '').filter(
     ({ id }) => id !== String(ownId),
   );
-  const [{ used, limit }, { limitBytes, usedBytes }] = [connectionsOf(info, settings), memoryOf(info)];
+  const [{ used, limit }, { limitBytes, usedBytes }] = [connectionsOf(info, settings, nodes), memoryOf(info)];
   const limits = { node: nameOfNode(member), maxClients: limit ?? null };
   const memoryBytes = Number.isFinite(limitBytes) ? limitBytes : Math.max(usedBytes, leastMemoryBytes);
   return {

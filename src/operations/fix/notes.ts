@@ -86,7 +86,10 @@ export function unknownLossNotes(plan: Plan, topology: Topology, context: Contex
   const slots = openSlotsIn(topology).flatMap(({ targetId, ends, slots }) => {
     const target = nodeById(topology, targetId);
     if (ends === 'target' && !slots.some((slot) => moving.has(slot))) return [];
-    return ends === 'source' || target?.view === undefined || continuesStream(target) ? slots : [];
+    if (target?.view === undefined || continuesStream(target)) return slots;
+    // A source that restarts can find a mark in its nodes.conf for a slot that the target has long had.
+    const taken = SlotSet.fromRanges(target.slots);
+    return ends === 'source' ? slots.filter((slot) => !taken.has(slot)) : [];
   });
   if (slots.length === 0 || leftEvidence(plan, topology, context).length > 0) return [];
   return [

@@ -11,6 +11,7 @@ import { groupBy, sumOf } from '../../core/collections.ts';
 import type { LeftEvidence } from '../../move/journal/folder.ts';
 import { legsIn } from '../../move/journal/records.ts';
 import { slotsOf } from '../../move/recovery/earlier-runs.ts';
+import { oldCopiesWarning } from '../../move/recovery/hidden-keys.ts';
 import { findPossibleCopies } from '../../move/recovery/possible-copies.ts';
 import type { DeleteOldCopies } from '../../plan/steps/recovery.ts';
 import { type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
@@ -34,7 +35,7 @@ export async function askOldCopies(
   const journal = left.flatMap((one) =>
     Array.from(new Map(legsIn(one.records).map((leg) => [leg.id, leg])).values(), (leg) => ({
       leg,
-      slots: slotsOf(one),
+      slots: slotsOf(one, leg.id),
     })),
   );
   const masterOf = async (own: ClusterNode) => ({
@@ -97,4 +98,8 @@ export function deletionOf({ node, owner, hidden }: OldCopies): DeleteOldCopies 
 export function oldCopiesNote({ node, owner, hidden }: OldCopies): TribEvent {
   const { message, hint } = oldCopiesInDoubt(node.address, owner.address, hidden);
   return warning(`${message}\n${hint}`);
+}
+
+export function gatheringNote({ node, hidden }: OldCopies): TribEvent {
+  return oldCopiesWarning(node.address, [...slotsOfKeys(hidden)]);
 }

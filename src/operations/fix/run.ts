@@ -44,6 +44,7 @@ import {
   askOldCopies,
   besideOpenSlots,
   deletionOf,
+  gatheringNote,
   type OldCopies,
   oldCopiesNote,
   slotsOfCopies,
@@ -106,6 +107,8 @@ interface CopiesFound {
   /** Those of which no journal tells, and those of them that are not to reach the owner. */
   readonly unjournaled: readonly OldCopies[];
   readonly notGathered: readonly OldCopies[];
+  /** Those in doubt that the operator wants on the owner. */
+  readonly gathered: readonly OldCopies[];
 }
 
 class Repair {
@@ -135,6 +138,7 @@ class Repair {
       this.#oldCopies = copies.notGathered;
       yield { type: 'checked', topology, findings: findings.map((one) => this.#advised(one, diagnosis)) };
       const plan = this.#plan(diagnosis, copies);
+      if (round === 1) yield* copies.gathered.map(gatheringNote);
       // A node that has followed its peers needs a second round. Addresses that routes cause return after each.
       const isReaddressing = plan.steps.every(({ kind }) => kind === 'readdress');
       const steps = isReaddressing && round > 1 ? 'readdress' : JSON.stringify(plan.steps);
@@ -171,7 +175,7 @@ class Repair {
   /** Old copies would bring deleted keys back, so they are gathered only on request. */
   async #oldCopiesIn(diagnosis: Diagnosis, left: readonly LeftEvidence[]): Promise<CopiesFound> {
     const { topology, facts, moving } = diagnosis;
-    if (isRecovering(topology)) return { deletions: [], unjournaled: [], notGathered: [] };
+    if (isRecovering(topology)) return { deletions: [], unjournaled: [], notGathered: [], gathered: [] };
     const { pool, searchOwners, deleteOldCopies } = this.#context;
     const { deletions } = await recoverySteps(
       searchOwners ? [] : left,
@@ -190,9 +194,15 @@ class Repair {
         deletions: [...deletions, ...unjournaled.map(deletionOf)],
         unjournaled,
         notGathered: unjournaled,
+        gathered: [],
       };
     const inDoubt = unjournaled.filter(({ hidden }) => thoseInDoubt(hidden).length > 0);
-    return { deletions, unjournaled, notGathered: searchOwners ? [] : inDoubt };
+    return {
+      deletions,
+      unjournaled,
+      notGathered: searchOwners ? [] : inDoubt,
+      gathered: searchOwners ? inDoubt : [],
+    };
   }
 
   /** Only an approved plan may delete old copies. */

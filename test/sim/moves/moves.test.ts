@@ -5,6 +5,11 @@ import { caseNamed } from './cases.ts';
 import { tryCase } from './small-move.ts';
 
 it.each([
+  ['a source reboots with an old mark', 'redis-7.0, migrate, source, reboots, 135, lag, aof'],
+  [
+    'a replica is the master for a moment',
+    'redis-6.0, migrate, replica of target, is failed over, 28, lag, early, aof, durable',
+  ],
   ['trib is killed', 'redis-7.0, migrate, trib, stays dead, NODE 2, writes'],
   [
     'the journal is lost',

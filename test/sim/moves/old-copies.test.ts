@@ -123,6 +123,23 @@ it.each([[[]], [['--delete-old-copies']]])(
   },
 );
 
+it('What resume has moved since does not excuse the old copies of other slots', async () => {
+  const { cluster, source, target, disturb, run } = await moved();
+  await disturb(['reshard', '--range', '0-3', '--to', source.address], 1, async (child) =>
+    child.kill('SIGKILL'),
+  );
+  await restart(source);
+  await cluster.untilQuiet();
+  for (const command of ['resume', 'fix', 'fix']) {
+    const { code, text } = await run(command, '--yes');
+    expect([code === 0, cluster.ownersOf(3), await target.call('EXISTS', deleted)], text).toEqual([
+      false,
+      [target],
+      0,
+    ]);
+  }
+});
+
 it('A roll-back warns that a restarted owner has old copies', async () => {
   const { barReplica, cluster, source, move, run } = await start();
   await barReplica();

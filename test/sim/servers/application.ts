@@ -217,6 +217,7 @@ export class Application {
     const slot = keySlot(key);
     const { members, all, databases } = this.#cluster;
     const select = databases > 1 ? [['SELECT', databaseOf(key)]] : [];
+    if (members.length === 0) return {};
     let node = this.#routes.get(slot) as Server;
     if (!members.includes(node)) node = this.#world.pick(members);
     for (let [asking, count] = [false, 0]; ; count++) {

@@ -1,11 +1,12 @@
 /** Finds the most used keys of a cluster, by the best method that its masters offer. Changes no setting. */
+
 import type { NodeClient } from '../../../client/node-client.ts';
 import { memoryOf } from '../../../cluster/memory.ts';
+import { redisCli } from '../../../cluster/remedy.ts';
 import { type ClusterNode, nameOfNode, slotHolders } from '../../../cluster/topology.ts';
 import type { Context } from '../../../context/context.ts';
 import { note, warning } from '../../../context/events.ts';
 import type { SeededOptions } from '../../../context/options.ts';
-import { advice } from '../../../core/advice.ts';
 import { formatDuration } from '../../../core/duration.ts';
 import { Interrupted, TribError } from '../../../core/errors.ts';
 import type { HeatMethod, HotKey, KeyReport } from '../../../plan/key-reports.ts';
@@ -90,27 +91,26 @@ async function chooseMethod(
   ];
   const [method, able] =
     free.length >= withLfu.length ? (['hotkeys', free] as const) : (['lfu', withLfu] as const);
-  const inUse =
-    'HOTKEYS has a measurement of somebody else, or of a run that was killed. HOTKEYS RESET deletes its results.';
+  const inUse = (master: ClusterNode): string =>
+    `HOTKEYS has a measurement of somebody else, or of a run that was killed. To delete its results: ${redisCli(master, 'hotkeys', 'reset')}`;
   const lacking = answers
     .filter((answer) => !able.includes(answer))
     .map(({ master, hotkeys }) => ({
       node: nameOfNode(master),
       reason:
         hotkeys === 'in use'
-          ? inUse
+          ? inUse(master)
           : `It lacks or denies HOTKEYS${method === 'lfu' ? ' and has no LFU policy' : ''}.`,
     }));
   if (able.length > 0)
     return { method, able: able.map(({ master }) => master), unavailable: [...unavailable, ...lacking] };
-  const why = answers.some(({ hotkeys }) => hotkeys === 'in use')
-    ? inUse
-    : 'They lack or deny HOTKEYS of Redis 8.6, and have no LFU policy.';
+  const used = answers.find(({ hotkeys }) => hotkeys === 'in use');
+  const why = used ? inUse(used.master) : 'They lack or deny HOTKEYS of Redis 8.6, and have no LFU policy.';
   throw new TribError(
     'failed',
     `No master counts the use of its keys for trib. ${unavailable[0]?.reason ?? why}`,
     {
-      hint: `${monitorCost} To sample with it for ${formatDuration(defaultMeasureMs)}: ${advice`trib keys HOST:PORT --hottest 10 --monitor`}`,
+      hint: `${monitorCost} To sample with it for ${formatDuration(defaultMeasureMs)}, add --monitor.`,
     },
   );
 }
