@@ -75,6 +75,7 @@ function hasFarFewerKeys(node: ClusterNode, other: ClusterNode): boolean {
 
 /** The keys of a detached replica, without those that its master may have let expire. */
 export function unexpiredKeys(replica: NodeView | undefined, master: NodeView | undefined): number {
+  if (replica?.liveKeys !== undefined) return replica.liveKeys;
   return (replica?.keyCount ?? 0) - Math.min(replica?.expiry?.volatile ?? 0, master?.expiry?.expired ?? 0);
 }
 

@@ -18,7 +18,7 @@ import type { Plan } from '../plan/plan.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
 import { findNodeAt } from '../survey/ask-node.ts';
-import { silenceOf, withKeysBySlot } from '../survey/outage.ts';
+import { silenceOf, withCountedKeys } from '../survey/outage.ts';
 
 const replyTimeoutMs = 5000;
 /** For nodes that did not answer before: an outage must not last longer because of them. */
@@ -35,7 +35,7 @@ export async function* surveyAgain(
   if (isBlank(approved)) return approved;
   const quickPool = pool.withoutRetries();
   const now = await askEach(approved, quickPool)
-    .then((found) => withKeysBySlot(quickPool, found))
+    .then((found) => withCountedKeys(quickPool, found))
     .finally(() => quickPool.close());
   const changes = changesBetween(approved, now);
   if (changes.length === 0) return now;

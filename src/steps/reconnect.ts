@@ -20,6 +20,7 @@ import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
+import { withLiveKeysOf } from '../survey/outage.ts';
 import type { Group } from './meet/addresses.ts';
 import { connect } from './meet/run.ts';
 import { untilLinked } from './meet/wait-joined.ts';
@@ -64,7 +65,9 @@ async function pointReplicasAnew(nodes: readonly NodeRef[], { pool }: StepContex
       (other) =>
         other !== master && other.masterLinkUp === undefined && other.replication.id === view.replication.id,
     );
-    if (isOfOtherShard || !hasKeysBeyond(view, master))
+    const isFuller = async (): Promise<boolean> =>
+      hasKeysBeyond(view, master) && hasKeysBeyond(await withLiveKeysOf(pool, view), master);
+    if (isOfOtherShard || !(await isFuller()))
       await pool.at(view).callOrFail(['CLUSTER', 'REPLICATE', master.id], { repeatable: true });
   }
 }

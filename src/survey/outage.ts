@@ -3,14 +3,21 @@
 import { ifFailed, NotNow, ProxyGone, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
-import { unplacedCopies } from '../cluster/copies.ts';
+import { hasKeysBeyond, unplacedCopies } from '../cluster/copies.ts';
 import { stateOf } from '../cluster/node-state.ts';
-import { type ClusterNode, lineIn, type Silence, type Topology } from '../cluster/topology.ts';
+import {
+  type ClusterNode,
+  lineIn,
+  type NodeView,
+  nodeById,
+  type Silence,
+  type Topology,
+} from '../cluster/topology.ts';
 import { advice } from '../core/advice.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
+import { type InfoFields, infoDatabases, infoNumber } from '../protocol/text/info.ts';
 import { NodesTextError, parseNodes } from '../protocol/text/nodes.ts';
 import { isMaxClients, sentinelHostsIn } from '../protocol/text/server-replies.ts';
 import { fetchNodes } from './cluster-nodes.ts';
@@ -98,8 +105,48 @@ export async function withLastingLinks(pool: ClientPool, topology: Topology): Pr
   return { ...topology, nodes: await Promise.all(topology.nodes.map(confirm)) };
 }
 
+/** Counts the keys of nodes whose INFO does not tell what they are worth. */
+export async function withCountedKeys(pool: ClientPool, topology: Topology): Promise<Topology> {
+  return withKeysBySlot(pool, await withLiveKeys(pool, topology));
+}
+
+/** A scan of that many takes a second or two. */
+const maxScannedKeys = 1_000_000;
+
+async function withLiveKeys(pool: ClientPool, topology: Topology): Promise<Topology> {
+  const isFuller = ({ view, masterId = '' }: ClusterNode): boolean => {
+    const master = view?.masterLinkUp === false ? nodeById(topology, masterId)?.view : undefined;
+    return view !== undefined && master !== undefined && hasKeysBeyond(view, master);
+  };
+  if (!topology.nodes.some(isFuller)) return topology;
+  const count = async (node: ClusterNode): Promise<ClusterNode> =>
+    node.view && isFuller(node) ? { ...node, view: await withLiveKeysOf(pool, node.view) } : node;
+  return { ...topology, nodes: await Promise.all(topology.nodes.map(count)) };
+}
+
+/** SCAN leaves out expired keys, which a replica keeps until its master deletes them. */
+export async function withLiveKeysOf(pool: ClientPool, view: NodeView): Promise<NodeView> {
+  if (!view.expiry?.volatile || view.keyCount > maxScannedKeys) return view;
+  return { ...view, liveKeys: await countByScan(pool.at(view)).catch(ifFailed(undefined)) };
+}
+
+async function countByScan(client: NodeClient): Promise<number> {
+  const options = { repeatable: true, waitMs: 0 };
+  let count = 0;
+  for (const { database } of infoDatabases(await client.info('keyspace', options))) {
+    let cursor = '0';
+    do {
+      const page = await client.in(database).callOrFail(['SCAN', cursor, 'COUNT', 1000], options);
+      const [next, names] = page as [Buffer, Buffer[]];
+      cursor = String(next);
+      count += names.length;
+    } while (cursor !== '0');
+  }
+  return count;
+}
+
 /** Adds `keysBySlot` to the nodes that hold keys outside any shard. */
-export async function withKeysBySlot(pool: ClientPool, topology: Topology): Promise<Topology> {
+async function withKeysBySlot(pool: ClientPool, topology: Topology): Promise<Topology> {
   const unplaced = new Set(unplacedCopies(topology));
   if (unplaced.size === 0) return topology;
   const slots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot);

@@ -18,7 +18,7 @@ import { type ServerVersion, versionFrom } from '../protocol/text/server-replies
 import { ipsOf, notTogether, OnlyBalancer, recordsOf, SharedAddress } from './addresses.ts';
 import { type AskOptions, findNodeAt, IsSentinel, unlessFailed } from './ask-node.ts';
 import { askMigrations } from './migrations.ts';
-import { NotClustered, silenceOf, withKeysBySlot, withLastingLinks } from './outage.ts';
+import { NotClustered, silenceOf, withCountedKeys, withLastingLinks } from './outage.ts';
 
 export interface SurveyOptions extends Pick<AskOptions, 'settings' | 'timeoutMs' | 'waitMs' | 'onlyMembers'> {
   /** Also query atomic slot migrations, if the seed's version supports them. */
@@ -75,7 +75,7 @@ export async function survey(
   if (start === undefined) throw new OnlyBalancer(first);
   const topology = found.topology(isFirstShared ? start : { ...start, migrations: await ofSeed });
   noteCluster(pool, topology, seeds);
-  return withKeysBySlot(pool, await withLastingLinks(pool, topology));
+  return withCountedKeys(pool, await withLastingLinks(pool, topology));
 }
 
 /** Looks for missing members at the hostnames that they have announced, and behind the seeds. Returns what may be one of them. */
