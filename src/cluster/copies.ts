@@ -73,7 +73,7 @@ function hasFarFewerKeys(node: ClusterNode, other: ClusterNode): boolean {
   return keysOf(node) < keysOf(other) / 2;
 }
 
-/** The keys of a detached replica, without those that its master may have let expire. */
+/** The keys of a detached replica, without those that may have expired, or are known to have moved away. */
 export function unexpiredKeys(replica: NodeView | undefined, master: NodeView | undefined): number {
   if (replica?.liveKeys !== undefined) return replica.liveKeys;
   return (replica?.keyCount ?? 0) - Math.min(replica?.expiry?.volatile ?? 0, master?.expiry?.expired ?? 0);

@@ -32,7 +32,7 @@ export interface NodeView {
   readonly keyCount: number;
   /** Those of them that can expire, and the keys that have expired since its start. A detached replica keeps expired keys. */
   readonly expiry?: { readonly volatile: number; readonly expired: number };
-  /** The keys that have not expired. Counted only on a detached replica that seems to have more than its master. */
+  /** The keys that have neither expired nor moved away. Counted only on a detached replica that seems to have more than its master. */
   readonly liveKeys?: number | undefined;
   /** Counted only if its role does not tell which slots its keys belong to. */
   readonly keysBySlot?: ReadonlyMap<number, number>;

@@ -4,18 +4,20 @@ import { ifFailed, NotNow, ProxyGone, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { hasKeysBeyond, unplacedCopies } from '../cluster/copies.ts';
-import { stateOf } from '../cluster/node-state.ts';
+import { isUp, stateOf } from '../cluster/node-state.ts';
 import {
   type ClusterNode,
   lineIn,
   type NodeView,
   nodeById,
   type Silence,
+  slotHolders,
   type Topology,
 } from '../cluster/topology.ts';
 import { advice } from '../core/advice.ts';
 import { messageOf, TribError } from '../core/errors.ts';
-import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
+import { keySlot, SLOT_COUNT } from '../protocol/slots/key-slot.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, infoDatabases, infoNumber } from '../protocol/text/info.ts';
 import { NodesTextError, parseNodes } from '../protocol/text/nodes.ts';
@@ -114,23 +116,38 @@ export async function withCountedKeys(pool: ClientPool, topology: Topology): Pro
 const maxScannedKeys = 1_000_000;
 
 async function withLiveKeys(pool: ClientPool, topology: Topology): Promise<Topology> {
-  const isFuller = ({ view, masterId = '' }: ClusterNode): boolean => {
+  const count = async (node: ClusterNode): Promise<ClusterNode> => {
+    const { view, masterId = '' } = node;
     const master = view?.masterLinkUp === false ? nodeById(topology, masterId)?.view : undefined;
-    return view !== undefined && master !== undefined && hasKeysBeyond(view, master);
+    if (view === undefined || master === undefined || !hasKeysBeyond(view, master)) return node;
+    return { ...node, view: await withLiveKeysOf(pool, view, slotsOfOthers(topology, masterId)) };
   };
-  if (!topology.nodes.some(isFuller)) return topology;
-  const count = async (node: ClusterNode): Promise<ClusterNode> =>
-    node.view && isFuller(node) ? { ...node, view: await withLiveKeysOf(pool, node.view) } : node;
+  if (!topology.nodes.some(({ view }) => view?.masterLinkUp === false)) return topology;
   return { ...topology, nodes: await Promise.all(topology.nodes.map(count)) };
 }
 
-/** SCAN leaves out expired keys, which a replica keeps until its master deletes them. */
-export async function withLiveKeysOf(pool: ClientPool, view: NodeView): Promise<NodeView> {
-  if (!view.expiry?.volatile || view.keyCount > maxScannedKeys) return view;
-  return { ...view, liveKeys: await countByScan(pool.at(view)).catch(ifFailed(undefined)) };
+/** Those that other masters serve, and that are not on their way to this one. */
+function slotsOfOthers(topology: Topology, masterId: string): SlotSet {
+  const master = nodeById(topology, masterId);
+  const others = slotHolders(topology).filter((node) => node !== master && isUp(node));
+  const slots = SlotSet.fromRanges(others.flatMap((node) => node.slots));
+  for (const { slot } of [...others.flatMap((node) => node.migrating), ...(master?.importing ?? [])])
+    slots.delete(slot);
+  for (const slot of SlotSet.fromRanges(master?.slots ?? [])) slots.delete(slot);
+  return slots;
 }
 
-async function countByScan(client: NodeClient): Promise<number> {
+/** A detached replica keeps the keys that have expired, which SCAN leaves out, and those that have moved to `foreign` slots. */
+export async function withLiveKeysOf(
+  pool: ClientPool,
+  view: NodeView,
+  foreign = new SlotSet(),
+): Promise<NodeView> {
+  if (view.keyCount > maxScannedKeys) return view;
+  return { ...view, liveKeys: await countByScan(pool.at(view), foreign).catch(ifFailed(undefined)) };
+}
+
+async function countByScan(client: NodeClient, foreign: SlotSet): Promise<number> {
   const options = { repeatable: true, waitMs: 0 };
   let count = 0;
   for (const { database } of infoDatabases(await client.info('keyspace', options))) {
@@ -139,7 +156,7 @@ async function countByScan(client: NodeClient): Promise<number> {
       const page = await client.in(database).callOrFail(['SCAN', cursor, 'COUNT', 1000], options);
       const [next, names] = page as [Buffer, Buffer[]];
       cursor = String(next);
-      count += names.length;
+      count += names.filter((name) => !foreign.has(keySlot(name.latin1Slice()))).length;
     } while (cursor !== '0');
   }
   return count;

@@ -140,6 +140,19 @@ it('What resume has moved since does not excuse the old copies of other slots', 
   }
 });
 
+it('A replica that has missed a move does not show a loss of its master', async () => {
+  const { cluster, source, move, run } = await start({ hasAof: true });
+  const replica = cluster.replicasOf(source)[0] as Server;
+  await source.call('CONFIG', 'SET', 'repl-diskless-sync-delay', '60');
+  await replica.crash();
+  await currentWorld()?.sleep(10_000);
+  expect((await move([])).code).toBe(0);
+  await replica.boot();
+  await currentWorld()?.sleep(2000);
+  expect([await replica.call('DBSIZE'), await source.call('DBSIZE')]).toEqual([80, 0]);
+  expect((await run('check')).text).not.toContain('has lost data');
+});
+
 it('A roll-back warns that a restarted owner has old copies', async () => {
   const { barReplica, cluster, source, move, run } = await start();
   await barReplica();
