@@ -46,7 +46,7 @@ export function followFailovers(plan: Plan, topology: Topology): Plan {
   const promoted = new Set<string>();
   const unlessPromoted = (node: NodeRef): NodeRef => (promoted.has(node.id) ? node : now(node));
   const steps = plan.steps.flatMap((step): readonly Step[] => {
-    if (isLostPromotion(step, { plan, topology, now }) || rehomesDeadReplica(step, plan, topology)) return [];
+    if (isLostPromotion(step, { plan, topology, now }) || rehomesNeedlessly(step, plan, topology)) return [];
     const promotes = promotedBy(step);
     if (promotes !== undefined && nodeById(topology, promotes)?.role !== 'master') promoted.add(promotes);
     const followed = follow(step, { plan, topology, now: unlessPromoted });
@@ -140,12 +140,19 @@ function withPassingMasters(step: MoveSlots, topology: Topology): MoveSlots {
   return ids.length === 0 ? step : { ...step, formerIds: [...new Set([...(step.formerIds ?? []), ...ids])] };
 }
 
-/** A new plan would leave such a replica out too. The step that forgets its master warns of it. */
-function rehomesDeadReplica(step: Step, { steps }: Plan, topology: Topology): boolean {
+/**
+ * True for a dead replica, which a new plan would leave out too: the step that forgets its master warns of it. And for one that has
+ * migrated on since its master was replaced.
+ */
+function rehomesNeedlessly(step: Step, { steps }: Plan, topology: Topology): boolean {
   if (step.kind !== 'replicate' || !stepsOf(steps, 'forget').some(({ id }) => id === step.formerMasterId))
     return false;
   const node = nodeById(topology, step.node.id);
-  return node === undefined || (node.role === 'replica' && isGone(topology, node));
+  if (node?.masterId === undefined) return node === undefined;
+  const hasMigrated = ![step.master.id, step.formerMasterId].includes(node.masterId);
+  return (
+    isGone(topology, node) || (hasMigrated && nodeById(topology, step.formerMasterId)?.role !== 'master')
+  );
 }
 
 /** ID of the node that a step makes a master. */

@@ -19,7 +19,7 @@ import { messageOf, TribError } from '../core/errors.ts';
 import { keySlot, SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { type InfoFields, infoDatabases, infoNumber } from '../protocol/text/info.ts';
+import { hasAppendOnlyFile, type InfoFields, infoDatabases, infoNumber } from '../protocol/text/info.ts';
 import { NodesTextError, parseNodes } from '../protocol/text/nodes.ts';
 import { isMaxClients, sentinelHostsIn } from '../protocol/text/server-replies.ts';
 import { fetchNodes } from './cluster-nodes.ts';
@@ -120,10 +120,21 @@ async function withLiveKeys(pool: ClientPool, topology: Topology): Promise<Topol
     const { view, masterId = '' } = node;
     const master = view?.masterLinkUp === false ? nodeById(topology, masterId)?.view : undefined;
     if (view === undefined || master === undefined || !hasKeysBeyond(view, master)) return node;
-    return { ...node, view: await withLiveKeysOf(pool, view, slotsOfOthers(topology, masterId)) };
+    const foreign = (await hasKeptData(pool, master, view)) ? slotsOfOthers(topology, masterId) : undefined;
+    return { ...node, view: await withLiveKeysOf(pool, view, foreign) };
   };
   if (!topology.nodes.some(({ view }) => view?.masterLinkUp === false)) return topology;
   return { ...topology, nodes: await Promise.all(topology.nodes.map(count)) };
+}
+
+/** False for a master that may have restarted from a snapshot. The slots that it has given away since may have lacked keys. */
+async function hasKeptData(pool: ClientPool, master: NodeView, replica: NodeView): Promise<boolean> {
+  if (
+    (master.uptimeSeconds ?? 0) > (replica.uptimeSeconds ?? 0) + 1 &&
+    master.replication.former === undefined
+  )
+    return true;
+  return pool.at(master).info('persistence', { waitMs: 0 }).then(hasAppendOnlyFile).catch(ifFailed(false));
 }
 
 /** Those that other masters serve, and that are not on their way to this one. */

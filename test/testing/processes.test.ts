@@ -17,7 +17,7 @@ describe('a cluster of processes', () => {
   });
 
   itOnPosix('pauses nodes', async () => {
-    const { cluster, redis } = await start({ processes: true, masters: 1 });
+    const { cluster, redis } = await start({ processes: true });
     await redis.set('user:42', 'Ada');
     const owner = cluster.masterOf('user:42');
     owner.pause();

@@ -8,7 +8,7 @@ import { renameFile } from '../../core/platform/files.ts';
 import { Semaphore } from '../../core/semaphore.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Survivors } from '../verdict/judge.ts';
+import type { Evident } from '../verdict/judge.ts';
 import type { BatchRecord } from './batches.ts';
 import type { EvidenceFolder, LeftEvidence } from './folder.ts';
 import { RecordFile, type RecordStore, RecordsInMemory } from './record-file.ts';
@@ -41,7 +41,7 @@ export class Evidence {
   /** Lets one failure be examined at a time. */
   readonly auditing = new Semaphore();
   /** For each failure. They must be found before any key is put back. */
-  readonly survivors = new Map<string, Survivors>();
+  readonly survivors = new Map<string, Evident>();
   /** The IDs of the legs whose lost keys this run may put back: its own, and those of the steps that say so. */
   readonly restorable = new Set<string>();
   /** What this run has found, but has left to `trib resume`, by the ID of each leg. It is not written. */

@@ -7,6 +7,7 @@ import type { Evidence } from '../journal/evidence.ts';
 import type { Leg } from '../journal/records.ts';
 import {
   type Batch,
+  type Evident,
   type Fate,
   type Found,
   isIntact,
@@ -15,6 +16,7 @@ import {
   judgeKeys,
   type Sighting,
   Survivors,
+  withOvertaken,
 } from './judge.ts';
 import type { Scene } from './scene.ts';
 import { Verdict } from './verdict.ts';
@@ -40,14 +42,16 @@ export async function examine(
     ({ leg, shown }) => shown.history.has !== 'all' || evidence.stateOf(leg).unclaimed.size > 0,
   );
   for (const scene of failed) await addOldCopies(verdict, scene, evidence);
-  const survivors: Survivors[] = [];
+  const survivors: Evident[] = [];
   for (const scene of failed) survivors.push(await survivorsOf(scene, evidence));
   // A key that an attempt has left on the source has a newer copy in the next.
   for (const [at, scene] of [...failed.entries()].reverse()) {
-    const last = survivors[at] as Survivors;
+    const evident = survivors[at] as Evident;
+    const last = evident.proven;
     const isProven = (batch: Batch, fate: Fate): boolean =>
       fate === 'unknown' && last.follow(batch, batch.keys.length - 1);
-    for await (const sighting of sightings(scene.leg, scene, evidence, isProven)) {
+    for await (const seen of sightings(scene.leg, scene, evidence, isProven)) {
+      const sighting = withOvertaken(seen, evident);
       const fates = judgeKeys(sighting, last);
       const after = scene.leg.engine === 'durable' ? await restore?.(sighting, fates, scene) : undefined;
       addKeys(verdict, { ...sighting, found: after?.found ?? sighting.found }, after?.fates ?? fates, scene);
@@ -71,18 +75,21 @@ async function addOldCopies(verdict: Verdict, scene: Scene, evidence: Evidence):
 }
 
 /** Of all legs that went to the same run of the target. */
-async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Survivors> {
+async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Evident> {
   const { runId } = scene.leg.target;
   const failure = `${runId} ${scene.shown.targetInfo?.get('master_replid')}`;
   const known = evidence.survivors.get(failure);
   if (known !== undefined) return known;
-  const survivors = new Survivors();
+  const survivors = { proven: new Survivors(), apparent: new Survivors() };
   // A lost claim takes whole slots, whenever their keys have arrived.
   const legs =
     scene.shown.history.has === 'all' ? [] : evidence.legs.filter(({ target }) => target.runId === runId);
   for (const leg of legs)
-    for await (const sighting of sightings(leg, scene, evidence, (_, fate) => fate === 'lost'))
-      if (!scene.isAway(sighting.batch.slot)) survivors.add(sighting);
+    for await (const sighting of sightings(leg, scene, evidence, (_, fate) => fate === 'lost')) {
+      if (scene.isAway(sighting.batch.slot)) continue;
+      survivors.proven.add(sighting);
+      survivors.apparent.add({ ...sighting, mayHaveOldCopies: false });
+    }
   evidence.survivors.set(failure, survivors);
   return survivors;
 }
@@ -142,7 +149,7 @@ function addKeys(verdict: Verdict, sighting: Sighting, fates: readonly Fate[], s
   for (const [index, { name, copy }] of batch.keys.entries()) {
     const fate = fates[index] ?? 'unknown';
     if (fate === 'kept') continue;
-    const isGone = fate === 'lost' || found[index] === 'absent';
+    const isGone = fate === 'lost' || found[index] === 'absent' || found[index] === 'overtaken';
     verdict.add(fate, batch.slot, Number(isGone), nameOfKey({ db: batch.database, key: name.latin1Slice() }));
     // A client may have deleted it right before its MIGRATE.
     if (copy === undefined && activity.hasWrites && activity.mayHaveRemoved) verdict.isExact = false;
@@ -157,9 +164,9 @@ function addKeys(verdict: Verdict, sighting: Sighting, fates: readonly Fate[], s
   }
 }
 
-/** True if the copy of a key that was not kept for sure must not be put back: the key exists, or its slot has moved on. */
+/** True if the copy of a key that was not kept for sure must not be put back: the key exists or was probably deleted, or its slot has moved on. */
 export function isWithheld(batch: Batch, found: Found | undefined, scene: Scene): boolean {
-  return found === 'present' || found === 'elsewhere' || scene.mayHaveLeft(batch);
+  return found === 'present' || found === 'elsewhere' || found === 'overtaken' || scene.mayHaveLeft(batch);
 }
 
 /** For an absent key. A deletion leaves no trace on a master that has lost the key. */

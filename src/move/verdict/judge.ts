@@ -102,9 +102,17 @@ export interface Activity {
 
 /**
  * "on the source": it has not left, or is an old copy. "same": equal to its copy. "elsewhere": it has left the source, but is
- * not on the target. "unseen": the node has refused to tell.
+ * not on the target. "unseen": the node has refused to tell. "overtaken": it is absent, but a later key exists, which may be an old copy.
  */
-export type Found = 'on the source' | 'expired' | 'same' | 'present' | 'elsewhere' | 'absent' | 'unseen';
+export type Found =
+  | 'on the source'
+  | 'expired'
+  | 'same'
+  | 'present'
+  | 'elsewhere'
+  | 'absent'
+  | 'overtaken'
+  | 'unseen';
 
 /** A batch that was not kept for sure, with what the nodes show of its keys. */
 export interface Sighting {
@@ -125,6 +133,18 @@ export interface Sighting {
   readonly mayHaveOldCopies?: boolean;
 }
 
+/** Marks the absent keys that were deleted if the keys after them are survivors, and lost if these are old copies. */
+export function withOvertaken(sighting: Sighting, { apparent }: Evident): Sighting {
+  const { batch, fate, found, activity, mayHaveOldCopies } = sighting;
+  if (mayHaveOldCopies !== true || fate !== 'unknown' || !activity.mayHaveRemoved) return sighting;
+  const mark = (place: Found, index: number): Found =>
+    place === 'absent' && apparent.follow(batch, index) ? 'overtaken' : place;
+  return { ...sighting, found: found.map(mark) };
+}
+
+/** `apparent` also counts keys that may be old copies. */
+export type Evident = Readonly<Record<'proven' | 'apparent', Survivors>>;
+
 /** The fate of each key of a batch. */
 export function judgeKeys(sighting: Sighting, survivors: Survivors): Fate[] {
   const { batch, fate, found } = sighting;
@@ -141,6 +161,8 @@ function judgeKey(
   switch (found) {
     case 'absent':
       return isLost || !activity.mayHaveRemoved ? 'lost' : 'unknown';
+    case 'overtaken':
+      return 'unknown';
     case 'unseen':
       return isLost ? 'lost' : 'unknown';
     case 'elsewhere':

@@ -224,7 +224,7 @@ export class FakeCluster {
         return bulk(
           command === 'CLUSTER'
             ? 'cluster_state:ok\r\ncluster_current_epoch:9\r\n'
-            : `redis_version:7.2.4\r\nrun_id:${node.id}\r\n${this.serverInfo}\r\nused_memory_dataset:${this.dataBytes}\r\ndb0:keys=${this.keyCount ?? countOf(node)},expires=0\r\n`,
+            : `redis_version:7.2.4\r\nrun_id:${node.id}\r\nrdb_last_load_keys_loaded:0\r\n${this.serverInfo}\r\nused_memory_dataset:${this.dataBytes}\r\ndb0:keys=${this.keyCount ?? countOf(node)},expires=0\r\n`,
         );
       case 'SETSLOT':
         return this.#setSlot(node, Number(words[2]), (words[3] ?? '').toUpperCase(), words[4] ?? '');

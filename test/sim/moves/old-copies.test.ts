@@ -153,6 +153,17 @@ it('A replica that has missed a move does not show a loss of its master', async 
   expect((await run('check')).text).not.toContain('has lost data');
 });
 
+it('It does if the master has moved the slots after a restart from a snapshot', async () => {
+  const { cluster, source, move, run } = await start();
+  await cluster.replicasOf(source)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+  await source.call('SET', keyOf(3, 100), 'unsaved');
+  await move([], 1, async () => {
+    await restart(source);
+    await source.call('CONFIG', 'SET', 'repl-diskless-sync-delay', '600');
+  });
+  expect((await run('check')).text).toContain('has lost data');
+});
+
 it('A roll-back warns that a restarted owner has old copies', async () => {
   const { barReplica, cluster, source, move, run } = await start();
   await barReplica();
