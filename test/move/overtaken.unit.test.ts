@@ -20,5 +20,5 @@ it('A missing key before one that exists is in doubt, and is not among the absen
   evident.apparent.add({ ...sighting, mayHaveOldCopies: false });
   const marked = withOvertaken(sighting, evident);
   expect(marked.found).toEqual(['overtaken', 'same', 'absent']);
-  expect(judgeKeys(marked, evident.proven)).toEqual(['unknown', 'unknown', 'unknown']);
+  expect(judgeKeys(marked, evident.proven)).toEqual(['unknown', 'kept', 'unknown']);
 });
