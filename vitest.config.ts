@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { defineConfig, type Plugin, type TestProjectConfiguration } from 'vitest/config';
 import { LongestFirst } from './test/tiers/order.ts';
 import { earlyServers, knownServers, selectedEngines, tagsFilterFor } from './test/tiers/servers.ts';
@@ -20,7 +20,7 @@ const selectEngines: Plugin = {
 const announceImports: Plugin = {
   name: 'announce-imports',
   transform(code, id) {
-    if (!id.startsWith(join(import.meta.dirname, 'src'))) return undefined;
+    if (!resolve(id).startsWith(join(import.meta.dirname, 'src'))) return undefined;
     const announced = '(globalThis.loadModule ?? ((load) => load()))(() => $&)';
     return { code: code.replace(/\bimport\(\s*["'][^"']+["']\s*\)/g, announced), map: null };
   },

@@ -5,6 +5,7 @@ import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { TextSocket } from '../helpers/clients/text-socket.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { listen } from '../helpers/fakes/listen.ts';
+import { itOnPosix } from '../helpers/programs/posix.ts';
 import { type NodeProcess, nodeReady, runNode } from '../helpers/servers/node-process.ts';
 import { until, untilShown } from '../helpers/servers/servers.ts';
 
@@ -34,7 +35,7 @@ describe('bin/trib-node.js', () => {
     expect(help.stderr).toMatch(/^Usage: trib-node/);
   });
 
-  it('logs in the format of Redis and shuts down on SIGTERM', async () => {
+  itOnPosix('logs in the format of Redis and shuts down on SIGTERM', async () => {
     const pidfile = join(dir, 'node.pid');
     const node = run([...socketOf('a'), '--pidfile', pidfile, '--io-threads', '4', '--appendonly', 'yes']);
     await nodeReady(node);
@@ -60,7 +61,7 @@ describe('bin/trib-node.js', () => {
     expect(existsSync(join(dir, 'a'))).toBe(false);
   });
 
-  it('shuts down on SIGINT and SHUTDOWN', async () => {
+  itOnPosix('shuts down on SIGINT and SHUTDOWN', async () => {
     const first = run(socketOf('b'));
     await nodeReady(first);
     first.child.kill('SIGINT');
@@ -78,7 +79,7 @@ describe('bin/trib-node.js', () => {
     expect(client.received).toBe('');
   });
 
-  it('saves on SIGINT, unless a second SIGINT follows', async () => {
+  itOnPosix('saves on SIGINT, unless a second SIGINT follows', async () => {
     const own = join(dir, 'saving');
     mkdirSync(own);
     const directives = ['--dir', own, '--rdb-key-save-delay', '500000', '--enable-debug-command', 'yes'];
@@ -95,7 +96,7 @@ describe('bin/trib-node.js', () => {
     expect(readdirSync(own).filter((name) => name.endsWith('.rdb'))).toEqual([]);
   });
 
-  it('reads redis.conf, standard input and options, and writes a log file', async () => {
+  itOnPosix('reads redis.conf, standard input and options, and writes a log file', async () => {
     const path = join(dir, 'redis.conf');
     writeFileSync(path, `dir ${dir}\nport 0\nlogfile node.log\ntimeout 1\ntcp-keepalive 1\nhz 20\n`);
     const socket = join(dir, 'd');
@@ -146,7 +147,7 @@ describe('bin/trib-node.js', () => {
     expect(node.stderr).toBe('');
   });
 
-  it('rename-command renames and disables commands', async () => {
+  itOnPosix('rename-command renames and disables commands', async () => {
     const node = run([
       ...socketOf('e'),
       '--rename-command',

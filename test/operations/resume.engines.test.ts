@@ -1,6 +1,7 @@
 import { mkdirSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { itOnPosix } from '../helpers/programs/posix.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -69,14 +70,17 @@ describeOnRedis7('trib resume', (redis7) => {
       expect((await run(...reshardWords(1, 0, 2))).code).toBe(0);
     });
 
-  it('works with line breaks in the path of the home folder, and leaves no partial files', async () => {
-    const home = join(dir, 'a\nb');
-    const folder = join(home, '.local/state/trib');
-    mkdirSync(folder, { recursive: true });
-    writeFileSync(join(folder, 'x.json.999999999.part'), '{');
-    const env = { XDG_STATE_HOME: '', HOME: home };
-    const moved = await trib(reshardWords(0, 1, 2), { env });
-    expect([moved.code, moved.stderr, readdirSync(folder)]).toEqual([0, '', []]);
-    expect((await run(...reshardWords(1, 0, 2))).code).toBe(0);
-  });
+  itOnPosix(
+    'works with line breaks in the path of the home folder, and leaves no partial files',
+    async () => {
+      const home = join(dir, 'a\nb');
+      const folder = join(home, '.local/state/trib');
+      mkdirSync(folder, { recursive: true });
+      writeFileSync(join(folder, 'x.json.999999999.part'), '{');
+      const env = { XDG_STATE_HOME: '', HOME: home };
+      const moved = await trib(reshardWords(0, 1, 2), { env });
+      expect([moved.code, moved.stderr, readdirSync(folder)]).toEqual([0, '', []]);
+      expect((await run(...reshardWords(1, 0, 2))).code).toBe(0);
+    },
+  );
 });

@@ -9,11 +9,12 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { readProfile } from '../../../src/cli/profiles/file.ts';
 import { clusterOf, takeCluster } from '../../../src/cli/seeds.ts';
 import { formatAddress } from '../../../src/protocol/text/addresses.ts';
+import { itOnPosix } from '../../helpers/programs/posix.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { simulated } from '../../sim/world/vitest.ts';
 
@@ -61,7 +62,7 @@ describe('the file of profiles', () => {
       tls: true,
       cacert: join(dir, 'trib', 'certs', 'ca.crt'),
       cert: join(homedir(), 'ops.crt'),
-      key: '/etc/ops.key',
+      key: resolve(dir, '/etc/ops.key'),
       'connect-timeout': 0.5,
     });
   });
@@ -108,7 +109,7 @@ describe('the file of profiles', () => {
     });
   });
 
-  it('keeps its comments, line ends and link when a profile is added and removed', async () => {
+  itOnPosix('keeps its comments, line ends and link when a profile is added and removed', async () => {
     const real = join(dir, 'shared.yaml');
     writeFileSync(real, text.replaceAll('\n', '\r\n'));
     symlinkSync(real, file);

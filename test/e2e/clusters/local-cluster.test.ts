@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { itOnPosix } from '../../helpers/programs/posix.ts';
 import { expectFailure, expectOutput, trib } from '../../helpers/programs/run.ts';
 import { startTrib } from '../../helpers/programs/running-program.ts';
 import { freePort, until, untilShown } from '../../helpers/servers/servers.ts';
@@ -51,7 +52,7 @@ describe('trib up --detach', () => {
 });
 
 describe('trib up in the foreground', () => {
-  it('reports a node that ends, and stops the cluster on SIGINT with exit code 130', async () => {
+  itOnPosix('reports a node that ends, and stops the cluster on SIGINT with exit code 130', async () => {
     const up = startTrib(['up', '--port', '0', '--dir', dir]);
     await until(() => up.stdout.includes('To stop:    Ctrl-C'), 'the cluster');
     const { processes } = JSON.parse((await trib(['status', '--dir', dir, '--json'])).stdout) as UpData;
@@ -65,7 +66,7 @@ describe('trib up in the foreground', () => {
     expect(readdirSync(parent)).toEqual([]);
   });
 
-  it('A signal during the creation leaves nothing behind', () => interrupt('bundled'));
+  itOnPosix('A signal during the creation leaves nothing behind', () => interrupt('bundled'));
 });
 
 describe('Invalid input', () => {

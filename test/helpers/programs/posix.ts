@@ -1,4 +1,4 @@
-/** For tests that need signals, process groups, sh, file modes or symbolic links. */
+/** For tests that need signals, process groups, sh, Unix sockets, file modes or symbolic links. */
 import { it } from 'vitest';
 
 export const hasPosix = process.platform !== 'win32';

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { itOnPosix } from '../../helpers/programs/posix.ts';
 import { trySeed } from '../world/seeds.ts';
 import { abandoned } from './abandoned.ts';
 import { caseNamed } from './cases.ts';
@@ -11,10 +12,6 @@ it.each([
     'redis-6.0, migrate, replica of target, is failed over, 28, lag, early, aof, durable',
   ],
   ['trib is killed', 'redis-7.0, migrate, trib, stays dead, NODE 2, writes'],
-  [
-    'the journal is lost',
-    'valkey-9.1, migrate, trib, stays dead, MIGRATE 2, writes, two databases, no journal',
-  ],
   ['the target fails over', 'redis-7.0, migrate, target, restarts late, IMPORTING 1'],
   ['a replica fails', 'valkey-8.1, migrate, replica of target, restarts late, MIGRATE 2, writes'],
   ['the target restarts before an election', 'redis-7.0, migrate, target, restarts at once, NODE 2'],
@@ -68,6 +65,11 @@ it.each([
     'valkey-8.1, migrate, trib and target, restarts at once, NODE 1, durable',
   ],
 ])('A move ends truthfully if %s', async (_, name) => {
+  expect(await tryCase(caseNamed(name)), `npm run test:long -- moves '${name}'`).toEqual([]);
+});
+
+itOnPosix('A move ends truthfully if the journal is lost', async () => {
+  const name = 'valkey-9.1, migrate, trib, stays dead, MIGRATE 2, writes, two databases, no journal';
   expect(await tryCase(caseNamed(name)), `npm run test:long -- moves '${name}'`).toEqual([]);
 });
 

@@ -168,8 +168,13 @@ export class World {
   /** Whatever still runs in it stops for good. */
   end(): void {
     for (const restore of this.#restore) restore();
-    rmSync(this.dir, { recursive: true, force: true });
     current = undefined;
+    try {
+      rmSync(this.dir, { recursive: true, force: true });
+    } catch (error) {
+      // The files of killed processes stay open, and Windows keeps those.
+      if (realProcess.platform !== 'win32') throw error;
+    }
   }
 
   #newProcess(
