@@ -146,7 +146,8 @@ export function whyNotTake(move: Move, views: Views, slots: readonly number[]): 
   if (!isMaster(source)) return { is: 'no master', end: 'source' };
   if (!isMaster(lineOf(views.target, move.target))) return { is: 'no master', end: 'target' };
   if (!isMaster(seen) || isFailing(seen)) return { is: 'source not seen' };
-  if (seen.configEpoch !== source.configEpoch)
+  // After a manual failover, Redis 8 can lower its own epoch, and others keep the higher one.
+  if (seen.configEpoch < source.configEpoch)
     return { is: 'epoch not seen', epoch: source.configEpoch, seen: seen.configEpoch };
   const stateOf = readStates(move, views);
   const slot = slots.find((one) => stateOf(one) !== 'open');

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { dirname, relative, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { expect, it } from 'vitest';
-import { files, folderOf, src } from './folders.ts';
+import { files, folderOf, nameOf } from './folders.ts';
 
 /** Includes types. Leaves out `import()`, which loads a file only when it is needed. */
 function importsOf(file: string): string[] {
@@ -15,7 +15,7 @@ it('files outside src/node do not import each other in a circle', () => {
   const visit = (file: string, path: readonly string[]): void => {
     if (path.includes(file)) {
       const circle = [...path.slice(path.indexOf(file)), file];
-      circles.push(circle.map((each) => relative(src, each)).join(' -> '));
+      circles.push(circle.map((each) => nameOf(each)).join(' -> '));
     }
     if (visited.has(file) || folderOf(file) === 'node') return;
     visited.add(file);

@@ -8,8 +8,13 @@ export const files = readdirSync(src, { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.ts'))
   .map((name) => join(src, name));
 
+/** With forward slashes on every system. */
+export function nameOf(file: string, folder = src): string {
+  return relative(folder, file).replaceAll('\\', '/');
+}
+
 export function folderOf(file: string): string {
-  return relative(src, file).split('/')[0] as string;
+  return nameOf(file).split('/')[0] as string;
 }
 
 export function importsOf(file: string): string[] {
@@ -18,7 +23,9 @@ export function importsOf(file: string): string[] {
 }
 
 /** The entry points of the library, the run.ts of each operation, and what they import outside cli/. */
-export const library = new Set(files.filter((file) => /src\/(testing\/)?index\.ts$|\/run\.ts$/.test(file)));
+export const library = new Set(
+  files.filter((file) => /^(testing\/)?index\.ts$|\/run\.ts$/.test(nameOf(file))),
+);
 // The loop also visits what it adds to the set.
 for (const file of library) {
   const targets = importsOf(file).flatMap((one) => (one.startsWith('.') ? resolve(dirname(file), one) : []));

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { join, relative, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { commands } from '../../src/operations/index.ts';
-import { servesTerminal } from './folders.ts';
+import { nameOf, servesTerminal } from './folders.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 
@@ -10,7 +10,7 @@ function filesIn(folder: string): { readonly name: string; readonly text: string
   return readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
     .filter((name) => /\.(?:ts|js|mjs)$/.test(name) && !name.endsWith('.d.ts'))
     .map((name) => join(root, folder, name))
-    .map((path) => ({ name: relative(root, path), text: readFileSync(path, 'utf8') }));
+    .map((path) => ({ name: nameOf(path, root), text: readFileSync(path, 'utf8') }));
 }
 
 describe('source files', () => {
@@ -24,7 +24,7 @@ describe('source files', () => {
 
   it('have no TODOs, and no tests marked only or skip', () => {
     const marks = /\b(?:TODO|FIXME|XXX|HACK)\b|\b(?:it|test|describe)\.(?:only|todo|skip)\b/;
-    const here = relative(root, import.meta.filename);
+    const here = nameOf(import.meta.filename, root);
     expect(all.filter(({ name, text }) => name !== here && marks.test(text)).map(({ name }) => name)).toEqual(
       [],
     );

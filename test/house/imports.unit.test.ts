@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { files, folderOf, importsOf, library, src } from './folders.ts';
+import { files, folderOf, importsOf, library, nameOf, src } from './folders.ts';
 
 const base = ['core', 'protocol', 'client'];
 const administrator = [
@@ -46,7 +46,7 @@ const nodeFolders = [
 ];
 
 function isPure(file: string): boolean {
-  return pureFolders.includes(folderOf(file)) || pureFiles.test(file);
+  return pureFolders.includes(folderOf(file)) || pureFiles.test(`/src/${nameOf(file)}`);
 }
 
 /** The imports of project files that `isWrong` rejects. */
@@ -57,13 +57,13 @@ function wrongImports(
   return files.flatMap((file) =>
     importsOf(file)
       .filter((specifier) => specifier.startsWith('.') && isWrong(file, resolve(dirname(file), specifier)))
-      .map((specifier) => `${relative(src, file)} imports ${specifier}`),
+      .map((specifier) => `${nameOf(file)} imports ${specifier}`),
   );
 }
 
 /** Imports of a higher folder of src/node, types included. */
 function upwardImports(file: string): string[] {
-  const nodeFolderOf = (path: string): string => relative(join(src, 'node'), path).split('/')[0] as string;
+  const nodeFolderOf = (path: string): string => nameOf(path, join(src, 'node')).split('/')[0] as string;
   const rankOf = (path: string): number => nodeFolders.indexOf(nodeFolderOf(path));
   const own = rankOf(file);
   if (own < 0) return [];
@@ -72,7 +72,7 @@ function upwardImports(file: string): string[] {
     .map((specifier) => resolve(dirname(file), specifier))
     .filter((target) => target.startsWith(join(src, 'node/')))
     .filter((target) => rankOf(target) < 0 || rankOf(target) > own)
-    .map((target) => `${relative(src, file)} imports ${relative(src, target)}`);
+    .map((target) => `${nameOf(file)} imports ${nameOf(target)}`);
 }
 
 describe('imports', () => {
@@ -102,7 +102,7 @@ describe('imports', () => {
     const dialing = files.filter((file) =>
       /\.whoeverIsAt\(|new NodeClient\(/.test(readFileSync(file, 'utf8')),
     );
-    expect(dialing.map((file) => relative(src, file)).sort(), 'Use pool.at(node)').toEqual([
+    expect(dialing.map((file) => nameOf(file)).sort(), 'Use pool.at(node)').toEqual([
       'client/node-client.ts',
       'client/pool.ts',
       // Only for SCRIPT KILL.
@@ -121,7 +121,7 @@ describe('imports', () => {
       ),
     );
     expect(
-      opening.map((file) => relative(src, file)),
+      opening.map((file) => nameOf(file)),
       'Use systemNetwork',
     ).toEqual(['core/network.ts']);
   });

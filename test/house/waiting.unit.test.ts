@@ -1,8 +1,7 @@
 /** Only the client decides which failures pass. */
 import { readFileSync } from 'node:fs';
-import { relative } from 'node:path';
 import { expect, it } from 'vitest';
-import { files, folderOf, src } from './folders.ts';
+import { files, folderOf, nameOf } from './folders.ts';
 
 /** The files of the administrator outside these folders whose code matches. */
 function matching(pattern: RegExp, ...allowed: string[]): string[] {
@@ -10,7 +9,7 @@ function matching(pattern: RegExp, ...allowed: string[]): string[] {
     readFileSync(file, 'utf8').replaceAll(/\/\*.*?\*\/|\/\/.*?\n/gs, '');
   return files
     .filter((file) => !['node', 'testing', ...allowed].includes(folderOf(file)) && pattern.test(codeOf(file)))
-    .map((file) => relative(src, file).replaceAll('\\', '/'));
+    .map((file) => nameOf(file));
 }
 
 it('finds the replies LOADING and BUSY in one file', () => {

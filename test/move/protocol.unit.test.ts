@@ -50,6 +50,7 @@ it.each([
   [undefined, viewsOf(migrating, importing)],
   ['not open', viewsOf('7', importing)],
   ['epoch not seen', viewsOf(migrating, importing, line(s, '7', 'master', 0))],
+  [undefined, viewsOf(migrating, importing, line(s, '7', 'master', 99))],
   ['source not seen', viewsOf(migrating, importing, line(s, '7', 'master,fail'))],
 ])('finds the obstacle %s before the target takes a slot', (obstacle, views) => {
   expect(whyNotTake(move, views, [7])?.is).toBe(obstacle);

@@ -86,7 +86,7 @@ async function* runRest(
   topology: Topology,
   context: Context & { readonly left: readonly LeftEvidence[] },
 ): AsyncGenerator<TribEvent, Finished> {
-  refuseWhileReplicaIsAhead(plan, context.left, topology);
+  refuseWhileReplicaIsAhead(context.left, topology);
   const { putBacks, deletions } = await recoverySteps(context.left, plan, topology, context);
   const recovery = [...putBacks, ...deletions];
   const reasons = whyStale(plan, topology);
@@ -126,13 +126,9 @@ async function* runRest(
   throw stale;
 }
 
-/** A replica that still has the keys has them as clients left them, and the copies of --durable do not. */
-function refuseWhileReplicaIsAhead(
-  { options }: Plan,
-  left: readonly LeftEvidence[],
-  topology: Topology,
-): void {
-  if (left.length === 0 || options.durable !== true) return;
+/** Its next synchronization deletes these keys, so nothing may wait for it. It has them as clients left them, unlike the copies of --durable. */
+function refuseWhileReplicaIsAhead(left: readonly LeftEvidence[], topology: Topology): void {
+  if (left.length === 0) return;
   const emptied = findProblems(topology).filter(({ kind }) => kind === 'master-lost-data');
   if (emptied.length === 0) return;
   throw new TribError('unsafe', explain(emptied), {

@@ -164,6 +164,19 @@ it('It does if the master has moved the slots after a restart from a snapshot', 
   expect((await run('check')).text).toContain('has lost data');
 });
 
+it('resume says at once how to save the keys that only a replica of the target has', async () => {
+  const { barReplica, cluster, target, move, run } = await start();
+  await barReplica();
+  await target.call('SET', keyOf(6000, 0), 'v');
+  await cluster.save();
+  await move([], 7, async (child) => child.kill('SIGKILL'));
+  await restart(target);
+  await target.call('CONFIG', 'SET', 'repl-diskless-sync-delay', '20');
+  const { code, text } = await run('resume', '--yes');
+  expect([code, text]).toEqual([5, expect.stringMatching(/has lost data.*trib failover.*trib resume/s)]);
+  expect(await cluster.replicasOf(target)[0]?.call('DBSIZE')).toBeGreaterThan(40);
+});
+
 it('A roll-back warns that a restarted owner has old copies', async () => {
   const { barReplica, cluster, source, move, run } = await start();
   await barReplica();

@@ -85,7 +85,9 @@ class SmallMove {
     // Valkey's slots have stayed open until the dead target was removed, or the cluster needed a repair first.
     if (
       hasJournal &&
-      /cannot end while the former target|no longer fits/.test(`${exits[1]?.stdout}${exits[1]?.stderr}`)
+      /cannot end while the former target|no longer fits|Afterwards, continue/.test(
+        `${exits[1]?.stdout}${exits[1]?.stderr}`,
+      )
     )
       exits.push(...(await repair(this.#stage, ['resume', this.#seed])));
     // Claims may still be on their way.
