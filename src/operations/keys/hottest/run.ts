@@ -43,7 +43,7 @@ type Running = Context & HottestOptions & { readonly hottest: number };
 type Found = Heated & { readonly master: string };
 
 const defaultMeasureMs = 3000;
-const monitorCost = 'MONITOR can halve the throughput of a saturated master while it runs.';
+const monitorCost = 'MONITOR can cost a saturated master more than half of its throughput while it runs.';
 
 /** Throws a TribError. */
 export async function findHottest(context: Running): Promise<KeyReport> {
