@@ -10,7 +10,7 @@ const filesIn = (folder: string): string[] =>
 const shipped: string[] = ['README.md', 'LICENSE', ...JSON.parse(read('package.json')).files];
 
 function resolves(file: string, anchor?: string): boolean {
-  if (!shipped.includes(file.split('/')[0] ?? '') || !existsSync(join(root, file))) return false;
+  if (!shipped.includes(file.split(/[/\\]/)[0] ?? '') || !existsSync(join(root, file))) return false;
   const anchorOf = (title: string) =>
     title
       .toLowerCase()

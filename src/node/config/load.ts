@@ -4,7 +4,7 @@
  * Source: Redis config.c loadServerConfigFromString, loadServerConfig; server.c main.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { splitArgs } from '../../protocol/resp/split-args.ts';
 import { globMatches } from '../../protocol/text/glob.ts';
 import type { Directive } from './directive.ts';
@@ -94,7 +94,7 @@ export function failAtLine(message: string, lineNumber: number, line: string, st
 function includedFiles(name: string): string[] {
   if (!/[*?[]/.test(name)) return [name];
   const folder = dirname(name);
-  const pattern = fromPath(name.slice(name.lastIndexOf('/') + 1));
+  const pattern = fromPath(basename(name));
   try {
     const names = readdirSync(folder).filter(
       (entry) => !entry.startsWith('.') && globMatches(pattern, fromPath(entry)),
