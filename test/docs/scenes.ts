@@ -64,7 +64,7 @@ const remote = addresses('10.0.0.', 6, 6379);
 const threeRemote = remote.slice(0, 3);
 const local = addresses('127.0.0.1', 3, 7000);
 
-const certificates = '"$(dirname "$(find "$TMPDIR" -name ca.crt)")"';
+const certificates = '"$(dirname "$(find "$XDG_STATE_HOME" -name ca.crt)")"';
 
 /** By page. A page without a scene needs none. */
 export const scenes: Readonly<Record<string, Scene>> = {
