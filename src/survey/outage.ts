@@ -1,4 +1,4 @@
-/** The questions that a survey asks only if something is wrong: why a node refuses, and which slots stray keys belong to. */
+/** The questions that a survey asks only if something is wrong: why a node refuses, and what its keys are worth. */
 
 import { ifFailed, NotNow, ProxyGone, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';

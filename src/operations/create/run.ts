@@ -25,7 +25,7 @@ export interface CreateOptions
   readonly ifNotExists?: boolean | undefined;
   /**
    * With `ifNotExists`: a name whose records are all nodes. Reconnects members that have new addresses, and makes a replica of a blank
-   * node that announces the hostname of a member which is gone. Never discards keys or promotes a replica.
+   * node that announces the hostname of a member which is gone. Promotes no replica. Reconnected replicas copy their masters.
    */
   readonly rejoin?: Address | undefined;
 }
