@@ -62,7 +62,7 @@ function describeDoubt({ missing, slots }: Share, event: string, verdict?: Verdi
   const seen =
     missing > 0
       ? `${counted(missing, 'key is', 'keys are')} missing, and no server shows whether through that, a deletion or an expiry.`
-      : `It found none missing, but ${but}.`;
+      : `It found ${verdict?.of('lost') === undefined ? 'none' : 'no others'} missing, but ${but}.`;
   return `trib cannot tell whether keys were lost in ${nameSlots(SlotSet.fromRanges(slots))}: ${event}. ${seen}`;
 }
 
