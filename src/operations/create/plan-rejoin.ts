@@ -5,7 +5,7 @@
  * The hostname that a node announces says whom it succeeds: in a StatefulSet it belongs to one pod, whatever its address and ID.
  */
 
-import { hasForeignData, hasKeysBeyond, keysOf } from '../../cluster/copies.ts';
+import { hasForeignData, hasKeysBeyond, hasWritesBeyond, keysOf } from '../../cluster/copies.ts';
 import { isAlone, isGone, isUp } from '../../cluster/node-state.ts';
 import { missingFor } from '../../cluster/readiness.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
@@ -70,20 +70,27 @@ function refuseOverwriting(cluster: Topology): void {
       );
     for (const replica of replicasOf(cluster, master.id)) {
       if (replica.view?.masterLinkUp !== false || hasForeignData(cluster, replica)) continue;
-      if (master.view !== undefined && hasKeysBeyond(replica.view, master.view))
-        throw new TribError(
-          'unsafe',
-          `${nameOfNode(replica)} has ${counted(keysOf(replica), 'key')}, and would replace them by the ${keysOf(master)} of its master ${nameOfNode(master)}.`,
-          {
-            hint: [
-              `If the master has the right data: ${advice`trib fix ${seeds}`}`,
-              `If the replica has, promote it: ${advice`trib failover ${seeds} ${nameOfNode(replica)} --takeover --allow-data-loss`}`,
-              `Then let the others follow: ${advice`trib fix ${seeds} --allow-data-loss`}`,
-            ].join('\n'),
-          },
-        );
+      const loss = lossByFollowing(replica, master);
+      if (loss !== undefined)
+        throw new TribError('unsafe', `${nameOfNode(replica)} has ${loss}.`, {
+          hint: [
+            `If the master has the right data: ${advice`trib fix ${seeds}`}`,
+            `If the replica has, promote it: ${advice`trib failover ${seeds} ${nameOfNode(replica)} --takeover --allow-data-loss`}`,
+            `Then let the others follow: ${advice`trib fix ${seeds} --allow-data-loss`}`,
+          ].join('\n'),
+        });
     }
   }
+}
+
+/** Completes "The replica has …". Undefined if no server shows that it has more than its master. */
+function lossByFollowing(replica: ClusterNode, master: ClusterNode): string | undefined {
+  if (replica.view === undefined || master.view === undefined) return undefined;
+  if (hasKeysBeyond(replica.view, master.view))
+    return `${counted(keysOf(replica), 'key')}, and would replace them by the ${keysOf(master)} of its master ${nameOfNode(master)}`;
+  return hasWritesBeyond(replica, master)
+    ? `writes that its master ${nameOfNode(master)} lacks, and would lose them`
+    : undefined;
 }
 
 /** Undefined unless members have to meet again, and all shards have their master then. Throws a TribError ("unsafe"). */

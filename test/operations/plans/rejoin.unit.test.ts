@@ -38,6 +38,27 @@ it('leaves a replica with more keys to a person', () => {
   );
 });
 
+/** The master has loaded a snapshot of offset 1000. */
+function withReplicaAt(offset: number) {
+  const replications: Record<number, ViewOptions> = {
+    1: { replication: { id: 'new', offset: 1000, former: { id: 'old', offset: 1000 } } },
+    4: { replication: { id: 'old', offset } },
+  };
+  return topologyOf(threeAndThree.map(({ number }) => moved(number, threeAndThree, replications[number])));
+}
+
+it('leaves a replica with as many keys, but later writes, to a person', () => {
+  expect(() => planReconnect(withReplicaAt(1500))).toThrow(/has writes that its master \S+ lacks/);
+});
+
+it.each([
+  ['behind its master', 500],
+  ['level with its master', 1000],
+  ['ahead only by three PINGs', 1042],
+])('reconnects a replica that is %s', (_, offset) => {
+  expect(planReconnect(withReplicaAt(offset))?.steps).toMatchObject([{ kind: 'reconnect' }]);
+});
+
 it('does not tell a master of its successor if that is gone', () => {
   const after: Member[] = [
     { number: 1 },
