@@ -19,7 +19,8 @@ import type { MoveContext } from '../move/context.ts';
 import { EndChanged, type Running, refuseRestarted } from '../move/ends.ts';
 import { BatchLog } from '../move/journal/batch-log.ts';
 import { beginLeg } from '../move/journal/leg.ts';
-import { SlotDrainer } from '../move/migrate/slot-drainer.ts';
+import { Leftovers } from '../move/migrate/leftovers.ts';
+import { type DrainEnds, SlotDrainer } from '../move/migrate/slot-drainer.ts';
 import { isTaken, readStates, setSlots, setStable } from '../move/protocol.ts';
 import { warnOfHiddenKeys, warnOfOldCopies } from '../move/recovery/hidden-keys.ts';
 import { findPossibleCopies } from '../move/recovery/possible-copies.ts';
@@ -111,10 +112,12 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
   await warnOfOldCopies(ends, slots, context);
   await warnOfOldCopies({ source: owner, sourceInfo: targetInfo }, slots, context);
   await warnOfHiddenKeys({ owner, holder }, served, context);
+  const leftovers = new Leftovers(context.evidence);
+  for (const slot of slots) await leftovers.warnOfDeleted(slot, { holder, owner }, context);
   const log = await beginLog(ends, slots, context);
   const stopWatching = context.failovers.watch(step, [ofKeys, ofSlots], () => ends.lost.abort());
   try {
-    const drainer = await drainerOf(ends, log, lines, context);
+    const drainer = await drainerOf(ends, { log, leftovers }, lines, context);
     await replicateSlots(ends, [], context);
     // Replicas leave a master that has no slot.
     const atOnce = Math.max(1, Math.min(slotsAtOnce, SlotSet.fromRanges(ofOwner.slots).size - 1));
@@ -127,6 +130,7 @@ export async function rollBack(step: RollBack, context: MoveContext): Promise<Ou
     return 'done';
   } finally {
     stopWatching();
+    leftovers.warnOfUnrecorded(context);
     log.close();
   }
 }
@@ -175,7 +179,7 @@ async function beginLog(
 
 async function drainerOf(
   running: Running,
-  log: BatchLog,
+  records: Pick<DrainEnds, 'log' | 'leftovers'>,
   lines: readonly NodeLine[],
   context: MoveContext,
 ): Promise<SlotDrainer> {
@@ -187,7 +191,7 @@ async function drainerOf(
   return new SlotDrainer(
     {
       ...ends,
-      log,
+      ...records,
       verify: () => refuseRestarted(running),
       targetForSource: await targetForSource(source, target, seen),
     },

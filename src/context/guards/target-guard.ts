@@ -58,6 +58,8 @@ export interface Caller {
 /** Gets the readings between which a batch reaches the master. */
 export interface BatchWatcher {
   opened(reading: Reading): void;
+  /** Called right before the request, after all waits. */
+  sending(): void;
   closed(reading: Reading): void;
 }
 

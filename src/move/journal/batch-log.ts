@@ -4,9 +4,9 @@
  */
 
 import { type Command, type Reply, ReplyError } from '../../client/command.ts';
+import type { BatchWatcher } from '../../context/guards/target-guard.ts';
 import { Semaphore } from '../../core/semaphore.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { Reading } from '../../protocol/text/reading.ts';
 import { isRedirection } from '../../protocol/text/server-replies.ts';
 import { transferToleranceMs } from '../../transfer/copy-difference.ts';
 import type { SlotKeys } from '../../transfer/keys-differ.ts';
@@ -73,7 +73,7 @@ export class BatchLog implements BatchKeeper {
 
   async #withNames(batches: readonly SlotKeys[], migrate: SendBatches): Promise<SentBatches> {
     const begun = batches.map((batch) => ({ ...this.#begin(batch), names: namesOf(batch.keys) }));
-    const sent = await migrate([], this.#watcher(begun, { batches: begun }));
+    const sent = await this.#send(begun, { batches: begun }, (watcher) => migrate([], watcher));
     this.#recordReplies(begun, sent, ({ id, names }, stayed) => {
       if (stayed.length === 0) return { id };
       const left = new Set(namesOf(stayed));
@@ -89,7 +89,7 @@ export class BatchLog implements BatchKeeper {
     // Clients can change a key until MIGRATE, so the same request reads it again. Without clients, only whether it exists.
     const rereads = this.#context.pace?.throttle.isUnused(this.#ends.source) !== true;
     const questions = batches.flatMap(({ keys }) => questionsFor(keys, rereads));
-    const sent = await migrate(questions, this.#watcher(begun, {}));
+    const sent = await this.#send(begun, {}, (watcher) => migrate(questions, watcher));
     const replies = [...sent.prior];
     this.#recordReplies(begun, sent, ({ id, keys: copies }, stayed, index) => {
       const { keys } = batches[index] as SlotKeys;
@@ -111,15 +111,29 @@ export class BatchLog implements BatchKeeper {
   }
 
   /** `ahead`: what is written with the opening reading. */
-  #watcher(batches: readonly Begun[], ahead: BatchRecord) {
+  async #send(
+    batches: readonly Begun[],
+    ahead: BatchRecord,
+    migrate: (watcher: BatchWatcher) => Promise<SentBatches>,
+  ): Promise<SentBatches> {
     const ids = batches.map(({ id }) => id);
-    return {
-      opened: (reading: Reading): void => {
-        for (const { slot } of batches) if (!this.#slots.has(slot)) this.#slots.set(slot, reading.offset);
-        this.#write({ ...ahead, opened: { ids, reading } });
-      },
-      closed: (reading: Reading): void => this.#write({ closed: { ids, reading } }),
-    };
+    let isSent = false;
+    try {
+      return await migrate({
+        opened: (reading) => {
+          for (const { slot } of batches) if (!this.#slots.has(slot)) this.#slots.set(slot, reading.offset);
+          this.#write({ ...ahead, opened: { ids, reading } });
+        },
+        sending: () => {
+          isSent = true;
+        },
+        closed: (reading) => this.#write({ closed: { ids, reading } }),
+      });
+    } catch (error) {
+      // These keys have never left the source. If one is missing later, a client has deleted it.
+      if (!isSent) this.#write({ sent: ids.map((id) => ({ id, keys: [], hasFailed: true })) });
+      throw error;
+    }
   }
 
   #recordReplies<Given extends Begun>(

@@ -12,7 +12,7 @@ import type { Evident } from '../verdict/judge.ts';
 import type { BatchRecord } from './batches.ts';
 import type { EvidenceFolder, LeftEvidence } from './folder.ts';
 import { RecordFile, type RecordStore, RecordsInMemory } from './record-file.ts';
-import type { Damage, EvidenceRecord, Holding, Leg, SlotEvidence } from './records.ts';
+import type { Damage, EvidenceRecord, Holding, Leftover, Leg, SlotEvidence } from './records.ts';
 
 export interface Entry extends SlotEvidence {
   readonly legId: string;
@@ -57,6 +57,7 @@ export class Evidence {
   readonly #stores = new Map<string, RecordStore<BatchRecord>>();
   readonly #entries = new Map<number, Entry>();
   readonly #holdings = new Map<string, Holding>();
+  readonly #leftovers = new Map<number, readonly Leftover[]>();
   readonly #damage: Damage[] = [];
   readonly #reported: Damage[] = [];
   /** The files that were taken over, until this one has their records. */
@@ -120,6 +121,10 @@ export class Evidence {
 
   get(slot: number): Entry | undefined {
     return this.#entries.get(slot);
+  }
+
+  leftoversIn(slot: number): readonly Leftover[] {
+    return this.#leftovers.get(slot) ?? [];
   }
 
   /** The slots with keys that the leg has sent without recording their names. */
@@ -274,6 +279,9 @@ export class Evidence {
         break;
       case 'unclaimed':
         for (const { slots, unclaimed } of this.#legs.values()) unclaimed.addAll(slots.within(record.slots));
+        break;
+      case 'leftovers':
+        this.#leftovers.set(record.slot, record.keys);
         break;
       case 'put-back':
         Object.assign(this.#legs.get(record.legId) ?? {}, { position: record.position });

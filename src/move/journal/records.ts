@@ -57,6 +57,9 @@ export interface SlotEvidence {
   readonly toOffset?: number | undefined;
 }
 
+/** A key that its source has kept after a broken MIGRATE, and that the target may have too. The name is in latin1. */
+export type Leftover = readonly [database: number, name: string];
+
 /** A verdict in words. */
 export interface Damage {
   readonly is: 'lost' | 'unknown';
@@ -78,6 +81,8 @@ export type EvidenceRecord =
   | { readonly type: 'slots'; readonly legId: string; readonly slots: readonly SlotEvidence[] }
   /** The source had let go of these slots, but the target did not claim them. */
   | { readonly type: 'unclaimed'; readonly slots: readonly SlotRange[] }
+  /** Replaces earlier records of this slot. */
+  | { readonly type: 'leftovers'; readonly slot: number; readonly keys: readonly Leftover[] }
   /** The keys of the leg before this position must not be put back again. */
   | { readonly type: 'put-back'; readonly legId: string; readonly position: number }
   /** The keys of the leg are accounted for, and as safe as any others. */
@@ -144,6 +149,7 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
     v.object({ type: v.literal('holdings'), holdings: v.array(holding) }),
     v.object({ type: v.literal('slots'), legId: text, slots: v.array(slot) }),
     v.object({ type: v.literal('unclaimed'), slots }),
+    v.object({ type: v.literal('leftovers'), slot: count, keys: v.array(v.tuple([count, v.string()])) }),
     v.object({ type: v.literal('put-back'), legId: text, position: count }),
     v.object({ type: v.literal('ended'), legId: text }),
     v.object({ type: v.literal('settled'), slots }),

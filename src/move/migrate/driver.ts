@@ -192,10 +192,11 @@ export class MigrateDriver extends Driver<DrainedSlot> {
       const isSmall = !askedAgain && keys.length > 0 && keys.length < batchKeys;
       opened.keys = counts[index] ?? 0;
       opened.known = listed instanceof ReplyError ? undefined : { listed, databases };
-      opened.small = isSmall ? { slot: opened.slot, keys } : undefined;
+      opened.small = isSmall && !drainer.hasLeftovers(opened.slot) ? { slot: opened.slot, keys } : undefined;
     }
     // A slot that was empty needs no MIGRATE, unless "take" finds a key in it.
-    for (const slot of batch) this.enter(slot, slot.keys > 0 ? nextState(slot.state) : nextState('open'));
+    for (const slot of batch)
+      this.enter(slot, nextState(slot.keys > 0 || drainer.hasLeftovers(slot.slot) ? slot.state : 'open'));
   }
 
   async #drain(batch: readonly DrainedSlot[]): Promise<void> {

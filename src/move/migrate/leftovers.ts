@@ -4,17 +4,25 @@ import { type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
-import { getOrAdd } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { escapeKey } from '../../core/escape.ts';
+import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { askPresence, type SeenKey, unseen } from '../../survey/key-presence.ts';
 import { keysIn } from '../../survey/slot-keys.ts';
 import { keyLines, type SlotKeys } from '../../transfer/keys-differ.ts';
 import { isBroken } from '../../transfer/migrate/migrate.ts';
+import { Evidence } from '../journal/evidence.ts';
+import type { Leftover } from '../journal/records.ts';
 
 export class Leftovers {
-  /** By slot, and by database and name. */
-  readonly #keys = new Map<number, Map<string, SeenKey>>();
+  readonly #evidence: Evidence;
+  /** Slots in which both masters had keys of which there is no record, as when trib was killed before the reply. */
+  readonly #unrecorded = new SlotSet();
+
+  /** With the evidence of the run, they outlast a failover and the run itself. */
+  constructor(evidence = new Evidence()) {
+    this.#evidence = evidence;
+  }
 
   /** `listed`: the slot's keys right after the MIGRATE. Returns those of the batch that the source still has. */
   afterMigrate(
@@ -23,31 +31,75 @@ export class Leftovers {
     listed: Reply | undefined,
   ): Buffer[] {
     const hasFailed = reply instanceof ReplyError;
-    if (!hasFailed && !this.#keys.has(slot)) return [];
+    if (!hasFailed && !this.hasAny(slot)) return [];
     const onSource = new Set(hasFailed ? keysIn(listed).map((key) => key.latin1Slice()) : []);
-    const known = getOrAdd(this.#keys, slot, () => new Map<string, SeenKey>());
-    for (const seen of unseen(keys, database)) {
-      if (!onSource.has(seen.key.latin1Slice())) known.delete(nameOf(database, seen.key));
-      else if (isBroken(reply)) known.set(nameOf(database, seen.key), seen);
-    }
-    return keys.filter((key) => onSource.has(key.latin1Slice()));
+    const stayed = keys.filter((key) => onSource.has(key.latin1Slice()));
+    const sent = new Set(keys.map((key) => key.latin1Slice()));
+    const broken = isBroken(reply) ? stayed.map((key): Leftover => [database, key.latin1Slice()]) : [];
+    const isUnchanged = ([db, name]: Leftover): boolean =>
+      db !== database || !sent.has(name) || (onSource.has(name) && !isBroken(reply));
+    this.#set(slot, [...this.#evidence.leftoversIn(slot).filter(isUnchanged), ...broken]);
+    return stayed;
   }
 
-  has({ slot, database }: SlotKeys, key: Buffer): boolean {
-    return this.#keys.get(slot)?.has(nameOf(database, key)) === true;
+  hasAny(slot: number): boolean {
+    return this.#evidence.leftoversIn(slot).length > 0;
   }
 
-  /** For a drained slot. A key that never moved was deleted on the source, and clients now get the target's copy. */
-  async warnOfDeleted(slot: number, target: NodeClient, { clock, emit }: Context): Promise<void> {
-    const keys = [...(this.#keys.get(slot)?.values() ?? [])];
-    this.#keys.delete(slot);
-    const { present } = await askPresence(target, keys, clock, true);
-    if (present.length === 0) return;
-    const message = `A MIGRATE of slot ${slot} broke off. ${counted(present.length, 'key')} that clients then deleted may be back:`;
-    emit(warning([message, ...keyLines(present.map(({ key }) => escapeKey(key)))].join('\n')));
+  /** Returns a test of the keys of this slot and database. */
+  among({ slot, database }: SlotKeys): (key: Buffer) => boolean {
+    const names = new Set(
+      this.#evidence.leftoversIn(slot).flatMap(([db, name]) => (db === database ? name : [])),
+    );
+    return (key) => names.has(key.latin1Slice());
+  }
+
+  /**
+   * For a slot that is drained, or whose keys are about to return to `owner`. A key that has neither moved nor stayed was deleted
+   * on the owner, and clients now get the copy of the `holder`.
+   */
+  async warnOfDeleted(
+    slot: number,
+    { holder, owner }: { readonly holder: NodeClient; readonly owner?: NodeClient },
+    { clock, emit }: Context,
+  ): Promise<void> {
+    const keys = this.#evidence
+      .leftoversIn(slot)
+      .flatMap(([database, name]) => unseen([Buffer.from(name, 'latin1')], database));
+    const { present, unknown } = await askPresence(holder, keys, clock, true);
+    const copies = [...present, ...unknown];
+    const back = owner === undefined ? copies : await lackedBy(owner, copies, clock);
+    this.#set(slot, []);
+    if (back.length === 0) return;
+    const message = `A MIGRATE of slot ${slot} broke off. ${counted(back.length, 'key')} that clients then deleted may be back:`;
+    emit(warning([message, ...keyLines(back.map(({ key }) => escapeKey(key)))].join('\n')));
+  }
+
+  noteUnrecorded(slot: number): void {
+    this.#unrecorded.add(slot);
+  }
+
+  /** For the end of a move. A key that a client has deleted cannot be told from one that has moved. */
+  warnOfUnrecorded({ emit }: Context): void {
+    if (this.#unrecorded.size > 0)
+      emit(
+        warning(
+          `Both masters had some keys of ${nameSlots(this.#unrecorded)}, as after a MIGRATE that broke off. If a client has deleted such a key meanwhile, it is back.`,
+        ),
+      );
+  }
+
+  #set(slot: number, keys: readonly Leftover[]): void {
+    if (keys.length > 0 || this.hasAny(slot)) this.#evidence.add({ type: 'leftovers', slot, keys });
   }
 }
 
-function nameOf(database: number, key: Buffer): string {
-  return `${database} ${key.latin1Slice()}`;
+/** An owner that migrates the slot redirects for the keys that it lacks. */
+async function lackedBy(
+  owner: NodeClient,
+  keys: readonly SeenKey[],
+  clock: Context['clock'],
+): Promise<SeenKey[]> {
+  const { missing, unknown } = await askPresence(owner, keys, clock);
+  return [...missing, ...unknown];
 }

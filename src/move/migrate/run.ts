@@ -21,10 +21,11 @@ import { closeOnReplicas, notifyOthers } from '../gossip.ts';
 import { BatchLog } from '../journal/batch-log.ts';
 import { countAndRecord, slotMoved } from '../journal/count.ts';
 import { isTaken, readStates, type SlotState } from '../protocol.ts';
-import { oldCopiesWarning } from '../recovery/hidden-keys.ts';
+import { hiddenKeysWarning, oldCopiesWarning } from '../recovery/hidden-keys.ts';
 import { reclaimSlots } from '../recovery/reclaim.ts';
 import { auditSlots } from '../verdict/audit.ts';
 import { type DrainedSlot, MigrateDriver, type MigrateParts } from './driver.ts';
+import { Leftovers } from './leftovers.ts';
 import { lookAtTraffic } from './open-limits.ts';
 import { SlotDrainer } from './slot-drainer.ts';
 import { chooseDecoyOwner, clearStaleBits } from './stale-claims.ts';
@@ -43,6 +44,7 @@ export async function moveWithMigrate(
   // This runs beside the move, unless the decoy slot itself is moved.
   const ready = Promise.all([decoy && clearStaleBits(ends, decoy, context), delay(context.clock, restMs)]);
   const ended = outcomeIgnored(ready);
+  const leftovers = new Leftovers(context.evidence);
   let log: BatchLog | undefined;
   try {
     if (decoy !== undefined && states.has(decoy.slot)) await ready;
@@ -60,16 +62,21 @@ export async function moveWithMigrate(
     }));
     if (slots.some(({ keys }) => keys > 0)) await refuseKeys(ends, slots, guard, context);
     const revealed = [...onTarget.keys()].filter((slot) => states.get(slot) === 'stable');
-    if (revealed.length > 0 && mayHaveOldData(ends.targetInfo))
-      context.emit(oldCopiesWarning(ends.target.address, revealed));
+    if (revealed.length > 0)
+      context.emit(
+        mayHaveOldData(ends.targetInfo)
+          ? oldCopiesWarning(ends.target.address, revealed)
+          : hiddenKeysWarning(ends.source.address, revealed),
+      );
     log = new BatchLog(ends, leg, context);
     const isNewToTarget = (slot: number): boolean => !onTarget.has(slot);
     const verify = (): Promise<void> => refuseRestarted(ends);
-    const drainer = new SlotDrainer({ ...ends, verify, log, isNewToTarget }, guard, context);
+    const drainer = new SlotDrainer({ ...ends, verify, log, leftovers, isNewToTarget }, guard, context);
     await moveInOrder(slots, { ends, drainer, ready }, context);
     await log.finish();
     return slots.flatMap(({ slot, state }) => (state === 'released' ? [] : slot));
   } finally {
+    leftovers.warnOfUnrecorded(context);
     log?.close();
     await ended;
   }

@@ -48,6 +48,8 @@ export interface DrainEnds {
   /** Throws a TribError, and aborts `lost`, if no more keys may be sent. */
   readonly verify?: () => Promise<void>;
   readonly log?: BatchKeeper | undefined;
+  /** Those of the journal, which include earlier attempts. */
+  readonly leftovers?: Leftovers;
   /** Slots of which the target had no key when the move began. */
   readonly isNewToTarget?: (slot: number) => boolean;
 }
@@ -93,7 +95,7 @@ export class SlotDrainer {
   readonly #context: StepContext;
   readonly #guard: SizeGuard;
   readonly #sender: Sender;
-  readonly #leftovers = new Leftovers();
+  readonly #leftovers: Leftovers;
   /** True while keys are not to wait. */
   #hurries = (): boolean => false;
 
@@ -101,6 +103,7 @@ export class SlotDrainer {
     this.#ends = ends;
     this.#guard = guard;
     this.#context = context;
+    this.#leftovers = ends.leftovers ?? new Leftovers();
     this.#sender = new Sender(guard, context, 1, guard.nodeTimeoutMs);
   }
 
@@ -130,6 +133,11 @@ export class SlotDrainer {
     const guard = this.#context.guards.of(this.#ends.target);
     if (guard.isOutdatedAt()) await guard.check();
     this.hurry(hurryMs);
+  }
+
+  /** True for a slot that needs `drain` even if its source has few keys or none. */
+  hasLeftovers(slot: number): boolean {
+    return this.#leftovers.hasAny(slot);
   }
 
   /** True if `drainSmall` may take these slots together. */
@@ -201,7 +209,7 @@ export class SlotDrainer {
     // Clients may have deleted all keys that were to be sent again.
     await this.#sender.untilNoneCanArrive(this.#ends);
     if (this.#ends.targetServes !== true)
-      await this.#leftovers.warnOfDeleted(slot, this.#ends.target, this.#context);
+      await this.#leftovers.warnOfDeleted(slot, { holder: this.#ends.target }, this.#context);
     return moved;
   }
 
@@ -303,6 +311,8 @@ export class SlotDrainer {
       if (replies.some(isBroken)) this.#guard.askSizes();
       return { replies, listed, stayed, prior: all };
     };
+    // The keys of a recorded batch may have left, as far as a later run can tell. So long waits come first.
+    await this.#sender.untilNoneCanArrive(ends);
     return log?.during(batches, migrate) ?? migrate();
   }
 
@@ -327,8 +337,10 @@ export class SlotDrainer {
     );
     const { missing } = compared;
     // Clients use the source's copy as long as there is one, so a copy that a broken MIGRATE has left is only older.
+    const isLeftover = this.#leftovers.among(batch);
+    if (!compared.equal.every(isLeftover)) this.#leftovers.noteUnrecorded(batch.slot);
     const isOutdated = (key: Buffer): boolean =>
-      this.#ends.isNewToTarget?.(batch.slot) === true && this.#leftovers.has(batch, key);
+      this.#ends.isNewToTarget?.(batch.slot) === true && isLeftover(key);
     const equal = [...compared.equal, ...compared.differing.filter(isOutdated)];
     // Where the target serves, --replace keeps its values.
     const keepsTarget = targetServes && this.#context.moveOptions.replace;

@@ -18,11 +18,12 @@ export async function warnOfHiddenKeys(
   { emit }: Pick<Context, 'emit'>,
 ): Promise<void> {
   const hidden = reopened.length === 0 ? [] : [...(await countKeysBySlot(holder, reopened)).keys()];
-  if (hidden.length === 0) return;
-  emit(
-    warning(
-      `${formatAddress(owner.address)} has served ${nameSlots(hidden)} without the keys that had moved. If a client has deleted such a key meanwhile, it is back.`,
-    ),
+  if (hidden.length > 0) emit(hiddenKeysWarning(owner.address, hidden));
+}
+
+export function hiddenKeysWarning(owner: Address, slots: readonly number[]): TribEvent {
+  return warning(
+    `${formatAddress(owner)} has served ${nameSlots(slots)} without the keys that had moved. If a client has deleted such a key meanwhile, it is back.`,
   );
 }
 

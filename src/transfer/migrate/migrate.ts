@@ -95,7 +95,7 @@ export function judgeMigrate(reply: Reply, source: Address, target: Address): Ve
   const text = reply.message;
   if (isBusyKeyError(text)) return 'busy';
   if (failsForNow(text)) throw new NotNow(text, { cause: new ReplyError(replyOfTarget(text)) });
-  if (isAccessDenied(text)) {
+  if (isAccessDenied(text) && replyOfTarget(text) !== text) {
     throw new TribError('auth', `${formatAddress(target)} refused the keys sent by MIGRATE: ${text}`, {
       hint: 'Source and target must accept the same user and password, and the user needs the permission to run RESTORE.',
     });

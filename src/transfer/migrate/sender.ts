@@ -124,6 +124,7 @@ export class Sender {
         if (this.#breaks > 0) await this.#untilTargetAnswers(target);
         if (ends.sendsAlone === true) await this.#letClientsCatchUp(ends);
         await ends.verify?.();
+        watcher?.sending();
         return this.#transmit(ends, { ...way, timeoutMs }, batches, { next, prior });
       });
     const transmit = (): Promise<Reply[]> => migrateWithRules({ ...ends, ...batch }, this.#context, migrate);

@@ -1,0 +1,105 @@
+/** A MIGRATE times out while its target fails, so the source keeps the keys, and clients delete some of them there. */
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { Server } from '../servers/server.ts';
+import type { SimSocket } from '../world/socket.ts';
+import { simulated } from '../world/vitest.ts';
+import { currentWorld, type World } from '../world/world.ts';
+import { keyOf, start } from './four-slots.ts';
+
+simulated();
+
+const world = (): World => currentWorld() as World;
+
+interface Way {
+  /** Only the reply of the target is lost. */
+  readonly hasArrived?: boolean;
+  readonly killsTrib?: 'at once' | 'after the timeout';
+  readonly deletes?: number;
+}
+
+/** Slot 0 moves in two batches, and the second breaks off. */
+async function breakBatch(flags: string[], { hasArrived = false, killsTrib, deletes = 1 }: Way = {}) {
+  const scene = await start({ range: '0' });
+  const { cluster, source, target, move } = scene;
+  const successor = cluster.replicasOf(target)[0] as Server;
+  let link: SimSocket | undefined;
+  const unwatch = world().network.watch((to, packet) => {
+    if (to.localPort === target.port && packet.includes('RESTORE-ASKING')) link ??= to;
+  });
+  onTestFinished(unwatch);
+  let deleted: string[] = [];
+  const moved = await move(flags, 2, async (trib) => {
+    if (killsTrib === 'at once') trib.kill('SIGKILL');
+    if (hasArrived) {
+      link?.holdUntil(Number.POSITIVE_INFINITY);
+      await world().sleep(200);
+    }
+    target.cutPower();
+    await world().sleep(3500);
+    deleted = (await source.call('CLUSTER', 'GETKEYSINSLOT', 0, deletes)) as string[];
+    for (const key of deleted) expect(await source.call('DEL', key)).toBe(1);
+    if (killsTrib === 'after the timeout') trib.kill('SIGKILL');
+  });
+  if (killsTrib !== undefined) await world().sleep(3 * cluster.nodeTimeoutMs);
+  return { ...scene, ...moved, successor, deleted };
+}
+
+describe('A key that has never reached the target', () => {
+  it.each([[[]], [['--durable']]])('stays deleted, without an alarm, with the flags %j', async (flags) => {
+    const { code, text, successor } = await breakBatch(flags);
+    expect([code, await successor.call('DBSIZE')]).toEqual([0, 19]);
+    expect(text).not.toMatch(/Put back|be back|is back|cannot tell/);
+  });
+
+  it('is not put back by resume', async () => {
+    const { run, successor } = await breakBatch(['--durable'], { killsTrib: 'after the timeout' });
+    expect([(await run('resume', '--yes')).code, await successor.call('DBSIZE')]).toEqual([0, 19]);
+  });
+});
+
+describe('A key that the successor of the target has too', () => {
+  const repairs = ['resume', 'fix', 'fix --roll-back'];
+  const naming = (keys: readonly string[]) =>
+    new RegExp(
+      `${keys.length} keys? that clients then deleted may be back:.*${keys[0]?.replace('{', '\\{')}`,
+      's',
+    );
+
+  it.each([1, 10])('is named by the move, if clients delete %i', async (deletes) => {
+    const { text, deleted } = await breakBatch([], { hasArrived: true, deletes });
+    expect(text).toMatch(naming(deleted));
+  });
+
+  it.each(repairs)('is named by %s', async (line) => {
+    const [command = '', ...flags] = line.split(' ');
+    const { run, deleted } = await breakBatch([], { hasArrived: true, killsTrib: 'after the timeout' });
+    expect((await run(command, ...flags, '--yes')).text).toMatch(naming(deleted));
+  });
+
+  it.each(repairs)('has its slot named by %s, if trib has died before the reply', async (line) => {
+    const [command = '', ...flags] = line.split(' ');
+    const { run } = await breakBatch([], { hasArrived: true, killsTrib: 'at once' });
+    expect((await run(command, ...flags, '--yes')).text).toContain('Both masters had some keys of slot 0');
+  });
+
+  it('is not named if nobody has deleted it', async () => {
+    const { code, text, successor } = await breakBatch([], { hasArrived: true, deletes: 0 });
+    expect([code, await successor.call('GET', keyOf(0, 76))]).toEqual([0, '76']);
+    expect(text).not.toMatch(/be back|is back/);
+  });
+});
+
+it('resume warns of slots that an operator has closed with keys on both masters', async () => {
+  const { source, target, move, run } = await start({ range: '0' });
+  await move([], 2, async (trib) => trib.kill('SIGKILL'));
+  await source.call('CLUSTER', 'SETSLOT', 0, 'STABLE');
+  await target.call('CLUSTER', 'SETSLOT', 0, 'STABLE');
+  expect((await run('resume', '--yes')).text).toContain('has served slot 0 without the keys that had moved');
+});
+
+it('A source that denies MIGRATE during a move is not mistaken for its target', async () => {
+  const { source, move } = await start();
+  const { code, text } = await move([], 2, () => source.call('ACL', 'SETUSER', 'default', '-migrate'));
+  expect([code, text]).toEqual([4, expect.stringMatching(new RegExp(`${source.address}.*NOPERM`))]);
+  expect(text).not.toContain('RESTORE');
+});
