@@ -3,14 +3,17 @@
  * replace its own master again. One that has come from another shard may lack the data, and stays barred.
  */
 
-import { nameOfNode, replicasOf, type Topology } from '../cluster/topology.ts';
+import { nameOfNode, replicasOf, slotHolders, type Topology } from '../cluster/topology.ts';
 import { type Context, joinLimits, stillWaiting } from '../context/context.ts';
-import { poll } from '../core/poll.ts';
+import { type Attempt, poll } from '../core/poll.ts';
 import { awaitingElection } from '../plan/follow-failovers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { isOfOtherShard } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { noFailover, setBack } from '../steps/temporary-settings.ts';
+
+/** No replica is elected without a majority of the masters. This is the time for a supervisor to start them again. */
+const withoutMajorityMs = 10_000;
 
 /** Surveys the cluster until no election is expected for the masters in `steps`, or until the timeout. */
 export async function surveyAfterElections(
@@ -22,11 +25,12 @@ export async function surveyAfterElections(
   const held = new Set(
     stepsOf(plan.steps, 'replica-failover').flatMap((step) => step.nodes.map(({ id }) => id)),
   );
-  const allowElection = async (): Promise<{ topology: Topology; isOver: boolean }> => {
+  const allowElection = async ({ elapsedMs }: Attempt): Promise<{ topology: Topology; isOver: boolean }> => {
     const topology = await resurvey();
     const failed = awaitingElection(steps, plan, topology);
     const [master] = failed;
-    if (master === undefined) return { topology, isOver: true };
+    if (master === undefined || (!hasMajority(topology) && elapsedMs >= withoutMajorityMs))
+      return { topology, isOver: true };
     const candidates = replicasOf(topology, master.id).filter(
       (replica) => !isOfOtherShard(replica, master.id, plan) && held.delete(replica.id),
     );
@@ -36,4 +40,11 @@ export async function surveyAfterElections(
     return { topology, isOver: false };
   };
   return (await poll(allowElection, { ...joinLimits(context), until: ({ isOver }) => isOver })).topology;
+}
+
+/** A master that only trib cannot reach may still vote. */
+function hasMajority(topology: Topology): boolean {
+  const voters = slotHolders(topology);
+  const present = voters.filter(({ view, suspectedBy }) => view !== undefined || suspectedBy.length === 0);
+  return present.length > voters.length / 2;
 }

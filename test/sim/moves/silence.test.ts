@@ -316,3 +316,16 @@ describe('The save at the end', () => {
     expect(await move(['--durable', '--no-save'])).toMatchObject({ code: 2 });
   });
 });
+
+it('Without a majority of masters, resume soon names the way out', async () => {
+  const { source, target, move, run } = await start();
+  await move([], 2, async (child) => {
+    child.kill('SIGKILL');
+    source.cutPower();
+    target.cutPower();
+  });
+  const beginMs = nowMs();
+  const { code, text } = await run('resume', '--yes');
+  expect([code, text]).toEqual([5, expect.stringContaining('--fix-with-unreachable-masters')]);
+  expect(nowMs() - beginMs).toBeLessThan(60_000);
+});
