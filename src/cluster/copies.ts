@@ -84,15 +84,6 @@ export function hasKeysBeyond(replica: NodeView, master: NodeView): boolean {
   return unexpiredKeys(replica, master) * (1 - tolerableKeyShare) > master.keyCount;
 }
 
-/** A master adds a PING of this size to its stream at regular times. */
-const pingBytes = 14;
-
-/** True if the offsets prove that a replica has writes which its master lacks. */
-export function hasWritesBeyond(replica: ClusterNode, master: ClusterNode): boolean {
-  const aheadBytes = lagBehind(master, replica) ?? 0;
-  return aheadBytes > 0 && aheadBytes % pingBytes !== 0;
-}
-
 /** Sorts copies of the same slots, the best first. Of equal ones, those that may be elected come first. */
 export function rankCopies(copies: readonly ClusterNode[]): ClusterNode[] {
   return copies.toSorted((a, b) => {

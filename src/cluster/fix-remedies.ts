@@ -2,6 +2,7 @@
 import { commandLine } from '../core/advice.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import { keysOf } from './copies.ts';
+import type { Ahead } from './detached-replicas.ts';
 import { isAlone, isUp } from './node-state.ts';
 import {
   keysDiscarded,
@@ -13,7 +14,7 @@ import {
 } from './recovery.ts';
 import { checkAgain } from './remedies.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
-import { type ClusterNode, distinctViews, lineIn, type Topology, viewsOf } from './topology.ts';
+import { type ClusterNode, distinctViews, lineIn, nameOfNode, type Topology, viewsOf } from './topology.ts';
 
 /** The `trib fix` that repairs the cluster and gives up nothing. Undefined if the operator has to act first. */
 export function fixCommand(topology: Topology, recovery: Recovery): string | undefined {
@@ -21,9 +22,10 @@ export function fixCommand(topology: Topology, recovery: Recovery): string | und
 }
 
 export function needsOperator(topology: Topology, recovery: Recovery): boolean {
-  const { outages, rivals, rehomings, isPartitioned } = recovery;
+  const { outages, rivals, rehomings, ahead, isPartitioned } = recovery;
   return (
     isPartitioned ||
+    ahead.length > 0 ||
     topology.nodes.some((node) => mayBeCutOff(node, recovery)) ||
     rivals.some(({ losesData }) => losesData) ||
     outages.some((outage) => !('heir' in outage.decision) || keysDiscarded(outage) > 0) ||
@@ -85,6 +87,28 @@ export function lossesOf(topology: Topology, outages: readonly Outage[]): string
 export function lossyFix(topology: Topology, recovery: Recovery, text: string, loss: string): Remedy {
   const discards = [loss, ...lossesOf(topology, recovery.outages)].join(', and ');
   return { action: 'run', text, discards, command: `${fixLine(topology, recovery)} --allow-data-loss` };
+}
+
+/** The two ways on if replicas have more than their masters. */
+export function choicesBeside(topology: Topology, recovery: Recovery, ahead: readonly Ahead[]): Remedy[] {
+  const promotions = ahead.map(
+    ({ replica }): Remedy => ({
+      action: 'run',
+      text: `If ${nameOfNode(replica)} has the right data, promote it first`,
+      discards: 'what only its master has',
+      command: commandLine`trib failover ${seedsOf(topology)} ${nameOfNode(replica)} --takeover --allow-data-loss`,
+    }),
+  );
+  const loss = ahead.map((one) => one.loss).join(' and ');
+  return [
+    ...promotions,
+    lossyFix(
+      topology,
+      recovery,
+      'Then, or if the master has, reconnect the nodes',
+      `${loss}, unless it was promoted`,
+    ),
+  ];
 }
 
 export function keysLostByRehoming(topology: Topology, { outages }: Recovery, replica: ClusterNode): number {

@@ -19,6 +19,7 @@ import {
   unplacedCopies,
 } from './copies.ts';
 import { writesMissed } from './copy-age.ts';
+import { type Ahead, replicasAhead } from './detached-replicas.ts';
 import { isAlone, isGone, isUp, stateOf, strangerAt } from './node-state.ts';
 import { homeFor } from './replica-homes.ts';
 import { hasLostAddresses } from './separation.ts';
@@ -69,6 +70,8 @@ export interface Recovery extends Sides {
   readonly ghosts: readonly ClusterNode[];
   /** Why nodes have to meet again. */
   readonly reconnect: 'new-addresses' | 'forgotten' | undefined;
+  /** The replicas that a meeting at new addresses would overwrite, apart from the copies of outages. */
+  readonly ahead: readonly Ahead[];
   /** True if the network separates nodes, which no command repairs. */
   readonly isPartitioned: boolean;
 }
@@ -84,6 +87,9 @@ export function planRecovery(topology: Topology): Recovery {
     outages,
     rehomings: [...rehomingsIn(topology, outages), ...rehomingsFromGone(topology, outages)],
     reconnect: hasMoved ? 'new-addresses' : sides.hasForgotten ? 'forgotten' : undefined,
+    ahead: (hasMoved ? replicasAhead(topology) : []).filter(({ replica }) =>
+      outages.every(({ copies }) => !copies.includes(replica)),
+    ),
     isPartitioned: !hasMoved && isCutByNetwork(sides),
   };
 }

@@ -172,14 +172,17 @@ export function listRemedy(topology: Topology, text: string): Remedy {
 
 /** A replica without a link to its master refuses to send a snapshot. */
 export function saveRemedy(node: ClusterNode): Remedy {
-  const { host, port } = node.address;
   const isUnlinked = node.view?.masterLinkUp === false;
   return {
     action: 'save',
     nodes: [node.id],
     text: `Save the keys of ${nameOfNode(node)}${isUnlinked ? ', and copy the RDB file out of its folder' : ''}`,
-    command: isUnlinked ? redisCli(node, 'save') : redisCli(node, '--rdb', `${host}-${port}.rdb`),
+    command: isUnlinked ? redisCli(node, 'save') : redisCli(node, '--rdb', savedFileOf(node)),
   };
+}
+
+export function savedFileOf({ address }: ClusterNode): string {
+  return `${address.host}-${address.port}.rdb`;
 }
 
 /** A node whose bus port is not its port + 10000, among nodes whose bus ports are, probably announces another port. */

@@ -1,15 +1,25 @@
 /** Finds the causes and remedies for groups of nodes that are apart, and the copies that joining them would overwrite. Pure. */
 
+import { commandLine } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
+import { formatRanges } from '../protocol/slots/slot-set.ts';
 import { cause, holdings, reportCopy } from './cause.ts';
 import { hasAllWritesOf, keysOf, lagBehind, slotsFollowedBy } from './copies.ts';
 import type { Finding } from './finding.ts';
-import { fixRemedy, lossyFix } from './fix-remedies.ts';
+import { choicesBeside, fixRemedy, lossyFix } from './fix-remedies.ts';
 import { isUp, loadingMasters } from './node-state.ts';
 import type { Recovery } from './recovery.ts';
-import { saveRemedy } from './remedies.ts';
-import { alternative, inspect, type Remedy } from './remedy.ts';
-import { type ClusterNode, namesOf, nodeById, replicasOf, slotHolders, type Topology } from './topology.ts';
+import { savedFileOf, saveRemedy } from './remedies.ts';
+import { alternative, inspect, type Remedy, seedsOf } from './remedy.ts';
+import {
+  type ClusterNode,
+  nameOfNode,
+  namesOf,
+  nodeById,
+  replicasOf,
+  slotHolders,
+  type Topology,
+} from './topology.ts';
 
 export function splitFindings(topology: Topology, recovery: Recovery): Finding[] {
   const { partitions, memberships, rivals, reconnect, isPartitioned } = recovery;
@@ -31,7 +41,12 @@ export function splitFindings(topology: Topology, recovery: Recovery): Finding[]
       ];
     if (reconnect === 'forgotten') return [];
     const message = 'The nodes have new addresses, and look for each other at the old ones.';
-    return [cause('partition', message, nodes, [fixRemedy(topology, recovery, 'Reconnect them')])];
+    const { ahead } = recovery;
+    const remedies =
+      ahead.length === 0
+        ? [fixRemedy(topology, recovery, 'Reconnect them')]
+        : choicesBeside(topology, recovery, ahead);
+    return [cause('partition', [message, ...ahead.map((one) => one.message)].join(' '), nodes, remedies)];
   }
   const sides = (areTwoClusters ? memberships : partitions).map((side) => {
     const keys = side.reduce((sum, node) => sum + (node.role === 'master' ? keysOf(node) : 0), 0);
@@ -56,11 +71,31 @@ export function splitFindings(topology: Topology, recovery: Recovery): Finding[]
       ...cause(areTwoClusters ? 'two-clusters' : 'split-brain', message, nodes, [
         ...[...new Set([...losers, ...exposedNodes(topology, recovery)])].map(saveRemedy),
         ...next,
+        ...(isPartitioned || areTwoClusters ? [] : restoreRemedies(topology, rivals)),
       ]),
       slots: rivals.flatMap(({ slots }) => slots.ranges()),
       copies: [...new Set(rivals.flatMap(({ winner, loser }) => [winner, loser]))].map(reportCopy),
     },
   ];
+}
+
+/** For masters whose rivals have none of the keys, as a replica that was elected with the data of another shard. */
+function restoreRemedies(topology: Topology, rivals: Recovery['rivals']): Remedy[] {
+  const isOfOtherShard = (winner: ClusterNode): boolean =>
+    keysOf(winner) === 0 ||
+    slotHolders(topology).some(
+      (other) =>
+        other !== winner &&
+        other.view?.replication.id === winner.view?.replication.former?.id &&
+        !rivals.some(({ loser }) => loser === other),
+    );
+  return rivals
+    .filter(({ winner, losesData }) => losesData && isOfOtherShard(winner))
+    .map(({ loser, slots }) => ({
+      action: 'run',
+      text: `Bring back the saved keys of ${nameOfNode(loser)}`,
+      command: commandLine`trib restore ${savedFileOf(loser)} ${seedsOf(topology)} --range ${formatRanges(slots.ranges(), ',')}`,
+    }));
 }
 
 /** Nodes that may have the only copy of some keys, and lose it when the sides join. */

@@ -6,11 +6,18 @@ import { nodeById, type Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
 import { filterAsync } from '../core/collections.ts';
 import { withPredecessors } from '../move/recovery/plan-shards.ts';
-import { emptiedShards, hasLoneReceiver, newFollowers, withHeldFollowers } from '../plan/hold-followers.ts';
+import {
+  emptiedShards,
+  hasLoneReceiver,
+  misledFollowers,
+  newFollowers,
+  withHeldFollowers,
+} from '../plan/hold-followers.ts';
 import { isPinned, isPlaced, membersToPin, withEmptyTaker, withPinnedMembers } from '../plan/pin-members.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
 import { withShards } from '../plan/shards.ts';
 import { describeStep, stepsOf } from '../plan/steps/kinds.ts';
+import { distinctNodes, idsOf } from '../plan/steps/step-kind.ts';
 import { nameOfServer } from '../protocol/text/server-replies.ts';
 import { nodesToHold } from '../steps/replica-failover.ts';
 import { pinnable } from '../steps/replica-migration.ts';
@@ -53,9 +60,11 @@ export async function completePlan(
   const unfitShards = unfit.map(({ emptiedId }) => emptiedId);
   const members = await pinnable(membersToPin(given, topology, unfitShards), context.pool);
   // The last slot of a held node moves separately.
-  const always = withEmptyTaker(members, given, topology);
-  const risks = { always, isAlone: hasLoneReceiver(given, topology) };
-  const { held: followers, unheld } = await nodesToHold(newFollowers(given, topology), risks, context);
+  const misled = misledFollowers(given, topology);
+  const always = [...withEmptyTaker(members, given, topology), ...idsOf(misled)];
+  const risks = { always, isAlone: misled.length > 0 || hasLoneReceiver(given, topology) };
+  const unsure = distinctNodes([...newFollowers(given, topology), ...misled]);
+  const { held: followers, unheld } = await nodesToHold(unsure, risks, context);
   const pinned = withPinnedMembers(
     { ...given, ...(listed.length > 0 && { listed }), options, steps },
     members,

@@ -5,6 +5,7 @@
 
 import { hasAllWritesOf, hasForeignData, keysIn, keysLost, keysOf, rootOf } from '../cluster/copies.ts';
 import { writesMissed } from '../cluster/copy-age.ts';
+import type { Ahead } from '../cluster/detached-replicas.ts';
 import { isGone, isUp } from '../cluster/node-state.ts';
 import { planRecovery, type Recovery, strandedKeys, writesAtRisk } from '../cluster/recovery.ts';
 import { type ClusterNode, nodeById, type Topology } from '../cluster/topology.ts';
@@ -21,6 +22,8 @@ export interface DataLoss {
   readonly keys: number | undefined;
   /** Present if the step replaces the node by a copy that may be old. `writes` names what that may lack. */
   readonly oldCopy?: { readonly node: ClusterNode; readonly writes: string };
+  /** Present if the step overwrites a replica that has more than its master. */
+  readonly ahead?: Ahead;
 }
 
 type Loss = Omit<DataLoss, 'step'>;
@@ -146,8 +149,9 @@ function byOverwriting(
 }
 
 /** `reconnects`: replicas find their masters again, and copy those that have lost data. */
-function byMeeting(reconnects: boolean, { rivals, outages }: Recovery): Loss[] {
+function byMeeting(reconnects: boolean, { rivals, outages, ahead }: Recovery): Loss[] {
   return [
+    ...(reconnects ? ahead : []).map((one) => ({ node: one.replica, keys: undefined, ahead: one })),
     ...rivals.filter(({ losesData }) => losesData).map(({ loser }) => ({ node: loser, keys: keysOf(loser) })),
     ...outages.flatMap(({ decision, master }) =>
       reconnects && decision.action === 'save' && master !== undefined && isUp(master)

@@ -8,6 +8,7 @@
  * replicationSetMaster. On any release, it also wins if the master has no other replica.
  */
 
+import { misledReplicas } from '../cluster/detached-replicas.ts';
 import { type ClusterNode, nameOfNode, nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
 import { groupBy, sumOf } from '../core/collections.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
@@ -23,6 +24,13 @@ export function newFollowers({ operation, steps }: Plan, topology: Topology): No
   const found = new Map(emptiedShards(steps, topology).map(({ node }) => [node.id, node]));
   for (const step of steps) if (isNewFollower(step, steps)) found.set(step.node.id, step.node);
   return [...found.values()];
+}
+
+/** Replicas that must not be elected while this plan reconnects their master. */
+export function misledFollowers({ steps }: Plan, topology: Topology): NodeRef[] {
+  const kinds = steps.map(({ kind }) => kind);
+  const holds = kinds.includes('reconnect') && !kinds.includes('replica-failover');
+  return holds ? misledReplicas(topology).map(refTo) : [];
 }
 
 /** True if a master that can get new followers has no replica that would win an election against them. */
@@ -46,8 +54,8 @@ export function describeBarred({ steps }: Plan, topology: Topology): string | un
 
 /** The plan with `nodes` barred from elections between its first and last step that concerns them. */
 export function withHeldFollowers(plan: Plan, nodes: readonly NodeRef[]): Plan {
-  const concerns = plan.steps.map(
-    (step) => step.kind === 'move-slots' || step.kind === 'replicate' || step.kind === 'take-over',
+  const concerns = plan.steps.map(({ kind }) =>
+    ['move-slots', 'replicate', 'take-over', 'reconnect'].includes(kind),
   );
   const [first, last] = [concerns.indexOf(true), concerns.lastIndexOf(true)];
   if (nodes.length === 0 || first < 0) return plan;

@@ -8,9 +8,12 @@
 
 import { hasKeysBeyond } from '../cluster/copies.ts';
 import { missingAmong } from '../cluster/links.ts';
+import { mergeViews } from '../cluster/merge.ts';
+import { findSides } from '../cluster/sides.ts';
 import { usesFormerAddress } from '../cluster/sync-failure.ts';
-import type { NodeView } from '../cluster/topology.ts';
+import { type NodeView, nameOfNode } from '../cluster/topology.ts';
 import { joinLimits, type Outcome, type StepContext } from '../context/context.ts';
+import { advice } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
@@ -38,6 +41,7 @@ export async function reconnect({ nodes, forgotten }: Reconnect, context: StepCo
     until: (answer) => typeof answer !== 'string',
     giveUp: (reason) => new TribError('timeout', `Some nodes do not answer: ${reason}.`),
   })) as readonly NodeView[];
+  if (context.allowDataLoss !== true) refuseRivals(views);
   const mayBeBanned =
     forgotten === true && views.some((view) => hasTrait(versionFrom(view), 'gossips-forgotten-nodes'));
   const masters = nodes.filter((_, index) => isMaster(ownLineOf(views[index]?.lines ?? [])));
@@ -49,6 +53,21 @@ export async function reconnect({ nodes, forgotten }: Reconnect, context: StepCo
   ];
   if (hasMoved) await pointReplicasAnew(nodes, context);
   return outcomes.includes('done') ? 'done' : 'already';
+}
+
+/** A replica may have been elected since the plan was made. Its former master would delete its keys. */
+export function refuseRivals([first, ...others]: readonly NodeView[]): void {
+  if (first === undefined) return;
+  const { rivals } = findSides(mergeViews(first.address, [first, ...others]));
+  const rival = rivals.find(({ losesData }) => losesData);
+  if (rival === undefined) return;
+  throw new TribError(
+    'unsafe',
+    `${nameOfNode(rival.winner)} claims slots of ${nameOfNode(rival.loser)} now, which would delete its keys if they met.`,
+    {
+      hint: `No node was reconnected. See: ${advice`trib check ${[rival.winner, rival.loser].map(nameOfNode)}`}`,
+    },
+  );
 }
 
 /**

@@ -28,7 +28,8 @@ function describeUnheld(node: NodeRef): Objection {
   return unknown(message);
 }
 
-function describeLoss({ step, node, keys, oldCopy }: DataLoss, topology: Topology): string {
+function describeLoss({ step, node, keys, oldCopy, ahead }: DataLoss, topology: Topology): string {
+  if (ahead !== undefined) return ahead.message;
   if (oldCopy !== undefined)
     return `The plan discards ${oldCopy.writes}: it would ${describeStep(step)}. ${nameOfNode(oldCopy.node)} ${describeAge(oldCopy.node)}.`;
   const what =

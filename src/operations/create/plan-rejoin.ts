@@ -5,11 +5,13 @@
  * The hostname that a node announces says whom it succeeds: in a StatefulSet it belongs to one pod, whatever its address and ID.
  */
 
-import { hasForeignData, hasKeysBeyond, hasWritesBeyond, keysOf } from '../../cluster/copies.ts';
+import { keysOf } from '../../cluster/copies.ts';
+import { replicasAhead } from '../../cluster/detached-replicas.ts';
+import { choicesBeside } from '../../cluster/fix-remedies.ts';
 import { isAlone, isGone, isUp } from '../../cluster/node-state.ts';
 import { missingFor } from '../../cluster/readiness.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
-import { seedsOf } from '../../cluster/remedy.ts';
+import { describeRemedies, seedsOf } from '../../cluster/remedy.ts';
 import { homeFor } from '../../cluster/replica-homes.ts';
 import { usesFormerAddress } from '../../cluster/sync-failure.ts';
 import {
@@ -24,7 +26,6 @@ import {
   viewsOf,
 } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
-import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Plan, plainPlan, refTo } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -68,29 +69,12 @@ function refuseOverwriting(cluster: Topology): void {
           hint: `If that node will not return with its files, start no pod, and run this twice, to reconnect the nodes and then to promote this copy: ${advice`trib fix ${seeds} --fix-with-unreachable-masters --allow-data-loss`}`,
         },
       );
-    for (const replica of replicasOf(cluster, master.id)) {
-      if (replica.view?.masterLinkUp !== false || hasForeignData(cluster, replica)) continue;
-      const loss = lossByFollowing(replica, master);
-      if (loss !== undefined)
-        throw new TribError('unsafe', `${nameOfNode(replica)} has ${loss}.`, {
-          hint: [
-            `If the master has the right data: ${advice`trib fix ${seeds}`}`,
-            `If the replica has, promote it: ${advice`trib failover ${seeds} ${nameOfNode(replica)} --takeover --allow-data-loss`}`,
-            `Then let the others follow: ${advice`trib fix ${seeds} --allow-data-loss`}`,
-          ].join('\n'),
-        });
-    }
   }
-}
-
-/** Completes "The replica has …". Undefined if no server shows that it has more than its master. */
-function lossByFollowing(replica: ClusterNode, master: ClusterNode): string | undefined {
-  if (replica.view === undefined || master.view === undefined) return undefined;
-  if (hasKeysBeyond(replica.view, master.view))
-    return `${counted(keysOf(replica), 'key')}, and would replace them by the ${keysOf(master)} of its master ${nameOfNode(master)}`;
-  return hasWritesBeyond(replica, master)
-    ? `writes that its master ${nameOfNode(master)} lacks, and would lose them`
-    : undefined;
+  const ahead = replicasAhead(cluster);
+  if (ahead.length > 0)
+    throw new TribError('unsafe', ahead.map(({ message }) => message).join(' '), {
+      hint: describeRemedies(choicesBeside(cluster, planRecovery(cluster), ahead)),
+    });
 }
 
 /** Undefined unless members have to meet again, and all shards have their master then. Throws a TribError ("unsafe"). */

@@ -1,11 +1,19 @@
 /** What the unattended `create --rejoin` plans when all nodes have returned at new addresses. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { hasForeignData } from '../../../src/cluster/copies.ts';
 import { missingFor } from '../../../src/cluster/readiness.ts';
+import { planRecovery } from '../../../src/cluster/recovery.ts';
+import { splitFindings } from '../../../src/cluster/split-causes.ts';
 import type { ClusterNode } from '../../../src/cluster/topology.ts';
 import { planReconnect } from '../../../src/operations/create/plan-rejoin.ts';
+import { recoverySteps } from '../../../src/operations/fix/plan-recovery.ts';
+import { findDataLoss } from '../../../src/plan/data-loss.ts';
+import { misledFollowers } from '../../../src/plan/hold-followers.ts';
+import { type Plan, plainPlan } from '../../../src/plan/plan.ts';
+import { refuseRivals } from '../../../src/steps/reconnect.ts';
 import {
   clusterOf,
+  idOf,
   type Member,
   threeAndThree,
   topologyOf,
@@ -39,16 +47,49 @@ it('leaves a replica with more keys to a person', () => {
 });
 
 /** The master has loaded a snapshot of offset 1000. */
-function withReplicaAt(offset: number) {
+function withReplicaAt(offset: number, id = 'old') {
   const replications: Record<number, ViewOptions> = {
     1: { replication: { id: 'new', offset: 1000, former: { id: 'old', offset: 1000 } } },
-    4: { replication: { id: 'old', offset } },
+    4: { replication: { id, offset } },
   };
   return topologyOf(threeAndThree.map(({ number }) => moved(number, threeAndThree, replications[number])));
 }
 
-it('leaves a replica with as many keys, but later writes, to a person', () => {
-  expect(() => planReconnect(withReplicaAt(1500))).toThrow(/has writes that its master \S+ lacks/);
+describe.each([
+  ['the same history', 'old'],
+  ['a history that began after the snapshot', 'later'],
+])('A replica with as many keys, but a higher offset in %s', (_, id) => {
+  const topology = withReplicaAt(1500, id);
+  const said = 'has a higher replication offset than its master';
+
+  it('is left to a person', () => {
+    expect(() => planReconnect(topology)).toThrow(said);
+  });
+
+  it('is a loss in the plan of fix', () => {
+    const plan = plainPlan('fix', topology.seed, recoverySteps(topology, planRecovery(topology)));
+    expect(findDataLoss(plan, topology).map(({ ahead }) => ahead?.message)).toEqual([
+      expect.stringContaining(said),
+    ]);
+  });
+
+  it('is named by check, which advises no command that discards it in silence', () => {
+    const [finding] = splitFindings(topology, planRecovery(topology));
+    expect(finding?.message).toContain(said);
+    expect(finding?.remedies?.map(({ command }) => command)).toEqual([
+      expect.stringMatching(/^trib failover .* --takeover --allow-data-loss$/),
+      expect.stringMatching(/^trib fix .* --allow-data-loss$/),
+    ]);
+  });
+});
+
+it('bars only the replica from elections that finds another master at the former address of its own', () => {
+  const addressOf = (number: number) => withReplica({}).nodes.find(({ id }) => id === idOf(number))?.address;
+  const held = (number: number) => {
+    const topology = withReplica({ replication: { source: addressOf(number) } });
+    return misledFollowers(planReconnect(topology) as Plan, topology).map(({ id }) => id);
+  };
+  expect([held(1), held(2)]).toEqual([[], [idOf(4)]]);
 });
 
 it.each([
@@ -82,4 +123,17 @@ it('sees that a replica follows the master of another shard', () => {
 
 it.each(['replicas', 'converged'] as const)('a blank node is not ready for %s', (condition) => {
   expect(missingFor(condition, clusterOf([{ number: 1 }]))).toHaveLength(1);
+});
+
+it('reconnects nothing if a replica was elected after the plan, unknown to its master', () => {
+  const elected: Member[] = [
+    { number: 1 },
+    { number: 4, slots: '0-5460', epoch: 7 },
+    ...threeAndThree.filter(({ number }) => ![1, 4].includes(number)),
+  ];
+  const cutOff = threeAndThree.map((one): Member => (one.number === 1 ? one : { ...one, flags: 'fail?' }));
+  const viewsBeside = (members: readonly Member[]) =>
+    threeAndThree.map(({ number }) => moved(number, number === 1 ? cutOff : members));
+  expect(() => refuseRivals(viewsBeside(threeAndThree))).not.toThrow();
+  expect(() => refuseRivals(viewsBeside(elected))).toThrow('would delete its keys if they met');
 });
