@@ -13,7 +13,7 @@ import {
   writesAtRisk,
 } from './recovery.ts';
 import { checkAgain } from './remedies.ts';
-import { type Remedy, seedsOf } from './remedy.ts';
+import { alternative, type Remedy, seedsOf } from './remedy.ts';
 import { type ClusterNode, distinctViews, lineIn, nameOfNode, type Topology, viewsOf } from './topology.ts';
 
 /** The `trib fix` that repairs the cluster and gives up nothing. Undefined if the operator has to act first. */
@@ -89,12 +89,12 @@ export function lossyFix(topology: Topology, recovery: Recovery, text: string, l
   return { action: 'run', text, discards, command: `${fixLine(topology, recovery)} --allow-data-loss` };
 }
 
-/** The two ways on if replicas have more than their masters. */
+/** The ways on if replicas have more than their masters. Other shards can change meanwhile, so a promotion is followed by a new check. */
 export function choicesBeside(topology: Topology, recovery: Recovery, ahead: readonly Ahead[]): Remedy[] {
   const promotions = ahead.map(
     ({ replica }): Remedy => ({
       action: 'run',
-      text: `If ${nameOfNode(replica)} has the right data, promote it first`,
+      text: `If ${nameOfNode(replica)} has the right data, promote it`,
       discards: 'what only its master has',
       command: commandLine`trib failover ${seedsOf(topology)} ${nameOfNode(replica)} --takeover --allow-data-loss`,
     }),
@@ -102,12 +102,8 @@ export function choicesBeside(topology: Topology, recovery: Recovery, ahead: rea
   const loss = ahead.map((one) => one.loss).join(' and ');
   return [
     ...promotions,
-    lossyFix(
-      topology,
-      recovery,
-      'Then, or if the master has, reconnect the nodes',
-      `${loss}, unless it was promoted`,
-    ),
+    { ...checkAgain(topology), text: 'Then check again' },
+    alternative(lossyFix(topology, recovery, 'If the master has the right data, reconnect the nodes', loss)),
   ];
 }
 

@@ -77,8 +77,8 @@ export interface Recovery extends Sides {
 }
 
 export function planRecovery(topology: Topology): Recovery {
-  const sides = findSides(topology);
   const hasMoved = hasLostAddresses(topology);
+  const sides = findSides(topology, hasMoved);
   const outages = [...unservedShards(topology), ...emptiedShards(topology)];
   const ghosts = ghostsIn(topology, outages);
   return {

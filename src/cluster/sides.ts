@@ -1,10 +1,13 @@
 /** Finds groups of nodes that are apart, and the masters that would lose their keys if the groups joined. Pure. */
+import { advice } from '../core/advice.ts';
+import { counted } from '../core/counted.ts';
+import { TribError } from '../core/errors.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasAllWritesOf, keysOf } from './copies.ts';
 import { isFailing, settledLineIn } from './merge.ts';
 import { isUp } from './node-state.ts';
 import { connectedGroups } from './separation.ts';
-import { type ClusterNode, distinctViews, lineIn, type Topology, viewsOf } from './topology.ts';
+import { type ClusterNode, distinctViews, lineIn, nameOfNode, type Topology, viewsOf } from './topology.ts';
 
 /** Two masters that claim the same slots and do not exchange their claims. */
 interface Rivals {
@@ -26,17 +29,23 @@ export interface Sides {
   readonly rivals: readonly Rivals[];
 }
 
-export function findSides(topology: Topology): Sides {
+/** `haveMoved`: the nodes look for each other at old addresses. Within the node timeout, none reports that as a failure. */
+export function findSides(topology: Topology, haveMoved = false): Sides {
   const nodes = topology.nodes.filter(isUp);
   if (distinctViews(viewsOf(topology)).every((view) => nodes.every((node) => reaches({ view }, node))))
-    return { partitions: [nodes], memberships: [nodes], hasForgotten: false, rivals: [] };
+    return {
+      partitions: [nodes],
+      memberships: [nodes],
+      hasForgotten: false,
+      rivals: haveMoved ? rivalsAmong(nodes, true) : [],
+    };
   const votes = (group: readonly ClusterNode[]): number =>
     group.filter(({ slotCount }) => slotCount > 0).length;
   return {
     partitions: partitionsOf(nodes).sort((a, b) => votes(b) - votes(a) || b.length - a.length),
     memberships: connectedGroups(nodes, (a, b) => knows(a, b) && knows(b, a)),
     hasForgotten: nodes.some((node) => nodes.some((other) => !knows(node, other))),
-    rivals: rivalsAmong(nodes),
+    rivals: rivalsAmong(nodes, haveMoved),
   };
 }
 
@@ -87,7 +96,7 @@ function reaches({ view }: Pick<ClusterNode, 'view'>, { id }: ClusterNode): bool
   return line !== undefined && !isFailing(line) && !line.flags.includes('noaddr');
 }
 
-function rivalsAmong(nodes: readonly ClusterNode[]): Rivals[] {
+function rivalsAmong(nodes: readonly ClusterNode[], areApart: boolean): Rivals[] {
   // Of two masters with the same epoch, the one with the smaller ID takes a new epoch.
   const masters = nodes
     .filter(({ slotCount }) => slotCount > 0)
@@ -95,10 +104,21 @@ function rivalsAmong(nodes: readonly ClusterNode[]): Rivals[] {
   return masters.flatMap((winner, index) => {
     const claimed = SlotSet.fromRanges(winner.slots);
     return masters.slice(index + 1).flatMap((loser) => {
-      if (reaches(loser, winner) && knows(winner, loser)) return [];
+      if (!areApart && reaches(loser, winner) && knows(winner, loser)) return [];
       const slots = claimed.within(loser.slots);
       const losesData = keysOf(loser) > 0 && !hasAllWritesOf(winner, loser);
       return slots.size === 0 ? [] : [{ winner, loser, slots, losesData }];
     });
   });
+}
+
+/** For work that must not let the two meet. */
+export function rivalry({ winner, loser }: Rivals, seeds: string): TribError {
+  return new TribError(
+    'unsafe',
+    `${nameOfNode(winner)} has replaced ${nameOfNode(loser)}, which does not know that, and would delete its ${counted(keysOf(loser), 'key')} if they met.`,
+    {
+      hint: `No node was reconnected. To see the copies and how to keep them: ${advice`trib check ${seeds}`}`,
+    },
+  );
 }

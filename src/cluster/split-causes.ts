@@ -50,7 +50,9 @@ export function splitFindings(topology: Topology, recovery: Recovery): Finding[]
   }
   const sides = (areTwoClusters ? memberships : partitions).map((side) => {
     const keys = side.reduce((sum, node) => sum + (node.role === 'master' ? keysOf(node) : 0), 0);
-    return `${namesOf(side)} with ${counted(keys, 'key')}`;
+    return side.some(({ role }) => role === 'master')
+      ? `${namesOf(side)} with ${counted(keys, 'key')}`
+      : namesOf(side);
   });
   const keys = losers.reduce((sum, loser) => sum + keysOf(loser), 0);
   const headline = areTwoClusters

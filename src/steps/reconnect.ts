@@ -9,11 +9,10 @@
 import { hasKeysBeyond } from '../cluster/copies.ts';
 import { missingAmong } from '../cluster/links.ts';
 import { mergeViews } from '../cluster/merge.ts';
-import { findSides } from '../cluster/sides.ts';
+import { findSides, rivalry } from '../cluster/sides.ts';
 import { usesFormerAddress } from '../cluster/sync-failure.ts';
 import { type NodeView, nameOfNode } from '../cluster/topology.ts';
 import { joinLimits, type Outcome, type StepContext } from '../context/context.ts';
-import { advice } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
@@ -55,19 +54,12 @@ export async function reconnect({ nodes, forgotten }: Reconnect, context: StepCo
   return outcomes.includes('done') ? 'done' : 'already';
 }
 
-/** A replica may have been elected since the plan was made. Its former master would delete its keys. */
+/** A replica may have been elected since the plan was made, unknown to its master. That would delete its keys. */
 export function refuseRivals([first, ...others]: readonly NodeView[]): void {
   if (first === undefined) return;
-  const { rivals } = findSides(mergeViews(first.address, [first, ...others]));
+  const { rivals } = findSides(mergeViews(first.address, [first, ...others]), true);
   const rival = rivals.find(({ losesData }) => losesData);
-  if (rival === undefined) return;
-  throw new TribError(
-    'unsafe',
-    `${nameOfNode(rival.winner)} claims slots of ${nameOfNode(rival.loser)} now, which would delete its keys if they met.`,
-    {
-      hint: `No node was reconnected. See: ${advice`trib check ${[rival.winner, rival.loser].map(nameOfNode)}`}`,
-    },
-  );
+  if (rival !== undefined) throw rivalry(rival, [rival.winner, rival.loser].map(nameOfNode).join());
 }
 
 /**

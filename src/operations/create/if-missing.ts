@@ -20,7 +20,7 @@ import { survey, surveyEach } from '../../survey/survey.ts';
 import { lackingReplicas, runCreatePlan } from './execute.ts';
 import { type Cast, type CreateRequest, planCast } from './plan.ts';
 import { refuseBroken, remarksOn, whyNotReady } from './plan-existing.ts';
-import { successionsIn } from './plan-rejoin.ts';
+import { barredReplicas, successionsIn } from './plan-rejoin.ts';
 import { restOf } from './plan-rest.ts';
 import { rejoinNext, whyNotOnlyCluster } from './rejoin.ts';
 
@@ -109,15 +109,24 @@ async function* attempt(
   if (reasons.length === 0 && request.serveAtOnce === true)
     reasons.push(...(await lackingReplicas(pool, cluster)));
   if (reasons.length > 0) return { reasons, cluster };
+  yield* existing(cluster, { request, rejoin }, hasRepaired, context.elapsedMs());
+  return undefined;
+}
+
+function* existing(
+  cluster: Topology,
+  { request, rejoin }: Pick<Wanted, 'request' | 'rejoin'>,
+  hasRepaired: boolean,
+  elapsedMs: number,
+): Generator<TribEvent, void> {
   yield { type: 'surveyed', topology: cluster };
-  for (const message of remarksOn(cluster, request)) yield warning(message);
+  yield* [...remarksOn(cluster, request), ...(rejoin ? barredReplicas(cluster) : [])].map(warning);
   const masters = mastersOf(cluster).length;
   const shape = `${counted(masters, 'master')} and ${counted(cluster.nodes.length - masters, 'replica')}`;
   const state = `The cluster exists already, with ${shape}.`;
   yield* hasRepaired
-    ? [note(state), finishedWithoutMoves('create', true, context.elapsedMs())]
-    : unchanged('create', state, context.elapsedMs());
-  return undefined;
+    ? [note(state), finishedWithoutMoves('create', true, elapsedMs)]
+    : unchanged('create', state, elapsedMs);
 }
 
 /**

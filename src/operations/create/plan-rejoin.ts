@@ -11,8 +11,9 @@ import { choicesBeside } from '../../cluster/fix-remedies.ts';
 import { isAlone, isGone, isUp } from '../../cluster/node-state.ts';
 import { missingFor } from '../../cluster/readiness.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
-import { describeRemedies, seedsOf } from '../../cluster/remedy.ts';
+import { describeRemedies, redisCli, seedsOf } from '../../cluster/remedy.ts';
 import { homeFor } from '../../cluster/replica-homes.ts';
+import { findSides, rivalry } from '../../cluster/sides.ts';
 import { usesFormerAddress } from '../../cluster/sync-failure.ts';
 import {
   type ClusterNode,
@@ -25,7 +26,7 @@ import {
   type Topology,
   viewsOf,
 } from '../../cluster/topology.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, inMessage } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Plan, plainPlan, refTo } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -70,6 +71,8 @@ function refuseOverwriting(cluster: Topology): void {
         },
       );
   }
+  const rival = findSides(cluster, true).rivals.find(({ losesData }) => losesData);
+  if (rival !== undefined) throw rivalry(rival, seeds);
   const ahead = replicasAhead(cluster);
   if (ahead.length > 0)
     throw new TribError('unsafe', ahead.map(({ message }) => message).join(' '), {
@@ -114,4 +117,16 @@ export function planSuccession(cluster: Topology, { former, node }: Succession, 
   const request = { as: 'replica', masterId: master?.id } as const;
   const joining = isIdle ? planRestOfAddNode(cluster, { node, libraries }, request) : undefined;
   return joining ?? plainPlan('del-node', cluster.seed, leavingSteps(cluster, former));
+}
+
+/** A sentence for each. A line that was killed while it reconnected the nodes may have left them so. */
+export function barredReplicas({ nodes }: Topology): string[] {
+  return nodes
+    .filter(
+      ({ role, flags, view }) => role === 'replica' && flags.includes('nofailover') && view?.masterLinkUp,
+    )
+    .map(
+      (node) =>
+        `${nameOfNode(node)} is barred from elections. If that is not intended: ${inMessage(redisCli(node, 'config', 'set', 'cluster-replica-no-failover', 'no'))}`,
+    );
 }

@@ -5,7 +5,7 @@ import { missingFor } from '../../../src/cluster/readiness.ts';
 import { planRecovery } from '../../../src/cluster/recovery.ts';
 import { splitFindings } from '../../../src/cluster/split-causes.ts';
 import type { ClusterNode } from '../../../src/cluster/topology.ts';
-import { planReconnect } from '../../../src/operations/create/plan-rejoin.ts';
+import { barredReplicas, planReconnect } from '../../../src/operations/create/plan-rejoin.ts';
 import { recoverySteps } from '../../../src/operations/fix/plan-recovery.ts';
 import { findDataLoss } from '../../../src/plan/data-loss.ts';
 import { misledFollowers } from '../../../src/plan/hold-followers.ts';
@@ -78,6 +78,7 @@ describe.each([
     expect(finding?.message).toContain(said);
     expect(finding?.remedies?.map(({ command }) => command)).toEqual([
       expect.stringMatching(/^trib failover .* --takeover --allow-data-loss$/),
+      expect.stringMatching(/^trib check /),
       expect.stringMatching(/^trib fix .* --allow-data-loss$/),
     ]);
   });
@@ -125,15 +126,43 @@ it.each(['replicas', 'converged'] as const)('a blank node is not ready for %s', 
   expect(missingFor(condition, clusterOf([{ number: 1 }]))).toHaveLength(1);
 });
 
-it('reconnects nothing if a replica was elected after the plan, unknown to its master', () => {
+describe.each([
+  ['before the node timeout', undefined],
+  ['after it', 'fail?'],
+])('A master that does not know of its successor, %s', (_, flags) => {
   const elected: Member[] = [
     { number: 1 },
     { number: 4, slots: '0-5460', epoch: 7 },
     ...threeAndThree.filter(({ number }) => ![1, 4].includes(number)),
   ];
-  const cutOff = threeAndThree.map((one): Member => (one.number === 1 ? one : { ...one, flags: 'fail?' }));
+  const ofMaster = threeAndThree.map((one): Member => (one.number === 1 || !flags ? one : { ...one, flags }));
   const viewsBeside = (members: readonly Member[]) =>
-    threeAndThree.map(({ number }) => moved(number, number === 1 ? cutOff : members));
-  expect(() => refuseRivals(viewsBeside(threeAndThree))).not.toThrow();
-  expect(() => refuseRivals(viewsBeside(elected))).toThrow('would delete its keys if they met');
+    threeAndThree.map(({ number }) => moved(number, number === 1 ? ofMaster : members));
+  const topology = topologyOf(viewsBeside(elected));
+  const said = 'would delete its 100 keys if they met';
+
+  it('is left to a person', () => {
+    expect(() => planReconnect(topology)).toThrow(said);
+  });
+
+  it('is a loss in the plan of fix', () => {
+    const plan = plainPlan('fix', topology.seed, recoverySteps(topology, planRecovery(topology)));
+    expect(findDataLoss(plan, topology)).toMatchObject([{ node: { id: idOf(1) }, keys: 100 }]);
+  });
+
+  it('stops a plan from before the election', () => {
+    expect(() => refuseRivals(viewsBeside(threeAndThree))).not.toThrow();
+    expect(() => refuseRivals(viewsBeside(elected))).toThrow(said);
+  });
+});
+
+it('names a replica that is still barred from elections', () => {
+  const withFlags = (flags: string) =>
+    threeAndThree.map((one): Member => (one.number === 4 ? { ...one, flags } : one));
+  const barredIn = (members: readonly Member[]) =>
+    barredReplicas(topologyOf(members.map(({ number }) => viewOf(number, members))));
+  expect(barredIn(threeAndThree)).toEqual([]);
+  expect(barredIn(withFlags('nofailover'))).toEqual([
+    expect.stringContaining('cluster-replica-no-failover no'),
+  ]);
 });
