@@ -24,17 +24,21 @@ export class Leftovers {
     this.#evidence = evidence;
   }
 
-  /** `listed`: the slot's keys right after the MIGRATE. Returns those of the batch that the source still has. */
+  /** `listed`, `listedBefore`: the slot's keys right after and before the MIGRATE. Returns those of the batch that the source still has. */
   afterMigrate(
     { slot, database, keys }: SlotKeys,
     reply: Reply | undefined,
     listed: Reply | undefined,
+    listedBefore: Reply | undefined,
   ): Buffer[] {
     const hasFailed = reply instanceof ReplyError;
     if (!hasFailed && !this.hasAny(slot)) return [];
     const onSource = new Set(hasFailed ? keysIn(listed).map((key) => key.latin1Slice()) : []);
     const stayed = keys.filter((key) => onSource.has(key.latin1Slice()));
-    const sent = new Set(keys.map((key) => key.latin1Slice()));
+    const existed = new Set(keysIn(listedBefore).map((key) => key.latin1Slice()));
+    const sent = new Set(
+      keys.map((key) => key.latin1Slice()).filter((name) => existed.has(name) || onSource.has(name)),
+    );
     const broken = isBroken(reply) ? stayed.map((key): Leftover => [database, key.latin1Slice()]) : [];
     const isUnchanged = ([db, name]: Leftover): boolean =>
       db !== database || !sent.has(name) || (onSource.has(name) && !isBroken(reply));

@@ -117,6 +117,11 @@ export class SlotDrainer {
     return this.#context.guards.of(this.#ends.target).maxBatchKeys;
   }
 
+  get #hasClients(): boolean {
+    const { source, target } = this.#ends;
+    return (this.#context.pace?.throttle.trafficOn([source, target]) ?? 'none') !== 'none';
+  }
+
   /** Lets keys move without a rest, a rate limit or a pause for `ms` of the source's time, from when `begins` is true. */
   hurry(ms: number, begins = (): boolean => true): void {
     const { occupancy } = this.#ends.source;
@@ -146,7 +151,8 @@ export class SlotDrainer {
     return (
       Math.max(...counts) <= this.batchKeys &&
       sumOf(counts) <= this.#guardedKeys &&
-      (slots.length === 1 || this.#sender.fitTogether(counts))
+      // Commands of one request share the timeout, and clients can turn a timeout into a revived key.
+      (slots.length === 1 || (!this.#hasClients && this.#sender.fitTogether(counts)))
     );
   }
 
@@ -279,7 +285,7 @@ export class SlotDrainer {
     replace: boolean,
     { neededMs, staying = 0 }: { neededMs?: number | undefined; staying?: number } = {},
   ): Promise<SentBatches> {
-    const { source, stream, target, targetForSource, lost, targetServes, log } = this.#ends;
+    const { stream, target, targetForSource, lost, targetServes, log } = this.#ends;
     const database = batches[0]?.database ?? 0;
     const credentials = target.acceptedCredentials;
     const way = { target: targetForSource, credentials, database, replace };
@@ -290,22 +296,25 @@ export class SlotDrainer {
       sourceImports: targetServes,
       hurries: this.#hurries,
       verify: this.#ends.verify,
-      sendsAlone: (this.#context.pace?.throttle.trafficOn([source, target]) ?? 'none') !== 'none',
+      sendsAlone: this.#hasClients,
     };
     const migrate: SendBatches = async (prior = [], watcher = undefined) => {
       // Listing the remaining keys in the same request saves a round trip, and shows which have stayed after a failure.
       const next = batches.map(({ slot, keys }) =>
         listKeys(slot, Math.max(keys.length, this.batchKeys) + staying),
       );
+      // MIGRATE skips the keys that clients have deleted since they were listed, and does not say which.
+      const before = batches.some(({ slot }) => this.hasLeftovers(slot)) ? next : [];
       const all = await this.#sender.send(
         ends,
         way,
         batches.map(({ keys }) => keys),
-        { next, prior, neededMs, watcher },
+        { next, prior: [...before, ...prior], neededMs, watcher },
       );
       const [replies, listed] = [all.splice(0, batches.length), all.splice(0, batches.length)];
+      const listedBefore = all.splice(0, before.length);
       const stayed = batches.map((batch, index) =>
-        this.#leftovers.afterMigrate(batch, replies[index], listed[index]),
+        this.#leftovers.afterMigrate(batch, replies[index], listed[index], listedBefore[index]),
       );
       // A large key that the sample has missed needs a longer timeout.
       if (replies.some(isBroken)) this.#guard.askSizes();

@@ -112,6 +112,10 @@ async function* sightings(
     return waiting.map(({ batch, fate }, index) => ({
       ...{ batch, fate, activity, isReloaded, mayHaveOldCopies, found: found[index] ?? [] },
       isServed: scene.isServed(batch.slot),
+      isElectedAgain:
+        isReloaded &&
+        scene.shown.history.has === 'cut' &&
+        scene.shown.targetInfo?.get('run_id') === leg.target.runId,
       mayHaveSavedEmpty: scene.shown.history.has === 'empty' && !evidence.isOwn(leg),
       isOfFailedRun: !isReloaded || batch.to?.runId === leg.target.runId,
     }));

@@ -102,7 +102,7 @@ export interface Activity {
 
 /**
  * "on the source": it has not left, or is an old copy. "same": equal to its copy. "elsewhere": it has left the source, but is
- * not on the target. "unseen": the node has refused to tell. "overtaken": it is absent, but a later key exists, which may be an old copy.
+ * not on the target. "unseen": the node has refused to tell. "overtaken": it is absent, but probably deleted; see `withOvertaken`.
  */
 export type Found =
   | 'on the source'
@@ -131,14 +131,20 @@ export interface Sighting {
   readonly isReloaded: boolean;
   /** These may be from a time when it had the slot before. Then a key that exists proves nothing. */
   readonly mayHaveOldCopies?: boolean;
+  /** The target has been a replica, and is the master again without a restart. After planned failovers it has lost nothing. */
+  readonly isElectedAgain?: boolean;
 }
 
-/** Marks the absent keys that were deleted if the keys after them are survivors, and lost if these are old copies. */
+/**
+ * Marks the absent keys that were probably deleted: those of a target that was elected again, and those before keys that are either
+ * survivors or old copies.
+ */
 export function withOvertaken(sighting: Sighting, { apparent }: Evident): Sighting {
-  const { batch, fate, found, activity, mayHaveOldCopies } = sighting;
-  if (mayHaveOldCopies !== true || fate !== 'unknown' || !activity.mayHaveRemoved) return sighting;
+  const { batch, fate, found, activity, mayHaveOldCopies = false, isElectedAgain = false } = sighting;
+  if (!(mayHaveOldCopies || isElectedAgain) || fate !== 'unknown' || !activity.mayHaveRemoved)
+    return sighting;
   const mark = (place: Found, index: number): Found =>
-    place === 'absent' && apparent.follow(batch, index) ? 'overtaken' : place;
+    place === 'absent' && (isElectedAgain || apparent.follow(batch, index)) ? 'overtaken' : place;
   return { ...sighting, found: found.map(mark) };
 }
 

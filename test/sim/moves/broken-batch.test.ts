@@ -103,3 +103,30 @@ it('A source that denies MIGRATE during a move is not mistaken for its target', 
   expect([code, text]).toEqual([4, expect.stringMatching(new RegExp(`${source.address}.*NOPERM`))]);
   expect(text).not.toContain('RESTORE');
 });
+
+it('A key is named that clients delete while trib waits to send it again', async () => {
+  const { source, target, move } = await start({ range: '0' });
+  let link: SimSocket | undefined;
+  const unwatch = world().network.watch((to, packet) => {
+    if (to.localPort === target.port && packet.includes('RESTORE-ASKING')) link ??= to.peer;
+  });
+  onTestFinished(unwatch);
+  const { text } = await move([], 2, async () => {
+    link?.holdUntil(world().scheduler.timeMs + 8000);
+    await world().sleep(5000);
+    await source.call('DEL', ...((await source.call('CLUSTER', 'GETKEYSINSLOT', 0, 1)) as string[]));
+  });
+  expect(text).toContain('1 key that clients then deleted may be back');
+});
+
+it('resume puts back no deleted key after a planned failover of the target and back', async () => {
+  const { cluster, target, move, run } = await start({ range: '0' });
+  const replica = cluster.replicasOf(target)[0] as Server;
+  await move(['--durable'], 2, async (trib) => trib.kill('SIGKILL'));
+  await world().sleep(100);
+  await target.call('FLUSHALL');
+  for (const node of [replica, target]) await node.failover().then(() => world().sleep(12_000));
+  const { code, text } = await run('resume', '--yes');
+  expect([code, await target.call('DBSIZE')], text).toEqual([1, 0]);
+  expect(text).toMatch(/20 moved keys were not put back.*\.rdb/);
+});
