@@ -8,7 +8,7 @@
 
 import type { Command } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { emptyStreamBytes } from '../cluster/broken-moves.ts';
+import { mayHaveOldData } from '../cluster/old-copies.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import type { TribError } from '../core/errors.ts';
@@ -19,7 +19,7 @@ import type { GatherKeys } from '../plan/steps/gather-keys.ts';
 import { nameSlots, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
+import type { InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
@@ -91,18 +91,18 @@ export async function gatherKeys(step: GatherKeys, context: StepContext): Promis
   return did ? 'done' : 'already';
 }
 
-/** A replica that has missed a move, or a snapshot from before it, has all keys that the slots had then. */
+/** A replica that has missed a move, or a snapshot from before it, has all keys that the slots had then. Any copy has missed the owner's deletions. */
 function warnOfOldCopies(
   holder: Address,
   info: InfoFields,
   slots: readonly number[],
   { emit }: StepContext,
 ): void {
-  const isPromoted = (infoNumber(info, 'second_repl_offset') ?? 0) > emptyStreamBytes;
-  if (slots.length === 0 || !(isPromoted || infoNumber(info, 'rdb_last_load_keys_loaded'))) return;
+  if (slots.length === 0) return;
+  const had = mayHaveOldData(info) ? 'may have had old copies' : 'had misplaced keys';
   emit(
     warning(
-      `${formatAddress(holder)} may have had old copies in ${nameSlots(slots)}. If a client has deleted such a key, it is back.`,
+      `${formatAddress(holder)} ${had} in ${nameSlots(slots)}. If a client has deleted such a key, it is back.`,
     ),
   );
 }

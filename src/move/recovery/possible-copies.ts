@@ -37,7 +37,7 @@ export async function findPossibleCopies(
   const served = SlotSet.fromRanges(owner.own.slots);
   for (const { slot } of owner.own.migrating) served.delete(slot);
   for (const slot of SlotSet.fromRanges(holder.own.slots)) served.delete(slot);
-  const watched = journal.filter(({ leg }) => isWatched(holder, leg));
+  const watched = journal.filter(({ leg }) => isWatched(holder, leg) && !isOfTarget(owner, leg));
   const unknown = [...slots].filter(
     (slot) => served.has(slot) && !watched.some((one) => one.slots.has(slot)),
   );
@@ -65,6 +65,11 @@ function isWatched({ own, info }: Master, leg: Leg): boolean {
         ? []
         : [leg.target, ...leg.targetReplicas];
   return witnesses.some(({ id, runId }) => id === own.id && runId === info.get('run_id'));
+}
+
+/** Then the shard of the target has split, and the holder has replicated its keys from their owner. */
+function isOfTarget({ own }: Master, leg: Leg): boolean {
+  return leg.isReturn !== true && [leg.target, ...leg.targetReplicas].some(({ id }) => id === own.id);
 }
 
 async function countShared(

@@ -49,9 +49,14 @@ export function fixingEvent(topology: Topology, plan: Plan): TribEvent {
   };
 }
 
-export function strayNote(slots: readonly number[]): TribEvent {
-  const message = `Keys of slots ${formatRanges(rangesOf(slots), ',')} are on masters that do not own them. To move them to the owners, add --search-multiple-owners; if they are old copies, that brings deleted keys back, and --delete-old-copies removes them.`;
-  return warning(message);
+/** `wereToGo`: the operator has given --delete-old-copies. */
+export function strayNote(slots: readonly number[], wereToGo: boolean): TribEvent {
+  const ways = wereToGo
+    ? 'They were not deleted, because nothing suggests that they are old copies. To move them to the owners, use --search-multiple-owners instead.'
+    : 'To move them to the owners, add --search-multiple-owners; if they are old copies, that brings deleted keys back, and --delete-old-copies removes them.';
+  return warning(
+    `Keys of slots ${formatRanges(rangesOf(slots), ',')} are on masters that do not own them. ${ways}`,
+  );
 }
 
 /** `cautions`: the hints of conflicts that --replace would resolve wrongly. */

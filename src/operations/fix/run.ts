@@ -328,7 +328,9 @@ class Repair {
       yield { type: 'slots-examined', searched, slots };
     }
     const unsearched = [...strays].filter((slot) => !doubtful.has(slot) && !moving.slots.has(slot));
-    if (unsearched.length > 0 && !searched) yield strayNote(unsearched);
+    const areKept = this.#context.deleteOldCopies === true && unsearched.length > 0;
+    if (unsearched.length > 0 && !searched)
+      yield strayNote(unsearched, areKept && this.#oldCopies.length === 0);
     if (this.#left.size > 0) yield* leftNotes(this.#left, this.#cautions);
     yield* this.#oldCopies.map(oldCopiesNote);
     for (const reason of moving.reasons)
@@ -338,7 +340,8 @@ class Repair {
     yield* await refusalNotes(this.#context.pool, topology);
     const [fault] = addressMismatches(topology).flatMap((mismatch) => mismatch.fault ?? []);
     if (fault !== undefined) yield warning(`Not repaired: ${fault.cause}. ${fault.remedy}.`);
-    const ok = healthy && this.#left.size + this.#oldCopies.length === 0 && plan.steps.length === 0;
+    const ok =
+      healthy && !areKept && this.#left.size + this.#oldCopies.length === 0 && plan.steps.length === 0;
     yield { type: 'finished', operation: 'fix', outcome: 'done', ok, ...this.#sums() };
   }
 

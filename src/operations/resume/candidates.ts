@@ -7,6 +7,7 @@ import { asFailure, ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { RunningJob } from '../../context/jobs/messages.ts';
 import { TribError } from '../../core/errors.ts';
+import { splitShardsOf } from '../../move/recovery/plan-shards.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import { describeBarred } from '../../plan/hold-followers.ts';
@@ -23,15 +24,17 @@ export interface Candidate extends Unfinished {
   readonly failure?: string;
   /** True if slots outside the plan have changed owners since it was started. */
   readonly hasChanged: boolean;
+  /** A target has returned as a master beside its promoted replica. */
+  readonly hasSplit?: boolean;
   /** The warning if nodes are still barred from elections by it. */
   readonly barred?: string | undefined;
 }
 
-export function isDone({ plan, left }: Candidate): boolean {
+export function isDone({ plan, left, hasSplit }: Candidate): boolean {
   // These steps restore settings, and the cluster does not show whether that is done.
   const setsBack = plan.steps.some(({ kind }) => kind === 'replica-failover' || kind === 'replica-migration');
   // A node with a new run ID may still be loading, or have lost its keys.
-  return left?.steps === 0 && !setsBack && plan.operation !== 'restart';
+  return left?.steps === 0 && !setsBack && hasSplit !== true && plan.operation !== 'restart';
 }
 
 function beside(entry: Unfinished, topology: Topology | undefined): Candidate {
@@ -41,7 +44,8 @@ function beside(entry: Unfinished, topology: Topology | undefined): Candidate {
   // Restarted nodes may have left all addresses of the plan.
   const plan = entry.plan.operation === 'restart' ? { ...entry.plan, seed: topology.seed } : entry.plan;
   const left = leftOf(followFailovers(plan, topology), topology);
-  return { ...entry, plan, left, hasChanged, barred: describeBarred(plan, topology) };
+  const hasSplit = splitShardsOf(plan, topology).length > 0;
+  return { ...entry, plan, left, hasChanged, hasSplit, barred: describeBarred(plan, topology) };
 }
 
 /** Plans for the cluster, matched by node ID, since addresses may be reused. */

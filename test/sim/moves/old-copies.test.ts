@@ -229,3 +229,41 @@ it('failover warns of open slots, and resume does not call them finished', async
   const { code, text } = await run('resume', '--yes');
   expect(code === 0, text).toBe(cluster.whyNotWhole === undefined);
 });
+
+it('The advice of resume reunites a split shard, without a key that clients have deleted since', async () => {
+  const { cluster, target, third, move, run } = await start({ range: '0' });
+  const successor = cluster.replicasOf(target)[0] as Server;
+  await move([], 2, async (trib) => trib.kill('SIGKILL'));
+  await currentWorld()?.sleep(100);
+  const reconnect = cluster.isolate(target);
+  await currentWorld()?.sleep(3 * cluster.nodeTimeoutMs);
+  // The successor must not have the epoch that the target gives itself.
+  for (const node of [third, successor])
+    await node.call('CLUSTER', 'BUMPEPOCH').then(() => currentWorld()?.sleep(cluster.nodeTimeoutMs));
+  await target.call('CLUSTER', 'SETSLOT', 0, 'NODE', target.id);
+  reconnect();
+  await currentWorld()?.sleep(3 * cluster.nodeTimeoutMs);
+  expect(await target.call('DEL', keyOf(0, 0))).toBe(1);
+  expect(await run('resume', '--yes')).toEqual({
+    code: 5,
+    text: expect.stringContaining('--delete-old-copies'),
+  });
+  expect((await run('fix', '--delete-old-copies', '--yes')).code).toBe(0);
+  const { code, text } = await run('resume', '--yes');
+  expect([code, target.role, await successor.call('DBSIZE')], text).toEqual([0, 'replica', 19]);
+});
+
+it('Misplaced keys that are no old copies are not deleted in silence, and are gathered with a warning', async () => {
+  const { source, target, run } = await start();
+  await target.call('CLUSTER', 'SETSLOT', 0, 'IMPORTING', source.id);
+  await source.call('MIGRATE', target.host, target.port, keyOf(0, 0), 0, 1000);
+  await target.call('CLUSTER', 'SETSLOT', 0, 'STABLE');
+  expect(await run('fix', '--delete-old-copies', '--yes')).toEqual({
+    code: 1,
+    text: expect.stringContaining('They were not deleted'),
+  });
+  expect(await run('fix', '--search-multiple-owners', '--yes')).toEqual({
+    code: 0,
+    text: expect.stringContaining('in slot 0. If a client has deleted such a key, it is back'),
+  });
+});
