@@ -14,7 +14,7 @@ import { RulesInTransit } from '../context/rules-in-transit.ts';
 import type { LeftEvidence } from '../move/journal/folder.ts';
 import { beginEvidence, leftEvidence, unfinishedMove } from '../move/journal/open.ts';
 import { legsIn } from '../move/journal/records.ts';
-import { hasSlotsLeft, isOfPlan, isSuperseded, refuseToRevive } from '../move/recovery/earlier-runs.ts';
+import { hasSlotsLeft, isOfPlan, isSuperseded, refuseBesideFailure } from '../move/recovery/earlier-runs.ts';
 import { holdingsOf } from '../move/verdict/restarts.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
 import type { RuleResult } from '../plan/reports.ts';
@@ -80,7 +80,7 @@ export async function* runPlan(
   const others = context.left === undefined ? leftEvidence(plan, topology, context) : [];
   const unfinished = others.filter((left) => !isSuperseded(left, plan, topology));
   if (unfinished.length > 0) yield unfinishedMove(topology);
-  await refuseToRevive(unfinished, plan, topology, context);
+  await refuseBesideFailure(unfinished, plan, topology, context);
   if (plan.steps.length === 0) {
     if (isDry || !context.left?.length) return tally.finished('done');
     return yield* runApproved(facts, [], { topology, inspector, tally }, { ...context, savePlan: undefined });

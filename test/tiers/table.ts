@@ -40,6 +40,7 @@ export const quick: readonly string[] = [
 export const slow: readonly string[] = [
   ...within(
     'sim/moves',
+    'after-a-kill',
     'broken-batch',
     'later-changes',
     'leaving',

@@ -12,7 +12,15 @@ import type { Evident } from '../verdict/judge.ts';
 import type { BatchRecord } from './batches.ts';
 import type { EvidenceFolder, LeftEvidence } from './folder.ts';
 import { RecordFile, type RecordStore, RecordsInMemory } from './record-file.ts';
-import type { Damage, EvidenceRecord, Holding, Leftover, Leg, SlotEvidence } from './records.ts';
+import {
+  type Damage,
+  type EvidenceRecord,
+  type Holding,
+  type Leftover,
+  type Leg,
+  legsIn,
+  type SlotEvidence,
+} from './records.ts';
 
 export interface Entry extends SlotEvidence {
   readonly legId: string;
@@ -58,6 +66,7 @@ export class Evidence {
   readonly #entries = new Map<number, Entry>();
   readonly #holdings = new Map<string, Holding>();
   readonly #leftovers = new Map<number, readonly Leftover[]>();
+  readonly #seen = new Map<string, LeftEvidence['seen']>();
   readonly #damage: Damage[] = [];
   readonly #reported: Damage[] = [];
   /** The files that were taken over, until this one has their records. */
@@ -123,6 +132,11 @@ export class Evidence {
     return this.#entries.get(slot);
   }
 
+  /** Undefined for the legs of this run. */
+  seenOf({ id }: Leg): LeftEvidence['seen'] | undefined {
+    return this.#seen.get(id);
+  }
+
   leftoversIn(slot: number): readonly Leftover[] {
     return this.#leftovers.get(slot) ?? [];
   }
@@ -158,6 +172,7 @@ export class Evidence {
     if (left.length === 0) return;
     this.#leftPaths = left.map(({ path }) => path);
     for (const record of left.flatMap(({ records }) => records)) this.add(record);
+    for (const { records, seen } of left) for (const { id } of legsIn(records)) this.#seen.set(id, seen);
     for (const leg of this.allLegs)
       if (this.folder !== undefined) this.#stores.set(leg.id, new RecordFile(this.folder.pathOfBatches(leg)));
     await this.sync();

@@ -9,12 +9,15 @@ import { systemClock } from '../../core/clock.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { tryParseJson } from '../../core/schema.ts';
+import type { Found } from '../verdict/judge.ts';
 import { type EvidenceRecord, type Leg, legsIn, membersOf, recordSchema } from './records.ts';
 
 /** What a run that has ended has left behind. */
 export interface LeftEvidence {
   readonly path: string;
   readonly records: readonly EvidenceRecord[];
+  /** Where this run has first found the keys of each batch after a failure. It is filled when the plan is made. */
+  readonly seen: Map<string, readonly Found[]>;
 }
 
 export class EvidenceFolder {
@@ -58,7 +61,7 @@ export class EvidenceFolder {
   left(): LeftEvidence[] {
     return this.#paths()
       .filter((path) => path.endsWith('.evidence') && !isUnderWay(path))
-      .map((path) => ({ path, records: recordsIn(path) }));
+      .map((path) => ({ path, records: recordsIn(path), seen: new Map() }));
   }
 
   /** Deletes the evidence with its batches. */

@@ -1,7 +1,12 @@
 /** Plans the steps that the journals of earlier runs call for: putting keys back, and deleting old copies. */
 
+import { seedsOf } from '../../cluster/remedy.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
+import { advice } from '../../core/advice.ts';
+import { sumOf } from '../../core/collections.ts';
+import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -63,8 +68,11 @@ export function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology)
   );
 }
 
-/** Throws a TribError ("unsafe") if the plan moves a slot to a master that has old copies in it: deleted keys would be back. */
-export async function refuseToRevive(
+/**
+ * Throws a TribError ("unsafe") if the plan goes on with a move that has lost keys, which could overwrite the last files that have
+ * them, or moves a slot to a master that has old copies in it: deleted keys would be back.
+ */
+export async function refuseBesideFailure(
   left: readonly LeftEvidence[],
   plan: Plan,
   topology: Topology,
@@ -72,7 +80,15 @@ export async function refuseToRevive(
 ): Promise<void> {
   const moves = stepsOf(plan.steps, 'move-slots');
   const touched = left.filter((one) => moves.some(({ slots }) => slotsOf(one).within(slots).size > 0));
-  const { deletions } = await recoverySteps(touched, plan, topology, context);
+  const { deletions, lostKeys, missingKeys } = await recoverySteps(touched, plan, topology, context);
+  if (lostKeys > 0 || (missingKeys > 0 && touched.some((one) => isOfPlan(one, plan))))
+    throw new TribError(
+      'unsafe',
+      `The target of an unfinished move of these slots has failed since, and lacks ${counted(missingKeys, 'moved key')}.`,
+      {
+        hint: `Nothing was changed. This says whether they are lost and where copies may be, and finishes the move: ${advice`trib resume ${seedsOf(topology)}`}`,
+      },
+    );
   const revived = deletions.filter(({ node, slots, keys }) =>
     moves.some(
       (move) =>
@@ -89,9 +105,10 @@ export async function recoverySteps(
   topology: Topology,
   context: Context,
   spared: readonly SlotRange[] = [],
-): Promise<{ putBacks: PutBack[]; deletions: DeleteOldCopies[] }> {
+): Promise<{ putBacks: PutBack[]; deletions: DeleteOldCopies[]; lostKeys: number; missingKeys: number }> {
   const folder = folderOf(plan, context);
-  if (left.length === 0 || folder === undefined) return { putBacks: [], deletions: [] };
+  const keys = { lostKeys: 0, missingKeys: 0 };
+  if (left.length === 0 || folder === undefined) return { putBacks: [], deletions: [], ...keys };
   const evidence = new Evidence({ folder, path: undefined });
   await evidence.takeOver(left);
   const { pool, clock } = context;
@@ -108,11 +125,13 @@ export async function recoverySteps(
     );
     const verdict = await examine(scenes, evidence).catch(evidence.unreadable);
     doubtful.push(...[verdict.of('lost'), verdict.of('unknown')].flatMap((share) => share?.slots ?? []));
+    keys.lostKeys += verdict.of('lost')?.missing ?? 0;
+    keys.missingKeys += sumOf([verdict.of('lost'), verdict.of('unknown')], (share) => share?.missing ?? 0);
     const { oldestMs, ...copies } = verdict.copies;
     const node = masters.step[masters.isGone === true ? 'source' : 'target'];
     const ageMs = Math.max(0, Math.round(clock.nowMs() - oldestMs));
     if (copies.keys > 0)
       putBacks.push({ kind: 'put-back', node: node, legIds: legs.map(({ id }) => id), ...copies, ageMs });
   }
-  return { putBacks, deletions: await findOldCopies(evidence, doubtful, topology, pool) };
+  return { putBacks, deletions: await findOldCopies(evidence, doubtful, topology, pool), ...keys };
 }

@@ -4,6 +4,7 @@ import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import { readBatches } from '../journal/batches.ts';
 import type { Evidence } from '../journal/evidence.ts';
+import type { LeftEvidence } from '../journal/folder.ts';
 import type { Leg } from '../journal/records.ts';
 import {
   type Batch,
@@ -107,7 +108,7 @@ async function* sightings(
   const isReloaded = scene.masters.target.id === leg.target.id;
   const mayHaveOldCopies = scene.mayHaveOldCopies(leg);
   const lookUp = async (): Promise<Sighting[]> => {
-    const found = await Promise.all(waiting.map(({ batch }) => scene.find(batch)));
+    const found = await Promise.all(waiting.map(({ batch }) => find(batch, scene, evidence.seenOf(leg))));
     const activity = await scene.activity();
     return waiting.map(({ batch, fate }, index) => ({
       ...{ batch, fate, activity, isReloaded, mayHaveOldCopies, found: found[index] ?? [] },
@@ -131,6 +132,27 @@ async function* sightings(
     [waiting, keys] = [[], 0];
   }
   if (waiting.length > 0) yield* await lookUp();
+}
+
+/** A key that existed when the plan was made has survived the failure. If it is gone now, a client has deleted it. */
+async function find(
+  batch: Batch,
+  scene: Scene,
+  seen: LeftEvidence['seen'] | undefined,
+): Promise<readonly Found[]> {
+  const { targetInfo } = scene.shown;
+  const id = [
+    targetInfo?.get('run_id'),
+    targetInfo?.get('master_replid'),
+    batch.legId,
+    batch.position,
+  ].join();
+  const [now, before] = [await scene.find(batch), seen?.get(id)];
+  if (before === undefined) seen?.set(id, now);
+  return now.map((place, index) => {
+    const first = before?.[index] ?? place;
+    return place === 'absent' && first !== 'unseen' ? first : place;
+  });
 }
 
 /** The readings say what the target's shard has received. They decide only while that also has the slot. */

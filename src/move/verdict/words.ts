@@ -61,7 +61,7 @@ function describeDoubt({ missing, slots }: Share, event: string, verdict?: Verdi
   const but = verdict?.hasUnseen ? 'a master has refused to show some of them' : ofPresent;
   const seen =
     missing > 0
-      ? `${counted(missing, 'key is', 'keys are')} missing, and no server shows whether through that, a deletion or an expiry.`
+      ? `${counted(missing, 'key is', 'keys are')} missing, and no server shows whether through that, a deletion or an expiry.${verdict?.mayHaveOldCopies ? ' Its snapshot can also have older contents of keys, and keys that were deleted since.' : ''}`
       : `It found ${verdict?.of('lost') === undefined ? 'none' : 'no others'} missing, but ${but}.`;
   return `trib cannot tell whether keys were lost in ${nameSlots(SlotSet.fromRanges(slots))}: ${event}. ${seen}`;
 }

@@ -1,0 +1,56 @@
+/** trib is killed in a move, and the target restarts before the next command. */
+import { expect, it, onTestFinished } from 'vitest';
+import { simulated } from '../world/vitest.ts';
+import { currentWorld, type World } from '../world/world.ts';
+import { start } from './four-slots.ts';
+
+simulated();
+
+const world = (): World => currentWorld() as World;
+
+async function killed(flags: string[], hasAof: boolean) {
+  const started = await start({ hasAof });
+  await started.barReplica();
+  await started.move(flags, 6, async (trib) => trib.kill('SIGKILL'));
+  await world().sleep(2000);
+  const restart = async (): Promise<void> => {
+    await started.target.crash().then(() => started.target.boot());
+    await world().sleep(10_000);
+  };
+  return { ...started, restart };
+}
+
+it('The same command does not go on after a loss, and names resume', async () => {
+  const { source, move, run, restart } = await killed([], false);
+  await restart();
+  const keys = await source.call('DBSIZE');
+  expect(await move([])).toEqual({
+    code: 5,
+    text: expect.stringMatching(/lacks 60 moved keys.*trib resume/s),
+  });
+  expect(await source.call('DBSIZE')).toBe(keys);
+  expect(await run('resume', '--yes')).toEqual({
+    code: 1,
+    text: expect.stringMatching(/\d+ keys were lost/),
+  });
+});
+
+it('It does go on if the target has kept the keys', async () => {
+  const { target, move, restart } = await killed([], true);
+  await restart();
+  expect([(await move([])).code, await target.call('DBSIZE')]).toEqual([0, 80]);
+});
+
+it('resume does not put back the keys that clients delete after its plan was made', async () => {
+  const { target, run, restart } = await killed(['--durable'], true);
+  await restart();
+  // Its claim follows the approval.
+  let deleting: Promise<unknown> | undefined;
+  const unwatch = world().network.watch((_, packet) => {
+    if (packet.includes('\nSUBSCRIBE\r')) deleting ??= target.call('FLUSHALL');
+  });
+  onTestFinished(unwatch);
+  const { text } = await run('resume', '--yes');
+  expect([await deleting, await target.call('DBSIZE')], text).toEqual(['OK', 20]);
+  expect(text).not.toContain('Put back');
+});
