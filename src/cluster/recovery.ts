@@ -285,7 +285,7 @@ function emptiedShards(topology: Topology): Outage[] {
 }
 
 function hasLostDataOf(master: ClusterNode, replica: ClusterNode): boolean {
-  if ((replica.view?.liveKeys ?? Number.POSITIVE_INFINITY) <= keysOf(master)) return false;
+  if (unexpiredKeys(replica.view, master.view) <= keysOf(master)) return false;
   const lagBytes = lagBehind(master, replica);
   if (lagBytes !== undefined) return lagBytes > 0 && keysLost(master, replica) > 0;
   // A replica that has restarted may have loaded keys that its master has deleted since.

@@ -40,6 +40,24 @@ it.each([0, 40, 700])('reconnects a replica with %i keys that have expired on it
   expect(planReconnect(topologyOf(views))?.steps).toMatchObject([{ kind: 'reconnect' }]);
 });
 
+it('sees no loss of a master in the keys that it has expired, although the offset of its replica is higher', () => {
+  const outagesAfter = (expired: number) => {
+    const own: Record<number, object> = {
+      1: {
+        ...moved(1, threeAndThree, { replication: { id: 'a', offset: 1000 } }),
+        expiry: { volatile: 0, expired },
+      },
+      4: {
+        ...moved(4, threeAndThree, { keyCount: 132, replication: { id: 'a', offset: 1014 } }),
+        expiry: { volatile: 32, expired: 0 },
+      },
+    };
+    const views = threeAndThree.map(({ number }) => ({ ...moved(number, threeAndThree), ...own[number] }));
+    return planRecovery(topologyOf(views)).outages.length;
+  };
+  expect([outagesAfter(32), outagesAfter(0)]).toEqual([0, 1]);
+});
+
 it('leaves a replica with more keys to a person', () => {
   expect(() => planReconnect(withReplica({ keyCount: 140 }))).toThrow(
     'has 140 keys, and would replace them by the 100',
