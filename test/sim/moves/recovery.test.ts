@@ -59,11 +59,11 @@ describe('The copies of a run that has died', () => {
     expect(await target.call('DBSIZE')).toBe(80);
   });
 
-  it('are only mentioned by another move, and outlast their plan', async () => {
-    const { run, target, moved, journal } = await crashWithCopies();
+  it('are not used by the same move again, which stops and names resume', async () => {
+    const { run, target, journal } = await crashWithCopies();
     const { code, text } = await run('reshard', '--range', '0-3', '--to', target.address, '--yes');
-    expect([code, text]).toEqual([0, expect.stringMatching(/did not finish.*trib resume/s)]);
-    expect([await target.call('DBSIZE'), readdirSync(journal)]).toEqual([80 - moved.length, ['moves']]);
+    expect([code, text]).toEqual([5, expect.stringMatching(/did not finish.*lacks.*trib resume/s)]);
+    expect(await target.call('DBSIZE')).toBe(0);
     expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
     expect([await target.call('DBSIZE'), readdirSync(journal)]).toEqual([80, []]);
   });
