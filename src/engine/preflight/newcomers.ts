@@ -72,6 +72,7 @@ export const setupRule: Rule = {
         return [...lackingUsers(newcomer, facts), ...otherSettings(newcomer), ...unread(newcomer, facts)];
       return [
         ...step.users.flatMap((user) => changedRights(user, newcomer.model, newcomer.setup)),
+        ...unplanned(newcomer, step),
         ...uncopied(newcomer, step),
         ...unread(newcomer, facts),
       ];
@@ -115,6 +116,16 @@ function otherSettings(newcomer: NewcomerFacts): Objection[] {
   );
   const message = `${nameOfRef(setup.node)} has other settings than ${nameOfRef(model.node)}: ${texts.join('; ')}.`;
   return texts.length === 0 ? [] : [warning(message, remedy)];
+}
+
+/** What has changed since the step was planned, or could not be read then. */
+function unplanned(newcomer: NewcomerFacts, step: CopySetup): Objection[] {
+  const now = differencesOf(newcomer);
+  const names = (['users', 'settings'] as const).flatMap((part) =>
+    now[part].filter((name) => !step[part].includes(name)),
+  );
+  const message = `${nameOfRef(step.target)} differs from ${nameOfRef(step.source)} in users or settings that the plan does not copy: ${names.join(', ')}.`;
+  return names.length === 0 ? [] : [refused(message, 'Make a new plan.')];
 }
 
 function uncopied({ model, setup }: NewcomerFacts, { settings }: CopySetup): Objection[] {
