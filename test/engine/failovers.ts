@@ -1,5 +1,6 @@
 /** Kills masters in the middle of an operation, which must go on with their replicas and lose no confirmed write. */
 import { deepEqual, equal, ok } from 'node:assert/strict';
+import { messageOf } from '../../src/core/errors.ts';
 import type { Random } from '../../src/core/random.ts';
 import * as library from '../../src/index.ts';
 import { fillSlots } from '../helpers/data/filled-slots.ts';
@@ -14,6 +15,8 @@ type Story = (scene: Scene, random: Random) => Promise<void>;
 const options = { ...library.defaultMoveOptions, engine: 'migrate' } as const;
 const seedsOf = ({ live }: Scene) => live.ports.slice(0, 6).map((port) => ({ host: '127.0.0.1', port }));
 const countsIn = (holders: ReadonlyMap<number, number>): number[] => [...holders.values()].sort();
+
+const onlyDoubt = /^trib cannot tell whether keys were lost in [^\n]* It found none missing,/;
 
 /** Moves atomically where the servers can. */
 const reshardWithout =
@@ -31,7 +34,10 @@ const reshardWithout =
         undo: () => scene.start(scene.masters[victim]),
       },
       { when: 200, act: async () => {} },
-    ]);
+    ]).catch((error: unknown) => {
+      // No offset places the batch in flight, and the writers could have created its keys anew. `finish` compares them.
+      if (victim === 0 || !onlyDoubt.test(messageOf(error))) throw error;
+    });
     deepEqual(countsIn(await scene.finish()), [5261, 5462, 5661]);
   };
 
