@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { unfinishedSlots } from '../../src/move/ends.ts';
 import {
   nextAction,
   nextState,
@@ -64,4 +65,17 @@ it('keeps SETSLOT for a Valkey without replicas', () => {
     'SETSLOT',
     'ADDSLOTS in a transaction',
   ]);
+});
+
+it('names resume for a slot that is open towards a third node, as after a failover', () => {
+  const node = (id: string, port: number) => ({ id, address: { host: '127.0.0.1', port } });
+  const step = {
+    kind: 'move-slots',
+    source: node(s, 1),
+    target: node(t, 2),
+    slots: [{ first: 7, last: 7 }],
+  } as const;
+  expect(() => unfinishedSlots(step, viewsOf('7', `[7-<-${third}]`))).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining('trib resume 127.0.0.1:1') }),
+  );
 });
