@@ -12,6 +12,7 @@ import type { Failovers, StepContext } from '../context/context.ts';
 import { note, type TribEvent, warning } from '../context/events.ts';
 import { type Timer, within } from '../core/clock.ts';
 import { filterAsync } from '../core/collections.ts';
+import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import type { MoveContext } from '../move/context.ts';
 import { reunionSteps, splitShardsOf } from '../move/recovery/plan-shards.ts';
@@ -106,6 +107,7 @@ export class MasterTracker implements Failovers {
 
   async followFailure<S extends Step>(step: S, context: StepContext): Promise<S | undefined> {
     const { clock, signal, joinTimeoutMs } = context;
+    const successions: Succession[] = [];
     const search = async (): Promise<{ next: S | undefined; waitMs: number }> => {
       await this.#restarts.look();
       const following = (await this.#isReplaced(step))
@@ -114,7 +116,9 @@ export class MasterTracker implements Failovers {
       const next = await following.catch(ifFailed(step));
       if (!isDeepStrictEqual(next, step)) return { next, waitMs: 0 };
       // A master that was cut off does not know yet that it has been replaced.
-      if (await this.#isReplaced(step)) return { next: step, waitMs: joinTimeoutMs };
+      const seen = await this.#replacements(step);
+      successions.push(...seen);
+      if (seen.length > 0) return { next: step, waitMs: joinTimeoutMs };
       return { next: step, waitMs: (await this.#allStand(step)) ? 0 : searchMs };
     };
     const { next } = await poll(search, {
@@ -123,7 +127,19 @@ export class MasterTracker implements Failovers {
       pauseMs,
       until: ({ waitMs }, { elapsedMs }) => elapsedMs >= waitMs,
     });
+    const [last] = successions.slice(-1);
+    if (last !== undefined && isDeepStrictEqual(next, step)) await this.#refuseIfUndone(last);
     return next;
+  }
+
+  /** A master that was cut off can win against its successor by an epoch that it has given itself. */
+  async #refuseIfUndone({ former, master }: Succession): Promise<void> {
+    if (ownLineOf(await this.#fetchNodes(master))?.masterId !== former.id) return;
+    throw new TribError(
+      'failed',
+      `${nameOfRef(master)} had replaced ${nameOfRef(former)}, but follows it again. The writes that it has accepted meanwhile may be lost.`,
+      { hint: 'Its log shows from when to when it was the master.' },
+    );
   }
 
   watch(step: Step, shards: readonly Shard[], onReplaced: () => void): () => void {
@@ -176,8 +192,12 @@ export class MasterTracker implements Failovers {
     return !(await Promise.all(mastersIn(step).map(stands))).includes(false);
   }
 
-  /** True if another member of the shard of one of the step's masters says that it has that master's slots now. */
   async #isReplaced(step: Step): Promise<boolean> {
+    return (await this.#replacements(step)).length > 0;
+  }
+
+  /** The members of the shards of the step's masters that say that they have their master's slots now. */
+  async #replacements(step: Step): Promise<Succession[]> {
     let seesFailure = false;
     const hasReplaced = async (member: NodeRef, master: NodeRef): Promise<boolean> => {
       const lines = await this.#fetchNodes(member);
@@ -195,11 +215,13 @@ export class MasterTracker implements Failovers {
       shards
         .filter((members) => members.some(({ id }) => id === master.id))
         .flatMap((members) => members.filter(({ id }) => id !== master.id))
-        .map((member) => hasReplaced(member, master)),
+        .map(async (member) =>
+          (await hasReplaced(member, master)) ? [{ former: master, master: member }] : [],
+        ),
     );
-    const isReplaced = (await Promise.all(answers)).includes(true);
+    const found = (await Promise.all(answers)).flat();
     this.#seesFailure = seesFailure;
-    return isReplaced;
+    return found;
   }
 
   /** Empty if the node does not answer. */

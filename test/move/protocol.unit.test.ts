@@ -68,7 +68,11 @@ it('keeps SETSLOT for a Valkey without replicas', () => {
 });
 
 it('names resume for a slot that is open towards a third node, as after a failover', () => {
-  const node = (id: string, port: number) => ({ id, address: { host: '127.0.0.1', port } });
+  const node = (id: string, port: number) => ({
+    id,
+    address: { host: '127.0.0.1', port },
+    busPort: port + 10_000,
+  });
   const step = {
     kind: 'move-slots',
     source: node(s, 1),

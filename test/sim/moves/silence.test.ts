@@ -329,3 +329,14 @@ it('Without a majority of masters, resume soon names the way out', async () => {
   expect([code, text]).toEqual([5, expect.stringContaining('--fix-with-unreachable-masters')]);
   expect(nowMs() - beginMs).toBeLessThan(60_000);
 });
+
+it('A target that wins its shard back from its successor is no success', async () => {
+  const { cluster, target, move } = await start();
+  const { code, text } = await move([], 2, async () => {
+    const reconnect = cluster.isolate(target);
+    await world().sleep(3 * cluster.nodeTimeoutMs);
+    target.core.state.myself.configEpoch = 100;
+    reconnect();
+  });
+  expect([code, text]).toEqual([1, expect.stringMatching(/follows it again. The writes .* may be lost/)]);
+});
