@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { PaceChange } from '../../src/context/jobs/messages.ts';
+import { sumOf } from '../../src/core/collections.ts';
 import { changePace, type PacedJob } from '../../src/operations/pace/run.ts';
 import { countOpenSlots, fillSlots } from '../helpers/data/filled-slots.ts';
 import { cleanly, expectDone, expectOutput, trib } from '../helpers/programs/run.ts';
@@ -110,17 +111,19 @@ describe('Beside a job', () => {
 describe('Beside a real process', needs('redis-server'), () => {
   useSetUp('redis-server');
 
-  it('fix skips the open slots of a suspended trib', async () => {
-    const before = await slotCountsOf(live);
+  it('fix finishes the open slots of a suspended trib once its claim has expired, and that loses no key', async () => {
+    const countKeys = async () =>
+      sumOf(await Promise.all([0, 1].map((node) => live.call(node, 'DBSIZE'))), Number);
     const program = await startReshard('--rate', '400');
     program.signal('SIGSTOP');
-    const open = await countOpenSlots(live);
+    expect(await countOpenSlots(live)).toBeGreaterThan(0);
     const fixed = await trib(['fix', live.seed, '--yes']);
-    expect([fixed.code, fixed.stdout]).toEqual([0, expect.stringMatching(/suspended.*skipped/)]);
-    expect([open > 0, await countOpenSlots(live)]).toEqual([true, open]);
+    expect([fixed.code, await countOpenSlots(live)], fixed.stdout).toEqual([0, 0]);
+    const keys = await countKeys();
     program.signal('SIGCONT');
-    await until(async () => (await jobsOf(live, { keysPerSecond: null })).length > 0, 'the job to go on');
-    await expectAllMoved(before, program);
+    await program.ended;
+    expect((await trib(['fix', live.seed, '--yes'])).code).toBe(0);
+    expect([await countKeys(), await countOpenSlots(live)]).toEqual([keys, 0]);
   });
 
   it('fix skips slots that redis-cli is moving', async () => {

@@ -6,7 +6,7 @@ import { expectDone, expectFailure, trib } from '../../helpers/programs/run.ts';
 import { startProgram } from '../../helpers/programs/running-program.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7, describeSimulated, isInTier, needs } from '../../helpers/servers/engines.ts';
-import { freePort } from '../../helpers/servers/servers.ts';
+import { freePort, until } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
 
 const root = join(import.meta.dirname, '../../..');
@@ -86,7 +86,7 @@ describe('trib set-timeout with configuration files', () => {
       const child = startProgram(name, [...words, file], { cwd: dir });
       try {
         const address = `127.0.0.1:${port}`;
-        expect((await trib(['wait', address, '--for', 'converged'])).code).toBe(0);
+        await until(async () => (await trib(['call', address, 'ping'])).code === 0, 'the node to answer');
         const set = await trib(['set-timeout', address, '4000']);
         expect([set.code, set.stderr, set.stdout]).toEqual([0, '', expect.not.stringContaining('[WARNING]')]);
         expect(readFileSync(file, 'utf8')).toContain('cluster-node-timeout 4000');
