@@ -2,6 +2,7 @@
 
 import { getOrAdd, groupBy } from '../core/collections.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import type { InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { Liveness } from './liveness.ts';
 import { peerOfLine } from './peer.ts';
@@ -17,6 +18,8 @@ export class Directory {
   readonly runIds = new Map<string, string>();
   /** By node ID. */
   readonly detours = new Map<string, Detour>();
+  /** The replication IDs of masters that were replaced while they were cut off from the cluster. */
+  readonly cutOff = new Set<string>();
   readonly #shared = new Set<string>();
   readonly #clusters = new Map<string, ReadonlySet<string>>();
   readonly #liveness = new Map<string, Liveness>();
@@ -38,6 +41,11 @@ export class Directory {
 
   noteShared(address: Address): void {
     this.#shared.add(formatAddress(address));
+  }
+
+  /** Undefined for a master that does not know yet that it has been replaced: what it has no longer counts. */
+  unlessCutOff(info: InfoFields | undefined): InfoFields | undefined {
+    return this.cutOff.has(info?.get('master_replid') ?? '') ? undefined : info;
   }
 
   get hasOverdueRequest(): boolean {

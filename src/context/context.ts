@@ -76,7 +76,7 @@ export interface Failovers {
   protect(shard: Shard, runId: string, slots: SlotSet): Promise<boolean>;
   /**
    * After a failure, waits for an election, and returns the step with the present masters: the same object if they
-   * have not changed, undefined if nothing is left to do. Never throws.
+   * have not changed, undefined if nothing is left to do. Throws a TribError only if a failover was undone.
    */
   followFailure<S extends Step>(step: S, context: StepContext): Promise<S | undefined>;
 }

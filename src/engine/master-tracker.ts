@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { isFailing } from '../cluster/merge.ts';
-import type { Topology } from '../cluster/topology.ts';
+import { nodeById, type Topology } from '../cluster/topology.ts';
 import type { Failovers, StepContext } from '../context/context.ts';
 import { note, type TribEvent, warning } from '../context/events.ts';
 import { type Timer, within } from '../core/clock.ts';
@@ -19,7 +19,7 @@ import { reunionSteps, splitShardsOf } from '../move/recovery/plan-shards.ts';
 import { RestartWatch } from '../move/recovery/restart-watch.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
 import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../plan/plan.ts';
-import { nodesOfShard, shardsIn } from '../plan/shards.ts';
+import { hasDeposed, nodesOfShard, shardsIn } from '../plan/shards.ts';
 import { mastersIn, stepsOf } from '../plan/steps/kinds.ts';
 import { distinctNodes } from '../plan/steps/step-kind.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
@@ -36,6 +36,17 @@ const searchMs = 4000;
 const pauseMs = 200;
 /** Clients miss the moved keys of open slots from the promotion of a source's replica until these are opened there. */
 const besideFailureMs = 20;
+
+/** A master that was cut off has won against its successor, by an epoch that it had given itself. */
+class FailoverUndone extends TribError {
+  constructor(successor: NodeRef, winner: NodeRef) {
+    super(
+      'failed',
+      `${nameOfRef(successor)} had replaced ${nameOfRef(winner)}, but follows it again. The writes that it has accepted meanwhile may be lost.`,
+      { hint: 'Its log shows from when to when it was the master.' },
+    );
+  }
+}
 
 export class MasterTracker implements Failovers {
   #plan: Plan;
@@ -100,25 +111,37 @@ export class MasterTracker implements Failovers {
 
   async #followNow<S extends Step>(step: S, context: StepContext): Promise<S | undefined> {
     const topology = await this.surveyFor(step, context);
-    for (const succession of successionsIn([step], this.#plan, topology)) this.#report(succession, context);
+    for (const succession of successionsIn([step], this.#plan, topology)) {
+      this.#noteCutOff(succession, topology);
+      this.#report(succession, context);
+    }
     // A step keeps its kind.
     return followInPlan(step, this.#plan, topology) as S | undefined;
   }
 
+  #noteCutOff(succession: Succession, topology: Topology): void {
+    const [former, master] = [succession.former, succession.master].map(({ id }) => nodeById(topology, id));
+    if (former === undefined || master?.view === undefined) return;
+    const { cutOff } = this.#pool.directory;
+    if (cutOff.has(master.view.replication.id ?? '')) throw new FailoverUndone(former, master);
+    const stream = former.view?.replication.id;
+    if (stream !== undefined && hasDeposed(master, former)) cutOff.add(stream);
+  }
+
   async followFailure<S extends Step>(step: S, context: StepContext): Promise<S | undefined> {
     const { clock, signal, joinTimeoutMs } = context;
-    const successions: Succession[] = [];
     const search = async (): Promise<{ next: S | undefined; waitMs: number }> => {
       await this.#restarts.look();
       const following = (await this.#isReplaced(step))
         ? this.#followNow(step, context)
         : this.follow(step, context);
-      const next = await following.catch(ifFailed(step));
+      const next = await following.catch((error: unknown) => {
+        if (error instanceof FailoverUndone) throw error;
+        return ifFailed(step)(error);
+      });
       if (!isDeepStrictEqual(next, step)) return { next, waitMs: 0 };
-      // A master that was cut off does not know yet that it has been replaced.
-      const seen = await this.#replacements(step);
-      successions.push(...seen);
-      if (seen.length > 0) return { next: step, waitMs: joinTimeoutMs };
+      // The former master may not know yet that it has been replaced.
+      if (await this.#isReplaced(step)) return { next: step, waitMs: joinTimeoutMs };
       return { next: step, waitMs: (await this.#allStand(step)) ? 0 : searchMs };
     };
     const { next } = await poll(search, {
@@ -127,19 +150,7 @@ export class MasterTracker implements Failovers {
       pauseMs,
       until: ({ waitMs }, { elapsedMs }) => elapsedMs >= waitMs,
     });
-    const [last] = successions.slice(-1);
-    if (last !== undefined && isDeepStrictEqual(next, step)) await this.#refuseIfUndone(last);
     return next;
-  }
-
-  /** A master that was cut off can win against its successor by an epoch that it has given itself. */
-  async #refuseIfUndone({ former, master }: Succession): Promise<void> {
-    if (ownLineOf(await this.#fetchNodes(master))?.masterId !== former.id) return;
-    throw new TribError(
-      'failed',
-      `${nameOfRef(master)} had replaced ${nameOfRef(former)}, but follows it again. The writes that it has accepted meanwhile may be lost.`,
-      { hint: 'Its log shows from when to when it was the master.' },
-    );
   }
 
   watch(step: Step, shards: readonly Shard[], onReplaced: () => void): () => void {
@@ -192,12 +203,8 @@ export class MasterTracker implements Failovers {
     return !(await Promise.all(mastersIn(step).map(stands))).includes(false);
   }
 
+  /** True if another member of the shard of one of the step's masters says that it has that master's slots now. */
   async #isReplaced(step: Step): Promise<boolean> {
-    return (await this.#replacements(step)).length > 0;
-  }
-
-  /** The members of the shards of the step's masters that say that they have their master's slots now. */
-  async #replacements(step: Step): Promise<Succession[]> {
     let seesFailure = false;
     const hasReplaced = async (member: NodeRef, master: NodeRef): Promise<boolean> => {
       const lines = await this.#fetchNodes(member);
@@ -215,13 +222,11 @@ export class MasterTracker implements Failovers {
       shards
         .filter((members) => members.some(({ id }) => id === master.id))
         .flatMap((members) => members.filter(({ id }) => id !== master.id))
-        .map(async (member) =>
-          (await hasReplaced(member, master)) ? [{ former: master, master: member }] : [],
-        ),
+        .map((member) => hasReplaced(member, master)),
     );
-    const found = (await Promise.all(answers)).flat();
+    const isReplaced = (await Promise.all(answers)).includes(true);
     this.#seesFailure = seesFailure;
-    return found;
+    return isReplaced;
   }
 
   /** Empty if the node does not answer. */

@@ -7,6 +7,7 @@ import { isPromotedOver } from '../cluster/broken-moves.ts';
 import {
   type ClusterNode,
   inOrder,
+  lineIn,
   nodeById,
   replicasOf,
   slotOwners,
@@ -63,11 +64,24 @@ export function ownsSlots(node: ClusterNode, topology: Topology): boolean {
   return node.slotCount > 0 && slotOwners(topology).includes(node);
 }
 
+/** True if `elected` has replaced a master that still answers trib, but is cut off from the cluster and does not know. */
+export function hasDeposed(elected: ClusterNode, former: ClusterNode): boolean {
+  if (elected.role !== 'master' || elected.view === undefined || former.view === undefined) return false;
+  const seen = lineIn(elected.view, former.id);
+  return (
+    seen?.flags.includes('fail') === true &&
+    seen.slots.length === 0 &&
+    lineIn(former.view, elected.id)?.masterId === former.id
+  );
+}
+
 /** The present master of the node's shard: the node itself if it is a master or has no successor. */
 export function masterNow(node: NodeRef, topology: Topology, shards: readonly Shard[]): NodeRef {
   const found = nodeById(topology, node.id);
   const own = shards.map((shard) => idsOf(nodesOfShard(shard))).filter((ids) => ids.includes(node.id));
   const isMember = (id: string): boolean => id === node.id || own.some((ids) => ids.includes(id));
+  const elected = topology.nodes.find((other) => found && isMember(other.id) && hasDeposed(other, found));
+  if (elected !== undefined) return refTo(elected);
   // A target that had no slots, or some that its replica had not heard of, stays a master beside its successor.
   const promoted = topology.nodes.find(
     (other) =>

@@ -39,7 +39,10 @@ export class Recount {
 
   /** The INFO of a node at the first call; undefined if it does not answer. */
   infoAt(node: Peer): Promise<InfoFields | undefined> {
-    return getOrAdd(this.#infos, node.id, () => askInfo(this.pool.at(node)));
+    const { pool } = this;
+    return getOrAdd(this.#infos, node.id, async () =>
+      pool.directory.unlessCutOff(await askInfo(pool.at(node))),
+    );
   }
 
   /** Only needed after a failover or a shortfall. */

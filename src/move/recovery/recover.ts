@@ -147,9 +147,9 @@ export async function untilFormerTargetFollows(
   const name = nameOf(former);
   throw new MoveStopped(
     'timeout',
-    `The move of ${nameSlots(held)} cannot end while the former target ${name} is down.`,
+    `The move of ${nameSlots(held)} cannot end while the former target ${name} is down or cut off.`,
     {
-      hint: `Clients can use all keys meanwhile. If the slots were closed now, Valkey could make ${name} the master again when it returns, with its old data.\nStart ${name} as it is. If it is gone for good, remove it instead, and never start it with its old nodes.conf: ${advice`trib del-node ${nameOfRef(ends.step.target)} ${name}`}`,
+      hint: `Clients can use all keys meanwhile. If the slots were closed now, Valkey could make ${name} the master again when it returns, with its old data.\nStart ${name} as it is, or repair its network. If it is gone for good, remove it instead, and never start it with its old nodes.conf: ${advice`trib del-node ${nameOfRef(ends.step.target)} ${name}`}`,
     },
   );
 }

@@ -128,7 +128,9 @@ export async function failedLegs(
       ),
     ),
   );
-  return legs.filter((leg) => needsVerdict(leg, infos.get(leg.target.id), evidence));
+  return legs.filter((leg) =>
+    needsVerdict(leg, pool.directory.unlessCutOff(infos.get(leg.target.id)), evidence),
+  );
 }
 
 function audit(

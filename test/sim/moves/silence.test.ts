@@ -21,6 +21,15 @@ const vanish = async (child: Child): Promise<void> => {
   world().network.silence(child.owner);
   child.kill('SIGKILL');
 };
+/** Acts before the node gets the first such request. */
+const whenSent = <T>(node: Server, request: RegExp, act: () => T): Promise<T> =>
+  new Promise((resolve) => {
+    const unwatch = world().network.watch((to, packet) => {
+      if (to.localPort !== node.port || !request.test(String(packet))) return;
+      unwatch();
+      resolve(act());
+    });
+  });
 
 describe('A replica is elected', () => {
   it('if its master has rebooted without the moved keys', async () => {
@@ -332,11 +341,37 @@ it('Without a majority of masters, resume soon names the way out', async () => {
 
 it('A target that wins its shard back from its successor is no success', async () => {
   const { cluster, target, move } = await start();
+  const successor = cluster.replicasOf(target)[0] as Server;
   const { code, text } = await move([], 2, async () => {
     const reconnect = cluster.isolate(target);
-    await world().sleep(3 * cluster.nodeTimeoutMs);
+    await whenSent(successor, /IMPORTING/, () => {});
     target.core.state.myself.configEpoch = 100;
     reconnect();
   });
   expect([code, text]).toEqual([1, expect.stringMatching(/follows it again. The writes .* may be lost/)]);
 });
+
+it.each(['redis-7.0', 'valkey-8.1'] as const)(
+  'On %s, a target that takes slots while it is cut off cannot win against its successor',
+  async (version) => {
+    const { cluster, source, target, move } = await start({ version });
+    const successor = cluster.replicasOf(target)[0] as Server;
+    await source.call('CLUSTER', 'BUMPEPOCH');
+    const epochOf = (node: Server): number => node.core.state.myself.configEpoch;
+    let lead = 0;
+    const { code, text } = await move([], 1, async () => {
+      const reconnect = await whenSent(target, /\n(NODE|ADDSLOTS)\r/, () => cluster.isolate(target));
+      await world().sleep(3 * cluster.nodeTimeoutMs);
+      await successor.call('SET', keyOf(6000, 0), 'new');
+      lead = epochOf(successor) - epochOf(target);
+      reconnect();
+    });
+    await cluster.untilQuiet();
+    expect([code, lead > 0, target.role, await successor.call('DBSIZE')], text).toEqual([
+      0,
+      true,
+      'replica',
+      81,
+    ]);
+  },
+);
