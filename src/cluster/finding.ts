@@ -7,6 +7,7 @@ import type { Remedy } from './remedy.ts';
 export type FindingKind =
   | 'master-unavailable'
   | 'master-lost-data'
+  | 'foreign-data'
   | 'stranded-keys'
   | 'partition'
   | 'split-brain'

@@ -101,3 +101,10 @@ function byFrequency<T>(values: readonly T[]): T[] {
     .sort(([, a], [, b]) => b.length - a.length)
     .map(([one]) => one);
 }
+
+/** True for a replica that uses another address than the one at which its bus reaches its master. Valkey can hide that one. */
+export function usesFormerAddress(view: NodeView): boolean {
+  const ip = listedIp(view, lineIn(view, view.id)?.masterId ?? '');
+  const used = view.replication.source?.host;
+  return view.brand !== 'valkey' && ip !== undefined && (used ?? ip) !== ip;
+}

@@ -3,6 +3,7 @@
 import { counted } from '../core/counted.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { findDisagreements, isPropagating } from './disagreement.ts';
+import { usesFormerAddress } from './listed-addresses.ts';
 import { isFailing, isSettled } from './merge.ts';
 import { findSides } from './sides.ts';
 import {
@@ -174,7 +175,10 @@ function differingSlots(topology: Topology): string[] {
 function replicasBehind(topology: Topology, goals: Goals): string[] {
   return topology.nodes.flatMap((node: ClusterNode) => {
     if (node.masterId === undefined) return [];
-    const reason = whyBehind(node.view, node.masterId, goals.get(node.masterId));
+    const reason =
+      node.view && usesFormerAddress(node.view)
+        ? 'it uses a former address of its master'
+        : whyBehind(node.view, node.masterId, goals.get(node.masterId));
     return reason === undefined ? [] : [`replica ${nameOfNode(node)} is not up to date: ${reason}`];
   });
 }

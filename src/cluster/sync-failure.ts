@@ -3,12 +3,12 @@
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { infoNumber } from '../protocol/text/info.ts';
 import { lacksPasswordOf } from './drift.ts';
-import { listedIp } from './listed-addresses.ts';
+import { usesFormerAddress } from './listed-addresses.ts';
 import { isUp } from './node-state.ts';
 import { clientPortRemedy, pathEndOf, replicationFault } from './paths.ts';
 import { connectMs } from './readiness.ts';
 import { alternative, inspect, type Remedy, redisCli, waitRemedy } from './remedy.ts';
-import { type ClusterNode, lineIn, type NodeView, nodeById, replicasOf, type Topology } from './topology.ts';
+import { type ClusterNode, nodeById, replicasOf, type Topology } from './topology.ts';
 
 /** Counters run since the start of a server, so a few attempts prove nothing. */
 const minAttempts = 3;
@@ -60,13 +60,6 @@ function unreachedAt({ view }: ClusterNode, master: ClusterNode): Address | unde
   const { syncing, source, downSeconds = 0 } = view.replication;
   const isRecent = downSeconds >= 0 && downSeconds * 1000 < connectMs;
   return syncing || isRecent ? undefined : source;
-}
-
-/** True for a replica that tries another address than the one at which its bus reaches its master. Valkey can hide that one. */
-export function usesFormerAddress(view: NodeView): boolean {
-  const ip = listedIp(view, lineIn(view, view.id)?.masterId ?? '');
-  const tried = view.replication.source?.host;
-  return view.brand !== 'valkey' && view.masterLinkUp === false && ip !== undefined && (tried ?? ip) !== ip;
 }
 
 function knownReason(topology: Topology, replica: ClusterNode, master: ClusterNode): Remedy | undefined {

@@ -8,9 +8,9 @@
 
 import { hasKeysBeyond } from '../cluster/copies.ts';
 import { missingAmong } from '../cluster/links.ts';
+import { usesFormerAddress } from '../cluster/listed-addresses.ts';
 import { mergeViews } from '../cluster/merge.ts';
 import { findSides, rivalry } from '../cluster/sides.ts';
-import { usesFormerAddress } from '../cluster/sync-failure.ts';
 import { type NodeView, nameOfNode } from '../cluster/topology.ts';
 import { joinLimits, type Outcome, type StepContext } from '../context/context.ts';
 import { groupBy } from '../core/collections.ts';

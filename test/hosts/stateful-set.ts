@@ -63,11 +63,12 @@ export class StatefulSet {
     await this.site.close();
   }
 
-  /** Each pod gets an address that none has had. */
-  async start(indexes: readonly number[]): Promise<void> {
+  /** Each pod gets an address that none has had, unless `hosts` names that of a pod which is gone. */
+  async start(indexes: readonly number[], hosts: Readonly<Record<number, number>> = {}): Promise<void> {
     for (const index of indexes) {
-      const pod: Pod = { index, host: ++this.#lastHost, processes: [] };
-      await this.site.addHost(pod.host, ['main'], []);
+      const pod: Pod = { index, host: hosts[index] ?? ++this.#lastHost, processes: [] };
+      if (hosts[index] === undefined) await this.site.addHost(pod.host, ['main'], []);
+      else this.#reuse(pod);
       this.pods.set(index, pod);
       this.#publishNames();
       for (const folder of [this.volumeOf(index), this.#hooksOf(pod)]) mkdirSync(folder, { recursive: true });
@@ -148,6 +149,11 @@ export class StatefulSet {
   cli(index: number, words: readonly string[], input?: string): string {
     const host = `${prefixes.main}${this.pods.get(index)?.host}`;
     return this.site.run(applicationHost, [join(this.#bin, 'redis-cli'), '-h', host, ...words], input).output;
+  }
+
+  #reuse(pod: Pod): void {
+    for (const path of [this.#hooksOf(pod), this.#logFile(pod, 'trib')]) rmSync(path, { recursive: true });
+    this.site.setCable(pod.host, 'up');
   }
 
   #spawn(pod: Pod, words: readonly string[], log: string): ChildProcess {

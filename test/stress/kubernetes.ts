@@ -74,6 +74,7 @@ class Story {
       `keys by pod: ${counts}`,
     );
     assert.equal(this.nodesOn(0).length, indexes.length);
+    for (const index of indexes) assert.ok(!this.own(index).flags.includes('nofailover'));
     for (const index of indexes)
       await set.until(
         () => set.logOf(index).match(/exists already|All 16384 slots covered/) !== null,
@@ -114,6 +115,25 @@ const events: Readonly<Record<string, (story: Story) => Promise<void>>> = {
   'all pods return at new addresses': async ({ set }) => {
     await set.kill(six);
     await set.start(six);
+  },
+  'all pods return, a master late, and a node of another shard has its address': async (story) => {
+    const { set, shard } = story;
+    const [master, replica] = shard;
+    const other = six.find(
+      (index) => !shard.includes(index) && story.own(index).slots.length === 0,
+    ) as number;
+    const hosts = Object.fromEntries(Array.from(set.pods, ([index, { host }]) => [index, host]));
+    await set.kill(six);
+    // The others keep their addresses, so that a majority can elect.
+    await set.start(
+      six.filter((index) => index !== master),
+      { ...hosts, [other]: hosts[master] as number },
+    );
+    const isLinked = () => set.cli(replica, ['info', 'replication']).includes('master_link_status:up');
+    await set.until(isLinked, 'the replica does not copy the other shard');
+    const electedMs = Date.now() + 10_000;
+    await set.until(() => Date.now() > electedMs, 'two node timeouts have not passed');
+    await set.start([master]);
   },
   'all pods are deleted at once, and most keys expire meanwhile': async ({ set }) => {
     const expiryMs = Date.now() + 5000;

@@ -15,6 +15,7 @@ import { delay } from '../../core/clock.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { announcedFaults } from '../../survey/announced-address.ts';
+import { misledMasters } from '../../survey/misled-masters.ts';
 import { askMisplacedSlots } from '../../survey/misplaced-keys.ts';
 import { withPauses } from '../../survey/pauses.ts';
 import { survey } from '../../survey/survey.ts';
@@ -55,6 +56,7 @@ export async function confirmedFindings(
   }
   if (hasErrors(findings)) return findings;
   const all = [
+    ...(await misledMasters(pool, topology)),
     ...misplacedKeys(topology, await askMisplacedSlots(pool, topology), 'warning'),
     ...(await indexFindings(pool, topology)),
     ...(await shardIdFindings(pool, topology)),

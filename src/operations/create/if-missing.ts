@@ -16,11 +16,12 @@ import { formatDuration } from '../../core/duration.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Address, sameAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { misledMasters } from '../../survey/misled-masters.ts';
 import { survey, surveyEach } from '../../survey/survey.ts';
 import { lackingReplicas, runCreatePlan } from './execute.ts';
 import { type Cast, type CreateRequest, planCast } from './plan.ts';
 import { refuseBroken, remarksOn, whyNotReady } from './plan-existing.ts';
-import { barredReplicas, successionsIn } from './plan-rejoin.ts';
+import { successionsIn } from './plan-rejoin.ts';
 import { restOf } from './plan-rest.ts';
 import { rejoinNext, whyNotOnlyCluster } from './rejoin.ts';
 
@@ -109,18 +110,20 @@ async function* attempt(
   if (reasons.length === 0 && request.serveAtOnce === true)
     reasons.push(...(await lackingReplicas(pool, cluster)));
   if (reasons.length > 0) return { reasons, cluster };
-  yield* existing(cluster, { request, rejoin }, hasRepaired, context.elapsedMs());
+  const [misled] = await misledMasters(pool, cluster);
+  if (misled !== undefined) throw new TribError('unsafe', misled.message, { hint: misled.cure });
+  yield* existing(cluster, request, hasRepaired, context.elapsedMs());
   return undefined;
 }
 
 function* existing(
   cluster: Topology,
-  { request, rejoin }: Pick<Wanted, 'request' | 'rejoin'>,
+  request: CreateRequest,
   hasRepaired: boolean,
   elapsedMs: number,
 ): Generator<TribEvent, void> {
   yield { type: 'surveyed', topology: cluster };
-  yield* [...remarksOn(cluster, request), ...(rejoin ? barredReplicas(cluster) : [])].map(warning);
+  yield* remarksOn(cluster, request).map(warning);
   const masters = mastersOf(cluster).length;
   const shape = `${counted(masters, 'master')} and ${counted(cluster.nodes.length - masters, 'replica')}`;
   const state = `The cluster exists already, with ${shape}.`;

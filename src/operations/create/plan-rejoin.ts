@@ -8,13 +8,13 @@
 import { keysOf } from '../../cluster/copies.ts';
 import { replicasAhead } from '../../cluster/detached-replicas.ts';
 import { choicesBeside } from '../../cluster/fix-remedies.ts';
+import { usesFormerAddress } from '../../cluster/listed-addresses.ts';
 import { isAlone, isGone, isUp } from '../../cluster/node-state.ts';
 import { missingFor } from '../../cluster/readiness.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
-import { describeRemedies, redisCli, seedsOf } from '../../cluster/remedy.ts';
+import { describeRemedies, seedsOf } from '../../cluster/remedy.ts';
 import { homeFor } from '../../cluster/replica-homes.ts';
 import { findSides, rivalry } from '../../cluster/sides.ts';
-import { usesFormerAddress } from '../../cluster/sync-failure.ts';
 import {
   type ClusterNode,
   homeAddressOf,
@@ -26,7 +26,7 @@ import {
   type Topology,
   viewsOf,
 } from '../../cluster/topology.ts';
-import { advice, inMessage } from '../../core/advice.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Plan, plainPlan, refTo } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -117,16 +117,4 @@ export function planSuccession(cluster: Topology, { former, node }: Succession, 
   const request = { as: 'replica', masterId: master?.id } as const;
   const joining = isIdle ? planRestOfAddNode(cluster, { node, libraries }, request) : undefined;
   return joining ?? plainPlan('del-node', cluster.seed, leavingSteps(cluster, former));
-}
-
-/** A sentence for each. A line that was killed while it reconnected the nodes may have left them so. */
-export function barredReplicas({ nodes }: Topology): string[] {
-  return nodes
-    .filter(
-      ({ role, flags, view }) => role === 'replica' && flags.includes('nofailover') && view?.masterLinkUp,
-    )
-    .map(
-      (node) =>
-        `${nameOfNode(node)} is barred from elections. If that is not intended: ${inMessage(redisCli(node, 'config', 'set', 'cluster-replica-no-failover', 'no'))}`,
-    );
 }

@@ -5,7 +5,7 @@ import { missingFor } from '../../../src/cluster/readiness.ts';
 import { planRecovery } from '../../../src/cluster/recovery.ts';
 import { splitFindings } from '../../../src/cluster/split-causes.ts';
 import type { ClusterNode } from '../../../src/cluster/topology.ts';
-import { barredReplicas, planReconnect } from '../../../src/operations/create/plan-rejoin.ts';
+import { planReconnect } from '../../../src/operations/create/plan-rejoin.ts';
 import { recoverySteps } from '../../../src/operations/fix/plan-recovery.ts';
 import { findDataLoss } from '../../../src/plan/data-loss.ts';
 import { misledFollowers } from '../../../src/plan/hold-followers.ts';
@@ -174,13 +174,17 @@ describe.each([
   });
 });
 
-it('names a replica that is still barred from elections', () => {
-  const withFlags = (flags: string) =>
-    threeAndThree.map((one): Member => (one.number === 4 ? { ...one, flags } : one));
-  const barredIn = (members: readonly Member[]) =>
-    barredReplicas(topologyOf(members.map(({ number }) => viewOf(number, members))));
-  expect(barredIn(threeAndThree)).toEqual([]);
-  expect(barredIn(withFlags('nofailover'))).toEqual([
-    expect.stringContaining('cluster-replica-no-failover no'),
-  ]);
+it('points a connected replica away from the former address of its master, and does not call it up to date', () => {
+  const copying = (host: string) =>
+    topologyOf(
+      threeAndThree.map(({ number }) => {
+        const view = viewOf(number, threeAndThree);
+        const source = { host, port: 7001 };
+        return number === 4 ? { ...view, replication: { ...view.replication, source } } : view;
+      }),
+    );
+  const [right, wrong] = [copying('127.0.0.1'), copying('10.0.0.9')];
+  expect([planReconnect(right), missingFor('replicas', right)]).toEqual([undefined, []]);
+  expect(planReconnect(wrong)?.steps).toMatchObject([{ kind: 'reconnect' }]);
+  expect(missingFor('replicas', wrong)).toEqual([expect.stringContaining('a former address')]);
 });
