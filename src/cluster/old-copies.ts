@@ -43,18 +43,24 @@ export function slotsOfKeys(hidden: readonly HiddenKeys[]): SlotSet {
 export function oldCopiesInDoubt(holder: Address, owner: Address, hidden: readonly HiddenKeys[]): TribError {
   const [from, to] = [formatAddress(holder), formatAddress(owner)];
   const [keys, shared] = [sumOf(hidden, (one) => one.keys), sumOf(hidden, (one) => one.shared)];
-  const ways = [
-    `If a move of these slots to ${from} was not finished, they are the only copies. To give them to ${to}: ${advice`trib fix ${to} --search-multiple-owners`}`,
-    `If these slots have moved away from the shard of ${from}, they are old copies. To delete them, and keep those that ${to} lacks in a file: ${advice`trib fix ${to} --delete-old-copies --yes`}`,
-  ];
+  const gather = advice`trib fix ${to} --search-multiple-owners`;
+  const remove = `To delete them, and keep those that ${to} lacks in a file: ${advice`trib fix ${to} --delete-old-copies --yes`}`;
+  // MIGRATE deletes the keys that it has sent, so an unfinished move leaves few on both masters.
+  const ways =
+    2 * shared > keys
+      ? [
+          `As most are on both masters, they are probably old copies. ${remove}`,
+          `This gives them to ${to} instead, and so brings back keys that clients have deleted there: ${gather}`,
+        ]
+      : [
+          `If a move of these slots to ${from} was not finished, they are the only copies. To give them to ${to}: ${gather}`,
+          `If these slots have moved away from the shard of ${from}, they are old copies. ${remove}`,
+        ];
   return new TribError(
     'unsafe',
     `${from} has ${counted(keys, 'key')} of ${nameSlots(slotsOfKeys(hidden))}, which ${to} serves. ${to} has ${shared} of them too, and trib cannot tell whether clients have deleted the others.`,
     {
-      hint: [
-        'trib has left them where they are, and clients do not see them.',
-        ...(2 * shared > keys ? ways.toReversed() : ways),
-      ].join('\n'),
+      hint: ['trib has left them where they are, and clients do not see them.', ...ways].join('\n'),
     },
   );
 }

@@ -7,7 +7,7 @@ import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import { whyStale } from './assess.ts';
 import { followFailovers, successionsIn, withSuccessions } from './follow-failovers.ts';
 import type { Plan, Step } from './plan.ts';
-import { masterNow, shardsIn } from './shards.ts';
+import { hasDeposed, masterNow, shardsIn } from './shards.ts';
 import { slotsOfPlan } from './slots-of-plan.ts';
 import { kindOf, stepsOf } from './steps/kinds.ts';
 
@@ -17,7 +17,10 @@ export function changesBetween(before: Topology, now: Topology): string[] {
   return [
     ...gone.map((node) => `${nameOfNode(node)} has left the cluster.`),
     ...now.nodes.flatMap((node) => {
-      const change = changeOf(nodeById(before, node.id), node, now);
+      const old = nodeById(before, node.id);
+      // A plan counts the slots of a master that is cut off as those of its successor.
+      if (old?.slotCount === 0 && now.nodes.some((other) => hasDeposed(other, node))) return [];
+      const change = changeOf(old, node, now);
       return change === undefined ? [] : [`${nameOfNode(node)} ${change}.`];
     }),
   ];

@@ -22,7 +22,14 @@ interface Suspect {
 /** Asks no node unless a master continues the history of another. */
 export async function misledMasters(pool: ClientPool, topology: Topology): Promise<Finding[]> {
   const misled = await filterAsync(suspectsIn(topology), ({ master }) => wasElected(pool, master));
-  return misled.map((suspect) => describe(suspect, topology));
+  const isMutual = ({ master, other }: Suspect): boolean =>
+    misled.some((one) => one.master === other && one.other === master);
+  return [
+    ...misled.filter((one) => !isMutual(one)).map((one) => describe(one, topology)),
+    ...misled
+      .filter((one) => isMutual(one) && one.master.id < one.other.id)
+      .map((one) => describePair(one, topology)),
+  ];
 }
 
 function suspectsIn(topology: Topology): Suspect[] {
@@ -58,20 +65,35 @@ async function wasElected(pool: ClientPool, node: ClusterNode): Promise<boolean>
 }
 
 function describe({ master, other }: Suspect, topology: Topology): Finding {
-  const [seeds, slots] = [seedsOf(topology), formatRanges(master.slots, ',')];
-  const [replica] = replicasOf(topology, master.id);
-  const remedies: Remedy[] = [
-    inspect('Restore these slots from a backup', commandLine`trib restore FILE ${seeds} --range ${slots}`),
-    {
-      action: 'run',
-      text: 'Then fail over, which ends this report',
-      command: commandLine`trib failover ${seeds} ${replica === undefined ? 'REPLICA' : nameOfNode(replica)}`,
-    },
-  ];
+  const slots = formatRanges(master.slots, ',');
   const message = `${nameOfNode(master)} was elected with a copy of another shard, that of ${nameOfNode(other)}. It lacks the keys that slots ${slots} had until then.`;
+  const restore = commandLine`trib restore FILE ${seedsOf(topology)} --range ${slots}`;
+  return withRemedies(finding('foreign-data', 'error', message, [master], master.slots), [
+    inspect('Restore these slots from a backup', restore),
+    endReport([master], topology),
+  ]);
+}
+
+/** The replication IDs do not tell to which of the two shards the copy belongs. */
+function describePair({ master, other }: Suspect, topology: Topology): Finding {
+  const seeds = seedsOf(topology);
+  const message = `${nameOfNode(master)} and ${nameOfNode(other)} were elected with copies of the same shard. One of them lacks the keys that its slots had until then.`;
+  return withRemedies(finding('foreign-data', 'error', message, [master, other]), [
+    inspect('Count the keys in the slots of each', commandLine`trib keys ${seeds} --count --node NODE`),
+    inspect('Restore only those from a backup', commandLine`trib restore FILE ${seeds} --range SLOTS`),
+    endReport([master, other], topology),
+  ]);
+}
+
+function endReport(masters: readonly ClusterNode[], topology: Topology): Remedy {
+  const [replica] = masters.flatMap(({ id }) => replicasOf(topology, id));
   return {
-    ...finding('foreign-data', 'error', message, [master], master.slots),
-    remedies,
-    cure: describeRemedies(remedies),
+    action: 'run',
+    text: 'Then fail over, which ends this report',
+    command: commandLine`trib failover ${seedsOf(topology)} ${replica === undefined ? 'REPLICA' : nameOfNode(replica)}`,
   };
+}
+
+function withRemedies(found: Finding, remedies: readonly Remedy[]): Finding {
+  return { ...found, remedies, cure: describeRemedies(remedies) };
 }

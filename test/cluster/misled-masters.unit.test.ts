@@ -7,11 +7,16 @@ import { type Member, threeAndThree, topologyOf, viewOf } from '../helpers/fakes
 const votes = 'cluster_stats_messages_auth-ack_received:2';
 const ran = (command: string): string => `cmdstat_cluster|${command}:calls=1,failed_calls=0`;
 
-/** Master 1 has had the replication ID `formerId`, and answers with these lines. */
-function findingsFor(formerId: string, lines: string[], members: readonly Member[] = threeAndThree) {
+/** The `elected` masters have had the replication ID `formerId`, and answer with these lines. */
+function findingsFor(
+  formerId: string,
+  lines: string[],
+  members: readonly Member[] = threeAndThree,
+  elected = [1],
+) {
   const views = members.map(({ number }) => {
     const view = viewOf(number, members);
-    const former = number === 1 ? { id: formerId, offset: 15 } : undefined;
+    const former = elected.includes(number) ? { id: formerId, offset: 15 } : undefined;
     return { ...view, replication: { ...view.replication, id: `of ${number}`, former } };
   });
   const pool = { at: () => ({ callAllOrFail: async () => [ran('info'), ...lines] }) };
@@ -30,4 +35,10 @@ it('is no finding after a failover, a CLUSTER RESET or a split of the shard', as
   expect(await findingsFor('of 2', [])).toEqual([]);
   expect(await findingsFor('of 2', [votes, ran('reset')])).toEqual([]);
   expect(await findingsFor('of 2', [votes], withoutReplica)).toEqual([]);
+});
+
+it('accuses neither of two masters that continue the same history', async () => {
+  expect(await findingsFor('of 9', [votes], threeAndThree, [1, 2])).toMatchObject([
+    { message: expect.stringContaining('One of them lacks'), slots: [] },
+  ]);
 });

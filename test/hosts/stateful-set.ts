@@ -90,8 +90,8 @@ export class StatefulSet {
     await this.kill(indexes);
   }
 
-  /** As when their machine fails. */
-  async kill(indexes: readonly number[]): Promise<void> {
+  /** As when their machine fails. `keepsHooks`: only their sandbox is lost, and their emptyDir stays. */
+  async kill(indexes: readonly number[], keepsHooks = false): Promise<void> {
     const pods = indexes.map((index) => this.pods.get(index) as Pod);
     for (const { host } of pods) this.site.setCable(host, 'down');
     const children = pods.flatMap(({ processes }) => processes);
@@ -103,6 +103,7 @@ export class StatefulSet {
         assert.equal((error as NodeJS.ErrnoException).code, 'ESRCH');
       }
     await Promise.all(exits);
+    if (!keepsHooks) for (const pod of pods) rmSync(this.#hooksOf(pod), { recursive: true });
     for (const index of indexes) this.pods.delete(index);
     this.#publishNames();
   }
@@ -152,7 +153,7 @@ export class StatefulSet {
   }
 
   #reuse(pod: Pod): void {
-    for (const path of [this.#hooksOf(pod), this.#logFile(pod, 'trib')]) rmSync(path, { recursive: true });
+    rmSync(this.#logFile(pod, 'trib'));
     this.site.setCable(pod.host, 'up');
   }
 
@@ -177,8 +178,8 @@ export class StatefulSet {
     return child;
   }
 
-  #hooksOf({ host }: Pod): string {
-    return join(this.site.folder, `pod-${host}`);
+  #hooksOf({ index }: Pod): string {
+    return join(this.site.folder, `pod-${index}`);
   }
 
   #logFile({ host }: Pod, name: string): string {

@@ -123,14 +123,16 @@ const events: Readonly<Record<string, (story: Story) => Promise<void>>> = {
       (index) => !shard.includes(index) && story.own(index).slots.length === 0,
     ) as number;
     const hosts = Object.fromEntries(Array.from(set.pods, ([index, { host }]) => [index, host]));
-    await set.kill(six);
-    // The others keep their addresses, so that a majority can elect.
+    await set.kill(six, true);
+    // The other masters keep their addresses, so that a majority can elect.
+    delete hosts[replica];
     await set.start(
       six.filter((index) => index !== master),
       { ...hosts, [other]: hosts[master] as number },
     );
     const isLinked = () => set.cli(replica, ['info', 'replication']).includes('master_link_status:up');
     await set.until(isLinked, 'the replica does not copy the other shard');
+    assert.equal(await set.isReady(replica), false);
     const electedMs = Date.now() + 10_000;
     await set.until(() => Date.now() > electedMs, 'two node timeouts have not passed');
     await set.start([master]);

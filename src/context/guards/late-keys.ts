@@ -2,17 +2,19 @@
  * Keeps a MIGRATE that has timed out from undoing later writes. Its source closes the connection, but TCP still delivers what
  * was sent, and the target would restore keys that clients have deleted since. So nothing more is sent from that source until the
  * target no longer lists the connection. Killing it would not do: one that has delivered nothing looks like an idle application.
+ *
+ * A source that a replica has replaced may stay cut off for long, and its open slots cannot wait. Its connection is killed.
  */
 
-import { type Reply, ReplyError } from '../../client/command.ts';
+import { ConnectionLost, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { type Clock, delay } from '../../core/clock.ts';
 import { getOrAdd } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { growing, poll } from '../../core/poll.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
-import { type ListedClient, parseClients } from '../../protocol/text/client-list.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { hostOfClient, type ListedClient, parseClients } from '../../protocol/text/client-list.ts';
 import { type TribEvent, warning } from '../events.ts';
 
 const limitMs = 30_000;
@@ -28,6 +30,12 @@ interface Caller {
   readonly emit: (event: TribEvent) => void;
   /** Aborted when a replica has replaced an end of the move. */
   readonly lost?: AbortController | undefined;
+}
+
+interface Former {
+  readonly address: Address;
+  /** As the target lists it. */
+  readonly ip: string | undefined;
 }
 
 interface Abandoned {
@@ -69,13 +77,42 @@ export class LateKeys {
         abandoned.waiting = undefined;
       });
       await abandoned.waiting;
+      if (caller.lost?.signal.aborted === true)
+        throw new ConnectionLost(`${name} or ${formatAddress(target.address)} has failed over or restarted.`);
+    }
+  }
+
+  /**
+   * Closes the connections over which replaced masters have sent keys, also if their MIGRATE has never replied. Warns of the keys
+   * that can still arrive. Throws a TribError if the target does not answer.
+   */
+  async disconnect(formers: readonly Former[], target: NodeClient, { emit }: Caller): Promise<void> {
+    const [list] = await target.pipeline([['CLIENT', 'LIST']], { repeatable: true });
+    const clients = list instanceof ReplyError ? undefined : parseClients(String(list));
+    // Another source on that host opens a new connection when it needs one.
+    const idle = (clients ?? []).filter(
+      ({ name, command, address, idleSeconds }) =>
+        name === '' &&
+        withKeys.has(command) &&
+        idleSeconds > 1 &&
+        formers.some(({ ip }) => ip === hostOfClient(address)),
+    );
+    const kills = idle.map(({ id }) => ['CLIENT', 'KILL', 'ID', id]);
+    const replies = kills.length === 0 ? [] : await target.pipeline(kills, { repeatable: true });
+    const left = clients?.filter((client) => replies[idle.indexOf(client)] !== 1);
+    for (const source of formers.map(({ address }) => formatAddress(address))) {
+      const abandoned = this.#abandoned.get(source);
+      this.#abandoned.delete(source);
+      this.#usedMs.delete(source);
+      if (abandoned === undefined) continue;
+      const isGone = left && this.#areOthers(left, new Set(left.map(({ id }) => id)), abandoned);
+      if (isGone !== true) emit(canArrive(source, target, abandoned.keys, isGone === undefined));
     }
   }
 
   async #wait(source: string, abandoned: Abandoned, target: NodeClient, caller: Caller): Promise<void> {
     const clock = this.#clock;
     const count = abandoned.keys.length;
-    const name = formatAddress(target.address);
     await target.pipeline([['PING']], { repeatable: true });
     await delay(clock, afterBreakMs);
     let ids: Set<string> | undefined;
@@ -93,17 +130,12 @@ export class LateKeys {
       onWait: (_, { count: tries }) =>
         tries === 3 && caller.emit({ type: 'retrying', node: target.address, reason }),
     });
+    // The next attempt of the move deals with them.
+    if (result === false && caller.lost?.signal.aborted === true) return;
     // Those of commands that have failed meanwhile need another look.
     const keys = abandoned.keys.splice(0, count);
     if (abandoned.keys.length === 0) this.#abandoned.delete(source);
-    if (result === true || caller.lost?.signal.aborted === true) return;
-    const why = result === undefined ? 'denies CLIENT LIST' : 'may still have its connection';
-    const names = [...keys.slice(0, maxNames).map(escapeKey), ...(keys.length > maxNames ? ['...'] : [])];
-    caller.emit(
-      warning(
-        `A MIGRATE from ${source} has broken off, and ${name} ${why}. If it arrives late, it can bring back the old values of ${counted(keys.length, 'key')}: ${names.join(', ')}`,
-      ),
-    );
+    if (result !== true) caller.emit(canArrive(source, target, keys, result === undefined));
   }
 
   /** True if none of the connections that existed at the first look (`ids`) can be the abandoned one. */
@@ -116,4 +148,17 @@ export class LateKeys {
     const kept = [...this.#usedMs.values()].filter((usedMs) => nowMs - usedMs < keptMs);
     return !unnamed.some(isUnused) && (used.length <= kept.length || !used.some(({ id }) => ids.has(id)));
   }
+}
+
+function canArrive(
+  source: string,
+  target: NodeClient,
+  keys: readonly Buffer[],
+  isDenied: boolean,
+): TribEvent {
+  const why = isDenied ? 'denies CLIENT LIST' : 'may still have its connection';
+  const names = [...keys.slice(0, maxNames).map(escapeKey), ...(keys.length > maxNames ? ['...'] : [])];
+  return warning(
+    `A MIGRATE from ${source} has broken off, and ${formatAddress(target.address)} ${why}. If it arrives late, it can bring back the old values of ${counted(keys.length, 'key')}: ${names.join(', ')}`,
+  );
 }

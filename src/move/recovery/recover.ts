@@ -65,6 +65,7 @@ export async function recover(
   // Before the source redirects clients to the target, where they would create lost keys anew.
   await auditSlots(ends, SlotSet.fromRanges(step.slots), context);
   await drive('importing', 'taken', 'known');
+  await disconnectFormerMasters(ends, views.target, context);
   await warnOfOldCopies(ends, halfMoved, context);
   const migrating = new Set(ownLineOf(views.source)?.migrating.map(({ slot }) => slot));
   await warnOfHiddenKeys(
@@ -105,6 +106,19 @@ async function possibleCopiesOf(
   const holder = { client: target, own: ofTarget, info: targetInfo };
   const owner = { client: source, own: ofSource, info: sourceInfo };
   return findPossibleCopies(holder, owner, states.keys(), evidence.journaled);
+}
+
+/** One that is cut off can still deliver the keys of its last MIGRATE when the network heals. */
+async function disconnectFormerMasters(
+  { step, target }: Ends,
+  lines: readonly NodeLine[],
+  context: MoveContext,
+): Promise<void> {
+  const formers = shardsIn(context.plan)
+    .flatMap(nodesOfShard)
+    .filter(({ id }) => step.formerIds?.includes(id))
+    .map(({ id, address }) => ({ address, ip: lines.find((line) => line.id === id)?.ip }));
+  if (formers.length > 0) await context.guards.of(target).lateKeys.disconnect(formers, target, context);
 }
 
 /** Replaced masters that have not become replicas yet. */

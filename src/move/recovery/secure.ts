@@ -1,9 +1,10 @@
 /** Ends the evidence of a run: finds out whether a failure has cost keys, and has the targets save the others. */
 
 import { ConnectionLost, ifFailed } from '../../client/command.ts';
+import { redisCli } from '../../cluster/remedy.ts';
 import { type Outcome, uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, inMessage } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { within } from '../../core/clock.ts';
 import { filterAsync, groupBy } from '../../core/collections.ts';
@@ -134,7 +135,7 @@ async function settle(
       'failed',
       `${nameOfRef(node)} has been replaced by its replica, which may lack moved keys.`,
       {
-        hint: `When it has become a replica or is down, this counts them: ${advice`trib resume ${nameOfRef(legs[0]?.source ?? node)} --yes`}`,
+        hint: `It deletes its keys when it rejoins. Save them now: ${inMessage(redisCli(node, '--rdb', 'FILE'))}\nWhen it has become a replica or is down, this counts them: ${advice`trib resume ${nameOfRef(legs[0]?.source ?? node)} --yes`}`,
       },
     );
   if (!legs.every((leg) => isIntact(leg.target, info)))

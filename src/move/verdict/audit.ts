@@ -160,7 +160,9 @@ function audit(
       return;
     }
     if (damage.some(({ keys }) => keys > 0) && context.plan.steps.length > 0)
-      context.emit(warning(copyFilesNow(scene.leg)));
+      context.emit(
+        warning(copyFilesNow(scene.leg, context.pool.directory.cutOff.has(scene.leg.target.replicationId))),
+      );
     for (const one of damage) evidence.add({ type: 'damage', damage: one });
     for (const one of scenes) await continueLeg(one, context);
   });

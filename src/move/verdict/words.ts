@@ -1,5 +1,6 @@
 /** Words a verdict: how many keys, in which slots, after which event, and where a copy may still be. Pure. */
-import { advice } from '../../core/advice.ts';
+import { redisCli } from '../../cluster/remedy.ts';
+import { advice, inMessage } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { type NodeRef, nameOfRef } from '../../plan/steps/step-kind.ts';
 import { formatRanges, nameSlots, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -106,8 +107,12 @@ export function describeRestart(is: Damage['is'], missing: number, master: Holdi
 }
 
 /** For the moment at which a loss is found. The move goes on, and may take long. */
-export function copyFilesNow({ source }: Leg): string {
-  return `Moved keys may be missing; the details follow at the end. If it exists, copy ${fileOf(source)} now: its next save overwrites it.`;
+export function copyFilesNow({ source, target }: Leg, isTargetCutOff: boolean): string {
+  const save = inMessage(redisCli(target, '--rdb', 'FILE'));
+  const what = isTargetCutOff
+    ? `${nameOfRef(target)} is cut off, and deletes its keys when it rejoins. Save them now: ${save}`
+    : `If it exists, copy ${fileOf(source)} now: its next save overwrites it.`;
+  return `Moved keys may be missing; the details follow at the end. ${what}`;
 }
 
 function fileOf(node: Witness): string {

@@ -5,9 +5,10 @@ import type { ClientPool } from '../../client/pool.ts';
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { mergeViews, withViews } from '../../cluster/merge.ts';
-import { seedsOf } from '../../cluster/remedy.ts';
+import { saveRemedy } from '../../cluster/remedies.ts';
+import { describeRemedy, seedsOf } from '../../cluster/remedy.ts';
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
-import { mastersOf, nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
+import { mastersOf, nameOfNode, nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { joinLimits, stillWaiting } from '../../context/context.ts';
 import { type Finished, type TribEvent, warning } from '../../context/events.ts';
@@ -31,6 +32,7 @@ import { describeBarred } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { type NodeRef, plainPlan } from '../../plan/plan.ts';
 import { relocate } from '../../plan/relocate.ts';
+import { hasDeposed } from '../../plan/shards.ts';
 import { kindOf, outsidersOf, stepsOf } from '../../plan/steps/kinds.ts';
 import { isRecoveryStep } from '../../plan/steps/recovery.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
@@ -61,6 +63,7 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
     let found = await surveyFor(located, context);
     const given = seeds.length > 0 ? relocate(located, found) : located;
     yield { type: 'surveyed', topology: found };
+    refuseWhileTargetIsCutOff(given, found);
     const mending = mendingSteps(given, found);
     if (mending.length > 0) {
       const repair = plainPlan('fix', found.seed, mending, { ...given.options, engine: 'migrate' });
@@ -124,6 +127,24 @@ async function* runRest(
   const barred = describeBarred(plan, topology);
   if (barred !== undefined) yield warning(barred);
   throw stale;
+}
+
+/** It may have keys that its successor lacks, and only the operator can save them in time. */
+function refuseWhileTargetIsCutOff(plan: Plan, topology: Topology): void {
+  const targets = stepsOf(plan.steps, 'move-slots').flatMap(
+    ({ target }) => nodeById(topology, target.id) ?? [],
+  );
+  for (const target of targets) {
+    const successor = topology.nodes.find((node) => hasDeposed(node, target));
+    if (successor === undefined) continue;
+    throw new TribError(
+      'unsafe',
+      `${nameOfNode(target)} is cut off from the cluster, and was replaced by ${nameOfNode(successor)}. It may have the only copy of moved keys, and deletes them when it rejoins.`,
+      {
+        hint: `Nothing was changed. ${describeRemedy(saveRemedy(target))}\nThen restore its network, or stop it, and continue: ${advice`trib resume ${nameOfNode(successor)}`}`,
+      },
+    );
+  }
 }
 
 /** Its next synchronization deletes these keys, so nothing may wait for it. It has them as clients left them, unlike the copies of --durable. */
@@ -209,11 +230,12 @@ async function surveyFor(plan: Plan, context: Context & ApplyOptions): Promise<T
     withNewcomers(plan, await surveySettled(context, seeds), pool);
   // A master that has just been started counts as failing for up to twice the node timeout.
   const ends = idsOf(stepsOf(plan.steps, 'move-slots').flatMap(({ source, target }) => [source, target]));
-  const returning = ({ nodes }: Topology) =>
-    nodes.find(
+  const returning = (topology: Topology) =>
+    topology.nodes.find(
       ({ id, view, suspectedBy }) =>
         ends.includes(id) &&
-        suspectedBy.length > 0 &&
+        // The sides of a partition suspect each other, which does not pass by itself.
+        suspectedBy.some((other) => nodeById(topology, other)?.suspectedBy.length === 0) &&
         view !== undefined &&
         (view.uptimeSeconds ?? 0) * 1000 < context.joinTimeoutMs,
     );

@@ -122,6 +122,35 @@ describe('A MIGRATE that arrives after its timeout', () => {
   });
 });
 
+describe('The last MIGRATE of a source that is cut off and replaced', () => {
+  async function deleteAndHeal(prepare = async (_: Server): Promise<unknown> => 0) {
+    const { cluster, source, target, move } = await start({ range: '0' });
+    await prepare(target);
+    let link: SimSocket | undefined;
+    const unwatch = world().network.watch((to, packet) => {
+      if (packet.includes('RESTORE-ASKING')) link ??= to.peer;
+    });
+    const { text } = await move([], 2, async () => {
+      link?.holdUntil(nowMs() + 60_000);
+      await world().sleep(cluster.nodeTimeoutMs);
+      cluster.isolate(source);
+    });
+    unwatch();
+    await target.call('FLUSHALL');
+    await world().sleep(60_000);
+    return { text, back: await target.call('DBSIZE') };
+  }
+
+  it('brings back no key', async () => {
+    expect(await deleteAndHeal()).toEqual({ text: expect.not.stringContaining('old values'), back: 0 });
+  });
+
+  it('is named with its keys if CLIENT KILL is denied', async () => {
+    const { text } = await deleteAndHeal((target) => deny(target, 'client|kill'));
+    expect(text).toMatch(/may still have its connection.*of 10 keys: \{/);
+  });
+});
+
 describe('A silent replica', () => {
   it.each(['redis-7.0', 'valkey-8.1'] as const)(
     'holds up a move on %s until it is marked',
@@ -375,3 +404,14 @@ it.each(['redis-7.0', 'valkey-8.1'] as const)(
     ]);
   },
 );
+
+it('While a replaced target is cut off, resume says at once to save its keys', async () => {
+  const { cluster, target, move, run } = await start();
+  await move([], 3, async (trib) => trib.kill('SIGKILL'));
+  cluster.isolate(target);
+  await world().sleep(3 * cluster.nodeTimeoutMs);
+  const beginMs = nowMs();
+  const { code, text } = await run('resume', '--yes');
+  expect([code, text]).toEqual([5, expect.stringContaining(`-p ${target.port} --rdb`)]);
+  expect(nowMs() - beginMs).toBeLessThan(10_000);
+});

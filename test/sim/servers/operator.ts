@@ -15,6 +15,10 @@ export async function repair(stage: Stage, args: readonly string[]): Promise<Exi
   const { world, application } = stage;
   const run = (): Promise<Exit> => startTrib(world, [...args, '--yes']).exited;
   const exit = await run();
+  if (/restore its network, or stop it, and continue/.test(exit.stdout + exit.stderr)) {
+    await stage.cluster.untilWell();
+    return [exit, ...(await repair(stage, args))];
+  }
   // Of the two ways with possible old copies, the first is the more likely one.
   const [, way] = /clients do not see them\.\n.*: trib (fix .*)/.exec(exit.stdout + exit.stderr) ?? [];
   if (way !== undefined) {
