@@ -231,6 +231,12 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
     remedies.push(
       listRemedy(topology, 'If the node that took its address is down, start it with its data, and add it'),
     );
+  if (strangerAt(topology, master) !== undefined)
+    remedies.push({
+      action: 'start',
+      text: `If the files of master ${master.id.slice(0, 8)} still exist, start it with them at another address`,
+      nodes: [master.id],
+    });
   if (down.length > 0) {
     const copy = recovery.outages.find((outage) => outage.master === master)?.copies[0];
     const hasCopy = copy !== undefined && keysOf(copy) > 0;

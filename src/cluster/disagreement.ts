@@ -6,6 +6,7 @@ import { type Finding, finding } from './finding.ts';
 import {
   allAgreeAboutSlots,
   type ClusterNode,
+  lineIn,
   mastersOf,
   type NodeView,
   nameOfId,
@@ -52,9 +53,14 @@ export function isPropagating(topology: Topology): boolean {
       }
     }
   }
-  return views.every((view) =>
-    ownersSeenBy(view).every((id, slot) => id === undefined || claimants.has(slot)),
-  );
+  const isClaimed = (view: NodeView): boolean =>
+    ownersSeenBy(view).every((id, slot) => id === undefined || claimants.has(slot));
+  const isBehind = (view: NodeView): boolean => {
+    const importing = new Set(lineIn(view, view.id)?.importing.map(({ slot }) => slot));
+    const owners = ownersSeenBy(view);
+    return [...claimants].some(([slot, { id }]) => owners[slot] !== id && !importing.has(slot));
+  };
+  return views.every(isClaimed) && views.some(isBehind);
 }
 
 function describeViews(

@@ -69,9 +69,11 @@ export function stillPassing(topology: Topology): string[] {
   const isWhole = topology.nodes.every(({ view }) => view !== undefined) && memberships.length === 1;
   // A new master refuses clients for its node timeout. If all nodes refuse them, waiting does not help.
   const isServed = viewsOf(topology).some(({ state }) => state === 'ok');
+  // Gossip does not tell a master who owns the slots that it imports.
+  const imports = (view: NodeView): boolean => (nodeById(topology, view.id)?.importing.length ?? 0) > 0;
   return [
     ...(isWhole ? [...strangers(topology), ...differingRoles(topology)] : []),
-    ...(isWhole && isServed ? refusals(viewsOf(topology)) : []),
+    ...(isWhole && isServed ? refusals(viewsOf(topology).filter((view) => !imports(view))) : []),
     ...(isPropagating(topology) ? ['the nodes disagree about the owners of slots'] : []),
   ];
 }

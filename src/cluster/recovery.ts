@@ -203,7 +203,10 @@ function decide(
   );
   const unknown = running ?? uncountedNode(topology);
   if (unknown !== undefined) return { action: 'wait', node: unknown };
-  if (best === undefined || (keysOf(best) === 0 && !hasSynced(best))) return { action: 'give-up', master };
+  // A replica copies whichever server has the address of its master.
+  const isDisplaced = stateOf(topology, master) !== 'down';
+  if (best === undefined || (keysOf(best) === 0 && (isDisplaced || !hasSynced(best))))
+    return { action: 'give-up', master };
   return best.masterId === master.id ? { action: 'promote', heir: best, master } : adoption(topology, best);
 }
 

@@ -206,6 +206,7 @@ export class MasterTracker implements Failovers {
   /** True if another member of the shard of one of the step's masters says that it has that master's slots now. */
   async #isReplaced(step: Step): Promise<boolean> {
     let seesFailure = false;
+    const formerIds = stepsOf([step], 'move-slots').flatMap((move) => move.formerIds ?? []);
     const hasReplaced = async (member: NodeRef, master: NodeRef): Promise<boolean> => {
       const lines = await this.#fetchNodes(member);
       const [own, former] = [ownLineOf(lines), lines.find(({ id }) => id === master.id)];
@@ -214,7 +215,9 @@ export class MasterTracker implements Failovers {
         isMaster(own) &&
         former?.slots.length === 0 &&
         (own.slots.length > 0 || own.configEpoch > former.configEpoch) &&
-        !this.#reported.has(`${own.id} ${master.id}`)
+        !this.#reported.has(`${own.id} ${master.id}`) &&
+        // One that was replaced before this run, and is still cut off, takes its successor for its replica.
+        !(formerIds.includes(own.id) && former.masterId === own.id)
       );
     };
     const shards = shardsIn(this.#plan).map(nodesOfShard);

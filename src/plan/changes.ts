@@ -7,7 +7,7 @@ import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import { whyStale } from './assess.ts';
 import { followFailovers, successionsIn, withSuccessions } from './follow-failovers.ts';
 import type { Plan, Step } from './plan.ts';
-import { hasDeposed, masterNow, shardsIn } from './shards.ts';
+import { isDeposed, masterNow, shardsIn } from './shards.ts';
 import { slotsOfPlan } from './slots-of-plan.ts';
 import { kindOf, stepsOf } from './steps/kinds.ts';
 
@@ -18,8 +18,8 @@ export function changesBetween(before: Topology, now: Topology): string[] {
     ...gone.map((node) => `${nameOfNode(node)} has left the cluster.`),
     ...now.nodes.flatMap((node) => {
       const old = nodeById(before, node.id);
-      // A plan counts the slots of a master that is cut off as those of its successor.
-      if (old?.slotCount === 0 && now.nodes.some((other) => hasDeposed(other, node))) return [];
+      // For a plan, a master that is cut off and was replaced counts as unreachable.
+      if (old?.view === undefined && isDeposed(now, node.id)) return [];
       const change = changeOf(old, node, now);
       return change === undefined ? [] : [`${nameOfNode(node)} ${change}.`];
     }),

@@ -8,17 +8,18 @@ import { isGone } from '../cluster/node-state.ts';
 import {
   type ClusterNode,
   lineIn,
+  type NodeView,
   nodeById,
   replicasOf,
   type Topology,
   viewsOf,
 } from '../cluster/topology.ts';
-import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { rangesOf, type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { NodeLine, OpenSlot } from '../protocol/text/nodes.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import type { Plan } from './plan.ts';
-import { masterNow, ownsSlots, shardsIn } from './shards.ts';
+import { isDeposed, masterNow, ownsSlots, shardsIn } from './shards.ts';
 import { followStep, mastersIn, type Step, stepsOf } from './steps/kinds.ts';
 import type { MoveSlots } from './steps/move-slots.ts';
 import type { Replicate } from './steps/replicate.ts';
@@ -70,18 +71,22 @@ export function successionsIn(steps: readonly Step[], plan: Plan, topology: Topo
 
 /**
  * The topology with the slots of replaced masters on their successors. Until a move resumes, a master that imports
- * slots still lists the former master as their owner.
+ * slots still lists the former master as their owner, or none. A former master that is cut off counts as unreachable.
  */
 export function withSuccessions(topology: Topology, successions: readonly Succession[]): Topology {
   if (successions.length === 0) return topology;
   const heirs = new Map(successions.map(({ former, master }) => [former.id, master.id]));
   const heirOf = ({ slot, nodeId }: OpenSlot): OpenSlot => ({ slot, nodeId: heirs.get(nodeId) ?? nodeId });
-  const views = viewsOf(topology).map((view) => ({
+  const connected = viewsOf(topology).filter(({ id }) => !heirs.has(id) || !isDeposed(topology, id));
+  const views = connected.map((view) => ({
     ...view,
     lines: view.lines.map((line): NodeLine => {
       const inherited = successions
         .filter(({ master }) => master.id === line.id)
-        .flatMap(({ former }) => lineIn(view, former.id)?.slots ?? []);
+        .flatMap(({ former }) => [
+          ...(lineIn(view, former.id)?.slots ?? []),
+          ...unownedImports(view, former),
+        ]);
       const slots = heirs.has(line.id) ? [] : [...line.slots, ...inherited];
       return {
         ...line,
@@ -92,6 +97,13 @@ export function withSuccessions(topology: Topology, successions: readonly Succes
     }),
   }));
   return withViews(topology, views);
+}
+
+/** Redis 7.2.0 drops the owner of an importing slot when that becomes a replica. */
+function unownedImports(view: NodeView, from: NodeRef): SlotRange[] {
+  const importing = (lineIn(view, view.id)?.importing ?? []).filter(({ nodeId }) => nodeId === from.id);
+  const owned = SlotSet.fromRanges(view.lines.flatMap(({ slots }) => slots));
+  return rangesOf(importing.map(({ slot }) => slot).filter((slot) => !owned.has(slot)));
 }
 
 /** Masters in the steps that do not answer but still own slots and have a replica: expect an election. */

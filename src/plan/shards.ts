@@ -75,6 +75,11 @@ export function hasDeposed(elected: ClusterNode, former: ClusterNode): boolean {
   );
 }
 
+export function isDeposed(topology: Topology, id: string): boolean {
+  const former = nodeById(topology, id);
+  return former !== undefined && topology.nodes.some((node) => hasDeposed(node, former));
+}
+
 /** The present master of the node's shard: the node itself if it is a master or has no successor. */
 export function masterNow(node: NodeRef, topology: Topology, shards: readonly Shard[]): NodeRef {
   const found = nodeById(topology, node.id);

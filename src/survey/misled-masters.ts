@@ -1,11 +1,12 @@
 /**
- * Finds masters that were elected with the data of another shard. A replica copies whichever server has the address of its master,
+ * Finds masters that were elected with the data of another shard, or of a blank server. A replica copies whichever server has the address of its master,
  * and Valkey elects it all the same. Its shard then loses all its keys. Only reads.
  */
 
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { type Finding, finding } from '../cluster/finding.ts';
+import { isAlone } from '../cluster/node-state.ts';
 import { describeRemedies, inspect, type Remedy, seedsOf } from '../cluster/remedy.ts';
 import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from '../cluster/topology.ts';
 import { commandLine } from '../core/advice.ts';
@@ -15,7 +16,7 @@ import { infoCalls, infoNumber, parseInfo } from '../protocol/text/info.ts';
 
 interface Suspect {
   readonly master: ClusterNode;
-  /** The master whose replication history it continues. */
+  /** The master whose replication history it continues. Without slots, it is a blank server. */
   readonly other: ClusterNode;
 }
 
@@ -37,12 +38,14 @@ function suspectsIn(topology: Topology): Suspect[] {
   return masters.flatMap((master) => {
     const history = master.view?.replication.former?.id;
     // A shard that has split leaves its former master without replicas.
-    const other = masters.find(
-      ({ id, view }) =>
-        id !== master.id &&
-        [view?.replication.id, view?.replication.former?.id].includes(history) &&
-        replicasOf(topology, id).length > 0,
-    );
+    const other =
+      topology.outsiders?.find((node) => isAlone(node) && node.view?.replication.id === history) ??
+      masters.find(
+        ({ id, view }) =>
+          id !== master.id &&
+          [view?.replication.id, view?.replication.former?.id].includes(history) &&
+          replicasOf(topology, id).length > 0,
+      );
     return history === undefined || other === undefined ? [] : { master, other };
   });
 }
@@ -66,11 +69,21 @@ async function wasElected(pool: ClientPool, node: ClusterNode): Promise<boolean>
 
 function describe({ master, other }: Suspect, topology: Topology): Finding {
   const slots = formatRanges(master.slots, ',');
-  const message = `${nameOfNode(master)} was elected with a copy of another shard, that of ${nameOfNode(other)}. It lacks the keys that slots ${slots} had until then.`;
+  const [name, isBlank] = [nameOfNode(master), other.slotCount === 0];
+  const copied = `${isBlank ? 'the blank server' : 'another shard, that of'} ${nameOfNode(other)}`;
+  const message = `${name} was elected with a copy of ${copied}. It lacks the keys that slots ${slots} had until then.`;
+  const admit: Remedy = {
+    action: 'run',
+    text: 'Then add that server as its replica, which ends this report',
+    command: commandLine`trib add-node ${nameOfNode(other)} ${name} --replica --master-id ${name}`,
+  };
   const restore = commandLine`trib restore FILE ${seedsOf(topology)} --range ${slots}`;
   return withRemedies(finding('foreign-data', 'error', message, [master], master.slots), [
-    inspect('Restore these slots from a backup', restore),
-    endReport([master], topology),
+    inspect(
+      'Restore these slots from a backup, or from the files of the former master. Copy those before it starts',
+      restore,
+    ),
+    isBlank ? admit : endReport([master], topology),
   ]);
 }
 

@@ -7,21 +7,21 @@ import { type Member, threeAndThree, topologyOf, viewOf } from '../helpers/fakes
 const votes = 'cluster_stats_messages_auth-ack_received:2';
 const ran = (command: string): string => `cmdstat_cluster|${command}:calls=1,failed_calls=0`;
 
-/** The `elected` masters have had the replication ID `formerId`, and answer with these lines. */
-function findingsFor(
-  formerId: string,
-  lines: string[],
-  members: readonly Member[] = threeAndThree,
-  elected = [1],
-) {
+/** The `elected` masters have had the replication ID `formerId`. */
+function clusterWith(formerId: string, members: readonly Member[], elected: readonly number[]) {
   const views = members.map(({ number }) => {
     const view = viewOf(number, members);
     const former = elected.includes(number) ? { id: formerId, offset: 15 } : undefined;
     return { ...view, replication: { ...view.replication, id: `of ${number}`, former } };
   });
-  const pool = { at: () => ({ callAllOrFail: async () => [ran('info'), ...lines] }) };
-  return misledMasters(pool as unknown as ClientPool, topologyOf(views));
+  return topologyOf(views);
 }
+
+const poolWith = (lines: string[]) =>
+  ({ at: () => ({ callAllOrFail: async () => [ran('info'), ...lines] }) }) as unknown as ClientPool;
+
+const findingsFor = (formerId: string, lines: string[], members = threeAndThree, elected = [1]) =>
+  misledMasters(poolWith(lines), clusterWith(formerId, members, elected));
 
 it('is an error after an election', async () => {
   expect(await findingsFor('of 2', [votes])).toMatchObject([
@@ -40,5 +40,14 @@ it('is no finding after a failover, a CLUSTER RESET or a split of the shard', as
 it('accuses neither of two masters that continue the same history', async () => {
   expect(await findingsFor('of 9', [votes], threeAndThree, [1, 2])).toMatchObject([
     { message: expect.stringContaining('One of them lacks'), slots: [] },
+  ]);
+});
+
+it('is an error if that history is of a blank server', async () => {
+  const cluster = clusterWith('blank', threeAndThree, [1]);
+  const view = viewOf(9, [{ number: 9 }]);
+  const outsiders = topologyOf([{ ...view, replication: { ...view.replication, id: 'blank' } }]).nodes;
+  expect(await misledMasters(poolWith([votes]), { ...cluster, outsiders })).toMatchObject([
+    { cure: expect.stringContaining('trib add-node 127.0.0.1:7009') },
   ]);
 });

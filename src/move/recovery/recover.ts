@@ -22,6 +22,7 @@ import { outrankFormerTarget } from '../epochs.ts';
 import { isHalfMoved, type SlotState, setSlots, type Views } from '../protocol.ts';
 import { MoveStopped } from '../stop.ts';
 import { auditMoves, auditSlots, failedIn } from '../verdict/audit.ts';
+import { disconnectFormerSources, warnOfHungSources } from './former-source.ts';
 import { warnOfHiddenKeys, warnOfOldCopies } from './hidden-keys.ts';
 import { findPossibleCopies } from './possible-copies.ts';
 
@@ -65,7 +66,8 @@ export async function recover(
   // Before the source redirects clients to the target, where they would create lost keys anew.
   await auditSlots(ends, SlotSet.fromRanges(step.slots), context);
   await drive('importing', 'taken', 'known');
-  await disconnectFormerMasters(ends, views.target, context);
+  await disconnectFormerSources(ends, views.target, context);
+  await warnOfHungSources(ends, halfMoved, context);
   await warnOfOldCopies(ends, halfMoved, context);
   const migrating = new Set(ownLineOf(views.source)?.migrating.map(({ slot }) => slot));
   await warnOfHiddenKeys(
@@ -106,19 +108,6 @@ async function possibleCopiesOf(
   const holder = { client: target, own: ofTarget, info: targetInfo };
   const owner = { client: source, own: ofSource, info: sourceInfo };
   return findPossibleCopies(holder, owner, states.keys(), evidence.journaled);
-}
-
-/** One that is cut off can still deliver the keys of its last MIGRATE when the network heals. */
-async function disconnectFormerMasters(
-  { step, target }: Ends,
-  lines: readonly NodeLine[],
-  context: MoveContext,
-): Promise<void> {
-  const formers = shardsIn(context.plan)
-    .flatMap(nodesOfShard)
-    .filter(({ id }) => step.formerIds?.includes(id))
-    .map(({ id, address }) => ({ address, ip: lines.find((line) => line.id === id)?.ip }));
-  if (formers.length > 0) await context.guards.of(target).lateKeys.disconnect(formers, target, context);
 }
 
 /** Replaced masters that have not become replicas yet. */

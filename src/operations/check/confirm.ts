@@ -54,9 +54,9 @@ export async function confirmedFindings(
     const jobs = await runningJobs(pool, answeringMasters(topology));
     if (jobs.length > 0) findings = findings.filter((finding) => !isOfTemporarySetting(finding));
   }
+  findings = [...(await misledMasters(pool, topology)), ...findings];
   if (hasErrors(findings)) return findings;
   const all = [
-    ...(await misledMasters(pool, topology)),
     ...misplacedKeys(topology, await askMisplacedSlots(pool, topology), 'warning'),
     ...(await indexFindings(pool, topology)),
     ...(await shardIdFindings(pool, topology)),

@@ -94,6 +94,9 @@ async function* attempt(
   }
   const seeds = given.toSorted((a, b) => Math.sign(b.slotCount) - Math.sign(a.slotCount));
   const cluster = await survey(pool, [...seeds.map(({ address }) => address), ...(rejoin ? [rejoin] : [])]);
+  // Before any repair: a blank server that joins no longer shows that it was copied.
+  const [misled] = await misledMasters(pool, cluster);
+  if (misled !== undefined) throw new TribError('unsafe', misled.message, { hint: misled.cure });
   const repaired = rejoin && (yield* rejoinNext(cluster, context));
   if (repaired?.outcome === 'done')
     return { reasons: ['a repair has to be repeated'], cluster, hasChanged: true };
@@ -110,8 +113,6 @@ async function* attempt(
   if (reasons.length === 0 && request.serveAtOnce === true)
     reasons.push(...(await lackingReplicas(pool, cluster)));
   if (reasons.length > 0) return { reasons, cluster };
-  const [misled] = await misledMasters(pool, cluster);
-  if (misled !== undefined) throw new TribError('unsafe', misled.message, { hint: misled.cure });
   yield* existing(cluster, request, hasRepaired, context.elapsedMs());
   return undefined;
 }

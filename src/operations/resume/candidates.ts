@@ -9,7 +9,7 @@ import type { RunningJob } from '../../context/jobs/messages.ts';
 import { TribError } from '../../core/errors.ts';
 import { splitShardsOf } from '../../move/recovery/plan-shards.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
-import { followFailovers } from '../../plan/follow-failovers.ts';
+import { followFailovers, successionsIn, withSuccessions } from '../../plan/follow-failovers.ts';
 import { describeBarred } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { type Address, type Endpoint, formatAddress } from '../../protocol/text/addresses.ts';
@@ -43,7 +43,8 @@ function beside(entry: Unfinished, topology: Topology | undefined): Candidate {
   const hasChanged = entry.otherSlots !== undefined && entry.otherSlots.join() !== now.join();
   // Restarted nodes may have left all addresses of the plan.
   const plan = entry.plan.operation === 'restart' ? { ...entry.plan, seed: topology.seed } : entry.plan;
-  const left = leftOf(followFailovers(plan, topology), topology);
+  const followed = withSuccessions(topology, successionsIn(plan.steps, plan, topology));
+  const left = leftOf(followFailovers(plan, topology), followed);
   const hasSplit = splitShardsOf(plan, topology).length > 0;
   return { ...entry, plan, left, hasChanged, hasSplit, barred: describeBarred(plan, topology) };
 }

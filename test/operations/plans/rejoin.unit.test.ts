@@ -188,3 +188,19 @@ it('points a connected replica away from the former address of its master, and d
   expect(planReconnect(wrong)?.steps).toMatchObject([{ kind: 'reconnect' }]);
   expect(missingFor('replicas', wrong)).toEqual([expect.stringContaining('a former address')]);
 });
+
+it.each([
+  ['fail', 'promote'],
+  ['noaddr', 'give-up'],
+])('takes an empty replica of a master with the flag %s for a reason to %s', (flags, action) => {
+  const members = threeAndThree.map(
+    (one): Member =>
+      one.number === 1
+        ? { ...one, flags, link: 'disconnected', ...(flags === 'noaddr' && { host: '' }) }
+        : one,
+  );
+  const views = [2, 3, 4, 5, 6].map((number) =>
+    viewOf(number, members, { keyCount: number === 4 ? 0 : 100 }),
+  );
+  expect(planRecovery(topologyOf(views)).outages).toMatchObject([{ decision: { action } }]);
+});

@@ -415,3 +415,24 @@ it('While a replaced target is cut off, resume says at once to save its keys', a
   expect([code, text]).toEqual([5, expect.stringContaining(`-p ${target.port} --rdb`)]);
   expect(nowMs() - beginMs).toBeLessThan(10_000);
 });
+
+it.each([
+  ['pause', true],
+  ['crash', false],
+] as const)('After a %s of the source, trib warns of its last MIGRATE: %s', async (fault, warns) => {
+  const { source, move } = await start();
+  const { code, text } = await move([], 3, async () => source[fault]());
+  expect([code, /kill that server.*in slots? \d/.test(text)], text).toEqual([0, warns]);
+});
+
+it.each(['has failed', 'is cut off'])('resume does not wait for a replaced source that %s', async (fault) => {
+  const { cluster, source, target, move, run } = await start();
+  await move([], 3, async (trib) => trib.kill('SIGKILL'));
+  await world().sleep(100);
+  if (fault === 'is cut off') cluster.isolate(source);
+  else await source.crash();
+  await world().sleep(3 * cluster.nodeTimeoutMs);
+  const beginMs = nowMs();
+  const { code, text } = await run('resume', '--yes');
+  expect([code, await target.call('DBSIZE'), nowMs() - beginMs < 8000], text).toEqual([0, 80, true]);
+});

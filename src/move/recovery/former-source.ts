@@ -1,0 +1,52 @@
+/** A source that a replica has replaced can still send the keys of its last MIGRATE, and the target would restore them. */
+
+import { warning } from '../../context/events.ts';
+import { within } from '../../core/clock.ts';
+import { nodesOfShard, shardsIn } from '../../plan/shards.ts';
+import { type NodeRef, nameOfRef } from '../../plan/steps/step-kind.ts';
+import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { presenceOf } from '../../survey/presence.ts';
+import type { MoveContext } from '../context.ts';
+import type { Ends } from '../ends.ts';
+
+const answerMs = 500;
+
+/** One that is cut off delivers them when the network heals. `lines`: the view of the target. Throws a TribError. */
+export async function disconnectFormerSources(
+  ends: Ends,
+  lines: readonly NodeLine[],
+  context: MoveContext,
+): Promise<void> {
+  const formers = formerSources(ends, context).map(({ id, address }) => ({
+    address,
+    ip: lines.find((line) => line.id === id)?.ip,
+  }));
+  if (formers.length > 0)
+    await context.guards.of(ends.target).lateKeys.disconnect(formers, ends.target, context);
+}
+
+/** One that is paused runs the command when it continues, over a new connection. Only the operator can prevent that. */
+export async function warnOfHungSources(
+  ends: Ends,
+  open: readonly number[],
+  context: MoveContext,
+): Promise<void> {
+  for (const former of open.length === 0 ? [] : formerSources(ends, context)) {
+    const presence = await within(context.clock, answerMs, presenceOf(former, context));
+    if (presence === 'there' || presence === 'gone') continue;
+    context.emit(
+      warning(
+        `The former source ${nameOfRef(former)} does not answer. If it is only paused, kill that server instead of letting it continue. Its last MIGRATE would still run, and then old values of keys in ${nameSlots(new SlotSet(open))} can be back.`,
+      ),
+    );
+  }
+}
+
+function formerSources({ step }: Ends, { plan }: MoveContext): NodeRef[] {
+  return shardsIn(plan)
+    .map(nodesOfShard)
+    .filter((members) => members.some(({ id }) => id === step.source.id))
+    .flat()
+    .filter(({ id }) => id !== step.source.id && step.formerIds?.includes(id));
+}
