@@ -231,7 +231,7 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
     remedies.push(
       listRemedy(topology, 'If the node that took its address is down, start it with its data, and add it'),
     );
-  if (strangerAt(topology, master) !== undefined)
+  if (['replaced', 'other-cluster'].includes(stateOf(topology, master)))
     remedies.push({
       action: 'start',
       text: `If the files of master ${master.id.slice(0, 8)} still exist, start it with them at another address`,
