@@ -6,7 +6,7 @@
  * A source that a replica has replaced may stay cut off for long, and its open slots cannot wait. Its connection is killed.
  */
 
-import { ConnectionLost, type Reply, ReplyError } from '../../client/command.ts';
+import { type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { type Clock, delay } from '../../core/clock.ts';
 import { getOrAdd } from '../../core/collections.ts';
@@ -77,8 +77,7 @@ export class LateKeys {
         abandoned.waiting = undefined;
       });
       await abandoned.waiting;
-      if (caller.lost?.signal.aborted === true)
-        throw new ConnectionLost(`${name} or ${formatAddress(target.address)} has failed over or restarted.`);
+      if (caller.lost?.signal.aborted === true) return;
     }
   }
 
