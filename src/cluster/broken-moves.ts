@@ -1,10 +1,20 @@
 /** Finds the shards that a failure during a move has left in a state which the servers do not resolve themselves. Pure. */
+
+import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { rankCopies } from './copies.ts';
 import { type Finding, finding } from './finding.ts';
 import { isUp, stateOf } from './node-state.ts';
-import { type ClusterNode, mastersOf, nameOfNode, replicasOf, type Topology } from './topology.ts';
+import {
+  type ClusterNode,
+  lineIn,
+  mastersOf,
+  nameOfNode,
+  nodeById,
+  replicasOf,
+  type Topology,
+} from './topology.ts';
 
 /** The master of a shard before a failure, and the replica that replaces it. */
 export interface Replacement {
@@ -53,6 +63,22 @@ export function isPromotedOver(node: ClusterNode, former: ClusterNode): boolean 
   );
 }
 
+/** True if `elected` has replaced a master that still answers trib, but is cut off from the cluster and does not know. */
+export function hasDeposed(elected: ClusterNode, former: ClusterNode): boolean {
+  if (elected.role !== 'master' || elected.view === undefined || former.view === undefined) return false;
+  const seen = lineIn(elected.view, former.id);
+  return (
+    seen?.flags.includes('fail') === true &&
+    seen.slots.length === 0 &&
+    lineIn(former.view, elected.id)?.masterId === former.id
+  );
+}
+
+export function isDeposed(topology: Topology, id: string): boolean {
+  const former = nodeById(topology, id);
+  return former !== undefined && topology.nodes.some((node) => hasDeposed(node, former));
+}
+
 /** What shows, beside the topology, that two masters were one shard. */
 interface ShardFacts {
   /** From a plan. If given, it decides alone. */
@@ -69,9 +95,13 @@ export function splitShards(topology: Topology, facts: ShardFacts = {}): Replace
   const masters = mastersOf(topology).filter(isUp);
   const promoted = masters.filter(({ view }) => view?.replication.former !== undefined);
   const isSplit = facts.wereOneShard ?? ((pair: Replacement) => looksSplit(topology, pair, facts));
+  // One that has not heard of its successor yet has not returned.
+  const isUnaware = (former: ClusterNode, node: ClusterNode): boolean =>
+    hasDeposed(node, former) || SlotSet.fromRanges(former.slots).within(node.slots).size > 0;
   return masters.flatMap((former) => {
     const successor = promoted.find(
-      (node) => isPromotedOver(node, former) && isSplit({ former, successor: node }),
+      (node) =>
+        isPromotedOver(node, former) && !isUnaware(former, node) && isSplit({ former, successor: node }),
     );
     return successor === undefined ? [] : { former, successor };
   });

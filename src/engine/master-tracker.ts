@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
+import { hasDeposed } from '../cluster/broken-moves.ts';
 import { isFailing } from '../cluster/merge.ts';
 import { nodeById, type Topology } from '../cluster/topology.ts';
 import type { Failovers, StepContext } from '../context/context.ts';
@@ -19,7 +20,7 @@ import { reunionSteps, splitShardsOf } from '../move/recovery/plan-shards.ts';
 import { RestartWatch } from '../move/recovery/restart-watch.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
 import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../plan/plan.ts';
-import { hasDeposed, nodesOfShard, shardsIn } from '../plan/shards.ts';
+import { nodesOfShard, shardsIn } from '../plan/shards.ts';
 import { mastersIn, stepsOf } from '../plan/steps/kinds.ts';
 import { distinctNodes } from '../plan/steps/step-kind.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';

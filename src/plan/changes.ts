@@ -1,5 +1,6 @@
 /** Compares the cluster for which a plan was approved with the cluster just before its first step. Pure. */
 
+import { isDeposed } from '../cluster/broken-moves.ts';
 import { isDisplaced } from '../cluster/discovery.ts';
 import { describeState } from '../cluster/node-state.ts';
 import { type ClusterNode, nameOfId, nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
@@ -7,7 +8,7 @@ import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import { whyStale } from './assess.ts';
 import { followFailovers, successionsIn, withSuccessions } from './follow-failovers.ts';
 import type { Plan, Step } from './plan.ts';
-import { isDeposed, masterNow, shardsIn } from './shards.ts';
+import { masterNow, shardsIn } from './shards.ts';
 import { slotsOfPlan } from './slots-of-plan.ts';
 import { kindOf, stepsOf } from './steps/kinds.ts';
 

@@ -3,6 +3,7 @@
  * one machine, such as a node that leaves the cluster, stay unchanged. Pure.
  */
 
+import { isDeposed } from '../cluster/broken-moves.ts';
 import { withViews } from '../cluster/merge.ts';
 import { isGone } from '../cluster/node-state.ts';
 import {
@@ -19,7 +20,7 @@ import type { NodeLine, OpenSlot } from '../protocol/text/nodes.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import type { Plan } from './plan.ts';
-import { isDeposed, masterNow, ownsSlots, shardsIn } from './shards.ts';
+import { masterNow, ownsSlots, shardsIn } from './shards.ts';
 import { followStep, mastersIn, type Step, stepsOf } from './steps/kinds.ts';
 import type { MoveSlots } from './steps/move-slots.ts';
 import type { Replicate } from './steps/replicate.ts';

@@ -3,11 +3,10 @@
  * replicas: only this record still connects it with its successor. Pure.
  */
 
-import { isPromotedOver } from '../cluster/broken-moves.ts';
+import { hasDeposed, isPromotedOver } from '../cluster/broken-moves.ts';
 import {
   type ClusterNode,
   inOrder,
-  lineIn,
   nodeById,
   replicasOf,
   slotOwners,
@@ -62,22 +61,6 @@ export function isOfOtherShard(
  */
 export function ownsSlots(node: ClusterNode, topology: Topology): boolean {
   return node.slotCount > 0 && slotOwners(topology).includes(node);
-}
-
-/** True if `elected` has replaced a master that still answers trib, but is cut off from the cluster and does not know. */
-export function hasDeposed(elected: ClusterNode, former: ClusterNode): boolean {
-  if (elected.role !== 'master' || elected.view === undefined || former.view === undefined) return false;
-  const seen = lineIn(elected.view, former.id);
-  return (
-    seen?.flags.includes('fail') === true &&
-    seen.slots.length === 0 &&
-    lineIn(former.view, elected.id)?.masterId === former.id
-  );
-}
-
-export function isDeposed(topology: Topology, id: string): boolean {
-  const former = nodeById(topology, id);
-  return former !== undefined && topology.nodes.some((node) => hasDeposed(node, former));
 }
 
 /** The present master of the node's shard: the node itself if it is a master or has no successor. */

@@ -2,6 +2,7 @@
 
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
+import { hasDeposed } from '../../cluster/broken-moves.ts';
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { mergeViews, withViews } from '../../cluster/merge.ts';
@@ -32,7 +33,6 @@ import { describeBarred } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { type NodeRef, plainPlan } from '../../plan/plan.ts';
 import { relocate } from '../../plan/relocate.ts';
-import { hasDeposed } from '../../plan/shards.ts';
 import { kindOf, outsidersOf, stepsOf } from '../../plan/steps/kinds.ts';
 import { isRecoveryStep } from '../../plan/steps/recovery.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';

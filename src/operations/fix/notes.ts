@@ -60,9 +60,10 @@ export function strayNote(slots: readonly number[], wereToGo: boolean): TribEven
 }
 
 /** `cautions`: the hints of conflicts that --replace would resolve wrongly. */
-export function leftNotes(slots: SlotSet, cautions: readonly string[]): TribEvent[] {
+export function leftNotes(slots: SlotSet, cautions: readonly string[], searched: boolean): TribEvent[] {
   const left = `Slots ${formatRanges(slots.ranges(), ',')} were not repaired, to avoid overwriting keys.`;
-  const usual = `Delete the wrong copies, or run ${advice`trib fix --replace`} to keep the values of the node that serves the slot.`;
+  const again = searched ? advice`trib fix --search-multiple-owners --replace` : advice`trib fix --replace`;
+  const usual = `Delete the wrong copies, or run ${again} to keep the values of the node that serves the slot.`;
   return (cautions.length === 0 ? [`${left} ${usual}`] : [left, ...cautions]).map(warning);
 }
 

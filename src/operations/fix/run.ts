@@ -331,7 +331,7 @@ class Repair {
     const areKept = this.#context.deleteOldCopies === true && unsearched.length > 0;
     if (unsearched.length > 0 && !searched)
       yield strayNote(unsearched, areKept && this.#oldCopies.length === 0);
-    if (this.#left.size > 0) yield* leftNotes(this.#left, this.#cautions);
+    if (this.#left.size > 0) yield* leftNotes(this.#left, this.#cautions, searched);
     yield* this.#oldCopies.map(oldCopiesNote);
     for (const reason of moving.reasons)
       yield note(

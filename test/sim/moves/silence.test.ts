@@ -436,3 +436,22 @@ it.each(['has failed', 'is cut off'])('resume does not wait for a replaced sourc
   const { code, text } = await run('resume', '--yes');
   expect([code, await target.call('DBSIZE'), nowMs() - beginMs < 8000], text).toEqual([0, 80, true]);
 });
+
+it('A new master that is cut off and replaced keeps its keys, and holds up nothing', async () => {
+  const { cluster, target, third, disturb, run } = await start();
+  const successor = cluster.replicasOf(target)[0] as Server;
+  await target.call('CONFIG', 'SET', 'cluster-allow-replica-migration', 'no');
+  await successor.call('CONFIG', 'SET', 'cluster-allow-replica-migration', 'no');
+  await run('reshard', '--range', '5461-10922', '--to', third.address, '--yes');
+  await cluster.untilQuiet();
+  const beginMs = nowMs();
+  const { text } = await disturb(['reshard', '--range', '0-3', '--to', target.address], 5, async () =>
+    cluster.isolate(target),
+  );
+  expect([target.role, await successor.call('DBSIZE'), nowMs() - beginMs < 40_000], text).toEqual([
+    'master',
+    80,
+    true,
+  ]);
+  expect(text).not.toContain('REPLICATE');
+});
