@@ -36,7 +36,7 @@ export const quick: readonly string[] = [
   ...within('operations', 'check', 'create', 'membership/del-node'),
 ];
 
-/** Searches, failures of machines, and large data of the bundled node. */
+/** Searches, failures of machines, and what takes long and is not about the main job. */
 export const slow: readonly string[] = [
   ...within(
     'sim/moves',
@@ -52,9 +52,10 @@ export const slow: readonly string[] = [
   ),
   ...within('sim', 'bus/failover', 'chaos', 'lives/lives', 'lives/races'),
   'engine/hazards',
-  'node/keyspace/types/stream/stream.',
-  'node/persistence/aof/writer',
-  ...within('protocol/rdb', 'collections', 'file.'),
+  'house/flags',
+  ...within('node', 'keyspace/', 'persistence/', 'replication/', 'scripting/'),
+  'protocol/rdb/',
+  'operations/watch/',
 ];
 
 /** After `npm test`, `.ci/run` runs the rest of the unit and bundled tiers and, of the server tier, these files. */
