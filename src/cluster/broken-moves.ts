@@ -95,7 +95,7 @@ export function splitShards(topology: Topology, facts: ShardFacts = {}): Replace
   const masters = mastersOf(topology).filter(isUp);
   const promoted = masters.filter(({ view }) => view?.replication.former !== undefined);
   const isSplit = facts.wereOneShard ?? ((pair: Replacement) => looksSplit(topology, pair, facts));
-  // One that has not heard of its successor yet has not returned.
+  // A former master that does not know of its successor is still cut off, or about to follow it.
   const isUnaware = (former: ClusterNode, node: ClusterNode): boolean =>
     hasDeposed(node, former) || SlotSet.fromRanges(former.slots).within(node.slots).size > 0;
   return masters.flatMap((former) => {

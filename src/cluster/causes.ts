@@ -20,7 +20,15 @@ import {
   lossyFix,
   needsOperator,
 } from './fix-remedies.ts';
-import { describeAbsence, describeState, isAlone, isUp, stateOf, strangerAt } from './node-state.ts';
+import {
+  describeAbsence,
+  describeState,
+  hasLostItsAddress,
+  isAlone,
+  isUp,
+  stateOf,
+  strangerAt,
+} from './node-state.ts';
 import { keysDiscarded, type Outage, type Recovery, writesAtRisk } from './recovery.ts';
 import { listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';
 import { alternative, argumentFor, inspect, type Remedy, seedsOf } from './remedy.ts';
@@ -231,7 +239,7 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
     remedies.push(
       listRemedy(topology, 'If the node that took its address is down, start it with its data, and add it'),
     );
-  if (['replaced', 'other-cluster'].includes(stateOf(topology, master)))
+  if (hasLostItsAddress(topology, master))
     remedies.push({
       action: 'start',
       text: `If the files of master ${master.id.slice(0, 8)} still exist, start it with them at another address`,

@@ -44,6 +44,11 @@ export function isGone(topology: Topology, node: ClusterNode): boolean {
   return ['down', 'replaced', 'other-cluster'].includes(stateOf(topology, node));
 }
 
+/** True if a node with another ID has answered at its address. */
+export function hasLostItsAddress(topology: Topology, node: ClusterNode): boolean {
+  return ['replaced', 'other-cluster'].includes(stateOf(topology, node));
+}
+
 /** True if the slots of a master count as covered. One that runs but cannot be asked still covers them. */
 export function coversSlots(topology: Topology, node: ClusterNode): boolean {
   return node.silence === undefined || !(isGone(topology, node) || node.refusal === 'not-clustered');

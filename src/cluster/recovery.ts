@@ -20,7 +20,7 @@ import {
 } from './copies.ts';
 import { writesMissed } from './copy-age.ts';
 import { type Ahead, replicasAhead } from './detached-replicas.ts';
-import { isAlone, isGone, isUp, stateOf, strangerAt } from './node-state.ts';
+import { hasLostItsAddress, isAlone, isGone, isUp, stateOf, strangerAt } from './node-state.ts';
 import { homeFor } from './replica-homes.ts';
 import { hasLostAddresses } from './separation.ts';
 import { findSides, type Sides } from './sides.ts';
@@ -204,8 +204,7 @@ function decide(
   const unknown = running ?? uncountedNode(topology);
   if (unknown !== undefined) return { action: 'wait', node: unknown };
   // A replica copies whichever server has the address of its master.
-  const isDisplaced = stateOf(topology, master) !== 'down';
-  if (best === undefined || (keysOf(best) === 0 && (isDisplaced || !hasSynced(best))))
+  if (best === undefined || (keysOf(best) === 0 && (hasLostItsAddress(topology, master) || !hasSynced(best))))
     return { action: 'give-up', master };
   return best.masterId === master.id ? { action: 'promote', heir: best, master } : adoption(topology, best);
 }

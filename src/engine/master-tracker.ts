@@ -120,6 +120,7 @@ export class MasterTracker implements Failovers {
     return followInPlan(step, this.#plan, topology) as S | undefined;
   }
 
+  /** Records a former master that is cut off. Throws a FailoverUndone if such a one is the master again, with its old data. */
   #noteCutOff(succession: Succession, topology: Topology): void {
     const [former, master] = [succession.former, succession.master].map(({ id }) => nodeById(topology, id));
     if (former === undefined || master?.view === undefined) return;

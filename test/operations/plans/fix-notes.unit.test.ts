@@ -1,0 +1,10 @@
+import { expect, it } from 'vitest';
+import { leftNotes } from '../../../src/operations/fix/notes.ts';
+import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
+
+it('advises --replace with the flag that has found the keys', () => {
+  const adviceAfter = (searched: boolean): string =>
+    JSON.stringify(leftNotes(new SlotSet([1]), [], searched));
+  expect(adviceAfter(true)).toContain('--search-multiple-owners --replace');
+  expect(adviceAfter(false)).not.toContain('--search-multiple-owners');
+});
