@@ -86,7 +86,7 @@ export class Cluster {
       });
       const core = new BusCore(state, settingsOf(parts), clock, random, host);
       const hasHeard = state.nodes.some(({ pongReceivedMs }) => pongReceivedMs > 0);
-      this.machine = new BusMachine(core, hasHeard && state.myself.slots.size > 0);
+      this.machine = new BusMachine(core, hasHeard && state.nodes.some(({ slots }) => slots.size > 0));
       this.atomic = new SlotMigrations(parts, core);
       this.#links = new TcpLinks(this.machine, {
         log,

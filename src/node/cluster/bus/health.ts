@@ -12,12 +12,12 @@ const WRITABLE_DELAY_MS = 2000;
 
 export class Health {
   readonly #core: BusCore;
-  /** A master that restarts with slots waits, so that other nodes can report newer owners first. */
+  /** A master that restarts waits, so that other nodes can report newer owners first. */
   readonly #rejoins: boolean;
   #firstUpdateMs = 0;
   #minorityMs = Number.NEGATIVE_INFINITY;
 
-  /** `rejoins`: this node was in a cluster before, and has slots. */
+  /** `rejoins`: this node was in a cluster with slots before. */
   constructor(core: BusCore, rejoins: boolean) {
     this.#core = core;
     this.#rejoins = rejoins;

@@ -26,7 +26,7 @@ export class BusMachine {
   /** The replication offset was 0 in the last broadcast. */
   #offsetWasZero = true;
 
-  /** `rejoins`: this node was in a cluster before, and has slots. */
+  /** `rejoins`: this node was in a cluster with slots before. */
   constructor(core: BusCore, rejoins: boolean) {
     this.core = core;
     this.#health = new Health(core, rejoins);
