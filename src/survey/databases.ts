@@ -3,7 +3,7 @@
  * GETKEYSINSLOT, DBSIZE and SCAN only see the selected one: code that counts, lists or moves keys must visit each.
  */
 
-import { type Command, ifThrown, type Reply } from '../client/command.ts';
+import { type Command, ifThrown, type Reply, ReplyError, refusal } from '../client/command.ts';
 import { NoSuchDatabase } from '../client/login.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { filterAsync } from '../core/collections.ts';
@@ -18,7 +18,12 @@ export function databasesIn(reply: Reply | undefined): number[] {
 
 /** Databases that hold keys, ascending. Throws a TribError. */
 export async function databasesOf(client: NodeClient): Promise<number[]> {
-  return databasesIn(await client.callOrFail(keyspaceCommand, { repeatable: true }));
+  // A server that is loading answers INFO with the keys that it has so far, but refuses PING.
+  const ping = ['PING'];
+  const [pong, keyspace] = await client.pipeline([ping, keyspaceCommand], { repeatable: true });
+  if (keyspace instanceof ReplyError) throw refusal(client.address, keyspaceCommand, keyspace);
+  if (pong instanceof ReplyError && pong.code === 'LOADING') throw refusal(client.address, ping, pong);
+  return databasesIn(keyspace);
 }
 
 /** Those of the given databases that the node lacks. Throws a TribError if it does not answer. */
