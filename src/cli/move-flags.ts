@@ -28,7 +28,8 @@ export const moveFlags = inGroup('MOVING', {
       'Lose no moved key if the target fails: keep copies on this machine until its replicas and files have them.',
   }),
   'no-save': boolean({
-    summary: 'Do not run BGSAVE on the targets at the end. They save at their own save points.',
+    summary:
+      'Do not run BGSAVE on the targets at the end, nor wait for the fsync of their append only files.',
     exclusive: ['durable'],
   }),
   timeout: milliseconds({

@@ -8,26 +8,35 @@ import { inMessage } from '../../core/advice.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { Semaphore } from '../../core/semaphore.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { hasAppendOnlyFile, type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { hasOtherChild } from '../../protocol/text/server-replies.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 
-/** With appendfsync everysec, a write may wait two seconds for an earlier fsync. */
-const fsyncWithinMs = 2100;
+/** With appendfsync everysec, a server whose disk is idle begins the next fsync within this time. */
+const fsyncBeginsMs = 1100;
+/** A disk that cannot keep up with the clients is never idle. Only --durable waits longer. */
+const idleDiskWithinMs = 10_000;
 const busyPauseMs = 100;
 const reportAfterMs = 1000;
 const childFields = ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress'];
+
+const hints = {
+  refused: 'It would lose them in a restart. If it is to keep its data, run BGSAVE there.',
+  failed: 'It would lose them in a restart. See its log, and run BGSAVE there.',
+  unsynced: 'It could lose them in a power failure. See its log and its disk.',
+};
 
 export class NotSaved extends TribError {
   /** The server has not tried. */
   readonly isRefused: boolean;
 
-  constructor({ address }: NodeClient, reason: string, isRefused = false) {
+  constructor({ address }: NodeClient, reason: string, kind: keyof typeof hints) {
     super('failed', `${formatAddress(address)} has not saved the moved keys: ${reason}.`, {
-      hint: `It would lose them in a restart. ${isRefused ? 'If it is to keep its data, run BGSAVE there.' : 'See its log, and run BGSAVE there.'}`,
+      hint: hints[kind],
     });
-    this.isRefused = isRefused;
+    this.isRefused = kind === 'refused';
   }
 }
 
@@ -43,10 +52,15 @@ function writesStopped({ address }: NodeClient): TribError {
 }
 
 /**
- * Writes a snapshot if the target has save points and no append only file. With --durable, also waits for the disk of an append
- * only file. Returns false if that is needed, but the operator has interrupted. Throws a NotSaved or another TribError.
+ * Writes a snapshot if the target has save points and no append only file, or waits for the next fsync of that file. Returns false
+ * if that is needed, but the operator has interrupted. `forks`: lets one server write a whole file at a time. Throws a NotSaved
+ * or another TribError.
  */
-export function saveTarget(target: NodeClient, context: StepContext): Promise<boolean> {
+export function saveTarget(
+  target: NodeClient,
+  context: StepContext,
+  forks = new Semaphore(),
+): Promise<boolean> {
   return context.guards.of(target).saving.run(async () => {
     const [info, settings] = await Promise.all([
       target.info('persistence'),
@@ -58,18 +72,37 @@ export function saveTarget(target: NodeClient, context: StepContext): Promise<bo
       throw new NotSaved(
         target,
         'it denies CONFIG GET, so trib cannot tell whether it keeps snapshots',
-        true,
+        'refused',
       );
-    if (!hasAppendOnlyFile(info)) return !settings?.get('save') || writeFile(target, 'BGSAVE', context);
+    if (!hasAppendOnlyFile(info))
+      return !settings?.get('save') || forks.run(() => writeFile(target, 'BGSAVE', context));
     const policy = settings?.get('appendfsync');
-    if (context.moveOptions.durable !== true || policy === 'always') return true;
-    if (policy === 'no') return writeFile(target, 'BGREWRITEAOF', context);
-    await delay(context.clock, fsyncWithinMs);
-    const synced = await untilIdle(target, ['aof_pending_bio_fsync', 'aof_rewrite_in_progress'], context);
-    if (synced?.get('aof_last_write_status') === 'err')
-      throw new NotSaved(target, 'it cannot write its append only file');
-    return synced !== undefined;
+    const isDurable = context.moveOptions.durable === true;
+    if (policy === 'always') return true;
+    if (policy === 'no') return !isDurable || forks.run(() => writeFile(target, 'BGREWRITEAOF', context));
+    // After Ctrl-C, the server syncs by itself.
+    return (await untilSynced(target, isDurable, context)) || !isDurable;
   });
+}
+
+/** Returns false after an interruption. */
+async function untilSynced(target: NodeClient, isDurable: boolean, context: StepContext): Promise<boolean> {
+  // With no-appendfsync-on-rewrite, nothing is synced during a rewrite.
+  const fields = ['aof_pending_bio_fsync', ...(isDurable ? ['aof_rewrite_in_progress'] : [])];
+  const isIdle = async (): Promise<boolean> => {
+    const info = await untilIdle(target, fields, context, isDurable ? undefined : idleDiskWithinMs);
+    if (info?.get('aof_last_write_status') === 'err')
+      throw new NotSaved(target, 'it cannot write its append only file', 'unsynced');
+    if (info === undefined && !context.signal.aborted)
+      throw new NotSaved(target, 'its disk is too slow to sync its append only file', 'unsynced');
+    return !context.signal.aborted;
+  };
+  // The server holds writes back while an earlier fsync runs.
+  if (!(await isIdle())) return false;
+  await delay(context.clock, fsyncBeginsMs);
+  // With a low `hz`, it takes a request to begin the fsync.
+  await target.info('persistence');
+  return isIdle();
 }
 
 async function writeFile(
@@ -82,7 +115,7 @@ async function writeFile(
     const [reply] = await target.pipeline([[command]], { repeatable: true });
     const isBusy = hasOtherChild(reply instanceof ReplyError ? reply.message : String(reply));
     if (reply instanceof ReplyError && !isBusy)
-      throw new NotSaved(target, `it refuses ${command} (${reply.message})`, true);
+      throw new NotSaved(target, `it refuses ${command} (${reply.message})`, 'refused');
     const after = await untilIdle(target, childFields, context);
     if (after === undefined) return false;
     if (isBusy) await delay(context.clock, busyPauseMs);
@@ -91,7 +124,7 @@ async function writeFile(
     )
       return true;
     else if (command === 'BGSAVE' && (await stopsWrites(target))) throw writesStopped(target);
-    else throw new NotSaved(target, `${command} failed`);
+    else throw new NotSaved(target, `${command} failed`, 'failed');
   }
   return false;
 }
@@ -101,16 +134,18 @@ async function stopsWrites(target: NodeClient): Promise<boolean> {
   return (await askSettings(target, [name]))?.get(name) === 'yes';
 }
 
-/** Takes as long as the server needs. Returns its INFO persistence, or undefined after an interruption. */
+/** Returns its INFO persistence, or undefined after an interruption or the timeout. */
 async function untilIdle(
   target: NodeClient,
   fields: readonly string[],
   context: StepContext,
+  timeoutMs = Number.POSITIVE_INFINITY,
 ): Promise<InfoFields | undefined> {
   const isIdle = (info: InfoFields): boolean => fields.every((field) => !infoNumber(info, field));
   const info = await poll(() => target.info('persistence'), {
     clock: context.clock,
     signal: context.signal,
+    timeoutMs,
     until: isIdle,
     onWait: (_, { elapsedMs }) =>
       elapsedMs > reportAfterMs &&

@@ -7,8 +7,9 @@ import { warning } from '../../context/events.ts';
 import { advice, inMessage } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { within } from '../../core/clock.ts';
-import { filterAsync, groupBy } from '../../core/collections.ts';
+import { filterAsync, getOrAdd } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
+import { Semaphore } from '../../core/semaphore.ts';
 import { type NodeRef, nameOfRef, skipsSave } from '../../plan/plan.ts';
 import type { DeleteOldCopies, PutBack } from '../../plan/steps/recovery.ts';
 import { distinctNodes } from '../../plan/steps/step-kind.ts';
@@ -74,24 +75,24 @@ async function settleAll(
   if (unjudged[0] !== undefined && context.plan.operation !== 'fix') throw notCounted(unjudged[0]);
   const legs = evidence.legs.filter((leg) => !evidence.unresolved.has(leg.id) && !unjudged.includes(leg));
   const targets = distinctNodes([...evidence.earlierTargets, ...legs.map(({ target }) => target)]);
-  // Each save takes memory and the disk of its host.
-  const saveInTurn = async (ofHost: readonly NodeRef[]): Promise<void> => {
-    for (const target of ofHost)
-      settled.push(
-        ...(await settle(
-          target,
-          legs.filter((leg) => leg.target.id === target.id),
-          erasesFiles,
-          context,
-        )),
-      );
+  // Each snapshot takes memory and the disk of its host.
+  const forksOfHosts = new Map<string, Semaphore>();
+  const settleOne = async (target: NodeRef): Promise<void> => {
+    const own = legs.filter((leg) => leg.target.id === target.id);
+    const forks = getOrAdd(forksOfHosts, target.address.host, () => new Semaphore());
+    if (
+      own.some((leg) => evidence.hasSent(leg)) ||
+      evidence.earlierTargets.some(({ id }) => id === target.id)
+    )
+      await save(target, { erasesFiles, forks }, context);
+    if (own.length > 0) settled.push(...(await settle(target, own, context)));
   };
   // Until an owner has saved the keys of a roll-back, only the snapshot of their former target has them.
   const owners = targets.filter(({ id }) =>
     legs.some((leg) => leg.isReturn === true && leg.target.id === id),
   );
   for (const some of [owners, targets.filter((target) => !owners.includes(target))])
-    await allEnded(Array.from(groupBy(some, ({ address }) => address.host).values(), saveInTurn));
+    await allEnded(some.map(settleOne));
   evidence.earlierTargets.length = 0;
   return settled;
 }
@@ -106,17 +107,9 @@ function notCounted({ source, target }: Leg): TribError {
   );
 }
 
-async function settle(
-  node: NodeRef,
-  legs: readonly Leg[],
-  erasesFiles: boolean,
-  context: MoveContext,
-): Promise<Leg[]> {
+async function settle(node: NodeRef, legs: readonly Leg[], context: MoveContext): Promise<Leg[]> {
   const { evidence, pool, guards } = context;
   const target = pool.at(node);
-  if (legs.some((leg) => evidence.hasSent(leg)) || evidence.earlierTargets.some(({ id }) => id === node.id))
-    await save(node, erasesFiles, context);
-  if (legs.length === 0) return [];
   // The keys of other legs were confirmed before their slots closed.
   if (legs.some((leg) => leg.isContinued === true || !evidence.isOwn(leg)))
     await guards.of(target).settle(context);
@@ -143,14 +136,24 @@ async function settle(
   return legs.filter((leg) => !own?.importing.some(({ slot }) => evidence.stateOf(leg).slots.has(slot)));
 }
 
-async function save(node: NodeRef, erasesFiles: boolean, context: MoveContext): Promise<void> {
+async function save(
+  node: NodeRef,
+  { erasesFiles, forks }: { readonly erasesFiles: boolean; readonly forks: Semaphore },
+  context: MoveContext,
+): Promise<void> {
   const { pool, plan, moveOptions, emit } = context;
   if (skipsSave(moveOptions)) return;
   // After Ctrl-C, only --durable is worth the wait. Nobody has approved a repair without steps.
   const { signal } = moveOptions.durable === true ? uninterruptible(context) : context;
   const isUnapproved = plan.operation === 'fix' && plan.steps.length === 0;
   try {
-    if (await saveTarget(pool.at(node), { ...context, signal: isUnapproved ? AbortSignal.abort() : signal }))
+    if (
+      await saveTarget(
+        pool.at(node),
+        { ...context, signal: isUnapproved ? AbortSignal.abort() : signal },
+        forks,
+      )
+    )
       return;
     emit(
       warning(

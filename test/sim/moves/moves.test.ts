@@ -55,6 +55,15 @@ it.each([
     'the source reboots with a slot that it has given away',
     'redis-7.0, migrate, source, reboots, 123, new target, early',
   ],
+  [
+    'the target reboots before its append only file is synced',
+    'redis-7.0, migrate, target, reboots, 138, writes, aof',
+  ],
+  [
+    'a Valkey target restarts before it has a slot',
+    'valkey-9.1, migrate, target, restarts at once, 83, new target, two databases',
+  ],
+  ['the target loads while its keys are counted', 'valkey-9.1, migrate, target, reboots, 188, new target'],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',

@@ -349,6 +349,32 @@ describe('The save at the end', () => {
     expect(await move([])).toEqual({ code: exitCode, text: expect.stringContaining(said) });
   });
 
+  it.each([
+    [[], true],
+    [['--no-save'], false],
+  ])('with the flags %j waits for the fsync of an append only file: %s', async (flags, isSynced) => {
+    const { target, move } = await start({ hasAof: true });
+    expect(await move(flags)).toMatchObject({ code: 0 });
+    target.cutPower();
+    await target.boot();
+    expect((await target.call('DBSIZE')) === 80).toBe(isSynced);
+  });
+
+  it('gives up on a disk that does not sync', async () => {
+    const { target, move } = await start({ hasAof: true });
+    const { diskMs } = world();
+    // A call to the disk takes at least 1% of that time.
+    const stall = async () => {
+      await whenSent(target, /\nappendfsync\r/, () => (world().diskMs = 1_200_000));
+      await world().sleep(2000);
+      world().diskMs = diskMs;
+    };
+    expect(await move([], 8, stall)).toEqual({
+      code: 0,
+      text: expect.stringContaining('its disk is too slow'),
+    });
+  });
+
   it('cannot be left out with --durable', async () => {
     const { move } = await start();
     expect(await move(['--durable', '--no-save'])).toMatchObject({ code: 2 });
