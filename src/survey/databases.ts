@@ -6,6 +6,7 @@
 import { type Command, ifThrown, type Reply, ReplyError, refusal } from '../client/command.ts';
 import { NoSuchDatabase } from '../client/login.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { isWaitedFor } from '../client/waiting.ts';
 import { filterAsync } from '../core/collections.ts';
 import { infoDatabases, parseInfo } from '../protocol/text/info.ts';
 
@@ -22,7 +23,7 @@ export async function databasesOf(client: NodeClient): Promise<number[]> {
   const ping = ['PING'];
   const [pong, keyspace] = await client.pipeline([ping, keyspaceCommand], { repeatable: true });
   if (keyspace instanceof ReplyError) throw refusal(client.address, keyspaceCommand, keyspace);
-  if (pong instanceof ReplyError && pong.code === 'LOADING') throw refusal(client.address, ping, pong);
+  if (isWaitedFor(pong)) throw refusal(client.address, ping, pong);
   return databasesIn(keyspace);
 }
 
