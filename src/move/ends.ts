@@ -23,6 +23,7 @@ import type { NodeLine } from '../protocol/text/nodes.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
 import { fetchNodes, isMaster, ownLineOf, replicasIn } from '../survey/cluster-nodes.ts';
 import { databasesOf, lackingDatabases } from '../survey/databases.ts';
+import { infoOnceLoaded } from '../survey/once-loaded.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
 import { readsFormatOf } from '../transfer/readable/format.ts';
 import type { MoveContext } from './context.ts';
@@ -159,8 +160,8 @@ async function surveyEnds({ step, source, target }: Connected, context: MoveCont
   const [ofSource, ofTarget, sourceInfo, targetInfo] = await Promise.all([
     fetchNodes(source),
     fetchNodes(target),
-    source.info(),
-    target.info(),
+    infoOnceLoaded(source),
+    infoOnceLoaded(target),
   ]);
   const others = otherMasters(step, ofSource).map((node) => context.pool.at(node));
   const found = { views: { source: ofSource, target: ofTarget }, infos: { sourceInfo, targetInfo }, others };

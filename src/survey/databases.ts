@@ -3,12 +3,12 @@
  * GETKEYSINSLOT, DBSIZE and SCAN only see the selected one: code that counts, lists or moves keys must visit each.
  */
 
-import { type Command, ifThrown, type Reply, ReplyError, refusal } from '../client/command.ts';
+import { type Command, ifThrown, type Reply } from '../client/command.ts';
 import { NoSuchDatabase } from '../client/login.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { isWaitedFor } from '../client/waiting.ts';
 import { filterAsync } from '../core/collections.ts';
 import { infoDatabases, parseInfo } from '../protocol/text/info.ts';
+import { infoOnceLoaded } from './once-loaded.ts';
 
 /** Command that lists databases with keys; `databasesIn` parses the reply. */
 export const keyspaceCommand: Command = ['INFO', 'keyspace'];
@@ -19,12 +19,7 @@ export function databasesIn(reply: Reply | undefined): number[] {
 
 /** Databases that hold keys, ascending. Throws a TribError. */
 export async function databasesOf(client: NodeClient): Promise<number[]> {
-  // A server that is loading answers INFO with the keys that it has so far, but refuses PING.
-  const ping = ['PING'];
-  const [pong, keyspace] = await client.pipeline([ping, keyspaceCommand], { repeatable: true });
-  if (keyspace instanceof ReplyError) throw refusal(client.address, keyspaceCommand, keyspace);
-  if (isWaitedFor(pong)) throw refusal(client.address, ping, pong);
-  return databasesIn(keyspace);
+  return infoDatabases(await infoOnceLoaded(client, [keyspaceCommand])).map(({ database }) => database);
 }
 
 /** Those of the given databases that the node lacks. Throws a TribError if it does not answer. */

@@ -46,6 +46,12 @@ it.each([
   ['the same master after a failback', new Map([...promoted, ['run_id', 'run']]), undefined, cut],
   ['a master that has loaded a snapshot', restarted('5'), undefined, { has: 'unknown' }],
   ['one that has started without data', restarted('0'), undefined, { has: 'empty' }],
+  [
+    'one that is still loading',
+    new Map([...restarted('0'), ['loading', '1']]),
+    undefined,
+    { has: 'unknown' },
+  ],
   ['one that has loaded an append only file', restarted('0', '1'), undefined, { has: 'unknown' }],
 ])('knows how much %s has kept', (_, master, before, history) => {
   expect(historyOf(at(0), master, before)).toEqual(history);

@@ -13,6 +13,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { hasAppendOnlyFile, type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { hasOtherChild } from '../../protocol/text/server-replies.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
+import { infoOnceLoaded } from '../../survey/once-loaded.ts';
 
 /** With appendfsync everysec, a server whose disk is idle begins the next fsync within this time. */
 const fsyncBeginsMs = 1100;
@@ -63,7 +64,7 @@ export function saveTarget(
 ): Promise<boolean> {
   return context.guards.of(target).saving.run(async () => {
     const [info, settings] = await Promise.all([
-      target.info('persistence'),
+      infoOnceLoaded(target, [['INFO', 'persistence']]),
       askSettings(target, ['save', 'appendfsync']),
     ]);
     if (context.signal.aborted && infoNumber(info, 'rdb_changes_since_last_save') === 0) return true;

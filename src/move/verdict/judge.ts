@@ -50,7 +50,8 @@ export function isIntact({ runId, replicationId }: Reading, info: InfoFields | u
 /** Takes the INFO of the present master, and of the server of the reading if that is another one and answers. */
 export function historyOf(before: Reading, master: InfoFields | undefined, former?: InfoFields): History {
   if (isIntact(before, master)) return { has: 'all' };
-  if (master === undefined || master.get('role') === 'slave') return { has: 'unknown' };
+  if (master === undefined || master.get('role') === 'slave' || master.get('loading') === '1')
+    return { has: 'unknown' };
   if (forkOf(master) < 0) {
     const loaded = ['rdb_last_load_keys_loaded', 'rdb_last_load_keys_expired'].map((field) =>
       infoNumber(master, field),

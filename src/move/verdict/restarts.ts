@@ -20,6 +20,7 @@ import { distinctNodes, idsOf, refTo } from '../../plan/steps/step-kind.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
 import { readingOf } from '../../protocol/text/reading.ts';
+import { infoOnceLoaded } from '../../survey/once-loaded.ts';
 import { countKeys, countKeysBySlot } from '../../survey/slot-keys.ts';
 import { survey } from '../../survey/survey.ts';
 import type { MoveContext } from '../context.ts';
@@ -61,9 +62,10 @@ export async function auditRestarts(context: MoveContext): Promise<void> {
 export async function auditRestart(
   id: string,
   info: InfoFields | undefined,
-  { evidence, pool }: MoveContext,
+  context: MoveContext,
   isFinal = false,
 ): Promise<void> {
+  const { evidence, pool } = context;
   const before = evidence.holdings.find((holding) => holding.id === id);
   if (before === undefined || info === undefined || (info.get('run_id') ?? before.runId) === before.runId)
     return;
@@ -76,7 +78,10 @@ export async function auditRestart(
   const quickPool = pool.withoutRetries();
   const topology = await survey(quickPool, [before.address]).finally(() => quickPool.close());
   const isReplaced = before.replicas.some((replica) => nodeById(topology, replica.id)?.role === 'master');
-  const found = isReplaced ? undefined : await countWherever(before, evidence, topology, pool);
+  if (isReplaced) return;
+  if (info.get('loading') === '1')
+    return auditRestart(id, await infoOnceLoaded(pool.at(before)), context, isFinal);
+  const found = await countWherever(before, evidence, topology, pool);
   // Another step may have examined it meanwhile.
   if (found === undefined || !evidence.holdings.includes(before)) return;
   const held = SlotSet.fromRanges(before.slots);

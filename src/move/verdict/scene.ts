@@ -10,11 +10,12 @@ import { poll } from '../../core/poll.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { hasAppendOnlyFile, type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { hasAppendOnlyFile, type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { readingOf } from '../../protocol/text/reading.ts';
 import { crashesAtExpiry } from '../../protocol/text/server-bugs.ts';
 import { isRedirection } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
+import { infoOnceLoaded } from '../../survey/once-loaded.ts';
 import { askInfo, askWrites, fullInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { refuseAny } from '../../transfer/slot-commands.ts';
@@ -88,13 +89,12 @@ export class Scene {
   /** Throws a TribError if the target does not answer, unless it `isGone`. */
   static async of(leg: Leg, masters: Masters, context: Looking): Promise<Scene> {
     const { source, target, isGone = false } = masters;
-    const [sourceInfo, replies, ofSource, ofTarget] = await Promise.all([
+    const [sourceInfo, targetInfo, ofSource, ofTarget] = await Promise.all([
       askInfo(source),
-      isGone ? undefined : target.callAllOrFail(fullInfo, { repeatable: true }),
+      isGone ? undefined : infoOnceLoaded(target, fullInfo),
       fetchNodes(source, { repeatable: true, waitMs: 0 }).catch(ifFailed([])),
       isGone ? [] : fetchNodes(target),
     ]);
-    const targetInfo = replies && parseInfo(replies.join('\n'));
     const history = await askHistory(leg.target, target, targetInfo, context);
     const views = { source: ofSource, target: ofTarget };
     return new Scene(leg, masters, { views, sourceInfo, targetInfo, history }, context);
