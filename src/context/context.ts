@@ -6,7 +6,7 @@ import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import type { Random } from '../core/random.ts';
-import type { MoveOptions, Plan, Shard, Step } from '../plan/plan.ts';
+import type { MoveOptions, NodeRef, Plan, Shard, Step } from '../plan/plan.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import type { TribEvent } from './events.ts';
@@ -71,9 +71,11 @@ export interface Failovers {
   surveyFor(step: Step, context: StepContext): Promise<Topology>;
   /**
    * Until the plan ends, has a replica elected if the master restarts without keys that this replica has. It is to take
-   * `slots`. Resolves with true if that has happened to this run of it.
+   * `slots`.
    */
-  protect(shard: Shard, runId: string, slots: SlotSet): Promise<boolean>;
+  protect(shard: Shard, runId: string, slots: SlotSet): void;
+  /** Waits for that decision about this run of the master. Resolves with true if a replica was elected. */
+  deposes(master: NodeRef, runId: string): Promise<boolean>;
   /**
    * After a failure, waits for an election, and returns the step with the present masters: the same object if they
    * have not changed, undefined if nothing is left to do. Throws a TribError only if a failover was undone.

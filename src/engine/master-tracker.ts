@@ -68,8 +68,12 @@ export class MasterTracker implements Failovers {
     this.#timer = context.clock.every(answerTimeoutMs, () => void this.#lookForFailures());
   }
 
-  protect(shard: Shard, runId: string, slots: SlotSet): Promise<boolean> {
-    return this.#restarts.add(shard, runId, slots);
+  protect(shard: Shard, runId: string, slots: SlotSet): void {
+    this.#restarts.add(shard, runId, slots);
+  }
+
+  deposes(master: NodeRef, runId: string): Promise<boolean> {
+    return this.#restarts.deposes(master, runId);
   }
 
   async surveyFor(step: Step, context: StepContext): Promise<Topology> {

@@ -103,10 +103,9 @@ async function moveBetween(
     const states = unfinishedSlots(step, views);
     for (const slot of states.keys()) unreported.set(slot, unreported.get(slot) ?? 0);
     const runId = ends.targetInfo.get('run_id') ?? '';
-    if (
-      !hasAppendOnlyFile(ends.targetInfo) &&
-      (await context.failovers.protect(shards[1], runId, SlotSet.fromRanges(step.slots)))
-    )
+    if (!hasAppendOnlyFile(ends.targetInfo))
+      context.failovers.protect(shards[1], runId, SlotSet.fromRanges(step.slots));
+    if (await context.failovers.deposes(step.target, runId))
       throw new EndChanged(`${nameOfRef(step.target)} has failed over.`);
     const outcome = states.size === 0 ? 'already' : 'done';
     const held = await recover(ends, views, states, context);

@@ -64,17 +64,19 @@ export class RestartWatch {
     this.#redialing = context.pool.withoutRetries(redialMs);
   }
 
+  add(shard: Shard, runId: string, slots: SlotSet): void {
+    if (shard.replicas.length === 0) return;
+    const watched = getOrAdd(this.#watched, runId, () => ({ shard, runId, slots: new SlotSet() }));
+    watched.shard = shard;
+    watched.slots.addAll(slots);
+    if (this.#timer === undefined) this.#schedule();
+  }
+
   /** Resolves with true if a replica has just been elected, because this is a later run of the master. */
-  async add(shard: Shard, runId: string, slots: SlotSet): Promise<boolean> {
+  async deposes(master: NodeRef, runId: string): Promise<boolean> {
     const earlier = [...this.#watched.values()].filter(
-      (watched) => watched.shard.master.id === shard.master.id && watched.runId !== runId,
+      (watched) => watched.shard.master.id === master.id && watched.runId !== runId,
     );
-    if (shard.replicas.length > 0) {
-      const watched = getOrAdd(this.#watched, runId, () => ({ shard, runId, slots: new SlotSet() }));
-      watched.shard = shard;
-      watched.slots.addAll(slots);
-      if (this.#timer === undefined) this.#schedule();
-    }
     // A look that is under way may have begun before the master was back.
     await Promise.all(earlier.map(({ look }) => look));
     await Promise.all(earlier.map((watched) => this.#untilDecided(watched)));

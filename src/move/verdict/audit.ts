@@ -7,12 +7,12 @@ import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { warning } from '../../context/events.ts';
 import { groupBy, sumOf } from '../../core/collections.ts';
 import { masterNow, ownsSlots } from '../../plan/shards.ts';
-import { type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
+import { type NodeRef, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
-import type { Ends } from '../ends.ts';
+import { EndChanged, type Ends } from '../ends.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import { beginLeg, type Masters } from '../journal/leg.ts';
 import type { Leg, Witness } from '../journal/records.ts';
@@ -148,6 +148,10 @@ function audit(
     );
     const scene = scenes.find(({ shown }) => shown.history.has !== 'all') ?? scenes[0];
     if (scene === undefined) return;
+    // A master that has just restarted may be about to give way to a replica that has the keys.
+    const runId = scene.shown.targetInfo?.get('run_id');
+    if (runId !== undefined && (await context.failovers.deposes(masters.step.target, runId)))
+      throw new EndChanged(`${nameOfRef(masters.step.target)} has failed over.`);
     const restorer = new Restorer(context);
     const verdict = await examine(scenes, evidence, restorer.restore)
       .finally(() => restorer.end(masters))

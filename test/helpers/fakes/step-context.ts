@@ -45,7 +45,8 @@ export function stepContext(pool: ClientPool, given: Partial<MoveContext> = {}):
     guards,
     evidence: new Evidence(),
     failovers: {
-      protect: async () => false,
+      protect: () => {},
+      deposes: async () => false,
       surveyFor: (step) =>
         survey(
           pool,

@@ -19,6 +19,7 @@ const variants = [
   'two databases',
   'no journal',
   'durable',
+  'slow loading',
 ] as const;
 
 export type Variant = (typeof variants)[number];

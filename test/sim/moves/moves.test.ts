@@ -64,6 +64,14 @@ it.each([
     'valkey-9.1, migrate, target, restarts at once, 83, new target, two databases',
   ],
   ['the target loads while its keys are counted', 'valkey-9.1, migrate, target, reboots, 188, new target'],
+  [
+    'the target loads during the verdict',
+    'valkey-8.1, migrate, target, reboots, 172, new target, early, aof',
+  ],
+  [
+    'the target is back before the verdict, and is replaced',
+    'valkey-9.1, atomic, target, restarts at once, 92',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',

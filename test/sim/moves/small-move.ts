@@ -35,6 +35,7 @@ export function tryCase(given: Case, options?: WorldOptions): Promise<string[] |
         nodeTimeoutMs,
         hasAof: has('aof'),
         databases: has('two databases') ? 2 : 1,
+        config: has('slow loading') ? { 'key-load-delay': '10000' } : {},
       });
       await cluster.form();
       const moving = has('new target') ? [...fullSlots, first + 3] : fullSlots;
@@ -105,6 +106,7 @@ class SmallMove {
       this.#failure.hadToLose(key, !this.#case.victim.startsWith('trib'));
     const isProvablyDeleted = (harm: Harm): boolean =>
       hasJournal && this.#failure?.node === this.#target && this.#failure.hasKeptDeletion(harm);
+    const replaced = application.replacedSince(this.#failure?.timeMs ?? world.scheduler.timeMs);
     const harms = await application.findHarm();
     return [
       ...application.failures,
@@ -114,6 +116,7 @@ class SmallMove {
         hasJournal,
         isUnavoidable,
         isProvablyDeleted,
+        isLostAndReplaced: (key) => replaced.includes(key) && this.#failure?.hadToLose(key, true) === true,
       }),
       ...this.#outages(),
     ];

@@ -115,6 +115,13 @@ export class Application {
     for (const write of [...this.#writes.values()].flat()) if (isLost(write)) write.isSafe = false;
   }
 
+  /** The keys whose whole value a later write has replaced. A loss before that leaves no trace. Call it before `findHarm`. */
+  replacedSince(sinceMs: number): string[] {
+    return [...this.#writes].flatMap(([key, writes]) =>
+      key.startsWith('session') && writes.some(({ timeMs }) => timeMs > sinceMs) ? key : [],
+    );
+  }
+
   /** What the logs must contain by now. */
   get entries(): string[] {
     return [...this.#writes].flatMap(([key, writes]) =>

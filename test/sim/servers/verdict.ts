@@ -15,6 +15,8 @@ export interface Circumstances {
   isUnavoidable(key: string): boolean;
   /** True for a key that is back although the servers could prove its deletion. No warning excuses that. */
   isProvablyDeleted?(harm: Harm): boolean;
+  /** True for a key that no node had after the failure, and that a client has written anew. */
+  isLostAndReplaced?(key: string): boolean;
 }
 
 const loss = /\b(?<keys>\d+) keys? (?:was|were) lost in slots? (?<slots>[\d,-]+)/g;
@@ -40,7 +42,8 @@ export function judge(
   exits: readonly Exit[],
   circumstances: Circumstances,
 ): string[] {
-  const { isIdle, hasJournal, isTargetDown, isUnavoidable, isProvablyDeleted } = circumstances;
+  const { isIdle, hasJournal, isTargetDown, isUnavoidable, isProvablyDeleted, isLostAndReplaced } =
+    circumstances;
   const failed = exits.filter(({ code }) => code === 1);
   const [reported, doubted, warned] = [said(failed, loss), said(failed, doubt), said(exits, returns)];
   const lost = harms.filter(({ kind }) => kind === 'missing' || kind === 'outdated');
@@ -52,13 +55,15 @@ export function judge(
     : text;
   const missing = reported.keys + doubted.keys;
   const isMiscounted = isIdle && missing > 0 && missing !== lost.length;
+  const named = /^The lost keys:\n((?: +- .*\n)+)/m.exec(text)?.[1]?.match(/(?<=- ).*/g) ?? [];
+  const hasLoss = lost.length > 0 || (named.length > 0 && named.every((key) => isLostAndReplaced?.(key)));
   const problems = {
     'wrong data': harms.find(({ kind }) => kind === 'wrong')?.text,
     'avoidable loss': lost.find(({ key }) => !isUnavoidable(key))?.text,
     'hidden loss': hasJournal && lost.find((harm) => !isTold(harm))?.text,
     'deleted key is back': harms.find((harm) => harm.kind === 'back' && !isExcused(harm))?.text,
     'wrong count': isMiscounted && `${lost.length} keys are lost, not ${missing}`,
-    'false alarm': lost.length === 0 && /.*(?:\d keys? (?:was|were)|are) lost\b(?! if).*/.exec(text)?.[0],
+    'false alarm': !hasLoss && /.*(?:\d keys? (?:was|were)|are) lost\b(?! if).*/.exec(text)?.[0],
     'needless doubt':
       isIdle && hasJournal && lost.length === 0 && /.*cannot tell whether keys were.*/.exec(certain)?.[0],
   };
