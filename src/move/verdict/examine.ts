@@ -1,5 +1,6 @@
 /** Takes the batches and counts of legs from the journal, and has judge.ts compare them with the present masters. */
 
+import { transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import { readBatches } from '../journal/batches.ts';
@@ -107,11 +108,12 @@ async function* sightings(
   let [waiting, keys]: [{ batch: Batch; fate: Fate }[], number] = [[], 0];
   const isReloaded = scene.masters.target.id === leg.target.id;
   const mayHaveOldCopies = scene.mayHaveOldCopies(leg);
+  const mayBeRefilled = transfersOf(scene.shown.targetInfo ?? new Map()).received > 0;
   const lookUp = async (): Promise<Sighting[]> => {
     const found = await Promise.all(waiting.map(({ batch }) => find(batch, scene, evidence.seenOf(leg))));
     const activity = await scene.activity();
     return waiting.map(({ batch, fate }, index) => ({
-      ...{ batch, fate, activity, isReloaded, mayHaveOldCopies, found: found[index] ?? [] },
+      ...{ batch, fate, activity, isReloaded, mayHaveOldCopies, mayBeRefilled, found: found[index] ?? [] },
       isServed: scene.isServed(batch.slot),
       isElectedAgain:
         isReloaded &&

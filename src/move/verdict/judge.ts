@@ -132,6 +132,8 @@ export interface Sighting {
   readonly isReloaded: boolean;
   /** These may be from a time when it had the slot before. Then a key that exists proves nothing. */
   readonly mayHaveOldCopies?: boolean;
+  /** A repair may have brought keys there since, from a replica that had them. */
+  readonly mayBeRefilled?: boolean;
   /** The target has been a replica, and is the master again without a restart. After planned failovers it has lost nothing. */
   readonly isElectedAgain?: boolean;
 }
@@ -162,7 +164,7 @@ export function judgeKeys(sighting: Sighting, survivors: Survivors): Fate[] {
 
 function judgeKey(
   found: Found,
-  { batch, fate, activity, isServed, isOfFailedRun, isReloaded, mayHaveOldCopies }: Sighting,
+  { batch, fate, activity, isServed, isOfFailedRun, isReloaded, mayHaveOldCopies, mayBeRefilled }: Sighting,
 ): Fate {
   const isLost = fate === 'lost' && batch.isSent;
   switch (found) {
@@ -179,7 +181,7 @@ function judgeKey(
       // A client may have created it anew.
       if (activity.sinceFailure === 'writes' && (isServed || fate === 'lost')) return 'unknown';
       // The snapshot is from a time when the target had the slot before.
-      if (isLost && isOfFailedRun && isReloaded) return 'lost';
+      if (isLost && isOfFailedRun && isReloaded && mayBeRefilled !== true) return 'lost';
       return mayHaveOldCopies === true ? 'unknown' : 'kept';
     default:
       return 'kept';

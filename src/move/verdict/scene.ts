@@ -36,6 +36,8 @@ import {
 
 /** An atomic migration arrives as ordinary commands. These would count as removals. */
 const ofAtomicImports = ['pexpireat', 'hpexpireat', 'hsetex', 'xgroup', 'xsetid', 'xclaim'];
+/** The bytes of up to two PINGs. A new master replicates SELECT before its first write, and the two take more. */
+const bytesWithoutWrite = [0, 14, 28];
 /** A former master that hangs must not delay the move. One that has handed over learns of that within this time. */
 const formerWithinMs = 500;
 
@@ -209,7 +211,7 @@ export class Scene {
     const isUnwritten =
       shown.history.has === 'cut' &&
       info !== undefined &&
-      infoNumber(info, 'master_repl_offset') === shown.history.offset &&
+      bytesWithoutWrite.includes((infoNumber(info, 'master_repl_offset') ?? -1) - shown.history.offset) &&
       before !== undefined;
     const { hasWrites = true, mayHaveCreated = true, mayHaveRemoved = true } = there ?? {};
     const deletions = hasWrites && !isUnwritten ? 'deletions' : 'nothing';

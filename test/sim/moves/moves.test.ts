@@ -72,6 +72,18 @@ it.each([
     'the target is back before the verdict, and is replaced',
     'valkey-9.1, atomic, target, restarts at once, 92',
   ],
+  [
+    'the target returns with an epoch that nobody knows',
+    'redis-6.0, migrate, trib and target, restarts late, 95',
+  ],
+  [
+    'fix has brought keys back from the replica',
+    'redis-6.0, migrate, trib and target, restarts late, 175, new target',
+  ],
+  [
+    'the successor has replicated only a PING',
+    'valkey-9.1, atomic, trib and target, loses power, 90, new target',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',

@@ -83,6 +83,8 @@ export class Failure {
   overMs: number | undefined;
   /** The keys that other nodes had right after it. */
   #survivingKeys = new Set<string>();
+  /** It can return as the master however late: it had no slots, or an epoch of which no other node has heard. */
+  #outlastsElection = false;
   readonly #cluster: Cluster;
   readonly #replicationId: string;
   readonly #formerMasters: readonly unknown[];
@@ -98,8 +100,14 @@ export class Failure {
     this.#replicationId = node.parts.replication.replicationId;
     this.#formerMasters = cluster.replicasOf(node);
     node.unsavedSinceMs = Number.POSITIVE_INFINITY;
+    const { configEpoch } = node.core.state.myself;
     world.scheduler.after(inTransitMs, () => {
-      this.#survivingKeys = application.keysOn(cluster.members.filter((other) => other !== node));
+      const others = cluster.members.filter((other) => other !== node);
+      this.#survivingKeys = application.keysOn(others);
+      const states = others.map(({ core }) => core.state);
+      this.#outlastsElection =
+        states.every(({ currentEpoch }) => currentEpoch < configEpoch) ||
+        states.every(({ nodes }) => nodes.every(({ id, slots }) => id !== this.id || slots.size === 0));
     });
     this.over = ways[way](stage, node).then(() => {
       this.overMs = world.scheduler.timeMs;
@@ -117,14 +125,20 @@ export class Failure {
   }
 
   /**
-   * True if no tool could have kept the key: no other node had it, or the node has returned at once with old files, and
-   * emptied its replica. A running trib prevents that, except after a reboot with an append only file, which has no offset.
+   * True if no tool could have kept the key: no other node had it, or the node has returned as the master with old files,
+   * and emptied its replica. A running trib prevents that, except after a reboot with an append only file, which has no offset.
    */
   hadToLose(key: string, wasWatched: boolean): boolean {
     const hasEmptied = this.#cluster.hasAof
       ? this.way === 'reboots'
       : ['restarts at once', 'reboots'].includes(this.way) && (!wasWatched || this.#isRace);
-    return hasEmptied || !this.#survivingKeys.has(key);
+    const isMasterAgain = this.#outlastsElection && this.node.isUp && this.node.role === 'master';
+    const isEmptied = hasEmptied || (isMasterAgain && !wasWatched && !this.#hasSuccessor);
+    return isEmptied || !this.#survivingKeys.has(key);
+  }
+
+  get #hasSuccessor(): boolean {
+    return this.#cluster.masters.some((node) => this.#formerMasters.includes(node));
   }
 
   /** Without a delay, its replica can have dropped its keys before any tool has seen the restart. */
