@@ -119,7 +119,8 @@ export function awaitingElection(steps: readonly Step[], plan: Plan, topology: T
       replicasOf(topology, node.id).some(
         ({ view, flags }) =>
           view !== undefined &&
-          (ownsSlots(node, topology) ||
+          // A replica that has not heard of the first slot of its master does not stand for election.
+          ((ownsSlots(node, topology) && lineIn(view, node.id)?.slots.length !== 0) ||
             (hasTrait(versionFrom(view), 'elects-without-slots') &&
               !flags.includes('nofailover') &&
               targets.has(node.id))),

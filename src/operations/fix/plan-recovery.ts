@@ -7,7 +7,7 @@ import { describeState, isUp, peerConnectedTo, stateOf } from '../../cluster/nod
 import { type Outage, type Recovery, replacesUnreachable } from '../../cluster/recovery.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { isCutOff, mayHaveMoved } from '../../cluster/separation.ts';
-import { type ClusterNode, nameOfNode, namesOf, type Topology } from '../../cluster/topology.ts';
+import { type ClusterNode, lineIn, nameOfNode, namesOf, type Topology } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { promotionStep } from '../../move/recovery/plan-shards.ts';
@@ -74,7 +74,12 @@ export function recoverySteps(
     if (master !== undefined && decision.action !== 'adopt') {
       // An election needs a majority, and fails within two node timeouts of another one.
       promotions.push({ kind: 'failover', replica: node, master: refTo(master), way: 'takeover' });
-      if (members.length > 0) notices.push({ kind: 'announce-slots', owner: node, slots, nodes: members });
+      // It inherits only the slots of which it has heard.
+      const known = successor.view && lineIn(successor.view, master.id);
+      if (known !== undefined && outage.slots.within(known.slots).size < outage.slots.size)
+        adoptions.push({ kind: 'adopt', node, slots, members });
+      else if (members.length > 0)
+        notices.push({ kind: 'announce-slots', owner: node, slots, nodes: members });
       continue;
     }
     adoptions.push({ kind: 'adopt', node, slots, members });

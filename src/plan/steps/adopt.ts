@@ -7,7 +7,7 @@ import { carriesNoKeys, nodeIfBlank } from './traits.ts';
 
 export interface Adopt {
   readonly kind: 'adopt';
-  /** A node that has lost its nodes.conf, or a replica without a master. */
+  /** A node that has lost its nodes.conf, a replica without a master, or one that has not heard of all slots of its master. */
   readonly node: NodeRef;
   readonly slots: readonly SlotRange[];
   /** The other nodes of the cluster. */

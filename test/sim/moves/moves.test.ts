@@ -84,6 +84,10 @@ it.each([
     'the successor has replicated only a PING',
     'valkey-9.1, atomic, trib and target, loses power, 90, new target',
   ],
+  [
+    'the replica has not heard of the first slot',
+    'redis-6.0, migrate, trib then target, stays dead, 98, new target',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',

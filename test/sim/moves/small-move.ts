@@ -193,11 +193,14 @@ class SmallMove {
   #outages(): string[] {
     const failure = this.#failure;
     const isOfMaster = failure !== undefined && failure.node !== this.#replica;
-    const limitMs = isOfMaster ? failure.timeMs + 3 * nodeTimeoutMs : 0;
+    let limitMs = isOfMaster ? failure.timeMs + 3 * nodeTimeoutMs : 0;
     // A master that returns with a first slot of which nobody has heard is still marked as failed, until the next PING.
     const backMs = this.#has('new target') && failure?.node === this.#target ? failure.overMs : undefined;
     const isAtReturn = (timeMs: number): boolean =>
       backMs !== undefined && Math.abs(timeMs - backMs) <= clusterCronMs;
+    // One that has won its shard back by its epoch is marked as failed for up to twice the node timeout more.
+    if (failure?.isMasterAgain === true && failure.promotion !== undefined)
+      limitMs = (failure.overMs ?? 0) + 2 * nodeTimeoutMs;
     const down = this.#stage.application.downs.find(
       ({ timeMs, node }) => timeMs > limitMs && node !== failure?.node && !isAtReturn(timeMs),
     );

@@ -132,13 +132,14 @@ export class Failure {
     const hasEmptied = this.#cluster.hasAof
       ? this.way === 'reboots'
       : ['restarts at once', 'reboots'].includes(this.way) && (!wasWatched || this.#isRace);
-    const isMasterAgain = this.#outlastsElection && this.node.isUp && this.node.role === 'master';
-    const isEmptied = hasEmptied || (isMasterAgain && !wasWatched && !this.#hasSuccessor);
-    return isEmptied || !this.#survivingKeys.has(key);
+    return hasEmptied || (this.isMasterAgain && !wasWatched) || !this.#survivingKeys.has(key);
   }
 
-  get #hasSuccessor(): boolean {
-    return this.#cluster.masters.some((node) => this.#formerMasters.includes(node));
+  /** It has returned after the time for an election, and is the only master of its shard. */
+  get isMasterAgain(): boolean {
+    const { masters } = this.#cluster;
+    const hasSuccessor = masters.some((node) => this.#formerMasters.includes(node));
+    return this.#outlastsElection && masters.includes(this.node) && !hasSuccessor;
   }
 
   /** Without a delay, its replica can have dropped its keys before any tool has seen the restart. */
