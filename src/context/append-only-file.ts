@@ -2,19 +2,15 @@
 
 import type { NodeClient } from '../client/node-client.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
-import { type Attempt, poll } from '../core/poll.ts';
+import { poll } from '../core/poll.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { type Context, stillWaiting } from './context.ts';
-import { note } from './events.ts';
-
-const reportAfterMs = 1000;
+import { type Context, reportingWait } from './context.ts';
 
 /** Waits as long as the server works on the file, which only its size limits. Throws a TribError, or Interrupted. */
 export async function untilAppendOnlyFile(client: NodeClient, context: Context): Promise<void> {
-  const { clock, signal, emit } = context;
+  const { clock, signal } = context;
   const name = formatAddress(client.address);
-  let isReported = false;
-  const isComplete = async ({ elapsedMs }: Attempt): Promise<boolean> => {
+  const isComplete = async (): Promise<boolean> => {
     const info = await client.info('persistence');
     const [isRunning, isDue] = ['in_progress', 'scheduled'].map(
       (state) => info.get(`aof_rewrite_${state}`) === '1',
@@ -26,10 +22,8 @@ export async function untilAppendOnlyFile(client: NodeClient, context: Context):
         'failed',
         `${name} could not write its append only file. See its log and its disk.`,
       );
-    const state = stillWaiting(context, `${name} is writing its append only file`);
-    if (!isReported && elapsedMs > reportAfterMs) emit(note(`Waiting: ${state}.`));
-    isReported = elapsedMs > reportAfterMs;
     return false;
   };
-  if (!(await poll(isComplete, { clock, signal }))) throw new Interrupted();
+  const onWait = reportingWait(context, `${name} is writing its append only file`);
+  if (!(await poll(isComplete, { clock, signal, onWait }))) throw new Interrupted();
 }

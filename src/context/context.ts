@@ -9,7 +9,7 @@ import type { Random } from '../core/random.ts';
 import type { MoveOptions, NodeRef, Plan, Shard, Step } from '../plan/plan.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
-import type { TribEvent } from './events.ts';
+import { note, type TribEvent } from './events.ts';
 import type { CrashWatch } from './guards/crash-watch.ts';
 import type { Guards } from './guards/guards.ts';
 import type { Job } from './jobs/job.ts';
@@ -109,10 +109,26 @@ export async function waitFor<Reason>(
   return hasWaited ? 'done' : 'already';
 }
 
+const reportAfterMs = 1000;
+
 /** Shows the operator one of the `missing` things that a wait is for, and returns it. */
 export function stillWaiting({ emit }: Pick<Context, 'emit'>, example: string, missing = 1): string {
   emit({ type: 'waiting', missing, example });
   return example;
+}
+
+/** An `onWait` for a wait without a limit. After a second it shows the state, and says it once in a pipe too. */
+export function reportingWait(
+  context: Pick<Context, 'emit'>,
+  state: string,
+): (answer: unknown, attempt: Attempt) => void {
+  let isReported = false;
+  return (_, { elapsedMs }) => {
+    if (elapsedMs <= reportAfterMs) return;
+    stillWaiting(context, state);
+    if (!isReported) context.emit(note(`Waiting: ${state}.`));
+    isReported = true;
+  };
 }
 
 /** Held by a running step. */

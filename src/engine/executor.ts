@@ -77,16 +77,13 @@ export async function execute(
   const changed = new TemporarySettings();
   const context = { ...base, failovers: new MasterTracker(plan, base) };
   for (const master of base.evidence.holdings.filter(({ id }) => volatileIds.includes(id)))
-    await context.failovers.protect({ master, replicas: master.replicas }, master.runId, new SlotSet());
+    context.failovers.protect({ master, replicas: master.replicas }, master.runId, new SlotSet());
   try {
     for (let index = 0; index < pieces.length; ) {
       const group = groupAt(pieces, index);
       const steps = group.map(({ step }) => step);
       if (steps.some(({ kind }) => afterMoves.includes(kind)))
-        await secureMoves(
-          uninterruptible(context),
-          steps[0]?.kind !== 'replicate' && stepsOf(plan.steps, 'reset').length > 0,
-        );
+        await secureMoves(uninterruptible(context), whenErased(steps, plan));
       changed.begin(steps);
       const leftOfGroup = await runGroup(group, plan.steps.length, context);
       // The caller may abort in response to an event.
@@ -95,7 +92,7 @@ export async function execute(
       const left = [...leftOfGroup, ...pieces.slice(index).map(({ step }) => step)];
       if (leftOfGroup.length > 0 || (context.signal.aborted && left.length > 0)) {
         await changed.setBack(context);
-        await secureMoves(context, false).catch(ifFailed(undefined));
+        await secureMoves(context, 'never').catch(ifFailed(undefined));
         context.emit({ type: 'interrupted', left });
         return;
       }
@@ -103,7 +100,7 @@ export async function execute(
     }
     for (const step of await context.failovers.reunions())
       await runStep(step, { ...context, atomic: undefined });
-    await secureMoves(context, false);
+    await secureMoves(context, 'never');
   } catch (error) {
     await changed.setBack(context);
     // What cannot be examined at once is left to the next run.
@@ -273,4 +270,9 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
 function runStep(step: Step, context: MoveContext): Promise<Outcome | Step> {
   // The table pairs each kind with its runner; TypeScript cannot follow that through a union.
   return (runners[step.kind] as Runner<Step>)(step, context);
+}
+
+function whenErased([next]: readonly Step[], plan: Plan): 'next' | 'later' | 'never' {
+  if (stepsOf(plan.steps, 'reset').length === 0) return 'never';
+  return next?.kind === 'replicate' ? 'later' : 'next';
 }

@@ -3,10 +3,11 @@
 import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { redisCli } from '../../cluster/remedy.ts';
-import { type StepContext, stillWaiting } from '../../context/context.ts';
+import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
+import { reportingWait, type StepContext } from '../../context/context.ts';
 import { inMessage } from '../../core/advice.ts';
 import { delay } from '../../core/clock.ts';
-import { TribError } from '../../core/errors.ts';
+import { Interrupted, TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { Semaphore } from '../../core/semaphore.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -20,12 +21,13 @@ const fsyncBeginsMs = 1100;
 /** A disk that cannot keep up with the clients is never idle. Only --durable waits longer. */
 const idleDiskWithinMs = 10_000;
 const busyPauseMs = 100;
-const reportAfterMs = 1000;
+const noFsyncBesideChild = 'no-appendfsync-on-rewrite';
 const childFields = ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress'];
 
 const hints = {
   refused: 'It would lose them in a restart. If it is to keep its data, run BGSAVE there.',
   failed: 'It would lose them in a restart. See its log, and run BGSAVE there.',
+  rewriting: 'It could lose them if it stops before that has ended.',
   unsynced: 'It could lose them in a power failure. See its log and its disk.',
 };
 
@@ -42,30 +44,43 @@ export class NotSaved extends TribError {
 }
 
 /** Any save that fails has this effect with stop-writes-on-bgsave-error. */
-function writesStopped({ address }: NodeClient): TribError {
-  return new TribError(
-    'failed',
-    `The keys have moved, but ${formatAddress(address)} refuses all writes now (MISCONF), because the BGSAVE that trib ran there has failed.`,
-    {
-      hint: `See its log and the free space of its disk. The next BGSAVE that succeeds ends this. To accept writes without a snapshot: ${inMessage(redisCli({ address }, 'config', 'set', 'stop-writes-on-bgsave-error', 'no'))}`,
-    },
-  );
+class WritesStopped extends TribError {
+  constructor({ address }: NodeClient) {
+    super(
+      'failed',
+      `The keys have moved, but ${formatAddress(address)} refuses all writes now (MISCONF), because the BGSAVE that trib ran there has failed.`,
+      {
+        hint: `See its log and the free space of its disk. The next BGSAVE that succeeds ends this. To accept writes without a snapshot: ${inMessage(redisCli({ address }, 'config', 'set', 'stop-writes-on-bgsave-error', 'no'))}`,
+      },
+    );
+  }
+}
+
+/** Lets the servers of one host write their files in turn. They may share a disk, so none tries after one has stopped its writes. */
+export class Disk {
+  readonly #turn = new Semaphore();
+  #failure: WritesStopped | undefined;
+
+  write(work: () => Promise<boolean>): Promise<boolean> {
+    return this.#turn.run(async () => {
+      if (this.#failure !== undefined) throw this.#failure;
+      return work().catch((error: unknown) => {
+        if (error instanceof WritesStopped) this.#failure = error;
+        throw error;
+      });
+    });
+  }
 }
 
 /**
- * Writes a snapshot if the target has save points and no append only file, or waits for the next fsync of that file. Returns false
- * if that is needed, but the operator has interrupted. `forks`: lets one server write a whole file at a time. Throws a NotSaved
- * or another TribError.
+ * Writes a snapshot if the target has save points and no append only file, or waits until that file is complete and synced.
+ * Returns false if that is needed, but the operator has interrupted. Throws a NotSaved or another TribError.
  */
-export function saveTarget(
-  target: NodeClient,
-  context: StepContext,
-  forks = new Semaphore(),
-): Promise<boolean> {
+export function saveTarget(target: NodeClient, context: StepContext, disk = new Disk()): Promise<boolean> {
   return context.guards.of(target).saving.run(async () => {
     const [info, settings] = await Promise.all([
       infoOnceLoaded(target, [['INFO', 'persistence']]),
-      askSettings(target, ['save', 'appendfsync']),
+      askSettings(target, ['save', 'appendfsync', noFsyncBesideChild]),
     ]);
     if (context.signal.aborted && infoNumber(info, 'rdb_changes_since_last_save') === 0) return true;
     // A server without save points would load that snapshot at any later restart.
@@ -76,34 +91,54 @@ export function saveTarget(
         'refused',
       );
     if (!hasAppendOnlyFile(info))
-      return !settings?.get('save') || forks.run(() => writeFile(target, 'BGSAVE', context));
-    const policy = settings?.get('appendfsync');
+      return !settings?.get('save') || disk.write(() => writeFile(target, 'BGSAVE', context));
     const isDurable = context.moveOptions.durable === true;
-    if (policy === 'always') return true;
-    if (policy === 'no') return !isDurable || forks.run(() => writeFile(target, 'BGREWRITEAOF', context));
+    if (isDurable && settings?.get('appendfsync') === 'no')
+      return disk.write(() => writeFile(target, 'BGREWRITEAOF', context));
+    await untilSynced(target, settings ?? new Map(), context);
     // After Ctrl-C, the server syncs by itself.
-    return (await untilSynced(target, isDurable, context)) || !isDurable;
+    return !(isDurable && context.signal.aborted);
   });
 }
 
-/** Returns false after an interruption. */
-async function untilSynced(target: NodeClient, isDurable: boolean, context: StepContext): Promise<boolean> {
-  // With no-appendfsync-on-rewrite, nothing is synced during a rewrite.
-  const fields = ['aof_pending_bio_fsync', ...(isDurable ? ['aof_rewrite_in_progress'] : [])];
-  const isIdle = async (): Promise<boolean> => {
-    const info = await untilIdle(target, fields, context, isDurable ? undefined : idleDiskWithinMs);
-    if (info?.get('aof_last_write_status') === 'err')
-      throw new NotSaved(target, 'it cannot write its append only file', 'unsynced');
-    if (info === undefined && !context.signal.aborted)
-      throw new NotSaved(target, 'its disk is too slow to sync its append only file', 'unsynced');
-    return !context.signal.aborted;
-  };
-  // The server holds writes back while an earlier fsync runs.
-  if (!(await isIdle())) return false;
-  await delay(context.clock, fsyncBeginsMs);
-  // With a low `hz`, it takes a request to begin the fsync.
-  await target.info('persistence');
-  return isIdle();
+async function untilSynced(
+  target: NodeClient,
+  settings: ReadonlyMap<string, string>,
+  context: StepContext,
+): Promise<void> {
+  const waitsForFsync = (settings.get('appendfsync') ?? 'everysec') === 'everysec' && !context.signal.aborted;
+  if (waitsForFsync) {
+    // The server holds writes back while an earlier fsync runs.
+    await untilDiskIsIdle(target, context);
+    await delay(context.clock, fsyncBeginsMs);
+  }
+  // This request also lets a server with a low `hz` begin its fsync.
+  await untilRewritten(target, context);
+  if (settings.get(noFsyncBesideChild) === 'yes' && !context.signal.aborted) {
+    await untilIdle(target, childFields, context);
+    await delay(context.clock, fsyncBeginsMs);
+  }
+  if (waitsForFsync) await untilDiskIsIdle(target, context);
+}
+
+/** No server shows whether a rewrite is the first, before whose end there is no file. */
+async function untilRewritten(target: NodeClient, context: StepContext): Promise<void> {
+  try {
+    await untilAppendOnlyFile(target, context);
+  } catch (error) {
+    if (!(error instanceof Interrupted)) throw error;
+    if (context.moveOptions.durable !== true)
+      throw new NotSaved(target, 'it is still rewriting its append only file', 'rewriting');
+  }
+}
+
+async function untilDiskIsIdle(target: NodeClient, context: StepContext): Promise<void> {
+  const timeoutMs = context.moveOptions.durable === true ? undefined : idleDiskWithinMs;
+  const info = await untilIdle(target, ['aof_pending_bio_fsync'], context, timeoutMs);
+  if (info?.get('aof_last_write_status') === 'err')
+    throw new NotSaved(target, 'it cannot write its append only file', 'unsynced');
+  if (info === undefined && !context.signal.aborted)
+    throw new NotSaved(target, 'its disk is too slow to sync its append only file', 'unsynced');
 }
 
 async function writeFile(
@@ -124,7 +159,7 @@ async function writeFile(
       after.get(command === 'BGSAVE' ? 'rdb_last_bgsave_status' : 'aof_last_bgrewrite_status') !== 'err'
     )
       return true;
-    else if (command === 'BGSAVE' && (await stopsWrites(target))) throw writesStopped(target);
+    else if (command === 'BGSAVE' && (await stopsWrites(target))) throw new WritesStopped(target);
     else throw new NotSaved(target, `${command} failed`, 'failed');
   }
   return false;
@@ -148,9 +183,7 @@ async function untilIdle(
     signal: context.signal,
     timeoutMs,
     until: isIdle,
-    onWait: (_, { elapsedMs }) =>
-      elapsedMs > reportAfterMs &&
-      stillWaiting(context, `${formatAddress(target.address)} is saving the moved keys`),
+    onWait: reportingWait(context, `${formatAddress(target.address)} is saving the moved keys`),
   });
   return isIdle(info) ? info : undefined;
 }

@@ -5,11 +5,9 @@ import { redisCli } from '../../cluster/remedy.ts';
 import { type Outcome, uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { advice, inMessage } from '../../core/advice.ts';
-import { allEnded } from '../../core/all-ended.ts';
 import { within } from '../../core/clock.ts';
 import { filterAsync, getOrAdd } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
-import { Semaphore } from '../../core/semaphore.ts';
 import { type NodeRef, nameOfRef, skipsSave } from '../../plan/plan.ts';
 import type { DeleteOldCopies, PutBack } from '../../plan/steps/recovery.ts';
 import { distinctNodes } from '../../plan/steps/step-kind.ts';
@@ -18,11 +16,11 @@ import { fetchNodes, fetchOwnNode, ownLineOf } from '../../survey/cluster-nodes.
 import type { MoveContext } from '../context.ts';
 import { EndChanged } from '../ends.ts';
 import type { Leg } from '../journal/records.ts';
-import { auditMoves } from '../verdict/audit.ts';
+import { auditMoves, failedLegs } from '../verdict/audit.ts';
 import { isIntact } from '../verdict/judge.ts';
 import { auditRestarts } from '../verdict/restarts.ts';
 import { findOldCopies, oldCopiesLeft, recordTransfers } from './old-copies.ts';
-import { NotSaved, saveTarget } from './save-target.ts';
+import { Disk, NotSaved, saveTarget } from './save-target.ts';
 
 /** A target can fail while it saves. Then its successor is examined, and saves. */
 const maxRounds = 3;
@@ -37,17 +35,20 @@ export async function putBack({ legIds }: PutBack, context: MoveContext): Promis
   return 'done';
 }
 
-/** `erasesFiles`: the plan is about to empty a node, whose files may be the last copy. Throws a TribError. */
-export async function secureMoves(context: MoveContext, erasesFiles: boolean): Promise<void> {
+/** `erasesFiles`: when the plan will empty a node, whose files may be the last copy. Throws a TribError. */
+export async function secureMoves(
+  context: MoveContext,
+  erasesFiles: 'next' | 'later' | 'never',
+): Promise<void> {
   const { evidence } = context;
   let [unjudged, settled]: [Leg[], Leg[]] = [[], []];
   for (let round = 1; evidence.legs.length + evidence.earlierTargets.length > 0; round++) {
     try {
       unjudged = await auditMoves(context);
-      settled = await settleAll(context, unjudged, erasesFiles);
+      settled = await settleAll(context, unjudged, erasesFiles !== 'never');
       break;
     } catch (error) {
-      if (!(error instanceof ConnectionLost) || round === maxRounds) throw error;
+      if (round === maxRounds || !(await isOfFailedTarget(error, context))) throw error;
     }
   }
   await auditRestarts(context);
@@ -55,12 +56,19 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
   // They may be deleted only while the targets have the keys, so a later run has to judge these again.
   if (oldCopies.length > 0) await recordTransfers(evidence, context.pool);
   else for (const leg of settled) evidence.end(leg);
-  if (erasesFiles && evidence.damage.length > 0)
+  if (erasesFiles === 'next' && evidence.damage.length > 0)
     throw new TribError(
       'failed',
       'No node was removed, because its files may have keys that are missing now.',
     );
   if (oldCopies.length > 0) throw oldCopiesLeft(oldCopies);
+}
+
+/** A machine that fails in silence closes no connection. */
+async function isOfFailedTarget(error: unknown, context: MoveContext): Promise<boolean> {
+  if (error instanceof ConnectionLost) return true;
+  const isSilence = error instanceof TribError && error.code === 'timeout';
+  return isSilence && (await failedLegs(context.evidence.legs, context)).length > 0;
 }
 
 /** Returns the legs that may end. */
@@ -75,16 +83,15 @@ async function settleAll(
   if (unjudged[0] !== undefined && context.plan.operation !== 'fix') throw notCounted(unjudged[0]);
   const legs = evidence.legs.filter((leg) => !evidence.unresolved.has(leg.id) && !unjudged.includes(leg));
   const targets = distinctNodes([...evidence.earlierTargets, ...legs.map(({ target }) => target)]);
-  // Each snapshot takes memory and the disk of its host.
-  const forksOfHosts = new Map<string, Semaphore>();
+  const disks = new Map<string, Disk>();
   const settleOne = async (target: NodeRef): Promise<void> => {
     const own = legs.filter((leg) => leg.target.id === target.id);
-    const forks = getOrAdd(forksOfHosts, target.address.host, () => new Semaphore());
+    const disk = getOrAdd(disks, target.address.host, () => new Disk());
     if (
       own.some((leg) => evidence.hasSent(leg)) ||
       evidence.earlierTargets.some(({ id }) => id === target.id)
     )
-      await save(target, { erasesFiles, forks }, context);
+      await save(target, { erasesFiles, disk }, context);
     if (own.length > 0) settled.push(...(await settle(target, own, context)));
   };
   // Until an owner has saved the keys of a roll-back, only the snapshot of their former target has them.
@@ -92,9 +99,22 @@ async function settleAll(
     legs.some((leg) => leg.isReturn === true && leg.target.id === id),
   );
   for (const some of [owners, targets.filter((target) => !owners.includes(target))])
-    await allEnded(some.map(settleOne));
+    await allReported(some.map(settleOne), context);
   evidence.earlierTargets.length = 0;
   return settled;
+}
+
+/** Throws the first error when all tasks have ended. Each other target may need the operator too, so its error is a warning. */
+async function allReported(tasks: readonly Promise<void>[], { emit }: MoveContext): Promise<void> {
+  const results = await Promise.allSettled(tasks);
+  const errors = new Set<unknown>(
+    results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : [])),
+  );
+  const [first, ...others] = errors;
+  for (const error of others)
+    if (error instanceof TribError && !(error instanceof ConnectionLost))
+      emit(warning([error.message, error.hint ?? []].flat().join(' ')));
+  if (errors.size > 0) throw first;
 }
 
 function notCounted({ source, target }: Leg): TribError {
@@ -138,7 +158,7 @@ async function settle(node: NodeRef, legs: readonly Leg[], context: MoveContext)
 
 async function save(
   node: NodeRef,
-  { erasesFiles, forks }: { readonly erasesFiles: boolean; readonly forks: Semaphore },
+  { erasesFiles, disk }: { readonly erasesFiles: boolean; readonly disk: Disk },
   context: MoveContext,
 ): Promise<void> {
   const { pool, plan, moveOptions, emit } = context;
@@ -151,7 +171,7 @@ async function save(
       await saveTarget(
         pool.at(node),
         { ...context, signal: isUnapproved ? AbortSignal.abort() : signal },
-        forks,
+        disk,
       )
     )
       return;

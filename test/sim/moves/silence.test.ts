@@ -318,6 +318,11 @@ describe('The probe of a port', () => {
 });
 
 describe('The save at the end', () => {
+  const breakSnapshots = (node: Server): void => {
+    const file = join(world().dir, String(node.port), 'dump.rdb');
+    rmSync(file);
+    mkdirSync(join(file, 'in the way'), { recursive: true });
+  };
   const unsaved = async (node: Server) =>
     /rdb_changes_since_last_save:(\d+)/.exec(String(await node.call('INFO', 'persistence')))?.[1] !== '0';
 
@@ -343,9 +348,7 @@ describe('The save at the end', () => {
   ])('fails with stop-writes-on-bgsave-error %s', async (value, exitCode, said) => {
     const { target, move } = await start();
     await target.call('CONFIG', 'SET', 'stop-writes-on-bgsave-error', value);
-    const file = join(world().dir, String(target.port), 'dump.rdb');
-    rmSync(file);
-    mkdirSync(join(file, 'in the way'), { recursive: true });
+    breakSnapshots(target);
     expect(await move([])).toEqual({ code: exitCode, text: expect.stringContaining(said) });
   });
 
@@ -373,6 +376,64 @@ describe('The save at the end', () => {
       code: 0,
       text: expect.stringContaining('its disk is too slow'),
     });
+  });
+
+  it('waits for the first append only file', async () => {
+    const { target, move } = await start();
+    await target.call('CONFIG', 'SET', 'rdb-key-save-delay', 500_000);
+    const said = await move([], 4, () => target.call('CONFIG', 'SET', 'appendonly', 'yes'));
+    expect([said, String(await target.call('INFO', 'persistence'))]).toEqual([
+      { code: 0, text: expect.stringContaining('is writing its append only file') },
+      expect.stringContaining('aof_rewrite_in_progress:0'),
+    ]);
+  });
+
+  it('waits for a snapshot that holds back the fsync', async () => {
+    const config = { 'no-appendfsync-on-rewrite': 'yes', 'rdb-key-save-delay': '200000' };
+    const { target, move } = await start({ hasAof: true });
+    await target.call('CONFIG', 'SET', ...Object.entries(config).flat());
+    expect(await move([], 4, () => target.call('BGSAVE'))).toMatchObject({ code: 0 });
+    target.cutPower();
+    await target.boot();
+    expect(await target.call('DBSIZE')).toBe(80);
+  });
+
+  it('is repeated on the successor of a target that goes silent', async () => {
+    const { cluster, target, move } = await start();
+    const [replica] = cluster.replicasOf(target) as [Server];
+    await target.call('CONFIG', 'SET', 'rdb-key-save-delay', 100_000);
+    const { code } = await move([], 8, async () => {
+      await whenSent(target, /\nBGSAVE\r/, () => world().sleep(100));
+      target.cutPower();
+    });
+    expect([code, replica.role, await unsaved(replica)]).toEqual([0, 'master', false]);
+  });
+
+  it('stops the writes of only one target on a host', async () => {
+    const { source, target, third, run } = await start();
+    for (let index = 0; index < 4; index++) await source.call('SET', keyOf(5460, index), index);
+    for (const node of [target, third]) breakSnapshots(node);
+    const { code, text } = await run('drain', source.address, '--yes');
+    const pongs = await Promise.allSettled([target, third].map((node) => node.call('PING')));
+    expect([code, text, pongs.filter(({ status }) => status === 'rejected').length]).toEqual([
+      1,
+      expect.stringContaining('refuses all writes now'),
+      1,
+    ]);
+  });
+
+  it('must succeed before del-node empties a file', async () => {
+    const { cluster, source, target, third, run } = await start();
+    for (const node of [target, third]) {
+      await node.call('CONFIG', 'SET', 'stop-writes-on-bgsave-error', 'no');
+      breakSnapshots(node);
+    }
+    const { code, text } = await run('del-node', source.address, '--drain', '--yes');
+    expect([code, text, cluster.members.includes(source)]).toEqual([
+      1,
+      expect.stringContaining('BGSAVE failed'),
+      true,
+    ]);
   });
 
   it('cannot be left out with --durable', async () => {
