@@ -82,6 +82,7 @@ function whereToLook(
         ]),
     'A copy may still be in:',
     `  - ${fileOf(leg.source)}, or that of its replicas, until the next save`,
+    `  - an append only file of ${source} or its replicas, until the next rewrite; it has their deletion too`,
     ...(leg.target.id === master.id
       ? []
       : [`  - ${fileOf(leg.target)}, or its append only file, until it rejoins`]),
@@ -111,7 +112,7 @@ export function copyFilesNow({ source, target }: Leg, isTargetCutOff: boolean): 
   const save = inMessage(redisCli(target, '--rdb', 'FILE'));
   const what = isTargetCutOff
     ? `${nameOfRef(target)} is cut off, and deletes its keys when it rejoins. Save them now: ${save}`
-    : `If it exists, copy ${fileOf(source)} now: its next save overwrites it.`;
+    : `Copy ${fileOf(source)} now, and its append only file if it has one: the next save or rewrite overwrites them.`;
   return `Moved keys may be missing; the details follow at the end. ${what}`;
 }
 
