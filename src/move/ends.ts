@@ -111,11 +111,15 @@ export async function prepareEnds(
     stream: connect(step.source),
     requested,
   };
+  // A master that returns during the election of its replica would never become ready.
+  const stopWatching = context.failovers.watch(step, [], () => closeEnds(own));
   try {
     return await prepare(own, context);
   } catch (error) {
     closeEnds(own);
     throw error;
+  } finally {
+    stopWatching();
   }
 }
 

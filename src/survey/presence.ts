@@ -20,7 +20,7 @@ export async function isAbsent(node: NodeRef, context: { readonly pool: ClientPo
 export async function presenceOf(node: NodeRef, { pool }: { readonly pool: ClientPool }): Promise<Presence> {
   const client = pool.at(node);
   const ask = async (): Promise<Presence> => {
-    const answer = await client.pipeline([['PING']]).catch(asFailure);
+    const answer = await client.pipeline([['PING']], { waitMs: 0 }).catch(asFailure);
     if (Array.isArray(answer)) return 'there';
     if (isRefused(answer) || answer instanceof OtherServer) return 'gone';
     return pool.directory.livenessAt(client.address).isDown ? 'failed' : 'silent';

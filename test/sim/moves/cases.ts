@@ -40,7 +40,15 @@ const failures: readonly Pick<Case, 'victim' | 'way'>[] = [
   { victim: 'trib', way: 'stays dead' },
   ...nodes.flatMap((victim) => allWays.map((way) => ({ victim, way }))),
   ...nodesWithTrib.flatMap((victim) =>
-    (['restarts at once', 'restarts late', 'stays dead', 'loses power'] as const).map((way) => ({
+    (
+      [
+        'restarts at once',
+        'returns during the election',
+        'restarts late',
+        'stays dead',
+        'loses power',
+      ] as const
+    ).map((way) => ({
       victim,
       way,
     })),

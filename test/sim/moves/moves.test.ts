@@ -88,6 +88,10 @@ it.each([
     'the replica has not heard of the first slot',
     'redis-6.0, migrate, trib then target, stays dead, 98, new target',
   ],
+  [
+    'the source returns during the election',
+    'redis-7.0, migrate, source, returns during the election, 97, early, writes, aof',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',

@@ -19,6 +19,8 @@ const fullSlots = [first, first + 1, first + 2, last];
 const stayingSlots = [0, 5461, 16_383];
 const nodeTimeoutMs = 2000;
 const lagMs = 150;
+/** Only a wait that has run into --join-timeout takes longer. */
+const longestWaitMs = 40_000;
 const clusterCronMs = 100;
 /** The plan begins with the announcement of the job. */
 const begin = /\nSETNAME\r/;
@@ -149,6 +151,9 @@ class SmallMove {
       striking = this.#strike(trib);
     });
     const exit = await trib.exited.finally(unwatch);
+    const tookMs = world.scheduler.timeMs - (this.#failure?.overMs ?? world.scheduler.timeMs);
+    if (tookMs > longestWaitMs)
+      application.failures.push(`stall: it ended ${Math.round(tookMs / 1000)} s after the failure`);
     this.#isTargetDownAtExit = !this.#target.isUp && this.#replica.role === 'replica';
     const open = this.#failure === undefined && exit.code === 0 ? cluster.whyNotWhole : undefined;
     if (open !== undefined) application.failures.push(`false success: ${open}`);

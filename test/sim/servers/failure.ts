@@ -31,6 +31,16 @@ const ways = {
     await untilAfterElection(stage);
     await node.boot();
   },
+  async 'returns during the election'({ world, cluster }, node) {
+    const { id } = node;
+    await node.crash();
+    const isMarked = ({ core }: Server): boolean =>
+      core.state.nodes.some((one) => one.id === id && one.failed);
+    for (let ms = 0; ms < 2 * cluster.nodeTimeoutMs && !cluster.members.some(isMarked); ms += 20)
+      await world.sleep(20);
+    await world.sleep(world.random.below(1000));
+    await node.boot();
+  },
   async 'stays dead'(stage, node) {
     await node.crash();
     await untilAfterElection(stage);
