@@ -190,7 +190,9 @@ class Life {
   async #followAdvice({ stdout, stderr }: Exit): Promise<void> {
     const cluster = this.#cluster;
     const [, notReset] = /(\S+) does not answer, so it was not reset/.exec(stdout + stderr) ?? [];
-    await cluster.members.find(({ address }) => address === notReset)?.call('CLUSTER', 'RESET', 'SOFT');
+    const returned = cluster.members.find(({ address }) => address === notReset);
+    if (returned?.role === 'master') await returned.call('FLUSHALL');
+    await returned?.call('CLUSTER', 'RESET', 'SOFT');
     const [, notTold, removed] =
       /(\S+) is unreachable. When it returns, it may add (\S+)/.exec(stdout + stderr) ?? [];
     // It exits with 2 if no node knows the removed one any more.
