@@ -20,6 +20,8 @@ export class Directory {
   readonly detours = new Map<string, Detour>();
   /** The replication IDs of masters that were replaced while they were cut off from the cluster. */
   readonly cutOff = new Set<string>();
+  /** The IDs of the masters whose failover this run has followed. One that had no slots returns as a master. */
+  readonly replaced = new Set<string>();
   readonly #shared = new Set<string>();
   readonly #clusters = new Map<string, ReadonlySet<string>>();
   readonly #liveness = new Map<string, Liveness>();

@@ -247,6 +247,7 @@ export class MasterTracker implements Failovers {
     const key = `${former.id} ${master.id}`;
     if (this.#reported.has(key)) return;
     this.#reported.set(key, former);
+    this.#pool.directory.replaced.add(former.id);
     emit(successionNote({ former, master }));
   }
 }

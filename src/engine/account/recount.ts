@@ -169,7 +169,8 @@ export class Recount {
     const self = info?.get('role') === 'master' ? server : undefined;
     // A master without slots returns as a master, also beside its successor.
     const runId = nodeById(topology, id)?.view?.runId;
-    if (self !== undefined && (runId === undefined || runId === info?.get('run_id'))) return self;
+    const isSameRun = runId === undefined || runId === info?.get('run_id');
+    if (self !== undefined && isSameRun && !this.pool.directory.replaced.has(id)) return self;
     const replicas = topology.nodes.filter(({ masterId }) => masterId === id);
     const master = { id, address, busPort: 0 };
     const successor = masterNow(master, await this.topology(), [...shardsIn(plan), { master, replicas }]);

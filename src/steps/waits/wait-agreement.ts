@@ -17,6 +17,7 @@ import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import { askNode } from '../../survey/ask-node.ts';
+import { ownLineOf } from '../../survey/cluster-nodes.ts';
 import { introduce } from '../../transfer/meets.ts';
 
 /** Time before the first MEET, and between further ones. */
@@ -68,7 +69,11 @@ async function queryRelevant(
     // It has died, and was removed after the plan was made.
     if (first !== undefined && first.lines.length > 1 && line === undefined)
       return view.then(() => true, ifFailed(false));
-    return !(line?.flags.includes('fail') && line.slots.length === 0);
+    if (line?.slots.length !== 0) return true;
+    if (line.flags.includes('fail')) return false;
+    // A former target learns nothing about the slots that it still imports, until its shard is reunited.
+    if (!pool.directory.replaced.has(node.id)) return true;
+    return view.then(({ lines }) => ownLineOf(lines)?.importing.length === 0, ifFailed(true));
   });
   const views = await Promise.all(counting.map(({ view }) => view)).catch(reasonToWait);
   return { nodes: counting.map(({ node }) => node), views };

@@ -92,6 +92,10 @@ it.each([
     'the source returns during the election',
     'redis-7.0, migrate, source, returns during the election, 97, early, writes, aof',
   ],
+  [
+    'a new target thaws beside its successor',
+    'redis-6.0, migrate, target, freezes, 79, new target, slow loading',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',

@@ -63,7 +63,9 @@ export function judge(
     'hidden loss': hasJournal && lost.find((harm) => !isTold(harm))?.text,
     'deleted key is back': harms.find((harm) => harm.kind === 'back' && !isExcused(harm))?.text,
     'wrong count': isMiscounted && `${lost.length} keys are lost, not ${missing}`,
-    'false alarm': !hasLoss && /.*(?:\d keys? (?:was|were)|are) lost\b(?! if).*/.exec(text)?.[0],
+    'false alarm':
+      !hasLoss &&
+      /.*(?:\d keys? (?:was|were)|are) lost\b(?! if).*|.*are not on their target.*/.exec(text)?.[0],
     'needless doubt':
       isIdle && hasJournal && lost.length === 0 && /.*cannot tell whether keys were.*/.exec(certain)?.[0],
   };
