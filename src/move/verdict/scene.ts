@@ -52,6 +52,23 @@ interface Shown {
   /** Undefined if the target's shard is gone. */
   readonly targetInfo: InfoFields | undefined;
   readonly history: History;
+  /** The present master may have copied the target after that had restarted from its files. */
+  readonly isCopyOfRestarted: boolean;
+}
+
+/** True if the last failure that the master shows is not that of the leg's target, so that there may have been two. */
+function isOfOtherStream(history: History, { target }: Leg): boolean {
+  return history.has === 'cut' && history.replicationId !== target.replicationId;
+}
+
+/** True if a promoted replica with this INFO has had no write since the failure of the leg's target. */
+function endsAtCut(history: History, leg: Leg, info: InfoFields | undefined): boolean {
+  if (history.has !== 'cut' || isOfOtherStream(history, leg) || info === undefined) return false;
+  return bytesWithoutWrite.includes((infoNumber(info, 'master_repl_offset') ?? -1) - history.offset);
+}
+
+function askFormer(witness: Witness, { pool, clock }: Looking): Promise<InfoFields | undefined> {
+  return within(clock, formerWithinMs, askInfo(pool.at(witness)));
 }
 
 /** `info`: of the present master of the witness's shard. */
@@ -59,11 +76,11 @@ export async function askHistory(
   witness: Witness,
   master: Pick<NodeClient, 'id'>,
   info: InfoFields | undefined,
-  { pool, clock }: Looking,
+  context: Looking,
 ): Promise<History> {
   if (witness.id === master.id) return historyOf(witness, info);
-  const former = await poll(() => within(clock, formerWithinMs, askInfo(pool.at(witness))), {
-    clock,
+  const former = await poll(() => askFormer(witness, context), {
+    clock: context.clock,
     timeoutMs: formerWithinMs,
     until: (answer) => answer?.get('role') !== 'master' || answer.get('run_id') !== witness.runId,
   });
@@ -99,7 +116,11 @@ export class Scene {
     ]);
     const history = await askHistory(leg.target, target, targetInfo, context);
     const views = { source: ofSource, target: ofTarget };
-    return new Scene(leg, masters, { views, sourceInfo, targetInfo, history }, context);
+    const isCopyOfRestarted =
+      target.id !== leg.target.id &&
+      isOfOtherStream(history, leg) &&
+      (await askFormer(leg.target, context))?.get('run_id') !== leg.target.runId;
+    return new Scene(leg, masters, { views, sourceInfo, targetInfo, history, isCopyOfRestarted }, context);
   }
 
   /** What a master shows while it fails too proves nothing. Throws an EndChanged then, or another TribError. */
@@ -112,11 +133,11 @@ export class Scene {
 
   /** True if the target has restarted from a snapshot, which may be from a time when it had the slots of the leg before. */
   mayHaveOldCopies({ target, isReturn }: Leg): boolean {
-    const { targetInfo, history } = this.shown;
+    const { targetInfo, history, isCopyOfRestarted } = this.shown;
     if (targetInfo === undefined || hasAppendOnlyFile(targetInfo) || history.has === 'empty') return false;
     const isReloaded = this.masters.target.id === target.id && targetInfo.get('run_id') !== target.runId;
     const { sent = 0, atomic = 0 } = target.transfers ?? {};
-    return isReloaded && (isReturn === true || sent + atomic > 0);
+    return (isReloaded || isCopyOfRestarted) && (isReturn === true || sent + atomic > 0);
   }
 
   /** True for a slot that neither belongs to the target's shard nor is on its way there. */
@@ -208,12 +229,14 @@ export class Scene {
         ),
       info && askWrites(target, before?.counters ?? {}, info, isImporter ? ofAtomicImports : []),
     ]);
-    const isUnwritten =
-      shown.history.has === 'cut' &&
-      info !== undefined &&
-      bytesWithoutWrite.includes((infoNumber(info, 'master_repl_offset') ?? -1) - shown.history.offset) &&
-      before !== undefined;
-    const { hasWrites = true, mayHaveCreated = true, mayHaveRemoved = true } = there ?? {};
+    const isUnwritten = before !== undefined && endsAtCut(shown.history, leg, info);
+    // What clients wrote between two failures may have come in a snapshot, and is in no statistics then.
+    const hasGap = shown.isCopyOfRestarted || (before === undefined && isOfOtherStream(shown.history, leg));
+    const {
+      hasWrites = true,
+      mayHaveCreated = true,
+      mayHaveRemoved = true,
+    } = (hasGap ? undefined : there) ?? {};
     const deletions = hasWrites && !isUnwritten ? 'deletions' : 'nothing';
     const isContinuous = before !== undefined && (sourceInfo?.get('run_id') ?? '') === leg.source.runId;
     return {

@@ -7,8 +7,9 @@ import { sumOf } from '../../../src/core/collections.ts';
 import { expectDone } from '../../helpers/programs/run.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import type { Server } from '../servers/server.ts';
+import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
-import { currentWorld } from '../world/world.ts';
+import { currentWorld, type World } from '../world/world.ts';
 import { keyOf, start } from './four-slots.ts';
 
 simulated();
@@ -256,3 +257,42 @@ it('A target with neither a replica nor persistence is refused', async () => {
     text: expect.stringContaining('neither a running replica nor persistence'),
   });
 });
+
+it.each([
+  [[], 1, /lost in slots 0-3: .* 79 keys are missing/],
+  [['--durable'], 1, /Put back 79 keys/],
+])(
+  'A key written between a restart and a failover proves nothing about the others, with the flags %j',
+  async (flags, exitCode, said) => {
+    const { cluster, target, run } = await start();
+    const world = currentWorld() as World;
+    const [replica] = cluster.replicasOf(target) as [Server];
+    const child = startTrib(world, [
+      'reshard',
+      target.address,
+      '--range=0-3',
+      '--to',
+      target.address,
+      '--yes',
+      ...flags,
+    ]);
+    let [last, restarting] = ['', Promise.resolve()];
+    const unwatch = world.network.watch((to, packet) => {
+      if (to.localPort !== target.port) return;
+      last = /.*RESTORE-ASKING\r\n\$\d+\r\n(\S+)/s.exec(String(packet))?.[1] ?? last;
+      // All slots have moved, and trib is about to have them saved.
+      if (!packet.includes('\nappendfsync\r') || target.parts.databases[0]?.size !== 80) return;
+      child.kill();
+      restarting = target.crash().then(() => target.boot());
+    });
+    await child.exited.finally(unwatch);
+    await restarting;
+    await cluster.untilWell();
+    await until(async () => (await replica.call('DBSIZE')) === 0, 'the synchronization');
+    await target.call('SET', last, 'anew');
+    await until(async () => (await replica.call('DBSIZE')) === 1, 'the write');
+    await replica.call('CLUSTER', 'FAILOVER', 'TAKEOVER');
+    await cluster.untilWell();
+    expect(await run('resume', '--yes')).toEqual({ code: exitCode, text: expect.stringMatching(said) });
+  },
+);
