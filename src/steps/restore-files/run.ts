@@ -164,7 +164,10 @@ function notRestored(
   ];
   const hasExisting = differing.length + uncompared.length > 0;
   const hints = ['All other keys were restored.'];
-  if (hasExisting) hints.push('To overwrite these too, restore again with --replace.');
+  if (hasExisting)
+    hints.push(
+      'To overwrite these too, restore again with --replace. That discards what clients have written to them since.',
+    );
   if (rejected.size > 0)
     hints.push(
       'A rejected value is malformed, or needs a module or a newer server. To get it, load the file into a server of the version that wrote it.',
