@@ -36,9 +36,13 @@ export class NotSaved extends TribError {
   readonly isRefused: boolean;
 
   constructor({ address }: NodeClient, reason: string, kind: keyof typeof hints) {
-    super('failed', `${formatAddress(address)} has not saved the moved keys: ${reason}.`, {
-      hint: hints[kind],
-    });
+    super(
+      'failed',
+      `${formatAddress(address)} ${kind === 'unsynced' ? 'may not have' : 'has not'} saved the moved keys: ${reason}.`,
+      {
+        hint: hints[kind],
+      },
+    );
     this.isRefused = kind === 'refused';
   }
 }
@@ -93,32 +97,24 @@ export function saveTarget(target: NodeClient, context: StepContext, disk = new 
     if (!hasAppendOnlyFile(info))
       return !settings?.get('save') || disk.write(() => writeFile(target, 'BGSAVE', context));
     const isDurable = context.moveOptions.durable === true;
-    if (isDurable && settings?.get('appendfsync') === 'no')
-      return disk.write(() => writeFile(target, 'BGREWRITEAOF', context));
-    await untilSynced(target, settings ?? new Map(), context);
+    // Beside a child, such a server leaves out the fsync, and Redis 6 never makes up for it.
+    const policy =
+      settings?.get(noFsyncBesideChild) === 'yes' ? 'no' : (settings?.get('appendfsync') ?? 'everysec');
+    if (isDurable && policy === 'no') return disk.write(() => writeFile(target, 'BGREWRITEAOF', context));
+    if (policy === 'everysec' && !context.signal.aborted) await untilSynced(target, context);
+    else await untilRewritten(target, context);
     // After Ctrl-C, the server syncs by itself.
     return !(isDurable && context.signal.aborted);
   });
 }
 
-async function untilSynced(
-  target: NodeClient,
-  settings: ReadonlyMap<string, string>,
-  context: StepContext,
-): Promise<void> {
-  const waitsForFsync = (settings.get('appendfsync') ?? 'everysec') === 'everysec' && !context.signal.aborted;
-  if (waitsForFsync) {
-    // The server holds writes back while an earlier fsync runs.
-    await untilDiskIsIdle(target, context);
-    await delay(context.clock, fsyncBeginsMs);
-  }
+async function untilSynced(target: NodeClient, context: StepContext): Promise<void> {
+  // The server holds writes back while an earlier fsync runs.
+  await untilDiskIsIdle(target, context);
+  await delay(context.clock, fsyncBeginsMs);
   // This request also lets a server with a low `hz` begin its fsync.
   await untilRewritten(target, context);
-  if (settings.get(noFsyncBesideChild) === 'yes' && !context.signal.aborted) {
-    await untilIdle(target, childFields, context);
-    await delay(context.clock, fsyncBeginsMs);
-  }
-  if (waitsForFsync) await untilDiskIsIdle(target, context);
+  await untilDiskIsIdle(target, context);
 }
 
 /** No server shows whether a rewrite is the first, before whose end there is no file. */
@@ -138,7 +134,11 @@ async function untilDiskIsIdle(target: NodeClient, context: StepContext): Promis
   if (info?.get('aof_last_write_status') === 'err')
     throw new NotSaved(target, 'it cannot write its append only file', 'unsynced');
   if (info === undefined && !context.signal.aborted)
-    throw new NotSaved(target, 'its disk is too slow to sync its append only file', 'unsynced');
+    throw new NotSaved(
+      target,
+      'its disk is too slow to show that it has synced its append only file',
+      'unsynced',
+    );
 }
 
 async function writeFile(

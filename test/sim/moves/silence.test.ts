@@ -388,11 +388,11 @@ describe('The save at the end', () => {
     ]);
   });
 
-  it('waits for a snapshot that holds back the fsync', async () => {
+  it('with --durable rewrites an append only file whose fsync a snapshot holds back', async () => {
     const config = { 'no-appendfsync-on-rewrite': 'yes', 'rdb-key-save-delay': '200000' };
     const { target, move } = await start({ hasAof: true });
     await target.call('CONFIG', 'SET', ...Object.entries(config).flat());
-    expect(await move([], 4, () => target.call('BGSAVE'))).toMatchObject({ code: 0 });
+    expect(await move(['--durable'], 4, () => target.call('BGSAVE'))).toMatchObject({ code: 0 });
     target.cutPower();
     await target.boot();
     expect(await target.call('DBSIZE')).toBe(80);
