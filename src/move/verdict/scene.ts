@@ -4,25 +4,25 @@ import { type Command, ifFailed, type Reply, ReplyError } from '../../client/com
 import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
 import type { Context } from '../../context/context.ts';
-import { within } from '../../core/clock.ts';
 import { groupBy } from '../../core/collections.ts';
 import { poll } from '../../core/poll.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { hasAppendOnlyFile, type InfoFields, infoNumber } from '../../protocol/text/info.ts';
+import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
 import { readingOf } from '../../protocol/text/reading.ts';
 import { crashesAtExpiry } from '../../protocol/text/server-bugs.ts';
 import { isRedirection } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { infoOnceLoaded } from '../../survey/once-loaded.ts';
-import { askInfo, askWrites, fullInfo, transfersOf } from '../../survey/removals.ts';
+import { askInfo, fullInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { refuseAny } from '../../transfer/slot-commands.ts';
 import { EndChanged } from '../ends.ts';
 import type { Masters } from '../journal/leg.ts';
 import { type Leg, membersOf, type Witness } from '../journal/records.ts';
 import { isHalfMoved, type Move, readStates, type SlotState, type Views } from '../protocol.ts';
+import { askActivity, askFormer, formerWithinMs, isOfOtherStream } from './activity.ts';
 import {
   type Activity,
   type Batch,
@@ -33,13 +33,6 @@ import {
   type JournalKey,
   judgeBatch,
 } from './judge.ts';
-
-/** An atomic migration arrives as ordinary commands. These would count as removals. */
-const ofAtomicImports = ['pexpireat', 'hpexpireat', 'hsetex', 'xgroup', 'xsetid', 'xclaim'];
-/** The bytes of up to two PINGs. A new master replicates SELECT before its first write, and the two take more. */
-const bytesWithoutWrite = [0, 14, 28];
-/** A former master that hangs must not delay the move. One that has handed over learns of that within this time. */
-const formerWithinMs = 500;
 
 export interface Looking extends Pick<Context, 'pool' | 'clock' | 'joinTimeoutMs'> {
   /** For a plan: a cluster that is down hides its keys, and is not waited for. */
@@ -54,21 +47,6 @@ interface Shown {
   readonly history: History;
   /** The present master may have copied the target after that had restarted from its files. */
   readonly isCopyOfRestarted: boolean;
-}
-
-/** True if the last failure that the master shows is not that of the leg's target, so that there may have been two. */
-function isOfOtherStream(history: History, { target }: Leg): boolean {
-  return history.has === 'cut' && history.replicationId !== target.replicationId;
-}
-
-/** True if a promoted replica with this INFO has had no write since the failure of the leg's target. */
-function endsAtCut(history: History, leg: Leg, info: InfoFields | undefined): boolean {
-  if (history.has !== 'cut' || isOfOtherStream(history, leg) || info === undefined) return false;
-  return bytesWithoutWrite.includes((infoNumber(info, 'master_repl_offset') ?? -1) - history.offset);
-}
-
-function askFormer(witness: Witness, { pool, clock }: Looking): Promise<InfoFields | undefined> {
-  return within(clock, formerWithinMs, askInfo(pool.at(witness)));
 }
 
 /** `info`: of the present master of the witness's shard. */
@@ -211,39 +189,8 @@ export class Scene {
     return counts;
   }
 
-  /** The statistics of a replica include the writes of its master. Those of a server that has restarted begin at 0. */
-  async activity(): Promise<Activity> {
-    const { leg, masters, shown } = this;
-    const { source, target, isGone } = masters;
-    const [sourceInfo, info] = await Promise.all([askInfo(source), isGone ? undefined : askInfo(target)]);
-    const before = [leg.target, ...leg.targetReplicas].find(
-      ({ runId }) => runId === (info?.get('run_id') ?? ''),
-    );
-    const isImporter = leg.engine === 'atomic' && before !== undefined;
-    const [here, there] = await Promise.all([
-      sourceInfo &&
-        askWrites(
-          source,
-          sourceInfo.get('run_id') === leg.source.runId ? leg.source.counters : {},
-          sourceInfo,
-        ),
-      info && askWrites(target, before?.counters ?? {}, info, isImporter ? ofAtomicImports : []),
-    ]);
-    const isUnwritten = before !== undefined && endsAtCut(shown.history, leg, info);
-    // What clients wrote between two failures may have come in a snapshot, and is in no statistics then.
-    const hasGap = shown.isCopyOfRestarted || (before === undefined && isOfOtherStream(shown.history, leg));
-    const {
-      hasWrites = true,
-      mayHaveCreated = true,
-      mayHaveRemoved = true,
-    } = (hasGap ? undefined : there) ?? {};
-    const deletions = hasWrites && !isUnwritten ? 'deletions' : 'nothing';
-    const isContinuous = before !== undefined && (sourceInfo?.get('run_id') ?? '') === leg.source.runId;
-    return {
-      mayHaveRemoved: !isContinuous || mayHaveRemoved || here?.mayHaveRemoved !== false,
-      hasWrites: here?.hasWrites !== false || (hasWrites && !(isImporter && isUnwritten)),
-      sinceFailure: mayHaveCreated && !isUnwritten ? 'writes' : deletions,
-    };
+  activity(): Promise<Activity> {
+    return askActivity(this, this.#context);
   }
 
   /** Waits while the cluster is down, as right after a restart. Returns other error replies, and throws a TribError. */

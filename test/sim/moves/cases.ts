@@ -43,6 +43,7 @@ const failures: readonly Pick<Case, 'victim' | 'way'>[] = [
     (
       [
         'restarts at once',
+        'restarts and is failed over',
         'returns during the election',
         'restarts late',
         'stays dead',

@@ -96,6 +96,10 @@ it.each([
     'a new target thaws beside its successor',
     'redis-6.0, migrate, target, freezes, 79, new target, slow loading',
   ],
+  [
+    'an idle target restarts and is failed over',
+    'redis-7.0, migrate, trib then target, restarts and is failed over, 88, early, aof',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',

@@ -259,7 +259,7 @@ it('A target with neither a replica nor persistence is refused', async () => {
 });
 
 it.each([
-  [[], 1, /lost in slots 0-3: .* 79 keys are missing/],
+  [[], 1, /79 keys were lost in slots 0-3/],
   [['--durable'], 1, /Put back 79 keys/],
 ])(
   'A key written between a restart and a failover proves nothing about the others, with the flags %j',

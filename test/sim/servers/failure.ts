@@ -31,6 +31,18 @@ const ways = {
     await untilAfterElection(stage);
     await node.boot();
   },
+  async 'restarts and is failed over'({ world, cluster }, node) {
+    await node.crash();
+    await world.sleep(restartMs);
+    await node.boot();
+    await world.sleep(5000);
+    // It is refused if the replica is not ready.
+    await cluster
+      .replicasOf(node)[0]
+      ?.failover()
+      .catch(() => {});
+    await world.sleep(1000);
+  },
   async 'returns during the election'({ world, cluster }, node) {
     const { id } = node;
     await node.crash();
@@ -141,7 +153,8 @@ export class Failure {
   hadToLose(key: string, wasWatched: boolean): boolean {
     const hasEmptied = this.#cluster.hasAof
       ? this.way === 'reboots'
-      : ['restarts at once', 'reboots'].includes(this.way) && (!wasWatched || this.#isRace);
+      : ['restarts at once', 'restarts and is failed over', 'reboots'].includes(this.way) &&
+        (!wasWatched || this.#isRace);
     return hasEmptied || (this.isMasterAgain && !wasWatched) || !this.#survivingKeys.has(key);
   }
 

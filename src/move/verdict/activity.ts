@@ -1,0 +1,98 @@
+/** Asks the servers' statistics and offsets what clients can have done since a leg began. Changes nothing. */
+
+import type { Context } from '../../context/context.ts';
+import { within } from '../../core/clock.ts';
+import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
+import { askInfo, askWrites } from '../../survey/removals.ts';
+import type { Masters } from '../journal/leg.ts';
+import type { Leg, Witness } from '../journal/records.ts';
+import type { Activity, History } from './judge.ts';
+
+/** An atomic migration arrives as ordinary commands. These would count as removals. */
+const ofAtomicImports = ['pexpireat', 'hpexpireat', 'hsetex', 'xgroup', 'xsetid', 'xclaim'];
+/** The bytes of up to two PINGs. A new master replicates SELECT before its first write, and the two take more. */
+const bytesWithoutWrite = [0, 14, 28];
+/** A former master that hangs must not delay the move. One that has handed over learns of that within this time. */
+export const formerWithinMs = 500;
+
+type Asking = Pick<Context, 'pool' | 'clock'>;
+
+interface Failure {
+  readonly leg: Leg;
+  readonly masters: Masters;
+  readonly shown: { readonly history: History; readonly isCopyOfRestarted: boolean };
+}
+
+/** The statistics of a replica include the writes of its master. Those of a server that has restarted begin at 0. */
+export async function askActivity(failure: Failure, context: Asking): Promise<Activity> {
+  const { leg, masters, shown } = failure;
+  const { source, target, isGone } = masters;
+  const [sourceInfo, info] = await Promise.all([askInfo(source), isGone ? undefined : askInfo(target)]);
+  const before = [leg.target, ...leg.targetReplicas].find(
+    ({ runId }) => runId === (info?.get('run_id') ?? ''),
+  );
+  const isImporter = leg.engine === 'atomic' && before !== undefined;
+  const [here, there] = await Promise.all([
+    sourceInfo &&
+      askWrites(source, sourceInfo.get('run_id') === leg.source.runId ? leg.source.counters : {}, sourceInfo),
+    info && askWrites(target, before?.counters ?? {}, info, isImporter ? ofAtomicImports : []),
+  ]);
+  const isUnwritten = before !== undefined && endsAtCut(shown.history, leg, info);
+  const { hasWrites, mayHaveCreated, mayHaveRemoved } = anyOf(
+    there,
+    await askBetweenFailures(failure, before, context),
+  );
+  const deletions = hasWrites && !isUnwritten ? 'deletions' : 'nothing';
+  const isContinuous = before !== undefined && (sourceInfo?.get('run_id') ?? '') === leg.source.runId;
+  return {
+    mayHaveRemoved: !isContinuous || mayHaveRemoved || here?.mayHaveRemoved !== false,
+    hasWrites: here?.hasWrites !== false || (hasWrites && !(isImporter && isUnwritten)),
+    sinceFailure: mayHaveCreated && !isUnwritten ? 'writes' : deletions,
+  };
+}
+
+/** What clients wrote between two failures may have come in a snapshot. `master`: the present one, unless it has restarted. */
+async function askBetweenFailures(
+  { leg, shown }: Failure,
+  master: Witness | undefined,
+  context: Asking,
+): Promise<Writes | undefined> {
+  const { history, isCopyOfRestarted } = shown;
+  if (history.has !== 'cut' || !isOfOtherStream(history, leg)) return noWrites;
+  if (!isCopyOfRestarted) return master === undefined ? undefined : noWrites;
+  // The statistics of the restarted target show it, if that is still the process which the master has followed.
+  const info = await askFormer(leg.target, context);
+  const isSame = ['master_replid', 'master_replid2'].some(
+    (field) => info?.get(field) === history.replicationId,
+  );
+  return info && isSame ? askWrites(context.pool.at(leg.target), {}, info) : undefined;
+}
+
+/** True if the last failure that the master shows is not that of the leg's target, so that there may have been two. */
+export function isOfOtherStream(history: History, { target }: Leg): boolean {
+  return history.has === 'cut' && history.replicationId !== target.replicationId;
+}
+
+/** True if a promoted replica with this INFO has had no write since the failure of the leg's target. */
+function endsAtCut(history: History, leg: Leg, info: InfoFields | undefined): boolean {
+  if (history.has !== 'cut' || isOfOtherStream(history, leg) || info === undefined) return false;
+  return bytesWithoutWrite.includes((infoNumber(info, 'master_repl_offset') ?? -1) - history.offset);
+}
+
+type Writes = Awaited<ReturnType<typeof askWrites>>;
+
+const noWrites: Writes = { hasWrites: false, mayHaveCreated: false, mayHaveRemoved: false };
+
+/** Undefined stands for a time of which nothing is known. */
+function anyOf(...times: (Writes | undefined)[]): Writes {
+  const has = (name: keyof Writes): boolean => times.some((writes) => writes?.[name] ?? true);
+  return {
+    hasWrites: has('hasWrites'),
+    mayHaveCreated: has('mayHaveCreated'),
+    mayHaveRemoved: has('mayHaveRemoved'),
+  };
+}
+
+export function askFormer(witness: Witness, { pool, clock }: Asking): Promise<InfoFields | undefined> {
+  return within(clock, formerWithinMs, askInfo(pool.at(witness)));
+}
