@@ -85,7 +85,7 @@ function outageFinding(topology: Topology, recovery: Recovery, outage: Outage): 
   if (isUp(master))
     return found(
       'master-lost-data',
-      `${name} has lost data, and the next synchronization deletes it on its replicas too: ${holdings(nodes)}.`,
+      `${name} has lost data, and the next synchronization, usually within seconds, deletes it on its replicas too: ${holdings(nodes)}.`,
     );
   const sentences = [`${name} ${describeAbsence(topology, master)}`];
   if (copies.length > 0) sentences.push(`Copies: ${holdings(copies)}.`);

@@ -122,7 +122,7 @@ export interface Sighting {
   readonly found: readonly Found[];
   /** From after the keys were looked up. */
   readonly activity: Activity;
-  /** Clients can reach its slot on the present master. */
+  /** Clients can have reached its slot in the target's shard since the failure. */
   readonly isServed: boolean;
   /** It has reached the run of the target that has failed. Another batch may have arrived after a restart. */
   readonly isOfFailedRun: boolean;

@@ -135,9 +135,12 @@ export class Scene {
     return transfersOf(sourceInfo).received !== (source.transfers?.received ?? 0);
   }
 
-  /** False while the source sends no client to the present target. */
+  /** False only if no client can have reached the slot there since the failure. After two failures, one may have in between. */
   isServed(slot: number): boolean {
-    return !['importing', 'half-open'].includes(this.stateOf(slot));
+    const { history, sourceInfo } = this.shown;
+    const isOnlyFailure =
+      history.has === 'cut' && !isOfOtherStream(history, this.leg) && isIntact(this.leg.source, sourceInfo);
+    return !(isOnlyFailure && ['importing', 'half-open'].includes(this.stateOf(slot)));
   }
 
   /** The master that should have the keys which have left the source. */

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { sumOf } from '../../../src/core/collections.ts';
+import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
 import { expectDone } from '../../helpers/programs/run.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import type { Server } from '../servers/server.ts';
@@ -296,3 +297,29 @@ it.each([
     expect(await run('resume', '--yes')).toEqual({ code: exitCode, text: expect.stringMatching(said) });
   },
 );
+
+it('A slot that a failover has closed to clients may have been open to them after a restart', async () => {
+  const { cluster, source, target, move, run } = await start();
+  const [replica] = cluster.replicasOf(target) as [Server];
+  await move([], 4, async (trib) => trib.kill());
+  await until(async () => (await target.call('DBSIZE')) === 40, 'the last batch');
+  const keys = Array.from({ length: 80 }, (_, index) => keyOf(index % 4, index));
+  const moved = keys.filter((key) => target.parts.databases[0]?.peek(key) !== undefined);
+  const anew = moved.filter((key) => !target.core.state.myself.slots.has(keySlot(key))).slice(1);
+  await target.call('CLUSTER', 'SAVECONFIG');
+  await target.crash().then(() => target.boot());
+  await until(async () => String(await target.call('CLUSTER', 'INFO')).includes('state:ok'), 'the target');
+  await until(async () => (await replica.call('DBSIZE')) === 0, 'the synchronization');
+  for (const key of anew) await target.send([['ASKING'], ['SET', key, 'anew']]);
+  await until(async () => (await replica.call('DBSIZE')) === anew.length, 'the writes');
+  await replica.call('CLUSTER', 'FAILOVER', 'TAKEOVER');
+  await until(() => target.role === 'replica', 'the failover');
+  // A Redis source sends no client to the successor.
+  for (const slot of new Set(anew.map((key) => keySlot(key)))) {
+    await replica.call('CLUSTER', 'SETSLOT', slot, 'IMPORTING', source.id);
+    await source.call('CLUSTER', 'SETSLOT', slot, 'STABLE');
+  }
+  const { code, text } = await run('resume', '--yes');
+  expect([code, text]).toEqual([1, expect.stringContaining('or created lost ones anew')]);
+  expect(text).toMatch(new RegExp(`\\b${moved.length - anew.length} keys? (was|were) lost`));
+});
