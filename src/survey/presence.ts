@@ -1,6 +1,7 @@
 /** Finds out whether a node answers, is silent, or is gone from its address. */
 import { asFailure } from '../client/command.ts';
 import { isRefused } from '../client/dial.ts';
+import type { RequestOptions } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
 import type { NodeRef } from '../plan/plan.ts';
@@ -17,10 +18,14 @@ export async function isAbsent(node: NodeRef, context: { readonly pool: ClientPo
 }
 
 /** Checks a node without waiting for one that is gone. */
-export async function presenceOf(node: NodeRef, { pool }: { readonly pool: ClientPool }): Promise<Presence> {
+export async function presenceOf(
+  node: NodeRef,
+  { pool }: { readonly pool: ClientPool },
+  options: RequestOptions = {},
+): Promise<Presence> {
   const client = pool.at(node);
   const ask = async (): Promise<Presence> => {
-    const answer = await client.pipeline([['PING']], { waitMs: 0 }).catch(asFailure);
+    const answer = await client.pipeline([['PING']], options).catch(asFailure);
     if (Array.isArray(answer)) return 'there';
     if (isRefused(answer) || answer instanceof OtherServer) return 'gone';
     return pool.directory.livenessAt(client.address).isDown ? 'failed' : 'silent';

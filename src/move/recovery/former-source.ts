@@ -33,7 +33,8 @@ export async function warnOfHungSources(
   context: MoveContext,
 ): Promise<void> {
   for (const former of open.length === 0 ? [] : formerSources(ends, context)) {
-    const presence = await within(context.clock, answerMs, presenceOf(former, context));
+    // One that is loading has restarted.
+    const presence = await within(context.clock, answerMs, presenceOf(former, context, { waitMs: 0 }));
     if (presence === 'there' || presence === 'gone') continue;
     context.emit(
       warning(
