@@ -81,8 +81,10 @@ export async function recover(
     await context.turn?.take('exclusive');
     await outrankFormerTarget(ends, context);
   }
-  // The failure may also have cost keys of earlier steps.
-  if (failedIn(ends, context.evidence.legs, context).length > 0) await auditMoves(context, 'finished');
+  // The failure may also have cost keys of earlier steps. So may one of another target, while no run was watching.
+  const { evidence } = context;
+  if (failedIn(ends, evidence.legs, context).length > 0 || evidence.legs.some((leg) => !evidence.isOwn(leg)))
+    await auditMoves(context, 'finished');
   if (doubtful.length > 0) {
     const { code, message, hint } = oldCopiesInDoubt(target.address, source.address, doubtful);
     throw new MoveStopped(code, message, { hint });

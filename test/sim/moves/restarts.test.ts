@@ -323,3 +323,21 @@ it('A slot that a failover has closed to clients may have been open to them afte
   expect([code, text]).toEqual([1, expect.stringContaining('or created lost ones anew')]);
   expect(text).toMatch(new RegExp(`\\b${moved.length - anew.length} keys? (was|were) lost`));
 });
+
+it('resume does not empty a source after another of its targets has lost keys', async () => {
+  const { cluster, source, target, third, run } = await start();
+  const world = currentWorld() as World;
+  for (let index = 0; index < 400; index++) await source.call('SET', keyOf(5460, index), index);
+  const child = startTrib(world, ['drain', third.address, source.address, '--rate=100', '--yes']);
+  const done = (): Server | undefined =>
+    [target, third].find(({ core }) => core.state.myself.slots.has(0) && core.state.myself.slots.size > 8190);
+  await until(() => done() !== undefined, 'the first target');
+  child.kill();
+  const first = done() as Server;
+  const [replica] = cluster.replicasOf(first) as [Server];
+  await first.crash().then(() => first.boot());
+  await until(async () => (await replica.call('DBSIZE')) === 0, 'the synchronization');
+  const { code, text } = await run('resume', '--yes');
+  expect([code, text]).toEqual([1, expect.stringContaining('80 keys were lost')]);
+  expect(source.core.state.myself.slots.size).toBeGreaterThan(0);
+});
