@@ -83,7 +83,7 @@ export async function execute(
       const group = groupAt(pieces, index);
       const steps = group.map(({ step }) => step);
       if (steps.some(({ kind }) => afterMoves.includes(kind)))
-        await secureMoves(uninterruptible(context), whenErased(steps, plan));
+        await secureMoves(uninterruptible(context), stepsOf(plan.steps, 'reset').length > 0);
       changed.begin(steps);
       const leftOfGroup = await runGroup(group, plan.steps.length, context);
       // The caller may abort in response to an event.
@@ -92,7 +92,7 @@ export async function execute(
       const left = [...leftOfGroup, ...pieces.slice(index).map(({ step }) => step)];
       if (leftOfGroup.length > 0 || (context.signal.aborted && left.length > 0)) {
         await changed.setBack(context);
-        await secureMoves(context, 'never').catch(ifFailed(undefined));
+        await secureMoves(context, false).catch(ifFailed(undefined));
         context.emit({ type: 'interrupted', left });
         return;
       }
@@ -100,7 +100,7 @@ export async function execute(
     }
     for (const step of await context.failovers.reunions())
       await runStep(step, { ...context, atomic: undefined });
-    await secureMoves(context, 'never');
+    await secureMoves(context, false);
   } catch (error) {
     await changed.setBack(context);
     // What cannot be examined at once is left to the next run.
@@ -270,9 +270,4 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
 function runStep(step: Step, context: MoveContext): Promise<Outcome | Step> {
   // The table pairs each kind with its runner; TypeScript cannot follow that through a union.
   return (runners[step.kind] as Runner<Step>)(step, context);
-}
-
-function whenErased([next]: readonly Step[], plan: Plan): 'next' | 'later' | 'never' {
-  if (stepsOf(plan.steps, 'reset').length === 0) return 'never';
-  return next?.kind === 'replicate' ? 'later' : 'next';
 }

@@ -35,17 +35,14 @@ export async function putBack({ legIds }: PutBack, context: MoveContext): Promis
   return 'done';
 }
 
-/** `erasesFiles`: when the plan will empty a node, whose files may be the last copy. Throws a TribError. */
-export async function secureMoves(
-  context: MoveContext,
-  erasesFiles: 'next' | 'later' | 'never',
-): Promise<void> {
+/** `erasesFiles`: the plan is about to empty a node and its replicas, whose files may be the last copy. Throws a TribError. */
+export async function secureMoves(context: MoveContext, erasesFiles: boolean): Promise<void> {
   const { evidence } = context;
   let [unjudged, settled]: [Leg[], Leg[]] = [[], []];
   for (let round = 1; evidence.legs.length + evidence.earlierTargets.length > 0; round++) {
     try {
       unjudged = await auditMoves(context);
-      settled = await settleAll(context, unjudged, erasesFiles !== 'never');
+      settled = await settleAll(context, unjudged, erasesFiles);
       break;
     } catch (error) {
       if (round === maxRounds || !(await isOfFailedTarget(error, context))) throw error;
@@ -56,7 +53,7 @@ export async function secureMoves(
   // They may be deleted only while the targets have the keys, so a later run has to judge these again.
   if (oldCopies.length > 0) await recordTransfers(evidence, context.pool);
   else for (const leg of settled) evidence.end(leg);
-  if (erasesFiles === 'next' && evidence.damage.length > 0)
+  if (erasesFiles && evidence.damage.length > 0)
     throw new TribError(
       'failed',
       'No node was removed, because its files may have keys that are missing now.',
