@@ -21,7 +21,7 @@ const fsyncBeginsMs = 1100;
 /** A disk that cannot keep up with the clients is never idle. Only --durable waits longer. */
 const idleDiskWithinMs = 10_000;
 const busyPauseMs = 100;
-const noFsyncBesideChild = 'no-appendfsync-on-rewrite';
+const noFsyncOnRewrite = 'no-appendfsync-on-rewrite';
 const childFields = ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress'];
 
 const hints = {
@@ -84,7 +84,7 @@ export function saveTarget(target: NodeClient, context: StepContext, disk = new 
   return context.guards.of(target).saving.run(async () => {
     const [info, settings] = await Promise.all([
       infoOnceLoaded(target, [['INFO', 'persistence']]),
-      askSettings(target, ['save', 'appendfsync', noFsyncBesideChild]),
+      askSettings(target, ['save', 'appendfsync', noFsyncOnRewrite]),
     ]);
     if (context.signal.aborted && infoNumber(info, 'rdb_changes_since_last_save') === 0) return true;
     // A server without save points would load that snapshot at any later restart.
@@ -97,9 +97,9 @@ export function saveTarget(target: NodeClient, context: StepContext, disk = new 
     if (!hasAppendOnlyFile(info))
       return !settings?.get('save') || disk.write(() => writeFile(target, 'BGSAVE', context));
     const isDurable = context.moveOptions.durable === true;
-    // Beside a child, such a server leaves out the fsync, and Redis 6 never makes up for it.
+    // With that setting, a server skips the fsync during a BGSAVE or rewrite, and Redis 6 does not catch up afterwards.
     const policy =
-      settings?.get(noFsyncBesideChild) === 'yes' ? 'no' : (settings?.get('appendfsync') ?? 'everysec');
+      settings?.get(noFsyncOnRewrite) === 'yes' ? 'no' : (settings?.get('appendfsync') ?? 'everysec');
     if (isDurable && policy === 'no') return disk.write(() => writeFile(target, 'BGREWRITEAOF', context));
     if (policy === 'everysec' && !context.signal.aborted) await untilSynced(target, context);
     else await untilRewritten(target, context);
