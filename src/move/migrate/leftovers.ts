@@ -14,6 +14,12 @@ import { isBroken } from '../../transfer/migrate/migrate.ts';
 import { Evidence } from '../journal/evidence.ts';
 import type { Leftover } from '../journal/records.ts';
 
+/** The replies with some keys of a slot and with their total, where trib has asked. */
+interface SlotOnSource {
+  readonly listed?: Reply | undefined;
+  readonly count?: Reply | undefined;
+}
+
 export class Leftovers {
   readonly #evidence: Evidence;
   /** Slots in which both masters had keys of which there is no record, as when trib was killed before the reply. */
@@ -24,18 +30,21 @@ export class Leftovers {
     this.#evidence = evidence;
   }
 
-  /** `listed`, `listedBefore`: the slot's keys right after and before the MIGRATE. Returns those of the batch that the source still has. */
+  /** Takes the slot right after and before the MIGRATE. Returns the keys of the batch that the source still has. */
   afterMigrate(
     { slot, database, keys }: SlotKeys,
     reply: Reply | undefined,
-    listed: Reply | undefined,
-    listedBefore: Reply | undefined,
+    after: SlotOnSource,
+    before: SlotOnSource,
   ): Buffer[] {
     const hasFailed = reply instanceof ReplyError;
     if (!hasFailed && !this.hasAny(slot)) return [];
-    const onSource = new Set(hasFailed ? keysIn(listed).map((key) => key.latin1Slice()) : []);
+    const listed = keysIn(after.listed);
+    const hasUnlisted = typeof after.count === 'number' && after.count > listed.length;
+    const remaining = hasUnlisted && after.count === before.count ? keys : listed;
+    const onSource = new Set(hasFailed ? remaining.map((key) => key.latin1Slice()) : []);
     const stayed = keys.filter((key) => onSource.has(key.latin1Slice()));
-    const existed = new Set(keysIn(listedBefore).map((key) => key.latin1Slice()));
+    const existed = new Set(keysIn(before.listed).map((key) => key.latin1Slice()));
     const sent = new Set(
       keys.map((key) => key.latin1Slice()).filter((name) => existed.has(name) || onSource.has(name)),
     );

@@ -13,7 +13,7 @@ import { messageOf, type TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { databasesIn, keyspaceCommand } from '../../survey/databases.ts';
-import { keysIn, listKeys } from '../../survey/slot-keys.ts';
+import { countKeysIn, keysIn, listKeys } from '../../survey/slot-keys.ts';
 import type { SlotKeys } from '../../transfer/keys-differ.ts';
 import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
 import {
@@ -305,16 +305,27 @@ export class SlotDrainer {
       );
       // MIGRATE skips the keys that clients have deleted since they were listed, and does not say which.
       const before = batches.some(({ slot }) => this.hasLeftovers(slot)) ? next : [];
+      // A server that resizes the table of a slot lists other keys each time. Then only the counts show that all have stayed.
+      const counts = ends.sendsAlone ? batches.map(({ slot }) => countKeysIn(slot)) : [];
       const all = await this.#sender.send(
         ends,
         way,
         batches.map(({ keys }) => keys),
-        { next, prior: [...before, ...prior], neededMs, watcher },
+        { next: [...next, ...counts], prior: [...before, ...prior, ...counts], neededMs, watcher },
       );
       const [replies, listed] = [all.splice(0, batches.length), all.splice(0, batches.length)];
+      const [countsAfter, countsBefore] = [
+        all.splice(0, counts.length),
+        all.splice(all.length - counts.length),
+      ];
       const listedBefore = all.splice(0, before.length);
       const stayed = batches.map((batch, index) =>
-        this.#leftovers.afterMigrate(batch, replies[index], listed[index], listedBefore[index]),
+        this.#leftovers.afterMigrate(
+          batch,
+          replies[index],
+          { listed: listed[index], count: countsAfter[index] },
+          { listed: listedBefore[index], count: countsBefore[index] },
+        ),
       );
       // A large key that the sample has missed needs a longer timeout.
       if (replies.some(isBroken)) this.#guard.askSizes();
