@@ -1,5 +1,6 @@
 /** Names what trib does to keep moved keys through a failure of their target, and refuses --durable where it cannot hold. Pure. */
 
+import { fsyncPolicyOf } from '../../cluster/persistence.ts';
 import { replicasOf } from '../../cluster/topology.ts';
 import { skipsSave } from '../../plan/plan.ts';
 import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
@@ -15,6 +16,7 @@ export const durabilityRule: Rule = {
     const targets = [...moves, ...returns].flatMap(({ target, keys }) =>
       keys > 0 && !hasAppendOnlyFile(target.info) ? target : [],
     );
+    const protectedTargets = facts.plan.options.durable === true ? moves.map(({ target }) => target) : [];
     const about = (some: readonly Server[], text: (names: string) => string): Objection[] =>
       some.length === 0 ? [] : [note(text([...new Set(some.map(({ name }) => name))].join(', ')))];
     return [
@@ -23,7 +25,11 @@ export const durabilityRule: Rule = {
         (names) => `At the end, trib runs BGSAVE on ${names}.`,
       ),
       ...about(
-        facts.plan.options.durable === true ? moves.map(({ target }) => target) : [],
+        protectedTargets.filter(needsRewrite),
+        (names) => `At the end, trib runs BGREWRITEAOF on ${names}.`,
+      ),
+      ...about(
+        protectedTargets,
         (names) => `If a failure of ${names} loses moved keys, trib puts them back from its copies.`,
       ),
       ...(facts.plan.options.durable === true ? moves.flatMap((move) => whyNotDurable(move, facts)) : []),
@@ -33,6 +39,11 @@ export const durabilityRule: Rule = {
 
 export function savesSnapshots({ info, settings }: Server): boolean {
   return !hasAppendOnlyFile(info) && Boolean(settings?.get('save'));
+}
+
+/** Only a rewrite makes it sync its append only file. */
+export function needsRewrite({ info, settings }: Server): boolean {
+  return hasAppendOnlyFile(info) && fsyncPolicyOf(settings) === 'no';
 }
 
 /** When the slots move. */

@@ -9,7 +9,7 @@ import type { Right } from '../../plan/steps/step-kind.ts';
 import { replicatesSetSlot, versionOf } from '../../protocol/text/server-replies.ts';
 import { needsOfRules } from './compactions.ts';
 import { propagatedDeletions } from './deletions.ts';
-import { savesSnapshots } from './durability.ts';
+import { needsRewrite, savesSnapshots } from './durability.ts';
 import type { Denial, Flow, Purpose } from './facts.ts';
 import { note, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
 
@@ -65,7 +65,13 @@ function needsOfCopies({ step, source, target, sample }: Flow): Need[] {
     { node: source, commands: ['dump', 'pttl'], keys: sample },
     {
       node: target,
-      commands: ['dump', 'asking', 'config|get', ...(savesSnapshots(target) ? ['bgsave'] : [])],
+      commands: [
+        'dump',
+        'asking',
+        'config|get',
+        ...(savesSnapshots(target) ? ['bgsave'] : []),
+        ...(needsRewrite(target) ? ['bgrewriteaof'] : []),
+      ],
       keys: sample,
     },
   ];

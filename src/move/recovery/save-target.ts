@@ -2,6 +2,7 @@
 
 import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import { fsyncPolicyOf, saveSettings } from '../../cluster/persistence.ts';
 import { redisCli } from '../../cluster/remedy.ts';
 import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
 import { reportingWait, type StepContext } from '../../context/context.ts';
@@ -21,7 +22,6 @@ const fsyncBeginsMs = 1100;
 /** A disk that cannot keep up with the clients is never idle. Only --durable waits longer. */
 const idleDiskWithinMs = 10_000;
 const busyPauseMs = 100;
-const noFsyncOnRewrite = 'no-appendfsync-on-rewrite';
 const childFields = ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress'];
 
 const hints = {
@@ -84,7 +84,7 @@ export function saveTarget(target: NodeClient, context: StepContext, disk = new 
   return context.guards.of(target).saving.run(async () => {
     const [info, settings] = await Promise.all([
       infoOnceLoaded(target, [['INFO', 'persistence']]),
-      askSettings(target, ['save', 'appendfsync', noFsyncOnRewrite]),
+      askSettings(target, saveSettings),
     ]);
     if (context.signal.aborted && infoNumber(info, 'rdb_changes_since_last_save') === 0) return true;
     // A server without save points would load that snapshot at any later restart.
@@ -97,9 +97,7 @@ export function saveTarget(target: NodeClient, context: StepContext, disk = new 
     if (!hasAppendOnlyFile(info))
       return !settings?.get('save') || disk.write(() => writeFile(target, 'BGSAVE', context));
     const isDurable = context.moveOptions.durable === true;
-    // With that setting, a server skips the fsync during a BGSAVE or rewrite, and Redis 6 does not catch up afterwards.
-    const policy =
-      settings?.get(noFsyncOnRewrite) === 'yes' ? 'no' : (settings?.get('appendfsync') ?? 'everysec');
+    const policy = fsyncPolicyOf(settings);
     if (isDurable && policy === 'no') return disk.write(() => writeFile(target, 'BGREWRITEAOF', context));
     if (policy === 'everysec' && !context.signal.aborted) await untilSynced(target, context);
     else await untilRewritten(target, context);

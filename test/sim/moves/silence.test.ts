@@ -398,6 +398,16 @@ describe('The save at the end', () => {
     expect(await target.call('DBSIZE')).toBe(80);
   });
 
+  it('with --durable announces that rewrite, and needs its right before any key moves', async () => {
+    const { target, move } = await start({ hasAof: true, config: { appendfsync: 'no' } });
+    expect((await move(['--durable', '--dry-run'])).text).toContain(`runs BGREWRITEAOF on ${target.address}`);
+    await target.call('ACL', 'SETUSER', 'default', '-bgrewriteaof');
+    expect([await move(['--durable']), await target.call('DBSIZE')]).toEqual([
+      { code: 4, text: expect.stringMatching(/\+bgrewriteaof/) },
+      0,
+    ]);
+  });
+
   it('is repeated on the successor of a target that goes silent', async () => {
     const { cluster, target, move } = await start();
     const [replica] = cluster.replicasOf(target) as [Server];
