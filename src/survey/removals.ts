@@ -108,7 +108,8 @@ export async function askWrites(
   if (changed.some((name) => growthOf(name) < 0))
     return { hasWrites: true, mayHaveCreated: true, mayHaveRemoved: true };
   const commands = changed.filter((name) => !counters.includes(name) && !ignored.includes(name));
-  const reading = await askReading(client, commands);
+  // A user who may not run COMMAND must not take the copies of --durable for writes.
+  const reading = ['dump', ...(await askReading(client, commands))];
   const writes = commands.filter((name) => !reading.includes(name));
   return {
     hasWrites: writes.length > 0,

@@ -1,6 +1,6 @@
 /** A target that has had the slot before restarts, and shows no history. */
 import { expect, it } from 'vitest';
-import { judgeKeys, type Sighting, Survivors, withOvertaken } from '../../src/move/verdict/judge.ts';
+import { judgeKeys, type Sighting, Survivors, withDoubts } from '../../src/move/verdict/judge.ts';
 
 const keys = ['a', 'b', 'c'].map((name) => ({ name: Buffer.from(name) }));
 const sighting: Sighting = {
@@ -18,7 +18,7 @@ it('A missing key before one that exists is in doubt, and is not among the absen
   const evident = { proven: new Survivors(), apparent: new Survivors() };
   evident.proven.add(sighting);
   evident.apparent.add({ ...sighting, mayHaveOldCopies: false });
-  const marked = withOvertaken(sighting, evident);
+  const marked = withDoubts(sighting, evident);
   expect(marked.found).toEqual(['overtaken', 'same', 'absent']);
   expect(judgeKeys(marked, evident.proven)).toEqual(['unknown', 'kept', 'unknown']);
 });

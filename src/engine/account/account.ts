@@ -50,7 +50,7 @@ export async function* accountForKeys(
 ): AsyncGenerator<TribEvent, TribError[]> {
   const { tally, guards, reported } = records;
   for (const { message } of reported)
-    yield warning(`An earlier run has reported this, and this one does not repair it: ${message}`);
+    yield warning(`An earlier run has reported this, and this one has not checked it again: ${message}`);
   // A master that was not replaced has sent nothing.
   const flows = facts.flows.filter(
     (flow) => isWritten(flow) || (flow.way === 'take-over' && tally.isComplete),

@@ -151,7 +151,7 @@ async function setLackingAside(
   holder: NodeClient,
   owner: NodeClient,
   keys: readonly Buffer[],
-  add: (key: Buffer, payload: Buffer) => void,
+  add: (key: Buffer, payload: Buffer, ttlMs: number) => void,
 ): Promise<void> {
   const options = { repeatable: true };
   const exist = await owner.callAllOrFail(
@@ -160,12 +160,12 @@ async function setLackingAside(
   );
   const lacking = keys.filter((_, index) => exist[index] === 0);
   const dumps = await holder.callAllOrFail(
-    lacking.flatMap((key) => [['ASKING'], ['DUMP', key]]),
+    lacking.flatMap((key) => [['ASKING'], ['PTTL', key], ['ASKING'], ['DUMP', key]]),
     options,
   );
   for (const [index, key] of lacking.entries()) {
-    const payload = dumps[2 * index + 1];
-    if (Buffer.isBuffer(payload)) add(key, payload);
+    const payload = dumps[4 * index + 3];
+    if (Buffer.isBuffer(payload)) add(key, payload, Number(dumps[4 * index + 1]));
   }
 }
 
@@ -190,8 +190,8 @@ async function deleteAll(step: DeleteOldCopies, aside: SetAside, context: MoveCo
     const keysOf = new Map(some.map((slot, index) => [slot, keysIn(lists[index])]));
     const settled = await stillSettled(some);
     const keys = settled.flatMap((slot) => keysOf.get(slot) ?? []);
-    await setLackingAside(client, owner.in(database), keys, (key, payload) =>
-      aside.add(database, key, payload),
+    await setLackingAside(client, owner.in(database), keys, (key, payload, ttlMs) =>
+      aside.add(database, key, { payload, expireAtMs: ttlMs < 0 ? 0 : clock.nowMs() + ttlMs }),
     );
     await deleteImported(client, keys);
     deleted += keys.length;

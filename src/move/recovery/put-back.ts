@@ -2,8 +2,10 @@
 
 import { ReplyError } from '../../client/command.ts';
 import { note, warning } from '../../context/events.ts';
+import { advice } from '../../core/advice.ts';
+import { getOrAdd } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
-import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { type NodeRef, nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isBusyKeyError } from '../../protocol/text/server-replies.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
@@ -18,6 +20,8 @@ import { SetAside } from './set-aside.ts';
 
 const maxNames = 50;
 
+type Reason = 'changed' | 'unconfirmed';
+
 export class Restorer {
   readonly #context: MoveContext;
   #restored = 0;
@@ -25,7 +29,8 @@ export class Restorer {
   readonly #unsure = new SlotSet();
   readonly #unsureNames: string[] = [];
   #unsureCount = 0;
-  #aside: SetAside | undefined;
+  /** A file for each reason, because only unconfirmed keys are worth restoring. */
+  readonly #files = new Map<Reason, SetAside>();
 
   constructor(context: MoveContext) {
     this.#context = context;
@@ -36,7 +41,8 @@ export class Restorer {
     const { batch, found } = sighting;
     const { clock, evidence } = this.#context;
     for (const [index, key] of batch.keys.entries())
-      if (fates[index] !== 'kept' && isWithheld(batch, found[index], scene)) this.#setAside(batch, key);
+      if (fates[index] !== 'kept' && isWithheld(batch, found[index], scene))
+        this.#setAside(batch, key, found[index] === 'unconfirmed' ? 'unconfirmed' : 'changed');
     if (!evidence.restorable.has(batch.legId) || scene.mayHaveLeft(batch)) return { fates, found };
     const holder = scene.holderOf(batch.slot)?.in(batch.database);
     const nowMs = clock.nowMs();
@@ -57,7 +63,7 @@ export class Restorer {
     const after = [...fates];
     for (const [at, { index }] of lost.entries()) {
       if (isTaken[at]) {
-        this.#setAside(batch, batch.keys[index] as JournalKey);
+        this.#setAside(batch, batch.keys[index] as JournalKey, 'changed');
         continue;
       }
       this.#restored++;
@@ -73,13 +79,9 @@ export class Restorer {
   /** Tells the operator what was done. */
   end({ step, isGone }: Masters): void {
     const { emit } = this.#context;
-    this.#aside?.end();
-    if (this.#aside !== undefined)
-      emit(
-        warning(
-          `${counted(this.#aside.count, 'moved key was', 'moved keys were')} not put back, because clients may have created them anew or deleted them since. Their contents at the time of the move are in ${this.#aside.path}: load it into a spare server to compare, and then delete it.`,
-        ),
-      );
+    for (const file of this.#files.values()) file.end();
+    for (const message of this.describeFiles(isGone === true ? step.source : step.target))
+      emit(warning(message));
     const lacking = isGone === true ? 'the cluster' : nameOfRef(step.target);
     if (this.#restored > 0) emit(note(`Put back ${counted(this.#restored, 'key')} that ${lacking} lacked.`));
     if (this.#unsure.size > 0)
@@ -93,15 +95,25 @@ export class Restorer {
       );
   }
 
+  /** Where the keys are that were not put back, and what to do with them. */
+  describeFiles(master: NodeRef): string[] {
+    return Array.from(this.#files, ([reason, { count, path }]) => {
+      const keys = `${counted(count, 'moved key was', 'moved keys were')} not put back`;
+      return reason === 'changed'
+        ? `${keys}, because clients may have created them anew or deleted them since. Their contents at the time of the move are in ${path}: load it into a spare server to compare, and then delete it.`
+        : `${keys}, because trib has no reply to their MIGRATE: clients may have deleted or changed them on the source first. Their copies are in ${path}. If your application misses them, this restores them and overwrites nothing: ${advice`trib restore ${path} ${nameOfRef(master)}`}`;
+    });
+  }
+
   #noteUnsure({ slot, database }: Batch, { name }: JournalKey): void {
     this.#unsure.add(slot);
     if (this.#unsureCount++ < maxNames)
       this.#unsureNames.push(nameOfKey({ db: database, key: name.latin1Slice() }));
   }
 
-  #setAside({ database }: Batch, { name, copy }: JournalKey): void {
+  #setAside({ database }: Batch, { name, copy }: JournalKey, reason: Reason): void {
     const { evidence, random } = this.#context;
-    this.#aside ??= new SetAside((evidence.folder as EvidenceFolder).pathOfSetAside(random.hex(8)));
-    if (copy !== undefined) this.#aside.add(database, name, copy.payload);
+    const begin = () => new SetAside((evidence.folder as EvidenceFolder).pathOfSetAside(random.hex(8)));
+    if (copy !== undefined) getOrAdd(this.#files, reason, begin).add(database, name, copy);
   }
 }

@@ -1,6 +1,7 @@
 /** Takes up slots that an earlier attempt has left between two states: makes their keys reachable, and finds out what was lost. */
 
 import { peerOfLine } from '../../client/peer.ts';
+import { isFailing } from '../../cluster/merge.ts';
 import { type HiddenKeys, oldCopiesInDoubt, thoseInDoubt } from '../../cluster/old-copies.ts';
 import { stillWaiting } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
@@ -150,6 +151,14 @@ export async function untilFormerTargetFollows(
   });
   if (former === undefined || signal.aborted) return former === undefined;
   const name = nameOf(former);
+  if (!isFailing(former))
+    throw new MoveStopped(
+      'timeout',
+      `The move of ${nameSlots(held)} cannot end, because the former target ${name} has returned as a master.`,
+      {
+        hint: `This makes it a replica, and finishes the move: ${advice`trib resume ${nameOfRef(ends.step.target)}`}`,
+      },
+    );
   throw new MoveStopped(
     'timeout',
     `The move of ${nameSlots(held)} cannot end while the former target ${name} is down or cut off.`,

@@ -1,10 +1,12 @@
 /** Keeps the copies that trib may neither put back nor destroy as an RDB file for the operator. */
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { syncFolder } from '../../core/platform/files.ts';
 import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
 import { magicOf } from '../../protocol/rdb/version.ts';
+import type { Dump } from '../verdict/judge.ts';
 
-const [selectDatabase, endOfFile, length32] = [0xfe, 0xff, 0x80];
+const [expireTimeMs, selectDatabase, endOfFile, length32] = [0xfc, 0xfe, 0xff, 0x80];
 /** Zeros mean that the file has none. */
 const checksumBytes = 8;
 
@@ -22,7 +24,7 @@ export class SetAside {
   }
 
   /** A DUMP payload is the type and the value of an RDB entry, and the version. Throws the errors of the system. */
-  add(database: number, key: Buffer, payload: Buffer): void {
+  add(database: number, key: Buffer, { payload, expireAtMs }: Dump): void {
     const name = `${database} ${key.latin1Slice()}`;
     if (this.#names.has(name)) return;
     const end = payload.length - DUMP_FOOTER_BYTES;
@@ -31,14 +33,31 @@ export class SetAside {
       writeFileSync(this.path, magicOf(payload.readUInt16LE(end)), { mode: 0o600 });
     }
     this.#names.add(name);
-    const entry = [payload.subarray(0, 1), lengthOf(key.length), key, payload.subarray(1, end)];
+    const entry = [
+      expiryOf(expireAtMs),
+      payload.subarray(0, 1),
+      lengthOf(key.length),
+      key,
+      payload.subarray(1, end),
+    ];
     appendFileSync(this.path, Buffer.concat([Buffer.of(selectDatabase), lengthOf(database), ...entry]));
   }
 
+  /** The file may be the only copy, so it is synced. */
   end(): void {
-    if (this.count > 0)
-      appendFileSync(this.path, Buffer.concat([Buffer.of(endOfFile), Buffer.alloc(checksumBytes)]));
+    if (this.count === 0) return;
+    appendFileSync(this.path, Buffer.concat([Buffer.of(endOfFile), Buffer.alloc(checksumBytes)]), {
+      flush: true,
+    });
+    syncFolder(dirname(this.path));
   }
+}
+
+function expiryOf(expireAtMs: number): Buffer {
+  if (expireAtMs === 0) return Buffer.alloc(0);
+  const bytes = Buffer.alloc(9, expireTimeMs);
+  bytes.writeBigUInt64LE(BigInt(Math.round(expireAtMs)), 1);
+  return bytes;
 }
 
 function lengthOf(length: number): Buffer {

@@ -6,7 +6,7 @@ import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { askInfo, askWrites } from '../../survey/removals.ts';
 import type { Masters } from '../journal/leg.ts';
 import type { Leg, Witness } from '../journal/records.ts';
-import type { Activity, History } from './judge.ts';
+import { type Activity, type History, isIntact } from './judge.ts';
 
 /** An atomic migration arrives as ordinary commands. These would count as removals. */
 const ofAtomicImports = ['pexpireat', 'hpexpireat', 'hsetex', 'xgroup', 'xsetid', 'xclaim'];
@@ -47,6 +47,7 @@ export async function askActivity(failure: Failure, context: Asking): Promise<Ac
   return {
     mayHaveRemoved: !isContinuous || mayHaveRemoved || here?.mayHaveRemoved !== false,
     hasWrites: here?.hasWrites !== false || (hasWrites && !(isImporter && isUnwritten)),
+    isSourceUnchanged: here?.hasWrites === false && isIntact(leg.source, sourceInfo),
     sinceFailure: mayHaveCreated && !isUnwritten ? 'writes' : deletions,
   };
 }

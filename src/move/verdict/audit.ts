@@ -10,6 +10,7 @@ import { masterNow, ownsSlots } from '../../plan/shards.ts';
 import { type NodeRef, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
+import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged, type Ends } from '../ends.ts';
@@ -18,11 +19,12 @@ import { beginLeg, type Masters } from '../journal/leg.ts';
 import type { Leg, Witness } from '../journal/records.ts';
 import { isTaken, type SlotState } from '../protocol.ts';
 import { Restorer } from '../recovery/put-back.ts';
+import { MoveStopped } from '../stop.ts';
 import { examine } from './examine.ts';
 import { isIntact } from './judge.ts';
 import { Scene } from './scene.ts';
 import type { Verdict } from './verdict.ts';
-import { copyFilesNow, describeVerdict, type Failure } from './words.ts';
+import { copyFilesNow, describeStranded, describeVerdict, type Failure } from './words.ts';
 
 const answering = { timeoutMs: 1000 };
 
@@ -157,19 +159,45 @@ function audit(
       .finally(() => restorer.end(masters))
       .catch(evidence.unreadable);
     await scene.refuseChanged();
-    const oldCopies = await countOldCopies(verdict, scene);
-    const damage = describeVerdict(verdict, failureOf(scene, oldCopies));
+    const failure = failureOf(scene, await countOldCopies(verdict, scene));
+    const setAside = describeSetAside(restorer, scenes, failure);
+    const damage = describeVerdict(verdict, { ...failure, setAside });
     if (verdict.copies.keys > 0) {
       for (const { leg } of scenes) evidence.unresolved.set(leg.id, damage);
       return;
     }
-    if (damage.some(({ keys }) => keys > 0) && context.plan.steps.length > 0)
-      context.emit(
-        warning(copyFilesNow(scene.leg, context.pool.directory.cutOff.has(scene.leg.target.replicationId))),
-      );
+    if (setAside === undefined && damage.some(({ keys }) => keys > 0))
+      await protectLastCopies(scene, context);
     for (const one of damage) evidence.add({ type: 'damage', damage: one });
     for (const one of scenes) await continueLeg(one, context);
   });
+}
+
+function describeSetAside(
+  restorer: Restorer,
+  scenes: readonly Scene[],
+  { master, oldCopies }: Failure,
+): string | undefined {
+  const files = restorer.describeFiles(master);
+  const hasAll = files.length > 0 && oldCopies === 0 && scenes.every(({ leg }) => leg.engine === 'durable');
+  return hasAll ? files.join('\n') : undefined;
+}
+
+/**
+ * For missing keys. A replaced target without slots can rejoin as a master with these keys, and `trib resume` then moves them.
+ * So the verdict is left to that: throws a MoveStopped.
+ */
+async function protectLastCopies({ leg, masters }: Scene, context: MoveContext): Promise<void> {
+  const { pool, evidence, plan, emit } = context;
+  const isCutOff = pool.directory.cutOff.has(leg.target.replicationId);
+  if (isCutOff && evidence.isOwn(leg) && leg.engine === 'migrate') {
+    const own = ownLineOf(await fetchNodes(pool.at(leg.target), answering).catch(ifFailed([])));
+    if (isMaster(own) && own.slots.length === 0) {
+      const { message, hint } = describeStranded(leg, masters.step.target);
+      throw new MoveStopped('failed', message, { hint });
+    }
+  }
+  if (plan.steps.length > 0) emit(warning(copyFilesNow(leg, isCutOff)));
 }
 
 function failureOf({ leg, masters, shown }: Scene, oldCopies: number): Failure {

@@ -12,13 +12,14 @@ import {
   type Evident,
   type Fate,
   type Found,
+  isAbsent,
   isIntact,
   judgeBatch,
   judgeCount,
   judgeKeys,
   type Sighting,
   Survivors,
-  withOvertaken,
+  withDoubts,
 } from './judge.ts';
 import type { Scene } from './scene.ts';
 import { Verdict } from './verdict.ts';
@@ -53,7 +54,7 @@ export async function examine(
     const isProven = (batch: Batch, fate: Fate): boolean =>
       fate === 'unknown' && last.follow(batch, batch.keys.length - 1);
     for await (const seen of sightings(scene.leg, scene, evidence, isProven)) {
-      const sighting = withOvertaken(seen, evident);
+      const sighting = withDoubts(seen, evident);
       const fates = judgeKeys(sighting, last);
       const after = scene.leg.engine === 'durable' ? await restore?.(sighting, fates, scene) : undefined;
       addKeys(verdict, { ...sighting, found: after?.found ?? sighting.found }, after?.fates ?? fates, scene);
@@ -177,7 +178,7 @@ function addKeys(verdict: Verdict, sighting: Sighting, fates: readonly Fate[], s
   for (const [index, { name, copy }] of batch.keys.entries()) {
     const fate = fates[index] ?? 'unknown';
     if (fate === 'kept') continue;
-    const isGone = fate === 'lost' || found[index] === 'absent' || found[index] === 'overtaken';
+    const isGone = fate === 'lost' || isAbsent(found[index]);
     verdict.add(fate, batch.slot, Number(isGone), nameOfKey({ db: batch.database, key: name.latin1Slice() }));
     // A client may have deleted it right before its MIGRATE.
     if (copy === undefined && activity.hasWrites && activity.mayHaveRemoved) verdict.isExact = false;
@@ -192,9 +193,11 @@ function addKeys(verdict: Verdict, sighting: Sighting, fates: readonly Fate[], s
   }
 }
 
-/** True if the copy of a key that was not kept for sure must not be put back: the key exists or was probably deleted, or its slot has moved on. */
+const withheld = new Set<Found | undefined>(['present', 'elsewhere', 'overtaken', 'unconfirmed']);
+
+/** True if the copy of a key that was not kept for sure must not be put back: the key exists or is in doubt, or its slot has moved on. */
 export function isWithheld(batch: Batch, found: Found | undefined, scene: Scene): boolean {
-  return found === 'present' || found === 'elsewhere' || found === 'overtaken' || scene.mayHaveLeft(batch);
+  return withheld.has(found) || scene.mayHaveLeft(batch);
 }
 
 /** For an absent key. A deletion leaves no trace on a master that has lost the key. */

@@ -17,10 +17,16 @@ export type History =
   | { readonly has: 'all' | 'empty' | 'unknown' }
   | { readonly has: 'cut'; readonly replicationId: string; readonly offset: number };
 
+export interface Dump {
+  readonly payload: Buffer;
+  /** By the clock of this machine; 0 for never. */
+  readonly expireAtMs: number;
+}
+
 export interface JournalKey {
   readonly name: Buffer;
-  /** With --durable. The time is by the clock of this machine; 0 for never. */
-  readonly copy?: { readonly payload: Buffer; readonly expireAtMs: number };
+  /** With --durable. */
+  readonly copy?: Dump;
 }
 
 export interface Batch {
@@ -32,6 +38,8 @@ export interface Batch {
   readonly keys: readonly JournalKey[];
   /** The target has acknowledged all its keys. */
   readonly isSent: boolean;
+  /** The journal has no reply to its MIGRATE, so its keys and copies are from some time before that, if it was sent at all. */
+  readonly isUnanswered?: boolean;
   readonly begunMs?: number | undefined;
   readonly answeredMs?: number | undefined;
   /** Of the target: before it had any of the keys, and after it had all. */
@@ -97,13 +105,16 @@ export interface Activity {
   /** On either shard, since the leg began. Expiries and evictions count. */
   readonly mayHaveRemoved: boolean;
   readonly hasWrites: boolean;
+  /** The source has neither failed nor got a write since the leg began. */
+  readonly isSourceUnchanged?: boolean;
   /** On the present master of the target's shard, since the failure. */
   readonly sinceFailure: 'nothing' | 'deletions' | 'writes';
 }
 
 /**
  * "on the source": it has not left, or is an old copy. "same": equal to its copy. "elsewhere": it has left the source, but is
- * not on the target. "unseen": the node has refused to tell. "overtaken": it is absent, but probably deleted; see `withOvertaken`.
+ * not on the target. "unseen": the node has refused to tell. Two kinds of absent keys are never put back, see `withDoubts`:
+ * "overtaken" ones were probably deleted, and "unconfirmed" ones may have been deleted or changed before they could leave the source.
  */
 export type Found =
   | 'on the source'
@@ -113,6 +124,7 @@ export type Found =
   | 'elsewhere'
   | 'absent'
   | 'overtaken'
+  | 'unconfirmed'
   | 'unseen';
 
 /** A batch that was not kept for sure, with what the nodes show of its keys. */
@@ -138,17 +150,25 @@ export interface Sighting {
   readonly isElectedAgain?: boolean;
 }
 
-/**
- * Marks the absent keys that were probably deleted: those of a target that was elected again, and those before keys that are either
- * survivors or old copies.
- */
-export function withOvertaken(sighting: Sighting, { apparent }: Evident): Sighting {
+/** Marks the absent keys whose copies could undo what clients have done. */
+export function withDoubts(sighting: Sighting, { apparent }: Evident): Sighting {
   const { batch, fate, found, activity, mayHaveOldCopies = false, isElectedAgain = false } = sighting;
-  if (!(mayHaveOldCopies || isElectedAgain) || fate !== 'unknown' || !activity.mayHaveRemoved)
-    return sighting;
-  const mark = (place: Found, index: number): Found =>
-    place === 'absent' && (isElectedAgain || apparent.follow(batch, index)) ? 'overtaken' : place;
+  // A MIGRATE that succeeds leaves no key of its batch on the source.
+  const hasStayed = !batch.isSent && found.includes('on the source');
+  const isUnconfirmed = (hasStayed || batch.isUnanswered === true) && activity.isSourceUnchanged !== true;
+  const mark = (place: Found, index: number): Found => {
+    if (place !== 'absent') return place;
+    // The keys behind it are either survivors or old copies.
+    const seemsKept = isElectedAgain || (mayHaveOldCopies && apparent.follow(batch, index));
+    if (activity.mayHaveRemoved && ((seemsKept && fate === 'unknown') || (hasStayed && isUnconfirmed)))
+      return 'overtaken';
+    return isUnconfirmed ? 'unconfirmed' : place;
+  };
   return { ...sighting, found: found.map(mark) };
+}
+
+export function isAbsent(found: Found | undefined): boolean {
+  return found === 'absent' || found === 'overtaken' || found === 'unconfirmed';
 }
 
 /** `apparent` also counts keys that may be old copies. */
@@ -169,6 +189,7 @@ function judgeKey(
   const isLost = fate === 'lost' && batch.isSent;
   switch (found) {
     case 'absent':
+    case 'unconfirmed':
       return isLost || !activity.mayHaveRemoved ? 'lost' : 'unknown';
     case 'overtaken':
       return 'unknown';

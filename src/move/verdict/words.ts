@@ -15,6 +15,8 @@ export interface Failure {
   readonly master: NodeRef;
   /** The keys that a restarted source has of the affected slots, although it does not own them. */
   readonly oldCopies: number;
+  /** Says where the copies of --durable are, if all keys in question have one. Older files would only bring deleted keys back. */
+  readonly setAside?: string | undefined;
 }
 
 /** Empty if all keys were kept. */
@@ -25,7 +27,8 @@ export function describeVerdict(verdict: Verdict, failure: Failure): Damage[] {
   const hint =
     verdict.copies.keys > 0
       ? `This machine has copies of ${counted(verdict.copies.keys, 'key')}. To put them back: ${advice`trib resume ${nameOfRef(failure.master)}`}`
-      : whereToLook(failure, slots, lost !== undefined && failure.event !== 'restarted empty');
+      : (failure.setAside ??
+        whereToLook(failure, slots, lost !== undefined && failure.event !== 'restarted empty'));
   return [
     ...(lost === undefined ? [] : [damageOf('lost', lost, describeLoss(lost, event, verdict.isExact), hint)]),
     ...(unknown === undefined
@@ -114,6 +117,14 @@ export function copyFilesNow({ source, target }: Leg, isTargetCutOff: boolean): 
     ? `${nameOfRef(target)} is cut off, and deletes its keys when it rejoins. Save them now: ${save}`
     : `Copy ${fileOf(source)} now, and its append only file if it has one: the next save or rewrite overwrites them.`;
   return `Moved keys may be missing; the details follow at the end. ${what}`;
+}
+
+/** For keys that only a target without slots has, which is cut off. */
+export function describeStranded({ target }: Leg, successor: NodeRef): Record<'message' | 'hint', string> {
+  return {
+    message: `${nameOfRef(target)} is cut off from the cluster, and may have the only copy of moved keys that its successor ${nameOfRef(successor)} lacks.`,
+    hint: `It can delete them when it rejoins. Save them now: ${inMessage(redisCli(target, '--rdb', 'FILE'))}\nThen restore its network. This moves the keys that it still has, and names the others: ${advice`trib resume ${nameOfRef(successor)}`}`,
+  };
 }
 
 function fileOf(node: Witness): string {

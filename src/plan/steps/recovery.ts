@@ -58,7 +58,8 @@ export const deleteOldCopiesKind: StepKind<DeleteOldCopies> = {
   describe: ({ node, owner, slots, keys }) =>
     `delete the old copies that ${nameOfRef(node)} has of ${counted(keys, 'key')} in slots ${formatRanges(slots, ',')}, which have moved to ${nameOfRef(owner)}`,
   needs: ({ node, owner }) => [node, owner],
-  rights: ({ node }) => on([node], 'cluster|setslot', 'cluster|getkeysinslot', 'asking', 'dump', 'del'),
+  rights: ({ node }) =>
+    on([node], 'cluster|setslot', 'cluster|getkeysinslot', 'asking', 'dump', 'pttl', 'del'),
   ...changesItsNode,
 };
 

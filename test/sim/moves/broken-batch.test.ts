@@ -1,5 +1,6 @@
 /** A MIGRATE times out while its target fails, so the source keeps the keys, and clients delete some of them there. */
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { expectDone } from '../../helpers/programs/run.ts';
 import type { Server } from '../servers/server.ts';
 import type { SimSocket } from '../world/socket.ts';
 import { simulated } from '../world/vitest.ts';
@@ -55,6 +56,41 @@ describe('A key that has never reached the target', () => {
     const { run, successor } = await breakBatch(['--durable'], { killsTrib: 'after the timeout' });
     expect([(await run('resume', '--yes')).code, await successor.call('DBSIZE')]).toEqual([0, 19]);
   });
+
+  it.each([
+    [3, ['resume']],
+    [10, ['resume']],
+    [3, ['fix', 'resume']],
+  ])(
+    'stays deleted if trib has died before the reply, clients delete %i, and %j follows',
+    async (deletes, commands) => {
+      const { run, successor } = await breakBatch(['--durable'], { killsTrib: 'at once', deletes });
+      const exits = [];
+      for (const command of commands) exits.push(await run(command, '--yes'));
+      expect([exits[0], await successor.call('DBSIZE')]).toEqual([
+        { code: 1, text: expect.stringContaining(`${deletes} moved keys were not put back`) },
+        20 - deletes,
+      ]);
+    },
+  );
+});
+
+it('Lost keys of a MIGRATE without a reply are left in a file beside writes, with their expiry', async () => {
+  const { barReplica, cluster, source, target, move, run } = await start({ range: '0' });
+  const keys = (await source.call('CLUSTER', 'GETKEYSINSLOT', 0, 20)) as string[];
+  await source.send(keys.map((key) => ['EXPIRE', key, 1000]));
+  await barReplica();
+  await move(['--durable'], 2, async (trib) => trib.kill('SIGKILL'));
+  await world().sleep(100);
+  await source.call('DEL', keyOf(1, 1));
+  await target.crash().then(() => target.boot());
+  await cluster.untilQuiet();
+  const { code, text } = await run('resume', '--yes');
+  expect([code, await target.call('DBSIZE')], text).toEqual([1, 10]);
+  const [, file = ''] = /trib restore "?(\S+\.rdb)/.exec(text) ?? [];
+  await expectDone('restore', file, target.address, '--yes');
+  const times = await target.send(keys.map((key) => ['TTL', key]));
+  expect(times.filter((time) => Number(time) < 900 || Number(time) > 1000)).toEqual([]);
 });
 
 describe('A key that the successor of the target has too', () => {

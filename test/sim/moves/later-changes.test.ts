@@ -27,6 +27,8 @@ async function sendKeys(from: Server, to: Server, slot: number): Promise<void> {
 /** The source restarts from its snapshot in the last batch. */
 async function leaveOldCopies() {
   const started = await start();
+  await started.source.call('EXPIRE', keyOf(1, 1), 1000);
+  await started.cluster.save();
   const { text } = await started.move(['--no-save'], 8, () => restart(started.source));
   expect(text).toContain('has old copies');
   await started.cluster.untilQuiet();
@@ -49,6 +51,7 @@ describe('Old copies', () => {
     const file = /lacks 1 key of these copies.* (\S+\.rdb)/.exec(text)?.[1] ?? text;
     await expectDone('restore', file, source.address, '--yes');
     expect(await target.call('GET', keyOf(1, 1))).toBe('1');
+    expect(await target.call('TTL', keyOf(1, 1))).toBeGreaterThan(900);
   });
 
   it('stay if the target has lost the keys since', async () => {

@@ -1,5 +1,5 @@
 /** Moves a few slots, lets one machine fail at a given request of trib, recovers as an operator would, and judges. */
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { Application, type Harm } from '../servers/application.ts';
@@ -24,6 +24,8 @@ const longestWaitMs = 40_000;
 const clusterCronMs = 100;
 /** The plan begins with the announcement of the job. */
 const begin = /\nSETNAME\r/;
+const unconfirmedFile = /(?<=Their copies are in )\S+\.rdb/g;
+const putBackKeys = /that trib has put back.*\n(?:.* - .*\n)+/;
 
 /** Returns what trib has done wrong; undefined if the move has ended before the moment. The name is the seed. */
 export function tryCase(given: Case, options?: WorldOptions): Promise<string[] | undefined> {
@@ -99,15 +101,25 @@ class SmallMove {
     const illness = (await cluster.untilWell()) ?? this.#whyUnfinished(hasPlan || move.code === 0, move);
     if (illness !== undefined) return [`not recovered: ${illness}`];
     if (this.#failure !== undefined) application.excuse(this.#failure.hasLost);
+    const text = exits.map(({ stdout, stderr }) => stdout + stderr).join('');
+    // Beside clients, the copies of the batch in flight can be out of date. They must be in the file that trib names.
+    const isLeftInFile = (key: string): boolean =>
+      move.code === null &&
+      this.#has('writes') &&
+      [...text.matchAll(unconfirmedFile)].some(([file]) => readFileSync(file).includes(key));
     const isUnavoidable = (key: string): boolean =>
       // Copies do not help if they are gone, or if a client has created the key anew before they were put back.
       (!this.#has('durable') ||
         !hasJournal ||
+        isLeftInFile(key) ||
         harms.some((harm) => harm.key === key && harm.kind === 'outdated')) &&
       this.#failure?.node === this.#target &&
       this.#failure.hadToLose(key, !this.#case.victim.startsWith('trib'));
     const isProvablyDeleted = (harm: Harm): boolean =>
-      hasJournal && this.#failure?.node === this.#target && this.#failure.hasKeptDeletion(harm);
+      hasJournal &&
+      this.#failure?.node === this.#target &&
+      (this.#failure.hasKeptDeletion(harm) ||
+        (harm.deletion?.node === this.#source && putBackKeys.exec(text)?.[0].includes(harm.key) === true));
     const replaced = application.replacedSince(this.#failure?.timeMs ?? world.scheduler.timeMs);
     const harms = await application.findHarm();
     return [
