@@ -16,10 +16,9 @@ import type { MoveContext } from '../context.ts';
 import { EndChanged, type Ends } from '../ends.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import { beginLeg, type Masters } from '../journal/leg.ts';
-import type { Leg, Witness } from '../journal/records.ts';
+import type { Damage, Leg, Witness } from '../journal/records.ts';
 import { isTaken, type SlotState } from '../protocol.ts';
 import { Restorer } from '../recovery/put-back.ts';
-import { MoveStopped } from '../stop.ts';
 import { examine } from './examine.ts';
 import { isIntact } from './judge.ts';
 import { Scene } from './scene.ts';
@@ -159,18 +158,35 @@ function audit(
       .finally(() => restorer.end(masters))
       .catch(evidence.unreadable);
     await scene.refuseChanged();
-    const failure = failureOf(scene, await countOldCopies(verdict, scene));
-    const setAside = describeSetAside(restorer, scenes, failure);
-    const damage = describeVerdict(verdict, { ...failure, setAside });
-    if (verdict.copies.keys > 0) {
-      for (const { leg } of scenes) evidence.unresolved.set(leg.id, damage);
-      return;
-    }
-    if (setAside === undefined && damage.some(({ keys }) => keys > 0))
-      await protectLastCopies(scene, context);
-    for (const one of damage) evidence.add({ type: 'damage', damage: one });
-    for (const one of scenes) await continueLeg(one, context);
+    await conclude(verdict, scene, scenes, restorer, context);
   });
+}
+
+/** Records the verdict of the `scenes`, in the words of one of them. */
+async function conclude(
+  verdict: Verdict,
+  scene: Scene,
+  scenes: readonly Scene[],
+  restorer: Restorer,
+  context: MoveContext,
+): Promise<void> {
+  const { evidence } = context;
+  const failure = failureOf(scene, await countOldCopies(verdict, scene));
+  const setAside = describeSetAside(restorer, scenes, failure);
+  const damage = describeVerdict(verdict, { ...failure, setAside });
+  const isMissing =
+    verdict.copies.keys === 0 && setAside === undefined && damage.some(({ keys }) => keys > 0);
+  if (isMissing && context.plan.steps.length > 0)
+    context.emit(warning(copyFilesNow(scene.leg, isCutOff(scene.leg, context))));
+  if (verdict.copies.keys > 0) return leaveToResume(scenes, damage, evidence);
+  if (isMissing && (await mayReturnWithKeys(scene.leg, context)))
+    return leaveToResume(
+      scenes,
+      damage.map((one) => describeStranded(one, failure)),
+      evidence,
+    );
+  for (const one of damage) evidence.add({ type: 'damage', damage: one });
+  for (const one of scenes) await continueLeg(one, context);
 }
 
 function describeSetAside(
@@ -183,21 +199,19 @@ function describeSetAside(
   return hasAll ? files.join('\n') : undefined;
 }
 
-/**
- * For missing keys. A replaced target without slots can rejoin as a master with these keys, and `trib resume` then moves them.
- * So the verdict is left to that: throws a MoveStopped.
- */
-async function protectLastCopies({ leg, masters }: Scene, context: MoveContext): Promise<void> {
-  const { pool, evidence, plan, emit } = context;
-  const isCutOff = pool.directory.cutOff.has(leg.target.replicationId);
-  if (isCutOff && evidence.isOwn(leg) && leg.engine === 'migrate') {
-    const own = ownLineOf(await fetchNodes(pool.at(leg.target), answering).catch(ifFailed([])));
-    if (isMaster(own) && own.slots.length === 0) {
-      const { message, hint } = describeStranded(leg, masters.step.target);
-      throw new MoveStopped('failed', message, { hint });
-    }
-  }
-  if (plan.steps.length > 0) emit(warning(copyFilesNow(leg, isCutOff)));
+function leaveToResume(scenes: readonly Scene[], damage: readonly Damage[], evidence: Evidence): void {
+  for (const { leg } of scenes) evidence.unresolved.set(leg.id, damage);
+}
+
+function isCutOff({ target }: Leg, { pool }: MoveContext): boolean {
+  return pool.directory.cutOff.has(target.replicationId);
+}
+
+/** A replaced target without slots can rejoin as a master, and `trib resume` then moves its keys. */
+async function mayReturnWithKeys(leg: Leg, context: MoveContext): Promise<boolean> {
+  if (!isCutOff(leg, context) || !context.evidence.isOwn(leg) || leg.engine !== 'migrate') return false;
+  const own = ownLineOf(await fetchNodes(context.pool.at(leg.target), answering).catch(ifFailed([])));
+  return isMaster(own) && own.slots.length === 0;
 }
 
 function failureOf({ leg, masters, shown }: Scene, oldCopies: number): Failure {

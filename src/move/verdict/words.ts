@@ -114,16 +114,20 @@ export function describeRestart(is: Damage['is'], missing: number, master: Holdi
 export function copyFilesNow({ source, target }: Leg, isTargetCutOff: boolean): string {
   const save = inMessage(redisCli(target, '--rdb', 'FILE'));
   const what = isTargetCutOff
-    ? `${nameOfRef(target)} is cut off, and deletes its keys when it rejoins. Save them now: ${save}`
+    ? `${nameOfRef(target)} is cut off, and can delete its keys when it rejoins. Save them now: ${save}`
     : `Copy ${fileOf(source)} now, and its append only file if it has one: the next save or rewrite overwrites them.`;
   return `Moved keys may be missing; the details follow at the end. ${what}`;
 }
 
-/** For keys that only a target without slots has, which is cut off. */
-export function describeStranded({ target }: Leg, successor: NodeRef): Record<'message' | 'hint', string> {
+/** For missing keys that a replaced target may bring back. */
+export function describeStranded(damage: Damage, { leg, master }: Failure): Damage {
+  if (damage.keys === 0) return damage;
+  const [former, successor] = [nameOfRef(leg.target), nameOfRef(master)];
   return {
-    message: `${nameOfRef(target)} is cut off from the cluster, and may have the only copy of moved keys that its successor ${nameOfRef(successor)} lacks.`,
-    hint: `It can delete them when it rejoins. Save them now: ${inMessage(redisCli(target, '--rdb', 'FILE'))}\nThen restore its network. This moves the keys that it still has, and names the others: ${advice`trib resume ${nameOfRef(successor)}`}`,
+    ...damage,
+    is: 'unknown',
+    message: `${successor} lacks ${counted(damage.keys, 'moved key')} of ${nameSlots(SlotSet.fromRanges(damage.slots))}. The former target ${former}, which was cut off, may have the only copy.`,
+    hint: `Once ${former} has rejoined, this moves the keys that it still has, and names the others: ${advice`trib resume ${successor}`}`,
   };
 }
 

@@ -100,10 +100,6 @@ it.each([
     'an idle target restarts and is failed over',
     'redis-7.0, migrate, trib then target, restarts and is failed over, 88, early, aof',
   ],
-  [
-    'a new target is cut off with the only copies',
-    'valkey-9.1, migrate, target, is cut off, 73, new target, lag',
-  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',

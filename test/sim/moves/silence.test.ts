@@ -552,3 +552,19 @@ it('A new master that is cut off and replaced keeps its keys, and holds up nothi
   ]);
   expect(text).not.toContain('REPLICATE');
 });
+
+it('The keys that only such a master has are not called lost, and resume moves them after its return', async () => {
+  const { cluster, disturb, run } = await start({ count: 8, version: 'valkey-9.1' });
+  const target = cluster.all[3] as Server;
+  const successor = cluster.replicasOf(target)[0] as Server;
+  const { code, text } = await disturb(['reshard', '--range', '0-3', '--to', target.address], 1, async () => {
+    target.stallReplication();
+    await world().sleep(500);
+    const reconnect = cluster.isolate(target);
+    await world().sleep(3 * cluster.nodeTimeoutMs);
+    target.dropStalled();
+    reconnect();
+  });
+  expect([code, text]).toEqual([1, expect.stringMatching(/has returned as a master.*lacks 20 moved keys/s)]);
+  expect([(await run('resume', '--yes')).code, await successor.call('DBSIZE')]).toEqual([0, 80]);
+});
