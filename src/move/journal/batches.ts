@@ -70,7 +70,6 @@ export async function* readBatches(leg: Leg, store: RecordStore<BatchRecord>): A
     yield {
       ...{ legId: leg.id, slot, database, position, keys: all },
       isSent: isAnswered && hasFailed !== true,
-      isUnanswered: !isAnswered,
       // Without a reply, the source may send the keys at any later time.
       ...(leg.isContinued === true
         ? { to: leg.target }

@@ -38,8 +38,6 @@ export interface Batch {
   readonly keys: readonly JournalKey[];
   /** The target has acknowledged all its keys. */
   readonly isSent: boolean;
-  /** The journal has no reply to its MIGRATE, so its keys and copies are from some time before that, if it was sent at all. */
-  readonly isUnanswered?: boolean;
   readonly begunMs?: number | undefined;
   readonly answeredMs?: number | undefined;
   /** Of the target: before it had any of the keys, and after it had all. */
@@ -153,15 +151,14 @@ export interface Sighting {
 /** Marks the absent keys whose copies could undo what clients have done. */
 export function withDoubts(sighting: Sighting, { apparent }: Evident): Sighting {
   const { batch, fate, found, activity, mayHaveOldCopies = false, isElectedAgain = false } = sighting;
+  const isUnconfirmed = !batch.isSent && activity.isSourceUnchanged !== true;
   // A MIGRATE that succeeds leaves no key of its batch on the source.
-  const hasStayed = !batch.isSent && found.includes('on the source');
-  const isUnconfirmed = (hasStayed || batch.isUnanswered === true) && activity.isSourceUnchanged !== true;
+  const hasStayed = isUnconfirmed && found.includes('on the source');
   const mark = (place: Found, index: number): Found => {
     if (place !== 'absent') return place;
     // The keys behind it are either survivors or old copies.
     const seemsKept = isElectedAgain || (mayHaveOldCopies && apparent.follow(batch, index));
-    if (activity.mayHaveRemoved && ((seemsKept && fate === 'unknown') || (hasStayed && isUnconfirmed)))
-      return 'overtaken';
+    if (activity.mayHaveRemoved && ((seemsKept && fate === 'unknown') || hasStayed)) return 'overtaken';
     return isUnconfirmed ? 'unconfirmed' : place;
   };
   return { ...sighting, found: found.map(mark) };

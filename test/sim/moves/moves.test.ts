@@ -100,6 +100,10 @@ it.each([
     'an idle target restarts and is failed over',
     'redis-7.0, migrate, trib then target, restarts and is failed over, 88, early, aof',
   ],
+  [
+    'a client deletes a key right after its MIGRATE has failed',
+    'redis-6.0, migrate, target, reboots, 185, new target, writes, durable, slow loading',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',
