@@ -11,6 +11,7 @@ import type { StepContext } from '../../context/context.ts';
 import type { BatchWatcher } from '../../context/guards/target-guard.ts';
 import { delay } from '../../core/clock.ts';
 import { sumOf } from '../../core/collections.ts';
+import { poll } from '../../core/poll.ts';
 import { nextTurn } from '../../core/real-time.ts';
 import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
 import { isWrongPassword } from '../../protocol/text/server-replies.ts';
@@ -28,6 +29,9 @@ const busyPauseMs = 3;
 /** A source serves nobody while it waits for its target. The first pause is two runs of the cluster's cron. */
 const afterBreakMs = 200;
 const longestAfterBreakMs = 2000;
+/** After repeated breaks, it is left to its clients for this many times as long as the last one has blocked it. */
+const restFactor = 3;
+const reportAfterMs = 5000;
 
 interface SenderEnds extends MigrateEnds {
   readonly lost?: AbortController | undefined;
@@ -118,10 +122,14 @@ export class Sender {
     const batch = { database: way.database ?? 0, keys };
     const isAlone = ends.sendsAlone === true || this.#breaks > 0;
     this.#isAlone = isAlone;
+    const leastMs = Math.max(
+      neededMs,
+      ends.sendsAlone === true && this.#breaks === 0 ? this.#timeouts.patientMs / batches.length : 0,
+    );
     const migrate = (): Promise<Reply[]> =>
-      this.#timeouts.run(batches.length, isAlone, neededMs, async (timeoutMs) => {
+      this.#timeouts.run(batches.length, isAlone, leastMs, async (timeoutMs) => {
         await this.untilNoneCanArrive(ends);
-        if (this.#breaks > 0) await this.#untilTargetAnswers(target);
+        if (this.#breaks > 0) await this.#untilTargetAnswers(ends);
         if (ends.sendsAlone === true) await this.#letClientsCatchUp(ends);
         await ends.verify?.();
         watcher?.sending();
@@ -180,9 +188,15 @@ export class Sender {
   }
 
   /** Another MIGRATE to a target that hangs would only block the source again. It gets time for the cluster bus in any case. */
-  async #untilTargetAnswers(target: NodeClient): Promise<void> {
+  async #untilTargetAnswers({ target, lost }: SenderEnds): Promise<void> {
+    const { clock, signal } = this.#context;
     await target.pipeline([['PING']], { repeatable: true });
-    await delay(this.#context.clock, Math.min(longestAfterBreakMs, afterBreakMs * 2 ** (this.#breaks - 1)));
+    await delay(clock, Math.min(longestAfterBreakMs, afterBreakMs * 2 ** (this.#breaks - 1)));
+    const restedMs = this.#lastReplyMs + (this.#breaks > 1 ? restFactor * this.#blockedMs : 0);
+    await poll(async () => lost?.signal.aborted === true || clock.monotonicMs() >= restedMs, {
+      clock,
+      signal,
+    });
   }
 
   async #transmit(
@@ -191,7 +205,7 @@ export class Sender {
     batches: readonly (readonly Buffer[])[],
     { next, prior }: Beside,
   ): Promise<Reply[]> {
-    const { clock, moveOptions, guards, pace } = this.#context;
+    const { clock, guards, pace } = this.#context;
     const { spotCheck, lateKeys } = guards.of(target);
     // MIGRATE does not say which of its keys existed, so the source is asked for the sample in the same request.
     const samples = batches.map((keys) => unseen(spotCheck.pick(keys), way.database ?? 0));
@@ -200,7 +214,7 @@ export class Sender {
     if (asked.length > 0) for (const end of [source, target]) pace?.throttle.noteOwn(end, ['PTTL']);
     const commands = [...prior, ...asked, ...batches.map((keys) => migrateCommand(way, keys)), ...next];
     const sentMs = clock.monotonicMs();
-    const replies = await source.pipeline(commands, { timeoutMs: replyTimeoutMs(moveOptions.timeoutMs) });
+    const replies = await this.#request(source, commands, Math.max(way.timeoutMs, this.#timeouts.patientMs));
     const nowMs = clock.monotonicMs();
     replies.push(...replies.splice(0, prior.length));
     const found = samples.map((sample, index) =>
@@ -219,6 +233,15 @@ export class Sender {
     this.#choosePauses(source, target);
     this.#measure(batches, arrivedMs, nowMs, source.occupancy.weight);
     return replies;
+  }
+
+  /** The source may be out of reach for trib alone. Then no failover ends this wait. */
+  async #request(source: NodeClient, commands: readonly Command[], migrateMs: number): Promise<Reply[]> {
+    const { clock, emit } = this.#context;
+    const timeoutMs = replyTimeoutMs(migrateMs);
+    const reason = `waiting up to ${Math.round(timeoutMs / 1000)} s for its reply to MIGRATE`;
+    const timer = clock.after(reportAfterMs, () => emit({ type: 'retrying', node: source.address, reason }));
+    return source.pipeline(commands, { timeoutMs }).finally(() => timer.cancel());
   }
 
   #choosePauses(source: NodeClient, target: NodeClient): void {

@@ -8,6 +8,8 @@ import { Semaphore } from '../../core/semaphore.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 
 const shareOfNodeTimeout = 1 / 2;
+/** The source must answer a PING within the node timeout. */
+const margin = { share: 1 / 10, leastMs: 500 };
 /** Idle masters get a queue of commands, each with at least this timeout. */
 const shortestMs = 300;
 const maxInRequest = 4;
@@ -21,6 +23,11 @@ export class MigrateTimeouts {
   readonly #limitMs: number;
   /** Undefined if the timeout is fixed. */
   readonly #budgetMs: number | undefined;
+  /**
+   * For the first try beside clients. After a timeout both masters can have the keys, and one that a client deletes then returns.
+   * So it outlasts almost any stall that the cluster tolerates.
+   */
+  readonly patientMs: number;
   readonly #maxQueued: number;
   readonly #queue: Semaphore;
 
@@ -30,6 +37,9 @@ export class MigrateTimeouts {
       isTimeoutFixed === true || timeoutMs !== defaultMoveOptions.timeoutMs || nodeTimeoutMs === undefined;
     this.#limitMs = timeoutMs;
     this.#budgetMs = isFixed ? undefined : nodeTimeoutMs * shareOfNodeTimeout;
+    this.patientMs = isFixed
+      ? timeoutMs
+      : nodeTimeoutMs - Math.max(margin.leastMs, nodeTimeoutMs * margin.share);
     this.#maxQueued = Math.max(
       1,
       Math.min(maxInRequest * maxRequests, Math.floor((this.#budgetMs ?? 0) / shortestMs)),
@@ -39,8 +49,8 @@ export class MigrateTimeouts {
   }
 
   /**
-   * Calls `send` with the timeout for each of its commands, when they may be queued. `isAlone`: it gets the whole time, because
-   * a timeout leaves keys on both masters, which only clients can turn into a problem. `neededMs`: for a large key.
+   * Calls `send` with the timeout for each of its commands, when they may be queued. `isAlone`: it shares its time with no other.
+   * `neededMs`: the least timeout, as for a large key.
    */
   run<T>(
     commands: number,
