@@ -141,22 +141,20 @@ export class RunRecord {
     // A plan for servers outside a cluster is not kept.
     if (this.#topology !== undefined && isBlank(this.#topology)) return error;
     const { left } = this;
+    // The same command would move further slots.
+    if (left.length === 0 && plan.operation === 'reshard')
+      return withHint(error, ['All slots have moved, so do not repeat the reshard.']);
     if (left.length === 0 || (this.#texts?.repeat !== undefined && error.code === 'unsafe')) return error;
     // The plan no longer fits the cluster, so it cannot be resumed.
     const isOutdated = isCausedBy(error, [Conflict]);
     const isMoving = this.#hasMoved && slotsLeft(left, this.#movedBefore) > 0;
     const isUnknown = isMoving && !isOutdated && !isCausedBy(error, namingOpenSlots);
-    const hint = [
-      error.hint,
+    return withHint(error, [
       isUnknown ? `Slots may still be open; see ${advice`trib check ${seedsOf(plan)}`}` : undefined,
       ...this.#howToReplace(error, plan),
       this.whatIsLeft(left),
       ...(isOutdated ? [] : this.howToContinue(left, 'To continue once the cause is removed')),
-    ];
-    return new TribError(error.code, error.message, {
-      hint: hint.filter((line) => line !== undefined).join('\n'),
-      cause: error,
-    });
+    ]);
   }
 
   /** "trib resume" alone would find the same conflict again. */
@@ -167,4 +165,9 @@ export class RunRecord {
     const fix = commandWithAccess(commandToContinue(plan, undefined, ['--replace'], 'fix'), sides);
     return howLines('To keep the values of the source', [fix], this.#session);
   }
+}
+
+function withHint(error: TribError, lines: readonly (string | undefined)[]): TribError {
+  const hint = [error.hint, ...lines].filter((line) => line !== undefined).join('\n');
+  return new TribError(error.code, error.message, { hint, cause: error });
 }
