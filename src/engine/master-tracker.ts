@@ -220,7 +220,7 @@ export class MasterTracker implements Failovers {
       return (
         isMaster(own) &&
         former?.slots.length === 0 &&
-        (own.slots.length > 0 || own.configEpoch > former.configEpoch) &&
+        (own.slots.length > 0 || own.configEpoch > former.configEpoch || former.masterId === own.id) &&
         !this.#reported.has(`${own.id} ${master.id}`) &&
         // One that was replaced before this run, and is still cut off, takes its successor for its replica.
         !(formerIds.includes(own.id) && former.masterId === own.id)

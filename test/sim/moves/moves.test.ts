@@ -104,6 +104,10 @@ it.each([
     'a client deletes a key right after its MIGRATE has failed',
     'redis-6.0, migrate, target, reboots, 185, new target, writes, durable, slow loading',
   ],
+  [
+    'a new target returns just before its replica is elected',
+    'valkey-9.1, atomic, target, returns during the election, 74, new target, writes, slow loading',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',
