@@ -14,7 +14,14 @@ import { RulesInTransit } from '../context/rules-in-transit.ts';
 import type { LeftEvidence } from '../move/journal/folder.ts';
 import { beginEvidence, leftEvidence, unfinishedMove } from '../move/journal/open.ts';
 import { legsIn } from '../move/journal/records.ts';
-import { hasSlotsLeft, isOfPlan, isSuperseded, refuseBesideFailure } from '../move/recovery/earlier-runs.ts';
+import { leftoverWarnings } from '../move/migrate/leftovers.ts';
+import {
+  hasSlotsLeft,
+  inheritLeftovers,
+  isOfPlan,
+  isSuperseded,
+  refuseBesideFailure,
+} from '../move/recovery/earlier-runs.ts';
 import { holdingsOf } from '../move/verdict/restarts.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
 import type { RuleResult } from '../plan/reports.ts';
@@ -133,6 +140,7 @@ async function* runApproved(
     const found = context.left?.length === 0 ? [] : leftEvidence(plan, topology, context);
     const left = found.filter(({ path }) => context.left?.some((given) => given.path === path));
     const superseded = context.left ? [] : found.filter((one) => isSuperseded(one, plan, present.topology));
+    inheritLeftovers(found, plan, evidence);
     await evidence.takeOver(left);
     evidence.earlierTargets.push(
       ...(context.earlierTargets ?? []),
@@ -169,6 +177,7 @@ async function* runApproved(
     // The keys are counted before an error is thrown.
     await execute(plan, running, volatileIds).catch((error: unknown) => (tally.failure = error));
     yield* unsettledRules(rulesInTransit?.pending ?? [], plan).map(warning);
+    if (!tally.isComplete) yield* leftoverWarnings(evidence);
 
     if (tally.isComplete) evidence.folder?.forget(superseded);
 

@@ -11,6 +11,8 @@ it.each([
   ['a client had deleted the first', 2, 2, 'bc', 'bc'],
 ])('finds the keys that have stayed after a broken MIGRATE if %s', (_, before, count, listed, stayed) => {
   const batch = { slot: 0, database: 0, keys: keysOf('abc') };
-  const after = { listed: keysOf(listed), count };
-  expect(new Leftovers().afterMigrate(batch, broken, after, { count: before })).toEqual(keysOf(stayed));
+  const after = { keys: keysOf(listed), count };
+  expect(new Leftovers().afterMigrate(batch, broken, after, { keys: [], count: before })).toEqual(
+    keysOf(stayed),
+  );
 });

@@ -8,7 +8,8 @@ import { renameFile } from '../../core/platform/files.ts';
 import { Semaphore } from '../../core/semaphore.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Evident } from '../verdict/judge.ts';
+import type { Evident } from '../verdict/doubts.ts';
+import type { History } from '../verdict/judge.ts';
 import type { BatchRecord } from './batches.ts';
 import type { EvidenceFolder, LeftEvidence } from './folder.ts';
 import { RecordFile, type RecordStore, RecordsInMemory } from './record-file.ts';
@@ -50,6 +51,8 @@ export class Evidence {
   readonly auditing = new Semaphore();
   /** For each failure. They must be found before any key is put back. */
   readonly survivors = new Map<string, Evident>();
+  /** What targets had after a restart, by their new replication ID. A replica that copies one and is promoted no longer shows that. */
+  readonly restarts = new Map<string, History>();
   /** The IDs of the legs whose lost keys this run may put back: its own, and those of the steps that say so. */
   readonly restorable = new Set<string>();
   /** What this run has found, but has left to `trib resume`, by the ID of each leg. It is not written. */
@@ -139,6 +142,16 @@ export class Evidence {
 
   leftoversIn(slot: number): readonly Leftover[] {
     return this.#leftovers.get(slot) ?? [];
+  }
+
+  get slotsWithLeftovers(): number[] {
+    return [...this.#leftovers].flatMap(([slot, keys]) => (keys.length > 0 ? slot : []));
+  }
+
+  /** A run that has moved nothing leaves no file. */
+  setLeftovers(slot: number, keys: readonly Leftover[]): void {
+    if (this.#legs.size === 0) this.#apply({ type: 'leftovers', slot, keys });
+    else this.add({ type: 'leftovers', slot, keys });
   }
 
   /** The slots with keys that the leg has sent without recording their names. */

@@ -3,20 +3,20 @@
 import { type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
+import { type TribEvent, warning } from '../../context/events.ts';
 import { counted } from '../../core/counted.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { askPresence, type SeenKey, unseen } from '../../survey/key-presence.ts';
-import { keysIn } from '../../survey/slot-keys.ts';
 import { keyLines, type SlotKeys } from '../../transfer/keys-differ.ts';
 import { isBroken } from '../../transfer/migrate/migrate.ts';
 import { Evidence } from '../journal/evidence.ts';
 import type { Leftover } from '../journal/records.ts';
 
-/** The replies with some keys of a slot and with their total, where trib has asked. */
-interface SlotOnSource {
-  readonly listed?: Reply | undefined;
+/** What the source shows of a slot. */
+export interface SlotOnSource {
+  /** Not always all of them. */
+  readonly keys: readonly Buffer[];
   readonly count?: Reply | undefined;
 }
 
@@ -39,12 +39,11 @@ export class Leftovers {
   ): Buffer[] {
     const hasFailed = reply instanceof ReplyError;
     if (!hasFailed && !this.hasAny(slot)) return [];
-    const listed = keysIn(after.listed);
-    const hasUnlisted = typeof after.count === 'number' && after.count > listed.length;
-    const remaining = hasUnlisted && after.count === before.count ? keys : listed;
+    const hasUnlisted = typeof after.count === 'number' && after.count > after.keys.length;
+    const remaining = hasUnlisted && after.count === before.count ? keys : after.keys;
     const onSource = new Set(hasFailed ? remaining.map((key) => key.latin1Slice()) : []);
     const stayed = keys.filter((key) => onSource.has(key.latin1Slice()));
-    const existed = new Set(keysIn(before.listed).map((key) => key.latin1Slice()));
+    const existed = new Set(before.keys.map((key) => key.latin1Slice()));
     const sent = new Set(
       keys.map((key) => key.latin1Slice()).filter((name) => existed.has(name) || onSource.has(name)),
     );
@@ -84,7 +83,7 @@ export class Leftovers {
     const back = owner === undefined ? copies : await lackedBy(owner, copies, clock);
     this.#set(slot, []);
     if (back.length === 0) return;
-    const message = `A MIGRATE of slot ${slot} broke off. ${counted(back.length, 'key')} that clients then deleted may be back:`;
+    const message = `A MIGRATE of slot ${slot} broke off. ${counted(back.length, 'key')} that clients then deleted can be back:`;
     emit(warning([message, ...keyLines(back.map(({ key }) => escapeKey(key)))].join('\n')));
   }
 
@@ -103,8 +102,18 @@ export class Leftovers {
   }
 
   #set(slot: number, keys: readonly Leftover[]): void {
-    if (keys.length > 0 || this.hasAny(slot)) this.#evidence.add({ type: 'leftovers', slot, keys });
+    if (keys.length > 0 || this.hasAny(slot)) this.#evidence.setLeftovers(slot, keys);
   }
+}
+
+/** For a run that stops: another tool may finish these slots, and would not say so. */
+export function leftoverWarnings({ slotsWithLeftovers: slots }: Evidence): TribEvent[] {
+  if (slots.length === 0) return [];
+  return [
+    warning(
+      `A MIGRATE of ${nameSlots(slots)} broke off, so both masters may have its keys. One that a client has deleted on the source can be back. trib names these when it finishes the move from this machine.`,
+    ),
+  ];
 }
 
 /** An owner that migrates the slot redirects for the keys that it lacks. */

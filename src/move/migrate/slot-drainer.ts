@@ -13,7 +13,7 @@ import { messageOf, type TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { databasesIn, keyspaceCommand } from '../../survey/databases.ts';
-import { countKeysIn, keysIn, listKeys } from '../../survey/slot-keys.ts';
+import { keysIn, listKeys } from '../../survey/slot-keys.ts';
 import type { SlotKeys } from '../../transfer/keys-differ.ts';
 import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
 import {
@@ -29,6 +29,7 @@ import type { SizeGuard } from '../../transfer/migrate/size-guard.ts';
 import { commandsOfReading } from '../../transfer/read-copies.ts';
 import { type StuckKey, StuckSlot } from '../../transfer/stuck-slot.ts';
 import { Leftovers } from './leftovers.ts';
+import { lookAt } from './slot-look.ts';
 
 /** The nodes between which keys move, and which of them serves the slot. */
 export interface DrainEnds {
@@ -119,7 +120,8 @@ export class SlotDrainer {
 
   get #hasClients(): boolean {
     const { source, target } = this.#ends;
-    return (this.#context.pace?.throttle.trafficOn([source, target]) ?? 'none') !== 'none';
+    // Also with --max-load 100: this decides how soon a MIGRATE times out.
+    return [source, target].some((end) => this.#context.pace?.throttle.isUnused(end) === false);
   }
 
   /** Lets keys move without a rest, a rate limit or a pause for `ms` of the source's time, from when `begins` is true. */
@@ -299,41 +301,42 @@ export class SlotDrainer {
       sendsAlone: this.#hasClients,
     };
     const migrate: SendBatches = async (prior = [], watcher = undefined) => {
-      // Listing the remaining keys in the same request saves a round trip, and shows which have stayed after a failure.
-      const next = batches.map(({ slot, keys }) =>
-        listKeys(slot, Math.max(keys.length, this.batchKeys) + staying),
-      );
-      // MIGRATE skips the keys that clients have deleted since they were listed, and does not say which.
-      const before = batches.some(({ slot }) => this.hasLeftovers(slot)) ? next : [];
-      // A server that resizes the table of a slot lists other keys each time. Then only the counts show that all have stayed.
-      const counts = ends.sendsAlone ? batches.map(({ slot }) => countKeysIn(slot)) : [];
+      const looks = batches.map((batch) => this.#looksAround(batch, staying));
+      const commandsOf = (when: 'before' | 'after') => looks.flatMap((look) => look[when].commands);
       const all = await this.#sender.send(
         ends,
         way,
         batches.map(({ keys }) => keys),
-        { next: [...next, ...counts], prior: [...before, ...prior, ...counts], neededMs, watcher },
+        { next: commandsOf('after'), prior: [...prior, ...commandsOf('before')], neededMs, watcher },
       );
-      const [replies, listed] = [all.splice(0, batches.length), all.splice(0, batches.length)];
-      const [countsAfter, countsBefore] = [
-        all.splice(0, counts.length),
-        all.splice(all.length - counts.length),
-      ];
-      const listedBefore = all.splice(0, before.length);
-      const stayed = batches.map((batch, index) =>
-        this.#leftovers.afterMigrate(
-          batch,
-          replies[index],
-          { listed: listed[index], count: countsAfter[index] },
-          { listed: listedBefore[index], count: countsBefore[index] },
-        ),
+      const replies = all.splice(0, batches.length);
+      const seen = looks.map((look) => ({ ...look, after: look.after.take(all) }));
+      const priorReplies = all.splice(0, prior.length);
+      const stayed = seen.map(({ batch, before, after }, index) =>
+        this.#leftovers.afterMigrate(batch, replies[index], after, before.take(all)),
       );
       // A large key that the sample has missed needs a longer timeout.
       if (replies.some(isBroken)) this.#guard.askSizes();
-      return { replies, listed, stayed, prior: all };
+      return { replies, listed: seen.map(({ after }) => after.list), stayed, prior: priorReplies };
     };
     // The keys of a recorded batch may have left, as far as a later run can tell. So long waits come first.
     await this.#sender.untilNoneCanArrive(ends);
     return log?.during(batches, migrate) ?? migrate();
+  }
+
+  /** Listing the remaining keys in the same request also saves a round trip. Only leftovers need to be known exactly. */
+  #looksAround(batch: SlotKeys, staying: number) {
+    const { source, target, targetServes = false } = this.#ends;
+    const hasLeftovers = this.hasLeftovers(batch.slot);
+    const asksEach = hasLeftovers && !this.#context.guards.of(target).spotCheck.isDenied;
+    if (asksEach) this.#context.pace?.throttle.noteOwn(source, ['PTTL']);
+    const questions = { counts: this.#hasClients && !asksEach, asksEach, imports: targetServes };
+    const listed = Math.max(batch.keys.length, this.batchKeys) + staying;
+    return {
+      batch,
+      before: lookAt(batch, { ...questions, listed: hasLeftovers ? listed : 0 }),
+      after: lookAt(batch, { ...questions, listed }),
+    };
   }
 
   /** Throws NotNow for temporary errors, a TribError for others. */

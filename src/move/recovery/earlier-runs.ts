@@ -16,7 +16,7 @@ import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { Evidence } from '../journal/evidence.ts';
 import type { LeftEvidence } from '../journal/folder.ts';
 import { folderOf } from '../journal/open.ts';
-import { type Leg, legsIn, type Witness } from '../journal/records.ts';
+import { type Leftover, type Leg, legsIn, type Witness } from '../journal/records.ts';
 import { byShards, failedLegs, mastersOf } from '../verdict/audit.ts';
 import { examine } from '../verdict/examine.ts';
 import { Scene } from '../verdict/scene.ts';
@@ -54,6 +54,21 @@ export function hasSlotsLeft(left: LeftEvidence, topology: Topology): boolean {
   return slotsOf(left).within(sources.flatMap(({ id }) => nodeById(topology, id)?.slots ?? [])).size > 0;
 }
 
+/** The keys that broken MIGRATE commands may have left on both masters, by slot. */
+function leftoversOf({ records }: LeftEvidence): [number, readonly Leftover[]][] {
+  const latest = new Map(
+    records.flatMap((record) => (record.type === 'leftovers' ? [[record.slot, record.keys] as const] : [])),
+  );
+  return [...latest].filter(([, keys]) => keys.length > 0);
+}
+
+/** For runs whose journals the plan does not continue, although it finishes their slots. */
+export function inheritLeftovers(others: readonly LeftEvidence[], plan: Plan, evidence: Evidence): void {
+  const planned = slotsOfPlan(plan);
+  for (const [slot, keys] of others.flatMap(leftoversOf))
+    if (planned.has(slot)) evidence.setLeftovers(slot, keys);
+}
+
 /** True if the plan moves slots of the evidence again, and nothing has failed since: then no later run has a use for it. */
 export function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology): boolean {
   const stands = ({ id, runId, replicationId }: Witness): boolean => {
@@ -63,6 +78,7 @@ export function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology)
   };
   return (
     slotsOf(left).within(slotsOfPlan(plan).ranges()).size > 0 &&
+    leftoversOf(left).every(([slot]) => slotsOfPlan(plan).has(slot)) &&
     left.records.every(({ type }) => type !== 'damage' && type !== 'unclaimed') &&
     legsIn(left.records).every(({ source, target }) => stands(source) && stands(target))
   );

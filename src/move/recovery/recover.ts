@@ -64,18 +64,18 @@ export async function recover(
   );
   if (replaced.length > 0) context.evidence.setHoldings(replaced.map((holding) => ({ ...holding, keys: 0 })));
   await drive('half-open');
-  // Before the source redirects clients to the target, where they would create lost keys anew.
+  // Before the source redirects clients to the target, where they would create lost keys anew, and new ones that look hidden.
   await auditSlots(ends, SlotSet.fromRanges(step.slots), context);
-  await drive('importing', 'taken', 'known');
-  await disconnectFormerSources(ends, views.target, context);
-  await warnOfHungSources(ends, halfMoved, context);
-  await warnOfOldCopies(ends, halfMoved, context);
   const migrating = new Set(ownLineOf(views.source)?.migrating.map(({ slot }) => slot));
   await warnOfHiddenKeys(
     { owner: source, holder: target },
     halfMoved.filter((slot) => !migrating.has(slot)),
     context,
   );
+  await drive('importing', 'taken', 'known');
+  await disconnectFormerSources(ends, views.target, context);
+  await warnOfHungSources(ends, halfMoved, context);
+  await warnOfOldCopies(ends, halfMoved, context);
 
   const hasFormer = formerMasters(step, views.target).length > 0;
   if (hasFormer && ![...states.values()].includes('refilled')) {

@@ -130,6 +130,11 @@ export class RestartWatch {
     ]);
     watched.isUndecided = info.get('loading') === '1';
     if (watched.isUndecided) return;
+    const reading = readingOf(info);
+    this.#context.evidence.restarts.set(
+      reading.replicationId,
+      historyOf({ ...reading, runId: watched.runId }, info),
+    );
     const best = bestOf(await filterAsync(followers, (one) => this.#isAhead(one, watched, master, info)));
     // For two seconds after its start, a master refuses clients. Later, an election would undo their writes.
     const state = best && parseInfo(String(await master.callOrFail(['CLUSTER', 'INFO'], answering)));

@@ -7,9 +7,9 @@ import { readBatches } from '../journal/batches.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { LeftEvidence } from '../journal/folder.ts';
 import type { Leg } from '../journal/records.ts';
+import { type Evident, Gaps, withDoubts } from './doubts.ts';
 import {
   type Batch,
-  type Evident,
   type Fate,
   type Found,
   isAbsent,
@@ -19,7 +19,6 @@ import {
   judgeKeys,
   type Sighting,
   Survivors,
-  withDoubts,
 } from './judge.ts';
 import type { Scene } from './scene.ts';
 import { Verdict } from './verdict.ts';
@@ -83,7 +82,7 @@ async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Evident> {
   const failure = `${runId} ${scene.shown.targetInfo?.get('master_replid')}`;
   const known = evidence.survivors.get(failure);
   if (known !== undefined) return known;
-  const survivors = { proven: new Survivors(), apparent: new Survivors() };
+  const survivors = { proven: new Survivors(), apparent: new Survivors(), gaps: new Gaps() };
   // A lost claim takes whole slots, whenever their keys have arrived.
   const legs =
     scene.shown.history.has === 'all' ? [] : evidence.legs.filter(({ target }) => target.runId === runId);
@@ -91,6 +90,7 @@ async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Evident> {
     for await (const sighting of sightings(leg, scene, evidence, (_, fate) => fate === 'lost')) {
       if (scene.isAway(sighting.batch.slot)) continue;
       survivors.proven.add(sighting);
+      survivors.gaps.add(sighting);
       survivors.apparent.add({ ...sighting, mayHaveOldCopies: false });
     }
   evidence.survivors.set(failure, survivors);
@@ -137,7 +137,7 @@ async function* sightings(
   if (waiting.length > 0) yield* await lookUp();
 }
 
-/** A key that existed when the plan was made has survived the failure. If it is gone now, a client has deleted it. */
+/** A key that existed when the plan was made has survived the failure. If it is gone or differs now, a client has done that. */
 async function find(
   batch: Batch,
   scene: Scene,
@@ -154,7 +154,7 @@ async function find(
   if (before === undefined) seen?.set(id, now);
   return now.map((place, index) => {
     const first = before?.[index] ?? place;
-    return place === 'absent' && first !== 'unseen' ? first : place;
+    return first === 'same' || (place === 'absent' && first !== 'unseen') ? first : place;
   });
 }
 
@@ -166,7 +166,9 @@ function fateOf(
   evidence: Evidence,
 ): Fate {
   const { history, targetInfo } = scene.shown;
-  const fate = judgeBatch(batch, history);
+  const restart = history.has === 'cut' ? evidence.restarts.get(history.replicationId) : undefined;
+  const isBeyondRestart = restart?.has === 'cut' && judgeBatch(batch, restart) === 'lost';
+  const fate = isBeyondRestart ? 'lost' : judgeBatch(batch, history);
   if (fate === 'lost' && scene.isAway(batch.slot)) return 'unknown';
   // A master deletes the keys of a slot that it loses, and so can a replica that has missed the end of an atomic migration.
   const deletes = leg.engine === 'atomic' || isIntact(leg.target, targetInfo);

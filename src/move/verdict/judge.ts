@@ -111,7 +111,7 @@ export interface Activity {
 
 /**
  * "on the source": it has not left, or is an old copy. "same": equal to its copy. "elsewhere": it has left the source, but is
- * not on the target. "unseen": the node has refused to tell. Two kinds of absent keys are never put back, see `withDoubts`:
+ * not on the target. "unseen": the node has refused to tell. Two kinds of absent keys are never put back, see doubts.ts:
  * "overtaken" ones were probably deleted, and "unconfirmed" ones may have been deleted or changed before they could leave the source.
  */
 export type Found =
@@ -148,28 +148,9 @@ export interface Sighting {
   readonly isElectedAgain?: boolean;
 }
 
-/** Marks the absent keys whose copies could undo what clients have done. */
-export function withDoubts(sighting: Sighting, { apparent }: Evident): Sighting {
-  const { batch, fate, found, activity, mayHaveOldCopies = false, isElectedAgain = false } = sighting;
-  const isUnconfirmed = !batch.isSent && activity.isSourceUnchanged !== true;
-  // A MIGRATE that succeeds leaves no key of its batch on the source.
-  const hasStayed = isUnconfirmed && found.includes('on the source');
-  const mark = (place: Found, index: number): Found => {
-    if (place !== 'absent') return place;
-    // The keys behind it are either survivors or old copies.
-    const seemsKept = isElectedAgain || (mayHaveOldCopies && apparent.follow(batch, index));
-    if (activity.mayHaveRemoved && ((seemsKept && fate === 'unknown') || hasStayed)) return 'overtaken';
-    return isUnconfirmed ? 'unconfirmed' : place;
-  };
-  return { ...sighting, found: found.map(mark) };
-}
-
 export function isAbsent(found: Found | undefined): boolean {
   return found === 'absent' || found === 'overtaken' || found === 'unconfirmed';
 }
-
-/** `apparent` also counts keys that may be old copies. */
-export type Evident = Readonly<Record<'proven' | 'apparent', Survivors>>;
 
 /** The fate of each key of a batch. */
 export function judgeKeys(sighting: Sighting, survivors: Survivors): Fate[] {
@@ -207,7 +188,7 @@ function judgeKey(
 }
 
 /** Beside writes, only this many equal keys in a row show an arrival: a client may have written one anew with the same value. */
-const runOfKeys = 8;
+export const runOfKeys = 8;
 
 /** The last keys that have survived the failure of one run of a target. All that arrived before them were kept. */
 export class Survivors {
@@ -238,7 +219,7 @@ export class Survivors {
   }
 }
 
-function connectionOf({ legId, database }: Batch): string {
+export function connectionOf({ legId, database }: Batch): string {
   return `${legId} ${database}`;
 }
 

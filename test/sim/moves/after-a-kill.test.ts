@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { simulated } from '../world/vitest.ts';
 import { currentWorld, type World } from '../world/world.ts';
-import { start } from './four-slots.ts';
+import { keyOf, start } from './four-slots.ts';
 
 simulated();
 
@@ -53,4 +53,18 @@ it('resume does not put back the keys that clients delete after its plan was mad
   const { text } = await run('resume', '--yes');
   expect([await deleting, await target.call('DBSIZE')], text).toEqual(['OK', 20]);
   expect(text).not.toContain('Put back');
+});
+
+it('resume puts back no scattered keys that clients have deleted before a clean restart', async () => {
+  const { target, move, run, barReplica } = await start({ hasAof: true, range: '0' });
+  await barReplica();
+  await move(['--durable'], 2, async (trib) => trib.kill('SIGKILL'));
+  await world().sleep(100);
+  const keys = (await target.call('CLUSTER', 'GETKEYSINSLOT', 0, 20)) as string[];
+  await target.send(keys.flatMap((key, at) => (at % 3 === 0 ? [['ASKING'], ['DEL', key]] : [])));
+  await target.crash().then(() => target.boot());
+  await world().sleep(10_000);
+  await target.call('SET', keyOf(6000, 0), 'new');
+  const { code, text } = await run('resume', '--yes');
+  expect([code, await target.call('CLUSTER', 'COUNTKEYSINSLOT', 0)], text).toEqual([1, 13]);
 });

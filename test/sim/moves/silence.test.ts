@@ -44,6 +44,20 @@ describe('A replica is elected', () => {
     expect(text).toContain('has restarted without its latest keys');
   });
 
+  it('too late if it has copied that master meanwhile, and the loss is no mere doubt', async () => {
+    const { cluster, source, target, third, move } = await start();
+    const [replica, voters] = [cluster.replicasOf(target)[0] as Server, [source, third]];
+    const { code, text } = await move([], 5, async () => {
+      await source.call('DEL', keyOf(100, 0));
+      await target.crash().then(() => target.boot());
+      await whenSent(replica, /\nFAILOVER\r/, () => voters.map((voter) => voter.pause()));
+      await target.call('CONFIG', 'SET', 'repl-diskless-sync-delay', 0);
+      await world().sleep(1500);
+      for (const voter of voters) voter.resume();
+    });
+    expect([code, text]).toEqual([1, expect.stringMatching(/Promoting.*\d+ keys were lost.*was replaced/s)]);
+  });
+
   it('not while only the client port of its master is closed', async () => {
     const { target, move } = await start();
     const { network } = world();
@@ -73,7 +87,7 @@ describe('A replica is elected', () => {
     const { cluster, target, move } = await start();
     await deny(cluster.replicasOf(target)[0] as Server, 'cluster|failover');
     const { code, text } = await move([], 5, () => target.crash().then(() => target.boot()));
-    expect([code, text]).toEqual([1, expect.stringMatching(/\d+ keys were lost/)]);
+    expect([code, text]).toEqual([1, expect.stringMatching(/\d+ keys were lost.*All slots have moved/s)]);
   });
 });
 

@@ -1,0 +1,69 @@
+/** Finds the absent keys that --durable must not put back. This is no proof of a deletion, so it acquits no key. Pure. */
+import { getOrAdd } from '../../core/collections.ts';
+import { type Batch, connectionOf, type Found, runOfKeys, type Sighting, type Survivors } from './judge.ts';
+
+export interface Evident {
+  readonly proven: Survivors;
+  /** Also counts keys that may be old copies. */
+  readonly apparent: Survivors;
+  readonly gaps: Gaps;
+}
+
+/** Marks the absent keys whose copies could undo what clients have done. */
+export function withDoubts(sighting: Sighting, { apparent, gaps }: Evident): Sighting {
+  const { batch, fate, found, activity, mayHaveOldCopies = false, isElectedAgain = false } = sighting;
+  const isUnconfirmed = !batch.isSent && activity.isSourceUnchanged !== true;
+  // A MIGRATE that succeeds leaves no key of its batch on the source.
+  const hasStayed = isUnconfirmed && found.includes('on the source');
+  const mark = (place: Found, index: number): Found => {
+    if (place !== 'absent') return place;
+    const seemsKept =
+      isElectedAgain || gaps.has(batch, index) || (mayHaveOldCopies && apparent.follow(batch, index));
+    if (activity.mayHaveRemoved && ((seemsKept && fate === 'unknown') || hasStayed)) return 'overtaken';
+    return isUnconfirmed ? 'unconfirmed' : place;
+  };
+  return { ...sighting, found: found.map(mark) };
+}
+
+interface Order {
+  /** The positions of the keys in short gaps that an unchanged key follows. */
+  readonly enclosed: Set<number>;
+  /** Those of the first absent keys since the last unchanged one. */
+  readonly gap: number[];
+  /** The position of the batch of that key. */
+  lastBatch?: number;
+}
+
+/** A failure takes all keys from some point on, and clients take a few here and there. */
+export class Gaps {
+  readonly #connections = new Map<string, Order>();
+
+  /** In the order of the batches of each leg. */
+  add({ batch, found }: Pick<Sighting, 'batch' | 'found'>): void {
+    const order = getOrAdd(
+      this.#connections,
+      connectionOf(batch),
+      (): Order => ({ enclosed: new Set(), gap: [] }),
+    );
+    const { enclosed, gap } = order;
+    for (const [index, place] of found.entries()) {
+      if (place === 'absent' && gap.length < runOfKeys) gap.push(batch.position + index);
+      if (place !== 'same') continue;
+      if (gap.length < runOfKeys) for (const position of gap) enclosed.add(position);
+      gap.length = 0;
+      order.lastBatch = batch.position;
+    }
+  }
+
+  /** For the absent key at this index. A failure rarely cuts a batch just before its end. */
+  has(batch: Batch, index: number): boolean {
+    const order = this.#connections.get(connectionOf(batch));
+    if (order === undefined) return false;
+    const { enclosed, gap, lastBatch } = order;
+    const position = batch.position + index;
+    return (
+      enclosed.has(position) ||
+      (lastBatch === batch.position && gap.length < runOfKeys && gap.includes(position))
+    );
+  }
+}
