@@ -108,6 +108,10 @@ it.each([
     'a new target returns just before its replica is elected',
     'valkey-9.1, atomic, target, returns during the election, 74, new target, writes, slow loading',
   ],
+  [
+    'an atomic import looks like writes of clients',
+    'valkey-9.1, atomic, trib then target, restarts and is failed over, 86, new target, aof',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',

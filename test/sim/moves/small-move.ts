@@ -25,6 +25,9 @@ const clusterCronMs = 100;
 /** The plan begins with the announcement of the job. */
 const begin = /\nSETNAME\r/;
 const unconfirmedFile = /(?<=Their copies are in )\S+\.rdb/g;
+/** Servers count an atomic import like writes of clients, and after two failures no offset tells them apart. */
+const doubtOfImport =
+  /trib cannot tell whether keys were lost in slots? [\d,-]+: the target \S+ was replaced by \S+ It found none missing, but clients may have added keys, or created lost ones anew\./;
 const putBackKeys = /that trib has put back.*\n(?:.* - .*\n)+/;
 
 /** Returns what trib has done wrong; undefined if the move has ended before the moment. The name is the seed. */
@@ -128,6 +131,12 @@ class SmallMove {
         isTargetDown: this.#isTargetDownAtExit,
         isIdle: !this.#has('writes'),
         hasJournal,
+        unavoidableDoubt:
+          this.#case.engine === 'atomic' &&
+          this.#case.way === 'restarts and is failed over' &&
+          move.code === null
+            ? doubtOfImport
+            : undefined,
         isUnavoidable,
         isProvablyDeleted,
         isLostAndReplaced: (key) => replaced.includes(key) && this.#failure?.hadToLose(key, true) === true,

@@ -11,6 +11,8 @@ export interface Circumstances {
   readonly hasJournal: boolean;
   /** The target had failed when trib ended, and had no successor yet. */
   readonly isTargetDown?: boolean;
+  /** The exact doubt that no server can remove, although no client has written. */
+  readonly unavoidableDoubt?: RegExp | undefined;
   /** True for a key that no tool could have kept. */
   isUnavoidable(key: string): boolean;
   /** True for a key that is back although the servers could prove its deletion. No warning excuses that. */
@@ -67,7 +69,12 @@ export function judge(
       !hasLoss &&
       /.*(?:\d keys? (?:was|were)|are) lost\b(?! if).*|.*are not on their target.*/.exec(text)?.[0],
     'needless doubt':
-      isIdle && hasJournal && lost.length === 0 && /.*cannot tell whether keys were.*/.exec(certain)?.[0],
+      isIdle &&
+      hasJournal &&
+      lost.length === 0 &&
+      /.*cannot tell whether keys were.*/.exec(
+        certain.replace(circumstances.unavoidableDoubt ?? '', ''),
+      )?.[0],
   };
   return Object.entries(problems).flatMap(([kind, example]) => (example ? `${kind}: ${example}` : []));
 }
