@@ -22,6 +22,7 @@ import {
   isSuperseded,
   refuseBesideFailure,
 } from '../move/recovery/earlier-runs.ts';
+import { unansweredWarnings } from '../move/recovery/unanswered.ts';
 import { holdingsOf } from '../move/verdict/restarts.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
 import type { RuleResult } from '../plan/reports.ts';
@@ -77,6 +78,7 @@ export async function* runPlan(
   if (stepsOf(given.steps, 'import-keys').some(({ copy }) => !copy))
     await refuseBesideSync(context, topology);
 
+  const unanswered = await unansweredWarnings(given, topology, context);
   const inspector = new Inspector(context);
   const early = await completePlan(given, topology, inspector, context);
   const synced = await untilReplicasSync(early, context);
@@ -84,6 +86,7 @@ export async function* runPlan(
   const facts = await withSetups(ready, inspector, context);
   const { plan } = facts;
   yield { type: 'planned', plan, topology };
+  yield* unanswered;
   const others = context.left === undefined ? leftEvidence(plan, topology, context) : [];
   const unfinished = others.filter((left) => !isSuperseded(left, plan, topology));
   if (unfinished.length > 0) yield unfinishedMove(topology);

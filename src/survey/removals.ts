@@ -67,12 +67,13 @@ async function askReading(client: NodeClient, names: readonly string[]): Promise
 }
 
 /** The calls with which a server has sent or received keys. While they stay the same, no tool has moved any. Pure. */
-export function transfersOf(info: InfoFields): Record<'sent' | 'received' | 'atomic', number> {
+export function transfersOf(info: InfoFields): Record<'sent' | 'failed' | 'received' | 'atomic', number> {
   const calls = [...commandStats(info)];
   const count = (pattern: RegExp): number =>
     sumOf(calls, ([name, stats]) => (pattern.test(name) ? stats.calls : 0));
   return {
     sent: count(/^(?:migrate|cluster\|migrateslots)$/),
+    failed: commandStats(info).get('migrate')?.failed ?? 0,
     received: count(/^(?:restore|restore-asking|cluster\|syncslots)$/),
     // Redis counts the same commands on both ends of an atomic migration.
     atomic: count(/^cluster\|syncslots$/),

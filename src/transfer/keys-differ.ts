@@ -75,8 +75,8 @@ export function keysOfSlots(slots: readonly SlotKeys[]): string[] {
 const maxKeysShown = 50;
 
 /** One line per name, and one with the number of omitted names. */
-export function keyLines(names: readonly string[], count = names.length): string[] {
-  const shown = names.slice(0, maxKeysShown).map((name) => `    - ${name}`);
+export function keyLines(names: readonly string[], count = names.length, most = maxKeysShown): string[] {
+  const shown = names.slice(0, most).map((name) => `    - ${name}`);
   const more = count - shown.length;
   return more > 0 ? [...shown, `    and ${more} more`] : shown;
 }

@@ -12,7 +12,12 @@ export interface Witness extends NodeRef, Reading {
   readonly counters: Readonly<Record<string, number>>;
   /** See `transfersOf`. Undefined if they are unknown. */
   readonly transfers?:
-    | { readonly sent: number; readonly received: number; readonly atomic?: number | undefined }
+    | {
+        readonly sent: number;
+        readonly failed?: number | undefined;
+        readonly received: number;
+        readonly atomic?: number | undefined;
+      }
     | undefined;
   /** The path of its RDB file, if it has told it. */
   readonly file?: string | undefined;
@@ -105,7 +110,9 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
   const witness = v.object({
     ...server,
     counters: v.record(text, count),
-    transfers: v.optional(v.object({ sent: count, received: count, atomic: v.optional(count) })),
+    transfers: v.optional(
+      v.object({ sent: count, failed: v.optional(count), received: count, atomic: v.optional(count) }),
+    ),
     file: v.optional(text),
   });
   const leg = v.pipe(

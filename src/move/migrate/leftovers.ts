@@ -84,7 +84,9 @@ export class Leftovers {
     this.#set(slot, []);
     if (back.length === 0) return;
     const message = `A MIGRATE of slot ${slot} broke off. ${counted(back.length, 'key')} that clients then deleted can be back:`;
-    emit(warning([message, ...keyLines(back.map(({ key }) => escapeKey(key)))].join('\n')));
+    // All are named, so that the operator can delete them again.
+    const names = back.map(({ key }) => escapeKey(key));
+    emit(warning([message, ...keyLines(names, names.length, names.length)].join('\n')));
   }
 
   noteUnrecorded(slot: number): void {

@@ -361,7 +361,8 @@ export class SlotDrainer {
     const { missing } = compared;
     // Clients use the source's copy as long as there is one, so a copy that a broken MIGRATE has left is only older.
     const isLeftover = this.#leftovers.among(batch);
-    if (!compared.equal.every(isLeftover)) this.#leftovers.noteUnrecorded(batch.slot);
+    if (![...compared.equal, ...compared.differing].every(isLeftover))
+      this.#leftovers.noteUnrecorded(batch.slot);
     const isOutdated = (key: Buffer): boolean =>
       this.#ends.isNewToTarget?.(batch.slot) === true && isLeftover(key);
     const equal = [...compared.equal, ...compared.differing.filter(isOutdated)];

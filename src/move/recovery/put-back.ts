@@ -101,7 +101,7 @@ export class Restorer {
       const keys = `${counted(count, 'moved key was', 'moved keys were')} not put back`;
       return reason === 'changed'
         ? `${keys}, because clients may have created them anew or deleted them since. Their contents at the time of the move are in ${path}: load it into a spare server to compare, and then delete it.`
-        : `${keys}, because trib has not seen their MIGRATE succeed: clients may have deleted or changed them on the source first. Their copies are in ${path}. If your application misses them, this restores them and overwrites nothing: ${advice`trib restore ${path} ${nameOfRef(master)}`}`;
+        : `${keys}, because trib has not seen their batch end, and clients may have deleted or changed them since it was copied. Their copies are in ${path}. If your application misses them, this restores them and overwrites nothing: ${advice`trib restore ${path} ${nameOfRef(master)}`}`;
     });
   }
 

@@ -20,7 +20,7 @@ export function withDoubts(sighting: Sighting, { apparent, gaps }: Evident): Sig
     const seemsKept =
       isElectedAgain || gaps.has(batch, index) || (mayHaveOldCopies && apparent.follow(batch, index));
     if (activity.mayHaveRemoved && ((seemsKept && fate === 'unknown') || hasStayed)) return 'overtaken';
-    return isUnconfirmed ? 'unconfirmed' : place;
+    return isUnconfirmed || (sighting.mayBeWhole === true && activity.mayHaveRemoved) ? 'unconfirmed' : place;
   };
   return { ...sighting, found: found.map(mark) };
 }

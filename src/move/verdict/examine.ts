@@ -17,6 +17,7 @@ import {
   judgeBatch,
   judgeCount,
   judgeKeys,
+  mayBeWhole,
   type Sighting,
   Survivors,
 } from './judge.ts';
@@ -120,6 +121,7 @@ async function* sightings(
         isReloaded &&
         scene.shown.history.has === 'cut' &&
         scene.shown.targetInfo?.get('run_id') === leg.target.runId,
+      mayBeWhole: (isReloaded || !evidence.isOwn(leg)) && mayBeWhole(batch, scene.shown.history),
       mayHaveSavedEmpty: scene.shown.history.has === 'empty' && !evidence.isOwn(leg),
       isOfFailedRun: !isReloaded || batch.to?.runId === leg.target.runId,
     }));

@@ -5,7 +5,7 @@
  * snapshot, report where that end begins: the stream that they continue is master_replid2, and the first byte that they lack is
  * second_repl_offset. The readings around a batch place it before or beyond that cut. Where they do not, its keys are looked up.
  */
-import { getOrAdd } from '../../core/collections.ts';
+import { getOrAdd, sumOf } from '../../core/collections.ts';
 import { hasAppendOnlyFile, type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import type { Reading } from '../../protocol/text/reading.ts';
 import type { SlotEvidence } from '../journal/records.ts';
@@ -98,6 +98,15 @@ export function judgeBatch({ from, to }: Pick<Batch, 'from' | 'to'>, history: Hi
   return from?.replicationId === history.replicationId && from.offset >= history.offset ? 'lost' : 'unknown';
 }
 
+/** True for a batch without a closing reading whose copies fit between its opening reading and the cut. */
+export function mayBeWhole({ from, to, keys }: Batch, history: History): boolean {
+  if (history.has !== 'cut' || from?.replicationId !== history.replicationId || to?.runId === from.runId)
+    return false;
+  return (
+    history.offset - from.offset >= sumOf(keys, ({ name, copy }) => name.length + (copy?.payload.length ?? 0))
+  );
+}
+
 /** What clients can have done. Only its absence proves anything, so it never says how much. */
 export interface Activity {
   /** On either shard, since the leg began. Expiries and evictions count. */
@@ -112,7 +121,7 @@ export interface Activity {
 /**
  * "on the source": it has not left, or is an old copy. "same": equal to its copy. "elsewhere": it has left the source, but is
  * not on the target. "unseen": the node has refused to tell. Two kinds of absent keys are never put back, see doubts.ts:
- * "overtaken" ones were probably deleted, and "unconfirmed" ones may have been deleted or changed before they could leave the source.
+ * "overtaken" ones were probably deleted, and "unconfirmed" ones are of a batch whose end trib has not seen.
  */
 export type Found =
   | 'on the source'
@@ -146,6 +155,8 @@ export interface Sighting {
   readonly mayBeRefilled?: boolean;
   /** The target has been a replica, and is the master again without a restart. After planned failovers it has lost nothing. */
   readonly isElectedAgain?: boolean;
+  /** See `mayBeWhole`. Set only if the target can have failed long after the batch. */
+  readonly mayBeWhole?: boolean;
 }
 
 export function isAbsent(found: Found | undefined): boolean {

@@ -68,3 +68,17 @@ it('resume puts back no scattered keys that clients have deleted before a clean 
   const { code, text } = await run('resume', '--yes');
   expect([code, await target.call('CLUSTER', 'COUNTKEYSINSLOT', 0)], text).toEqual([1, 13]);
 });
+
+it('Nor the whole last batch, if the snapshot of that restart has room for it', async () => {
+  const { target, move, run, barReplica } = await start({ range: '0' });
+  await barReplica();
+  await move(['--durable'], 2, async (trib) => trib.kill('SIGKILL'));
+  await world().sleep(100);
+  await target.call('SET', keyOf(6000, 0), 'stays');
+  const keys = (await target.call('CLUSTER', 'GETKEYSINSLOT', 0, 20)) as string[];
+  await target.send([['ASKING'], ['DEL', ...keys], ['SAVE']]);
+  await target.crash().then(() => target.boot());
+  await world().sleep(10_000);
+  const { code, text } = await run('resume', '--yes');
+  expect([code, await target.call('DBSIZE')], text).toEqual([1, 1]);
+});

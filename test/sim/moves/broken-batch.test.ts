@@ -118,6 +118,24 @@ describe('A key that the successor of the target has too', () => {
     expect((await run(command, ...flags, '--yes')).text).toContain('Both masters had some keys of slot 0');
   });
 
+  it.each(repairs)('has its slot named by %s also if clients then delete the whole batch', async (line) => {
+    const [command = '', ...flags] = line.split(' ');
+    const { run } = await breakBatch([], { hasArrived: true, killsTrib: 'at once', deletes: 10 });
+    expect((await run(command, ...flags, '--yes')).text).toMatch(
+      /no reply to a MIGRATE of slot 0.*can be back/,
+    );
+  });
+
+  it('has its slot named without a journal, if all other keys have two values', async () => {
+    const { run, source } = await breakBatch([], { hasArrived: true, killsTrib: 'at once' });
+    const keys = (await source.call('CLUSTER', 'GETKEYSINSLOT', 0, 10)) as string[];
+    await source.send(keys.map((key) => ['SET', key, 'new']));
+    await run('resume', '--forget');
+    expect((await run('fix', '--search-multiple-owners', '--yes')).text).toContain(
+      'Both masters had some keys of slot 0',
+    );
+  });
+
   it('is not named if nobody has deleted it', async () => {
     const { code, text, successor } = await breakBatch([], { hasArrived: true, deletes: 0 });
     expect([code, await successor.call('GET', keyOf(0, 76))]).toEqual([0, '76']);

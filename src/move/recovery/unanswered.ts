@@ -1,0 +1,58 @@
+/** Finds the open slots in which a MIGRATE may have broken off after trib had died. Changes nothing. */
+
+import { openSlotsOf } from '../../cluster/replica-slots.ts';
+import { mastersOf, nodeById, type Topology } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import { type TribEvent, warning } from '../../context/events.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
+import { askInfo, askWrites, transfersOf } from '../../survey/removals.ts';
+import { readBatches } from '../journal/batches.ts';
+import { Evidence } from '../journal/evidence.ts';
+import { folderOf, leftEvidence } from '../journal/open.ts';
+import type { Leg } from '../journal/records.ts';
+
+/** Must come before the preflight, whose probe is a MIGRATE that fails. Throws a TribError. */
+export async function unansweredWarnings(
+  plan: Plan,
+  topology: Topology,
+  context: Context,
+): Promise<TribEvent[]> {
+  const open = new SlotSet(mastersOf(topology).flatMap(openSlotsOf));
+  const folder = folderOf(plan, context);
+  if (open.size === 0 || plan.steps.length === 0 || folder === undefined) return [];
+  const evidence = new Evidence({ folder, path: undefined });
+  await evidence.takeOver(leftEvidence(plan, topology, context));
+  const slots = new SlotSet();
+  for (const leg of evidence.legsOf(open)) {
+    const unanswered = (await unansweredSlots(leg, evidence).catch(evidence.unreadable)).filter((slot) =>
+      open.has(slot),
+    );
+    if (unanswered.length > 0 && (await mayHaveRevived(leg, topology, context)))
+      for (const slot of unanswered) slots.add(slot);
+  }
+  const message = `The journal has no reply to a MIGRATE of ${nameSlots(slots)}. If that broke off, a key of its batch that a client has deleted since can be back.`;
+  return slots.size === 0 ? [] : [warning(message)];
+}
+
+async function unansweredSlots(leg: Leg, evidence: Evidence): Promise<number[]> {
+  const slots: number[] = [];
+  // The run that has continued a leg has warned of it.
+  if (leg.engine === 'atomic' || leg.isContinued === true) return slots;
+  for await (const { slot, answeredMs } of readBatches(leg, evidence.batchesOf(leg)))
+    if (answeredMs === undefined) slots.push(slot);
+  return slots;
+}
+
+/** False if the statistics of the source show no failed MIGRATE, or no removal of a key, since the leg began. */
+async function mayHaveRevived({ source }: Leg, topology: Topology, { pool }: Context): Promise<boolean> {
+  const node = nodeById(topology, source.id);
+  if (node?.view?.runId !== source.runId) return true;
+  const info = await askInfo(pool.at(node));
+  if (info === undefined) return true;
+  // Redis 6 and the bundled node do not count an IOERR as a failed call.
+  const countsFailures = versionOf(info).major >= 7 && !isBundledNode(info);
+  if (countsFailures && transfersOf(info).failed === source.transfers?.failed) return false;
+  return (await askWrites(pool.at(node), source.counters, info)).mayHaveRemoved;
+}
