@@ -84,7 +84,9 @@ export class Connections<Node> implements Wire {
 
   accepted(socket: Socket): void {
     const { remotePort, localPort } = socket;
-    const peer = (): Node | undefined => this.#book.callerOf(remotePort, localPort);
+    // The book forgets a caller that closes its end, but what it has sent must stay behind the partition.
+    let caller: Node | undefined;
+    const peer = (): Node | undefined => (caller ??= this.#book.callerOf(remotePort, localPort));
     this.#control(socket, peer);
     // A node registers its port when its end is open, so wait for that before treating the peer as a client.
     if (this.refusesClients) nextTurn(() => peer() === undefined && socket.destroy());

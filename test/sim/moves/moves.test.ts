@@ -112,6 +112,10 @@ it.each([
     'an atomic import looks like writes of clients',
     'valkey-9.1, atomic, trib then target, restarts and is failed over, 86, new target, aof',
   ],
+  [
+    'a source that is cut off closes its links',
+    'redis-7.0, migrate, source, is cut off, 141, new target, writes, slow loading',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',
