@@ -10,7 +10,10 @@ import { awaitingElection } from '../plan/follow-failovers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { isOfOtherShard } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
+import { distinctNodes, type NodeRef } from '../plan/steps/step-kind.ts';
+import type { NodeLine } from '../protocol/text/nodes.ts';
 import { noFailover, setBack } from '../steps/temporary-settings.ts';
+import { ownLineOf } from '../survey/cluster-nodes.ts';
 
 /** No replica is elected without a majority of the masters. This is the time for a supervisor to start them again. */
 const withoutMajorityMs = 10_000;
@@ -40,6 +43,26 @@ export async function surveyAfterElections(
     return { topology, isOver: false };
   };
   return (await poll(allowElection, { ...joinLimits(context), until: ({ isOver }) => isOver })).topology;
+}
+
+/** A source can fail just before it gives away its last slot. The cluster is then down for as long as its replicas are barred. */
+export async function unbarHeirs(
+  plan: Plan,
+  linesOf: (node: NodeRef) => Promise<NodeLine[]>,
+  context: Context,
+): Promise<void> {
+  const sources = stepsOf(plan.steps, 'move-slots').map(({ source }) => source.id);
+  const held = distinctNodes(stepsOf(plan.steps, 'replica-failover').flatMap(({ nodes }) => nodes));
+  const unbar = async (node: NodeRef): Promise<void> => {
+    const lines = await linesOf(node);
+    const own = ownLineOf(lines);
+    const master = lines.find(({ id }) => id === own?.masterId && sources.includes(id));
+    if (master === undefined || !own?.flags.includes('nofailover') || isOfOtherShard(node, master.id, plan))
+      return;
+    if (master.flags.includes('fail') && master.slots.length > 0)
+      await setBack([node], noFailover, 'no', context);
+  };
+  await Promise.all(held.filter(({ id }) => sources.length > 0 && !sources.includes(id)).map(unbar));
 }
 
 /** A master that only trib cannot reach may still vote. */

@@ -9,7 +9,7 @@ import type { ClientPool } from '../client/pool.ts';
 import { hasDeposed } from '../cluster/broken-moves.ts';
 import { isFailing } from '../cluster/merge.ts';
 import { nodeById, type Topology } from '../cluster/topology.ts';
-import type { Failovers, StepContext } from '../context/context.ts';
+import type { Context, Failovers, StepContext } from '../context/context.ts';
 import { note, type TribEvent, warning } from '../context/events.ts';
 import { type Timer, within } from '../core/clock.ts';
 import { filterAsync } from '../core/collections.ts';
@@ -28,7 +28,7 @@ import type { NodeLine } from '../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { presenceOf } from '../survey/presence.ts';
 import { survey } from '../survey/survey.ts';
-import { surveyAfterElections } from './elections.ts';
+import { surveyAfterElections, unbarHeirs } from './elections.ts';
 
 /** A node that hangs counts as unreachable. */
 const answerTimeoutMs = 1000;
@@ -65,7 +65,7 @@ export class MasterTracker implements Failovers {
     this.#plan = plan;
     this.#pool = context.pool.withoutRetries();
     this.#restarts = new RestartWatch({ ...context, pool: this.#pool });
-    this.#timer = context.clock.every(answerTimeoutMs, () => void this.#lookForFailures());
+    this.#timer = context.clock.every(answerTimeoutMs, () => void this.#lookForFailures(context));
   }
 
   protect(shard: Shard, runId: string, slots: SlotSet): void {
@@ -189,11 +189,14 @@ export class MasterTracker implements Failovers {
   }
 
   /** While any step waits for a node, asks the members in turn whether they have marked it as failed. That ends the wait. */
-  async #lookForFailures(): Promise<void> {
+  async #lookForFailures(context: Context): Promise<void> {
     if (!this.#pool.directory.hasOverdueRequest) return;
     const members = shardsIn(this.#plan).flatMap(nodesOfShard);
     const member = members[this.#looks++ % members.length];
-    if (member !== undefined) await this.#fetchNodes(member);
+    await Promise.all([
+      member && this.#fetchNodes(member),
+      unbarHeirs(this.#plan, (node) => this.#fetchNodes(node), context),
+    ]);
   }
 
   get #seeds(): NodeRef['address'][] {

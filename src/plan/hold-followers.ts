@@ -49,7 +49,7 @@ export function describeBarred({ steps }: Plan, topology: Topology): string | un
   const held = idsOf(stepsOf(steps, 'replica-failover').flatMap(({ nodes }) => nodes));
   const barred = topology.nodes.filter(({ id, flags }) => held.includes(id) && flags.includes('nofailover'));
   if (barred.length === 0) return undefined;
-  return `An unfinished plan has left cluster-replica-no-failover yes on ${barred.map(nameOfNode).join(', ')}. Once they are in sync with their master, send each: CONFIG SET cluster-replica-no-failover no`;
+  return `An unfinished plan has left cluster-replica-no-failover yes on ${barred.map(nameOfNode).join(', ')}. If their master is down, resume that plan. Otherwise, once they are in sync, send each: CONFIG SET cluster-replica-no-failover no`;
 }
 
 /** The plan with `nodes` barred from elections between its first and last step that concerns them. */

@@ -17,7 +17,7 @@ import { versionOf } from '../protocol/text/server-replies.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
 import { isAbsent } from '../survey/presence.ts';
-import { lackingData, noFailover, setBack, setDirective } from './temporary-settings.ts';
+import { lackingData, noFailover, setBack, setUnlessAbsent } from './temporary-settings.ts';
 
 export async function replicaFailover(
   { nodes, allow }: ReplicaFailover,
@@ -26,7 +26,7 @@ export async function replicaFailover(
   if (!allow) {
     // A node that is gone cannot be elected.
     const hold = async (node: NodeRef): Promise<void> => {
-      if (!(await isAbsent(node, context))) await setDirective(node, noFailover, 'yes', context);
+      if (!(await isAbsent(node, context))) await setUnlessAbsent(node, noFailover, 'yes', context);
     };
     await Promise.all(nodes.map(hold));
     return 'done';

@@ -12,7 +12,7 @@ import { askSettings } from '../survey/ask-settings.ts';
 import { fetchNodes } from '../survey/cluster-nodes.ts';
 import { isAbsent, presenceOf } from '../survey/presence.ts';
 import { probeRights } from '../survey/probe-rights.ts';
-import { allowMigration, setBack, setDirective } from './temporary-settings.ts';
+import { allowMigration, setBack, setDirective, setUnlessAbsent } from './temporary-settings.ts';
 
 export async function replicaMigration(
   { node, allow, emptiedId }: ReplicaMigration,
@@ -25,14 +25,14 @@ export async function replicaMigration(
     return 'already';
   }
   if ((await askMigration(node, context.pool)) === wanted) return 'already';
-  await setDirective(node, allowMigration, wanted, context);
+  await (allow ? setDirective : setUnlessAbsent)(node, allowMigration, wanted, context);
   return 'done';
 }
 
 /** A node that does not answer is no reason to stop the plan. */
 async function pin(node: NodeRef, context: StepContext): Promise<Outcome> {
   if ((await presenceOf(node, context)) !== 'there') return 'already';
-  await setDirective(node, allowMigration, 'no', context);
+  await setUnlessAbsent(node, allowMigration, 'no', context);
   return 'done';
 }
 

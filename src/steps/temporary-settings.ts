@@ -6,12 +6,13 @@ import type { Context, StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
+import { TribError } from '../core/errors.ts';
 import type { NodeRef, Step } from '../plan/plan.ts';
 import { isOfOtherShard } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
-import { displacementOf, presenceOf } from '../survey/presence.ts';
+import { displacementOf, isAbsent, presenceOf } from '../survey/presence.ts';
 
 export const noFailover = 'cluster-replica-no-failover';
 export const allowMigration = 'cluster-allow-replica-migration';
@@ -88,6 +89,21 @@ export async function setDirective(
   { pool }: Pick<Context, 'pool'>,
 ): Promise<void> {
   await pool.at(node).callOrFail(['CONFIG', 'SET', name, value], { repeatable: true });
+}
+
+/** Like `setDirective`, but a node that fails during the request stops no plan. */
+export async function setUnlessAbsent(
+  node: NodeRef,
+  name: string,
+  value: string,
+  context: Context,
+): Promise<void> {
+  try {
+    await setDirective(node, name, value, context);
+  } catch (error) {
+    if (error instanceof TribError && (await isAbsent(node, context))) return;
+    throw error;
+  }
 }
 
 /**
