@@ -49,7 +49,9 @@ export function remedyFor(plan: Plan, topology: Topology): string {
   const silent = topology.nodes.filter(({ view, slotCount }) => view === undefined && slotCount > 0);
   const needs = new Set(needed(plan.steps, topology).map(({ id }) => id));
   const lost = silent.filter(({ id }) => needs.has(id));
-  if (lost.length === 0) return 'Make a new plan.';
+  const hasOnlyProblems = whyStale(plan, topology).join() === problems(plan, topology).join();
+  if (lost.length === 0)
+    return hasOnlyProblems ? 'Once that is resolved, run this command again.' : 'Make a new plan.';
   return `${explain(findProblems(topology))}\nIf no shard was given up, continue with: ${advice`trib resume ${seed}`}`;
 }
 

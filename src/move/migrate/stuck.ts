@@ -25,7 +25,8 @@ import type { Ends } from '../ends.ts';
 import type { Leg } from '../journal/records.ts';
 
 const chooseCopies =
-  'Delete the wrong copies, or move the slots again with --replace to keep the values of the source. Another expiry counts as a difference, as after a MIGRATE that arrived late.';
+  'Delete the wrong copies, or move the slots again with --replace to keep the values of the source.';
+const ofExpiry = 'Another expiry counts as a difference, as after a MIGRATE that arrived late.';
 const afterFailover =
   'After a failover or a restart, the source may have old copies of these keys, or clients may have created them anew there. --replace would destroy the contents on the target: compare the two copies of each key, merge them if need be, and keep one. If a client has deleted one by then, the other is back.';
 
@@ -76,7 +77,7 @@ function keysDiffer(
     source.address,
     target.address,
     stuck.map((keys) => ({ ...keys, nodes: [source.address, target.address] })),
-    `${stayOpen(stuck)} ${mayReplace ? chooseCopies : ways.join('\n')}`,
+    `${stayOpen(stuck)} ${mayReplace ? chooseCopies : ways.join('\n')}\n${ofExpiry}`,
     mayReplace,
   );
 }

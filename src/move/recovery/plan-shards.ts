@@ -1,6 +1,7 @@
 /** Plans the steps that give the shard of a failed target one master again, so that its move can continue. Pure. */
 import {
   deadPredecessors,
+  isPromotedOver,
   orphanedTargets,
   type Replacement,
   slotsTowards,
@@ -16,13 +17,39 @@ import { idsOf } from '../../plan/steps/step-kind.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 
-/** Empty if the targets of the plan need no repair. */
+/** Empty if the masters of the plan need no repair. */
 export function mendingSteps(plan: Plan, topology: Topology): Step[] {
   const isTarget = (node: ClusterNode): boolean => slotsFor(node, plan).size > 0;
   return [
     ...orphanedTargets(topology, isTarget).map(promotionStep),
     ...splitShardsOf(plan, topology).flatMap((pair) => reunionSteps(pair, topology)),
+    ...formerSourceSteps(plan, topology),
   ];
+}
+
+/** With cluster-allow-replica-migration no, as during a drain, a replaced source rejoins as an empty master and keeps its marks. */
+function formerSourceSteps({ steps }: Plan, topology: Topology): Step[] {
+  return stepsOf(steps, 'move-slots').flatMap(({ source, target, slots }) => {
+    const former = nodeById(topology, source.id);
+    if (former?.role !== 'master' || former.slotCount > 0) return [];
+    const heirs = mastersOf(topology).filter((node) => node.id !== target.id && isPromotedOver(node, former));
+    const inherited = SlotSet.fromRanges(heirs.flatMap((node) => node.slots)).within(slots);
+    return closeSteps(former, 'migrating', inherited);
+  });
+}
+
+function closeSteps(node: ClusterNode, state: 'migrating' | 'importing', slots: SlotSet): Step[] {
+  const open = node[state].filter(({ slot }) => slots.has(slot));
+  return Array.from(
+    groupBy(open, ({ nodeId }) => nodeId),
+    ([otherId, some]) => ({
+      kind: 'close-slots',
+      node: refTo(node),
+      state,
+      otherId,
+      slots: rangesOf(some.map(({ slot }) => slot)),
+    }),
+  );
 }
 
 export function splitShardsOf(plan: Plan, topology: Topology): Replacement[] {
@@ -51,21 +78,7 @@ export function reunionSteps({ former, successor }: Replacement, topology: Topol
   const owned = SlotSet.fromRanges(former.slots);
   const others = mastersOf(topology).filter((node) => node !== former);
   const closes = others.flatMap((node) =>
-    (['migrating', 'importing'] as const).flatMap((state) =>
-      Array.from(
-        groupBy(
-          node[state].filter(({ slot }) => owned.has(slot)),
-          ({ nodeId }) => nodeId,
-        ),
-        ([otherId, open]): Step => ({
-          kind: 'close-slots',
-          node: refTo(node),
-          state,
-          otherId,
-          slots: rangesOf(open.map(({ slot }) => slot)),
-        }),
-      ),
-    ),
+    (['migrating', 'importing'] as const).flatMap((state) => closeSteps(node, state, owned)),
   );
   const towards = new SlotSet(slotsTowards(topology, former).filter((slot) => !owned.has(slot)));
   const opens = others

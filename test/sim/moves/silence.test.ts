@@ -582,3 +582,45 @@ it('The keys that only such a master has are not called lost, and resume moves t
   expect([code, text]).toEqual([1, expect.stringMatching(/has returned as a master.*lacks 20 moved keys/s)]);
   expect([(await run('resume', '--yes')).code, await successor.call('DBSIZE')]).toEqual([0, 80]);
 });
+
+describe('In a drain', () => {
+  it('the replica is not kept from replacing a source that fails with its last slot', async () => {
+    const { cluster, source, disturb } = await start();
+    const replica = cluster.replicasOf(source)[0] as Server;
+    let failedMs = 0;
+    const { code, text } = await disturb(['drain', source.address], 1, async () => {
+      await whenSent(replica, /no-failover\r\n\$3\r\nyes/, () => source.cutPower());
+      failedMs = nowMs();
+    });
+    expect(code, text).toBe(0);
+    expect(Number(replica.promotions.at(-1)?.timeMs) - failedMs).toBeLessThan(2.5 * cluster.nodeTimeoutMs);
+  });
+
+  it('resume closes the slots that a replaced source still has open', async () => {
+    const { cluster, source, disturb, run } = await start();
+    const successor = cluster.replicasOf(source)[0] as Server;
+    await disturb(['drain', source.address], 2, async (trib) => trib.kill('SIGKILL'));
+    await world().sleep(100);
+    const reconnect = cluster.isolate(source);
+    await world().sleep(3 * cluster.nodeTimeoutMs);
+    // It follows only a successor that has exactly its slots.
+    await successor.call('CLUSTER', 'SETSLOT', 6000, 'NODE', successor.id);
+    await world().sleep(cluster.nodeTimeoutMs);
+    reconnect();
+    await world().sleep(cluster.nodeTimeoutMs);
+    expect(await run('resume', '--yes')).toEqual({
+      code: 0,
+      text: expect.stringContaining('clear the migrating state'),
+    });
+  });
+});
+
+it('resume does not ask for a new plan while another open slot is the only obstacle', async () => {
+  const { source, third, move, run } = await start();
+  await move([], 2, async (trib) => trib.kill('SIGKILL'));
+  await third.call('CLUSTER', 'SETSLOT', 100, 'IMPORTING', source.id);
+  expect(await run('resume', '--yes')).toEqual({
+    code: 5,
+    text: expect.stringContaining('run this command again'),
+  });
+});
