@@ -25,7 +25,7 @@ export const rateFlag = wholeNumber({
 export const moveFlags = inGroup('MOVING', {
   durable: boolean({
     summary:
-      'Lose no moved key if the target fails: keep copies on this machine until its replicas and files have them.',
+      'Recover the moved keys if the target fails: keep copies on this machine until its replicas and files have them.',
   }),
   'no-save': boolean({
     summary:

@@ -116,6 +116,10 @@ it.each([
     'a source that is cut off closes its links',
     'redis-7.0, migrate, source, is cut off, 141, new target, writes, slow loading',
   ],
+  [
+    'the target returns with slots that nobody knows',
+    'redis-6.0, migrate, trib and target, restarts late, 167, new target, early, writes',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',

@@ -225,7 +225,9 @@ class SmallMove {
     const isAtReturn = (timeMs: number): boolean =>
       backMs !== undefined && Math.abs(timeMs - backMs) <= clusterCronMs;
     // One that has won its shard back by its epoch is marked as failed for up to twice the node timeout more.
-    if (failure?.isMasterAgain === true && failure.promotion !== undefined)
+    // So is one that returns with slots which trib, being dead, has not given to its successor.
+    const hasOwnSlots = failure?.hasUnannouncedSlots === true && this.#case.victim.startsWith('trib');
+    if (failure?.promotion !== undefined && (failure.isMasterAgain || hasOwnSlots))
       limitMs = (failure.overMs ?? 0) + 2 * nodeTimeoutMs;
     const down = this.#stage.application.downs.find(
       ({ timeMs, node }) => timeMs > limitMs && node !== failure?.node && !isAtReturn(timeMs),

@@ -103,6 +103,8 @@ export class Failure {
   readonly timeMs: number;
   readonly over: Promise<void>;
   overMs: number | undefined;
+  /** It had just taken slots, and no other node has heard of that. */
+  hasUnannouncedSlots = false;
   /** The keys that other nodes had right after it. */
   #survivingKeys = new Set<string>();
   /** It can return as the master however late: it had no slots, or an epoch of which no other node has heard. */
@@ -123,10 +125,12 @@ export class Failure {
     this.#formerMasters = cluster.replicasOf(node);
     node.unsavedSinceMs = Number.POSITIVE_INFINITY;
     const { configEpoch } = node.core.state.myself;
+    const slotCount = node.core.state.myself.slots.size;
     world.scheduler.after(inTransitMs, () => {
       const others = cluster.members.filter((other) => other !== node);
       this.#survivingKeys = application.keysOn(others);
       const states = others.map(({ core }) => core.state);
+      this.hasUnannouncedSlots = states.every((state) => (state.node(this.id)?.slots.size ?? 0) < slotCount);
       this.#outlastsElection =
         states.every(({ currentEpoch }) => currentEpoch < configEpoch) ||
         states.every(({ nodes }) => nodes.every(({ id, slots }) => id !== this.id || slots.size === 0));
