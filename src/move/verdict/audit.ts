@@ -9,7 +9,7 @@ import { groupBy, sumOf } from '../../core/collections.ts';
 import { masterNow, ownsSlots } from '../../plan/shards.ts';
 import { type NodeRef, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { InfoFields } from '../../protocol/text/info.ts';
+import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
@@ -179,7 +179,7 @@ async function conclude(
   if (isMissing && context.plan.steps.length > 0)
     context.emit(warning(copyFilesNow(scene.leg, isCutOff(scene.leg, context))));
   if (verdict.copies.keys > 0) return leaveToResume(scenes, damage, evidence);
-  if (isMissing && (await mayReturnWithKeys(scene.leg, context)))
+  if (isMissing && (await mayReturnWithKeys(scene, context)))
     return leaveToResume(
       scenes,
       damage.map((one) => describeStranded(one, failure)),
@@ -207,9 +207,22 @@ function isCutOff({ target }: Leg, { pool }: MoveContext): boolean {
   return pool.directory.cutOff.has(target.replicationId);
 }
 
-/** A replaced target without slots can rejoin as a master, and `trib resume` then moves its keys. */
-async function mayReturnWithKeys(leg: Leg, context: MoveContext): Promise<boolean> {
-  if (!isCutOff(leg, context) || !context.evidence.isOwn(leg) || leg.engine !== 'migrate') return false;
+/** A replaced target without slots can rejoin as a master, with its memory or its append only file. `trib resume` then moves its keys. */
+async function mayReturnWithKeys({ leg, shown }: Scene, context: MoveContext): Promise<boolean> {
+  if (!context.evidence.isOwn(leg) || leg.engine !== 'migrate') return false;
+  if (!isCutOff(leg, context)) {
+    const { views, targetInfo = new Map() } = shown;
+    const [successor, former] = [
+      ownLineOf(views.target),
+      views.target.find(({ id }) => id === leg.target.id),
+    ];
+    return (
+      former !== successor &&
+      isMaster(former) &&
+      successor?.slots.length === 0 &&
+      hasAppendOnlyFile(targetInfo)
+    );
+  }
   const own = ownLineOf(await fetchNodes(context.pool.at(leg.target), answering).catch(ifFailed([])));
   return isMaster(own) && own.slots.length === 0;
 }

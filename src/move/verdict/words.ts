@@ -126,8 +126,8 @@ export function describeStranded(damage: Damage, { leg, master }: Failure): Dama
   return {
     ...damage,
     is: 'unknown',
-    message: `${successor} lacks ${counted(damage.keys, 'moved key')} of ${nameSlots(SlotSet.fromRanges(damage.slots))}. The former target ${former}, which was cut off, may have the only copy.`,
-    hint: `Once ${former} has rejoined, this moves the keys that it still has, and names the others: ${advice`trib resume ${successor}`}`,
+    message: `${successor} lacks ${counted(damage.keys, 'moved key')} of ${nameSlots(SlotSet.fromRanges(damage.slots))}. They may be lost: only the former target ${former} can still have them.`,
+    hint: `Once ${former} has rejoined or is gone for good, this moves the keys that it still has, and names the others: ${advice`trib resume ${successor}`}`,
   };
 }
 

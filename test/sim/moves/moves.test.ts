@@ -120,6 +120,10 @@ it.each([
     'the target returns with slots that nobody knows',
     'redis-6.0, migrate, trib and target, restarts late, 167, new target, early, writes',
   ],
+  [
+    'a new target returns with keys that its successor lacks',
+    'valkey-9.1, migrate, target, restarts late, 80, new target, lag, writes, aof, two databases',
+  ],
   ['the shard splits', 'redis-6.0, migrate, trib and target, restarts late, EXEC 1'],
   [
     'only copies have the keys',
