@@ -1,0 +1,33 @@
+/** Cases of the enumeration that need a rare order of events. `npm test` runs only those of moves.test.ts. */
+import { expect, it } from 'vitest';
+import { caseNamed } from './cases.ts';
+import { tryCase } from './small-move.ts';
+
+it.each([
+  [
+    'a client deletes a key right after its MIGRATE has failed',
+    'redis-6.0, migrate, target, reboots, 185, new target, writes, durable, slow loading',
+  ],
+  [
+    'a new target returns just before its replica is elected',
+    'valkey-9.1, atomic, target, returns during the election, 74, new target, writes, slow loading',
+  ],
+  [
+    'an atomic import looks like writes of clients',
+    'valkey-9.1, atomic, trib then target, restarts and is failed over, 86, new target, aof',
+  ],
+  [
+    'a source that is cut off closes its links',
+    'redis-7.0, migrate, source, is cut off, 141, new target, writes, slow loading',
+  ],
+  [
+    'the target returns with slots that nobody knows',
+    'redis-6.0, migrate, trib and target, restarts late, 167, new target, early, writes',
+  ],
+  [
+    'a new target returns with keys that its successor lacks',
+    'valkey-9.1, migrate, target, restarts late, 80, new target, lag, writes, aof, two databases',
+  ],
+])('A move ends truthfully if %s', async (_, name) => {
+  expect(await tryCase(caseNamed(name)), `npm run test:long -- moves '${name}'`).toEqual([]);
+});
