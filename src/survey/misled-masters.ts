@@ -22,7 +22,10 @@ interface Suspect {
 
 /** Asks no node unless a master continues the history of another. */
 export async function misledMasters(pool: ClientPool, topology: Topology): Promise<Finding[]> {
-  const misled = await filterAsync(suspectsIn(topology), ({ master }) => wasElected(pool, master));
+  const misled = await filterAsync(
+    suspectsIn(topology),
+    async (one) => (await wasElected(pool, one.master)) && !(await hasLeftShard(pool, one)),
+  );
   const isMutual = ({ master, other }: Suspect): boolean =>
     misled.some((one) => one.master === other && one.other === master);
   return [
@@ -65,6 +68,13 @@ async function wasElected(pool: ClientPool, node: ClusterNode): Promise<boolean>
     calls.has('cluster|info') &&
     !calls.has('cluster|reset')
   );
+}
+
+/** True if the other master can have that history from its time in this shard, which it has left by CLUSTER RESET. */
+async function hasLeftShard(pool: ClientPool, { master, other }: Suspect): Promise<boolean> {
+  if (other.view?.replication.id === master.view?.replication.former?.id) return false;
+  const info = await pool.at(other).info('commandstats').catch(ifFailed(undefined));
+  return info !== undefined && infoCalls(info).has('cluster|reset');
 }
 
 function describe({ master, other }: Suspect, topology: Topology): Finding {

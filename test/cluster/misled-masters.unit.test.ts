@@ -1,6 +1,7 @@
 /** A master that continues the replication history of another shard. */
 import { expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
+import { parseInfo } from '../../src/protocol/text/info.ts';
 import { misledMasters } from '../../src/survey/misled-masters.ts';
 import { type Member, threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
@@ -17,8 +18,10 @@ function clusterWith(formerId: string, members: readonly Member[], elected: read
   return topologyOf(views);
 }
 
-const poolWith = (lines: string[]) =>
-  ({ at: () => ({ callAllOrFail: async () => [ran('info'), ...lines] }) }) as unknown as ClientPool;
+const poolWith = (lines: string[], ofOther = '') =>
+  ({
+    at: () => ({ callAllOrFail: async () => [ran('info'), ...lines], info: async () => parseInfo(ofOther) }),
+  }) as unknown as ClientPool;
 
 const findingsFor = (formerId: string, lines: string[], members = threeAndThree, elected = [1]) =>
   misledMasters(poolWith(lines), clusterWith(formerId, members, elected));
@@ -41,6 +44,11 @@ it('accuses neither of two masters that continue the same history', async () => 
   expect(await findingsFor('of 9', [votes], threeAndThree, [1, 2])).toMatchObject([
     { message: expect.stringContaining('One of them lacks'), slots: [] },
   ]);
+});
+
+it('is no finding if the other master has left the shard by CLUSTER RESET', async () => {
+  const cluster = clusterWith('of 9', threeAndThree, [1, 2]);
+  expect(await misledMasters(poolWith([votes], ran('reset')), cluster)).toEqual([]);
 });
 
 it('is an error if that history is of a blank server', async () => {
