@@ -34,7 +34,7 @@ interface Order {
   lastBatch?: number;
 }
 
-/** A failure takes all keys from some point on, and clients take a few here and there. */
+/** Finds short runs of absent keys. A failure loses all keys after some point, so these were more likely deleted. */
 export class Gaps {
   readonly #connections = new Map<string, Order>();
 

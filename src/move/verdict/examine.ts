@@ -12,8 +12,8 @@ import {
   type Batch,
   type Fate,
   type Found,
-  isAbsent,
   isIntact,
+  isKeyAbsent,
   judgeBatch,
   judgeCount,
   judgeKeys,
@@ -182,7 +182,7 @@ function addKeys(verdict: Verdict, sighting: Sighting, fates: readonly Fate[], s
   for (const [index, { name, copy }] of batch.keys.entries()) {
     const fate = fates[index] ?? 'unknown';
     if (fate === 'kept') continue;
-    const isGone = fate === 'lost' || isAbsent(found[index]);
+    const isGone = fate === 'lost' || isKeyAbsent(found[index]);
     verdict.add(fate, batch.slot, Number(isGone), nameOfKey({ db: batch.database, key: name.latin1Slice() }));
     // A client may have deleted it right before its MIGRATE.
     if (copy === undefined && activity.hasWrites && activity.mayHaveRemoved) verdict.isExact = false;

@@ -159,7 +159,7 @@ export interface Sighting {
   readonly mayBeWhole?: boolean;
 }
 
-export function isAbsent(found: Found | undefined): boolean {
+export function isKeyAbsent(found: Found | undefined): boolean {
   return found === 'absent' || found === 'overtaken' || found === 'unconfirmed';
 }
 

@@ -29,7 +29,7 @@ const busyPauseMs = 3;
 /** A source serves nobody while it waits for its target. The first pause is two runs of the cluster's cron. */
 const afterBreakMs = 200;
 const longestAfterBreakMs = 2000;
-/** After repeated breaks, it is left to its clients for this many times as long as the last one has blocked it. */
+/** After repeated breaks, the pause is this multiple of the time for which the last MIGRATE blocked the source. */
 const restFactor = 3;
 const reportAfterMs = 5000;
 
