@@ -83,6 +83,10 @@ const searches = {
     does: 'moves 20,000 keys under writes, to a target that drops 5% of them or to a healthy one',
     args: '[RUNS [SEED]]',
   },
+  members: {
+    does: 'lets each machine of a shard fail in each way at each request of add-node, del-node, replace-node and apply',
+    args: '[EVERY [SEED [PATTERN]]], or CASE [logs|packets]',
+  },
   moves: {
     does: 'lets each machine of a small move fail in each way at each request of trib, on each family of servers',
     args: '[EVERY [SEED [PATTERN]]], or CASE [logs|packets]',

@@ -45,6 +45,8 @@ export interface StepContext extends Context {
   readonly guards: Guards;
   readonly failovers: Failovers;
   readonly restarts: Restarts;
+  /** IDs of the replicas whose master was down at the preflight already. */
+  readonly orphans: ReadonlySet<string>;
   /** Set if slots move by atomic migration. */
   readonly atomic?: Atomic | undefined;
   /** Set if a source can have time series. */

@@ -32,6 +32,7 @@ import { importKeys } from '../steps/import-keys/run.ts';
 import { join } from '../steps/join.ts';
 import { meet } from '../steps/meet/run.ts';
 import { waitJoined } from '../steps/meet/wait-joined.ts';
+import { confirmNewMembers } from '../steps/new-members.ts';
 import { closeOnReplica, closeSlots, openSlotsBetween } from '../steps/open-slots.ts';
 import { readdress } from '../steps/readdress.ts';
 import { reconnect } from '../steps/reconnect.ts';
@@ -101,6 +102,7 @@ export async function execute(
     for (const step of await context.failovers.reunions())
       await runStep(step, { ...context, atomic: undefined });
     await secureMoves(context, false);
+    await confirmNewMembers(uninterruptible(context));
   } catch (error) {
     await changed.setBack(context);
     // What cannot be examined at once is left to the next run.

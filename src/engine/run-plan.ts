@@ -29,6 +29,7 @@ import type { RuleResult } from '../plan/reports.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
+import { orphansIn } from '../steps/spare-copy.ts';
 import { accountForKeys, withLosses } from './account/account.ts';
 import { sampleStayingKeys } from './account/staying-keys.ts';
 import { completePlan, withSetups } from './complete-plan.ts';
@@ -170,6 +171,7 @@ async function* runApproved(
       guards,
       evidence,
       restarts,
+      orphans: orphansIn(present.topology),
       atomic,
       rulesInTransit,
     };

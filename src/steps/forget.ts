@@ -9,14 +9,16 @@ import { type Outcome, type StepContext, stillWaiting, waitFor } from '../contex
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import type { NodeRef } from '../plan/plan.ts';
+import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { Forget } from '../plan/steps/forget.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { isOwnMaster, isUnknownNode } from '../protocol/text/server-replies.ts';
-import { fetchNodes } from '../survey/cluster-nodes.ts';
+import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
+import { untilReplaced } from './new-members.ts';
 import { redirectClients } from './redirect-clients.ts';
+import { electedMeanwhile, untilCopyIsSpare } from './spare-copy.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the others. */
 const replyTimeoutMs = 5000;
@@ -35,22 +37,18 @@ export async function forget(step: Forget, context: StepContext): Promise<Outcom
   const leaving = stepsOf(context.plan.steps, 'reset').find(({ node }) => node.id === step.id);
   if (leaving !== undefined) await redirectClients(leaving.node, context);
   let [sent, slowRounds] = [false, 0];
-  const unreachable = new Set<string>();
+  const unreachable = new Set<NodeRef>();
   const remaining = new Map(step.nodes.map((node) => [node.id, node]));
   const giveUp = (reason: string) =>
     new TribError('timeout', `${step.name} is still known to some nodes: ${reason}.`, {
       hint: `See ${advice`trib check`}. If the node has slots, move them away with trib drain or trib del-node --drain.`,
     });
-  await waitFor(context, giveUp, async () => {
-    const asked = [...remaining.values()].filter(({ id }) => !unreachable.has(id));
+  await waitFor(context, giveUp, async ({ renew }) => {
+    const asked = [...remaining.values()].filter((node) => !unreachable.has(node));
     const askedMs = context.clock.monotonicMs();
     const answers = await Promise.all(asked.map((node) => ask(node, context)));
     const areOld = context.clock.monotonicMs() - askedMs > freshMs && ++slowRounds <= maxSlowRounds;
-    for (const { node } of answers.filter(({ lines }) => lines === undefined)) {
-      unreachable.add(node.id);
-      const message = `${formatAddress(node.address)} is unreachable. When it returns, it may add ${step.name} to the cluster again; then run trib del-node again.`;
-      context.emit(warning(message));
-    }
+    for (const { node } of answers.filter(({ lines }) => lines === undefined)) unreachable.add(node);
     // A node that joined after the plan was made would add the forgotten node again.
     const more = nodesIn(answers).filter(({ id }) => id !== step.id && !remaining.has(id));
     for (const node of more) remaining.set(node.id, node);
@@ -59,14 +57,27 @@ export async function forget(step: Forget, context: StepContext): Promise<Outcom
     // The node may send MEET to nodes that have not connected to it for a node timeout, which adds it again.
     if (example === undefined)
       return more.length === 0 && !areOld ? handshakeWith(step.name, answers) : 'not all nodes were queried';
-    const obstacle = outdatedNodeIn(step, knowing) ?? (await whyNotYet(step, answers, context));
+    const own = await askLeaving(step, answers, context);
+    refuseElected(step, knowing, own);
+    const obstacle = outdatedNodeIn(step, knowing) ?? (own && whyNotYet(own, answers));
     const reason = obstacle ?? `${formatAddress(example.node.address)} still knows it`;
     stillWaiting(context, reason, knowing.length);
     if (obstacle !== undefined) return reason;
+    // Once a master has forgotten the node, it cannot be elected, so there is no way back.
+    if (!sent && own !== undefined && (await untilDispensable(own, step, context)) === 'done') {
+      // The wait has outdated all answers.
+      unreachable.clear();
+      renew();
+      return reason;
+    }
     sent = true;
     await Promise.all(knowing.map(({ node }) => sendForget(step, node, context)));
     return reason;
   });
+  for (const node of unreachable) {
+    const message = `${nameOfRef(node)} is unreachable. When it returns, it may add ${step.name} to the cluster again; then run trib del-node again.`;
+    context.emit(warning(message));
+  }
   return sent ? 'done' : 'already';
 }
 
@@ -84,27 +95,47 @@ async function ask(node: NodeRef, { pool }: StepContext): Promise<Answer> {
   return { node, lines: await asking.catch(ifSilent(undefined)) };
 }
 
+/** Undefined for a node without an address, and for one that has failed: handshakes with it cannot succeed. */
+async function askLeaving(
+  step: Forget,
+  answers: readonly Answer[],
+  context: StepContext,
+): Promise<Answer | undefined> {
+  const all = answers.flatMap((answer) => answer.lines ?? []).filter(({ id }) => id === step.id);
+  const seen = all.find(({ ip, flags }) => ip !== '' && !flags.includes('noaddr'));
+  if (seen === undefined || all.some(isFailing)) return undefined;
+  return ask({ id: step.id, address: { host: seen.ip, port: seen.port }, busPort: seen.busPort }, context);
+}
+
+/** Throws a TribError if the node and all others agree that it has slots. */
+function refuseElected(step: Forget, knowing: readonly Answer[], own: Answer | undefined): void {
+  if (
+    step.superseded !== true &&
+    own !== undefined &&
+    [own, ...knowing].every((one) => listsSlots(one, step))
+  )
+    throw electedMeanwhile(step.name);
+}
+
 /**
  * Why FORGET has to wait: the node still claims slots, or it is in a handshake with another. A MEET that arrives after
  * FORGET adds the node again, and moves of slots end with some (see move/migrate/stale-claims.ts).
  */
-async function whyNotYet(
+function whyNotYet({ node, lines = [] }: Answer, answers: readonly Answer[]): string | undefined {
+  const name = nameOfRef(node);
+  if (ownLineOf(lines)?.slots.length) return `${name} does not know yet that it has been replaced`;
+  return lines.every(isSettled) ? handshakeWith(name, answers) : inHandshake(name);
+}
+
+/** Waits while its shard needs the node. Throws a TribError. */
+async function untilDispensable(
+  { node, lines }: Answer,
   step: Forget,
-  answers: readonly Answer[],
   context: StepContext,
-): Promise<string | undefined> {
-  const all = answers.flatMap((answer) => answer.lines ?? []);
-  const seen = all.find(({ id, ip, flags }) => id === step.id && ip !== '' && !flags.includes('noaddr'));
-  // Handshakes with a failed node cannot succeed.
-  if (seen === undefined || all.some((line) => line.id === step.id && isFailing(line))) return undefined;
-  const address = { host: seen.ip, port: seen.port };
-  const own = await ask({ id: step.id, address, busPort: seen.busPort }, context);
-  const itself = own.lines?.find(({ id, flags }) => id === step.id && flags.includes('myself'));
-  const name = formatAddress(address);
-  if (itself?.slots.length) return `${name} does not know yet that it has been replaced`;
-  return itself && own.lines?.some((line) => !isSettled(line))
-    ? inHandshake(name)
-    : handshakeWith(name, answers);
+): Promise<Outcome> {
+  if (lines === undefined) return 'already';
+  const outcome = await untilReplaced(node, step.nodes, context);
+  return outcome === 'done' ? outcome : untilCopyIsSpare(node, lines, context);
 }
 
 const inHandshake = (name: string): string => `${name} has a handshake in progress with another node`;
@@ -117,12 +148,14 @@ function handshakeWith(name: string, answers: readonly Answer[]): string | undef
 }
 
 /** A node with slots must not be forgotten; that it has given them up may not have propagated yet. */
-function outdatedNodeIn({ id, superseded }: Forget, knowing: readonly Answer[]): string | undefined {
-  if (superseded === true) return undefined;
-  const outdated = knowing.find(({ lines }) =>
-    lines?.some((line) => line.id === id && line.slots.length > 0),
-  );
+function outdatedNodeIn(step: Forget, knowing: readonly Answer[]): string | undefined {
+  if (step.superseded === true) return undefined;
+  const outdated = knowing.find((answer) => listsSlots(answer, step));
   return outdated && `${formatAddress(outdated.node.address)} still lists slots for it`;
+}
+
+function listsSlots({ lines = [] }: Answer, { id }: Forget): boolean {
+  return lines.some((line) => line.id === id && line.slots.length > 0);
 }
 
 async function sendForget({ id }: Forget, node: NodeRef, { pool }: StepContext): Promise<void> {

@@ -8,11 +8,13 @@ import type { Release } from '../plan/steps/release.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { emptyFiles } from './empty-files.ts';
 import { join } from './join.ts';
+import { untilCopyIsSpare } from './spare-copy.ts';
 
 export async function release({ node, members }: Release, context: StepContext): Promise<Outcome> {
   const view = await askNode(context.pool, node);
   const isReplica = view.lines.find(({ id }) => id === node.id)?.masterId !== undefined;
   if (isReplica) {
+    await untilCopyIsSpare(node, view.lines, context);
     await context.pool.at(node).callOrFail(['CLUSTER', 'RESET', 'SOFT']);
     await emptyFiles(node, context);
   }

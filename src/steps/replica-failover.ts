@@ -17,6 +17,7 @@ import { versionOf } from '../protocol/text/server-replies.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
 import { isAbsent } from '../survey/presence.ts';
+import { watchCopy } from './copy-progress.ts';
 import { lackingData, noFailover, setBack, setUnlessAbsent } from './temporary-settings.ts';
 
 export async function replicaFailover(
@@ -90,13 +91,13 @@ async function untilSynchronised(
   copies: { advances: number },
   context: StepContext,
 ): Promise<boolean> {
-  const most = { master_sync_read_bytes: 0, loading_loaded_bytes: 0 };
+  const hasAdvanced = watchCopy(node, context.pool);
   let seen = 0;
   try {
     const giveUp = (reason: string) => new TribError('timeout', `${reason}.`);
     await waitFor(context, giveUp, async ({ elapsedMs, renew }) => {
       const reason = await whyUnsynchronised(node, elapsedMs, context);
-      if (reason !== undefined && (await hasAdvanced(node, most, context))) copies.advances++;
+      if (reason !== undefined && (await hasAdvanced())) copies.advances++;
       if (copies.advances > seen) renew();
       seen = copies.advances;
       return reason;
@@ -107,18 +108,6 @@ async function untilSynchronised(
     context.emit(warning(message));
     return false;
   }
-}
-
-/** True if a field of INFO is higher than ever; updates `most`. A copy that fails and starts again makes no progress. */
-async function hasAdvanced(
-  node: NodeRef,
-  most: Record<string, number>,
-  { pool }: StepContext,
-): Promise<boolean> {
-  const info = await pool.at(node).info(undefined, { waitMs: 0 }).catch(ifFailed(new Map<string, string>()));
-  const higher = Object.keys(most).filter((field) => (infoNumber(info, field) ?? 0) > (most[field] ?? 0));
-  for (const field of higher) most[field] = Number(info.get(field));
-  return higher.length > 0;
 }
 
 async function whyUnsynchronised(

@@ -7,6 +7,7 @@ import type { Replicate } from '../plan/plan.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { untilMasterIsReached } from './reach-master.ts';
+import { untilCopyIsSpare } from './spare-copy.ts';
 
 export async function replicate(step: Replicate, context: StepContext): Promise<Outcome> {
   const outcome = await follow(step, context);
@@ -21,11 +22,14 @@ async function follow({ node, master }: Replicate, context: StepContext): Promis
   if (masterId === master.id) return 'already';
   // A master must be empty, and Redis deletes the keys of an atomic migration after it has ended.
   if (masterId === undefined && view.keyCount > 0) await untilTrimmed(context.pool.at(node), context);
+  await untilCopyIsSpare(node, view.lines, context);
   const command = ['CLUSTER', 'REPLICATE', master.id];
   const giveUp = (reply: ReplyError) => refusal(node.address, command, reply);
   await waitFor(context, giveUp, async () => {
     const reply = await context.pool.at(node).callUnless(command, isUnknownNode);
     return reply instanceof ReplyError ? reply : undefined;
   });
+  // REPLICATE does not sync nodes.conf. After a power failure the node would be a master, with the keys of its copy.
+  await context.pool.at(node).pipeline([['CLUSTER', 'SAVECONFIG']], { repeatable: true });
   return 'done';
 }

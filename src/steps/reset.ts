@@ -19,6 +19,7 @@ import { askNode } from '../survey/ask-node.ts';
 import { displacementOf, isAbsent } from '../survey/presence.ts';
 import { killCommands, noteConnectedClients } from './disconnect-clients.ts';
 import { emptyFiles } from './empty-files.ts';
+import { untilCopyIsSpare } from './spare-copy.ts';
 
 export async function reset({ node }: Reset, context: StepContext): Promise<Outcome> {
   const name = formatAddress(node.address);
@@ -47,6 +48,7 @@ export async function reset({ node }: Reset, context: StepContext): Promise<Outc
       },
     );
   }
+  await untilCopyIsSpare(node, view.lines, context);
   // Servers that gossip forgotten nodes would refuse the old node ID for 60 s.
   const command = [
     'CLUSTER',

@@ -2,6 +2,7 @@
 import { asFailure } from '../client/command.ts';
 import { isRefused } from '../client/dial.ts';
 import type { RequestOptions } from '../client/node-client.ts';
+import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
 import type { NodeRef } from '../plan/plan.ts';
@@ -19,7 +20,7 @@ export async function isAbsent(node: NodeRef, context: { readonly pool: ClientPo
 
 /** Checks a node without waiting for one that is gone. */
 export async function presenceOf(
-  node: NodeRef,
+  node: Peer,
   { pool }: { readonly pool: ClientPool },
   options: RequestOptions = {},
 ): Promise<Presence> {

@@ -52,7 +52,7 @@ export const slow: readonly string[] = [
     'silence',
     'stalls',
   ),
-  ...within('sim', 'bus/failover', 'chaos', 'lives/lives', 'lives/races'),
+  ...within('sim', 'bus/failover', 'chaos', 'lives/lives', 'lives/races', 'members/'),
   'engine/hazards',
   'house/flags',
   ...within('node', 'keyspace/', 'persistence/', 'replication/', 'scripting/'),

@@ -1,27 +1,19 @@
 /** Adds a new, empty node to a cluster. */
 
-import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { findProblems } from '../../cluster/health.ts';
-import { isFailing } from '../../cluster/merge.ts';
 import { isUp } from '../../cluster/node-state.ts';
 import { isNewMaster, loads, missingFor } from '../../cluster/readiness.ts';
 import { mastersOf, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { type TribEvent, unchanged, warning } from '../../context/events.ts';
+import { type TribEvent, unchanged } from '../../context/events.ts';
 import { inTurn } from '../../context/jobs/take-turns.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { advice } from '../../core/advice.ts';
-import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { withContext } from '../../engine/with-context.ts';
-import type { Plan } from '../../plan/plan.ts';
-import { stepsOf } from '../../plan/steps/kinds.ts';
-import { type NodeRef, nameOfRef } from '../../plan/steps/step-kind.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { fetchNodes, fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { librariesOf } from '../../survey/libraries.ts';
 import { masterNamed, nodeNamed } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
@@ -83,35 +75,11 @@ async function* add(
     ? planRestOfAddNode(topology, await withoutCopiedLibraries(pool, topology, newcomer), request)
     : planAddNode(topology, newcomer, request);
   if (plan !== undefined) {
-    yield* join(plan, topology, context);
+    yield yield* runPlan(plan, topology, context);
     return;
   }
   const state = `${nameOfNode(newcomer.node)} is in the cluster already, as ${roleOf(topology, newcomer.node)}.`;
   yield* unchanged('add-node', state, context.elapsedMs());
-}
-
-/** The cluster can give a replica another master while it gets its first copy. */
-async function* join(plan: Plan, topology: Topology, context: Context): AsyncGenerator<TribEvent, void> {
-  const finished = yield* runPlan(plan, topology, context);
-  for (const { node, master } of finished.outcome === 'done' ? stepsOf(plan.steps, 'replicate') : []) {
-    const { masterId } = (await fetchOwnNode(context.pool.at(node)).catch(ifFailed(undefined))) ?? {};
-    if (masterId === undefined) await refuseFailed(node, master, context.pool);
-    const other = mastersOf(topology).find(({ id }) => id === masterId && id !== master.id);
-    if (other === undefined) continue;
-    yield warning(
-      `${nameOfRef(node)} follows ${nameOfNode(other)} instead of ${nameOfRef(master)}: the cluster moves spare replicas to masters that have none. To give ${nameOfRef(master)} one more, add another node.`,
-    );
-  }
-  yield finished;
-}
-
-/** Steps do not wait for a node that the cluster has marked as failed. Throws a TribError ("failed"). */
-async function refuseFailed(node: NodeRef, master: NodeRef, pool: ClientPool): Promise<void> {
-  const lines = await fetchNodes(pool.at(master)).catch(ifFailed([]));
-  if (lines.some((line) => line.id === node.id && isFailing(line)))
-    throw new TribError('failed', `${nameOfRef(node)} has joined the cluster, but has failed since.`, {
-      hint: `See: ${advice`trib check ${nameOfRef(master)}`}`,
-    });
 }
 
 /** An interrupted run may have given the node the functions of the cluster. */

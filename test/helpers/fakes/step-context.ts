@@ -56,6 +56,7 @@ export function stepContext(pool: ClientPool, given: Partial<MoveContext> = {}):
       followFailure: async (step) => step,
     },
     restarts: { topology: { seed: { host: '', port: 0 }, nodes: [] }, vet: async () => [] },
+    orphans: new Set(),
     ...given,
   };
 }

@@ -60,12 +60,13 @@ export class Cluster {
     return cluster;
   }
 
-  /** Makes masters of the first half of the nodes, each with a replica. The first three get the slots. */
+  /** Makes masters of the first half of the nodes, each with a replica. The first three get the slots. An odd node stays outside. */
   async form(): Promise<void> {
+    const count = this.all.length - (this.all.length % 2);
     const members: Member[] = [];
-    for (const [index, { core }] of this.all.entries()) {
+    for (const [index, { core }] of this.all.slice(0, count).entries()) {
       const slots = divideSlots(3).slice(index, index + 1);
-      members.push({ core, slots, master: members[index - this.all.length / 2] });
+      members.push({ core, slots, master: members[index - count / 2] });
     }
     formCluster(members);
     await this.untilQuiet();

@@ -1,0 +1,139 @@
+/**
+ * Makes sure that the nodes which a plan has added are still in their places: before the node that they replace leaves, and at
+ * the end. Other steps pass over a node that has failed, and accept any role on which all nodes agree.
+ */
+
+import { ifFailed, reasonToWait } from '../client/command.ts';
+import { peerOfLine } from '../client/peer.ts';
+import { whyBehind } from '../cluster/readiness.ts';
+import { lineIn, type NodeView } from '../cluster/topology.ts';
+import { type Outcome, reportingWait, type StepContext, waitFor } from '../context/context.ts';
+import { warning } from '../context/events.ts';
+import { advice } from '../core/advice.ts';
+import { TribError } from '../core/errors.ts';
+import { type NodeRef, nameOfRef, type PlanOperation } from '../plan/plan.ts';
+import { isOfOtherShard, nodesOfShard, shardsIn } from '../plan/shards.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { askNode } from '../survey/ask-node.ts';
+import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
+import { watchCopy } from './copy-progress.ts';
+
+const answering = { timeoutMs: 2000, waitMs: 0 };
+const maxWitnesses = 3;
+/** The others end with a check of their own. */
+const adding: readonly PlanOperation[] = ['add-node', 'replace-node', 'topology'];
+
+interface Demand {
+  /** Members that can report it as failed. */
+  readonly witnesses: readonly NodeRef[];
+  /** It must have the data of its shard. */
+  readonly needsCopy: boolean;
+  /** Begins an error: "X stays in the cluster, because Y". */
+  readonly subject: string;
+}
+
+/** Waits until the nodes that replace the leaving one have the data. Throws a TribError. */
+export async function untilReplaced(
+  leaving: NodeRef,
+  members: readonly NodeRef[],
+  context: StepContext,
+): Promise<Outcome> {
+  let outcome: Outcome = 'already';
+  for (const node of replacementsOf(leaving, context.plan)) {
+    const subject = `${nameOfRef(leaving)} stays in the cluster, because its replacement ${nameOfRef(node)}`;
+    const { waited } = await untilInPlace(node, { witnesses: members, needsCopy: true, subject }, context);
+    if (waited === 'done') outcome = waited;
+  }
+  return outcome;
+}
+
+function replacementsOf(leaving: NodeRef, plan: StepContext['plan']): NodeRef[] {
+  if (plan.operation === 'replace-node') return stepsOf(plan.steps, 'join').map(({ node }) => node);
+  const shard = shardsIn(plan)
+    .map(nodesOfShard)
+    .find((nodes) => nodes.some(({ id }) => id === leaving.id));
+  return stepsOf(plan.steps, 'replicate')
+    .filter(
+      ({ node, master }) =>
+        shard?.some(({ id }) => id === master.id) && isOfOtherShard(node, master.id, plan),
+    )
+    .map(({ node }) => node);
+}
+
+/** For the end of a plan. Throws a TribError. */
+export async function confirmNewMembers(context: StepContext): Promise<void> {
+  const { operation, steps } = context.plan;
+  const confirm = async (node: NodeRef, witnesses: readonly NodeRef[]): Promise<void> => {
+    const subject = `${nameOfRef(node)} has joined the cluster, but`;
+    const { view } = await untilInPlace(node, { witnesses, needsCopy: false, subject }, context);
+    if (operation === 'add-node') warnIfMigrated(view, context);
+  };
+  for (const { node, members } of adding.includes(operation) ? stepsOf(steps, 'join') : [])
+    await confirm(node, members);
+}
+
+/** The cluster can give a replica another master while it gets its first copy. */
+function warnIfMigrated(view: NodeView | undefined, { plan, pool, emit }: StepContext): void {
+  const [step] = stepsOf(plan.steps, 'replicate');
+  const other = view && lineIn(view, ownLineOf(view.lines)?.masterId ?? '');
+  if (step === undefined || other === undefined || !isOfOtherShard(other, step.master.id, plan)) return;
+  const [name, wanted] = [nameOfRef(step.node), nameOfRef(step.master)];
+  emit(
+    warning(
+      `${name} follows ${formatAddress(pool.addressOf(peerOfLine(other)))} instead of ${wanted}: the cluster moves spare replicas to masters that have none. To give ${wanted} one more, add another node.`,
+    ),
+  );
+}
+
+/** Waits for a node that restarts or copies its master, but not for one that the cluster has marked as failed. */
+async function untilInPlace(
+  node: NodeRef,
+  { witnesses, needsCopy, subject }: Demand,
+  context: StepContext,
+): Promise<{ readonly waited: Outcome; readonly view: NodeView | undefined }> {
+  const { pool, plan } = context;
+  const others = witnesses.filter(({ id }) => id !== node.id).slice(0, maxWitnesses);
+  const hint = `See: ${advice`trib check ${nameOfRef(others[0] ?? node)}`}`;
+  const giveUp = (reason: string) =>
+    new TribError('timeout', `${subject} is not ready: ${reason}.`, { hint });
+  const hasAdvanced = watchCopy(node, pool);
+  const report = reportingWait(context, `${nameOfRef(node)} is not ready yet`);
+  let view: NodeView | undefined;
+  const waited = await waitFor(context, giveUp, async (attempt) => {
+    const answer = await askNode(pool, node, answering).catch(reasonToWait);
+    view = typeof answer === 'string' ? undefined : answer;
+    const fault = view
+      ? lostRole(view, plan)
+      : (await hasFailed(node, others, context)) && 'has failed since';
+    if (fault) throw new TribError('failed', `${subject} ${fault}.`, { hint });
+    const masterId = view && ownLineOf(view.lines)?.masterId;
+    const lack = needsCopy && masterId !== undefined ? whyBehind(view, masterId, undefined) : undefined;
+    const reason = typeof answer === 'string' ? answer : lack;
+    if (reason === undefined) return undefined;
+    report(reason, attempt);
+    if (view !== undefined && (await hasAdvanced())) attempt.renew();
+    return reason;
+  });
+  return { waited, view };
+}
+
+/** A node that restarts can have an older nodes.conf, or none. */
+function lostRole({ id, lines }: NodeView, { steps }: StepContext['plan']): string | undefined {
+  const own = ownLineOf(lines);
+  if (own === undefined || own.slots.length > 0 || own.masterId !== undefined) return undefined;
+  const copiers = [...stepsOf(steps, 'replicate'), ...stepsOf(steps, 'take-over')];
+  if (copiers.some(({ node }) => node.id === id)) return 'is a master without slots now';
+  return lines.length === 1 ? 'has forgotten the other nodes' : undefined;
+}
+
+async function hasFailed(
+  node: NodeRef,
+  witnesses: readonly NodeRef[],
+  { pool }: StepContext,
+): Promise<boolean> {
+  const views = await Promise.all(
+    witnesses.map((one) => fetchNodes(pool.at(one), answering).catch(ifFailed([]))),
+  );
+  return views.flat().some(({ id, flags }) => id === node.id && flags.includes('fail'));
+}

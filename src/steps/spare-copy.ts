@@ -1,0 +1,72 @@
+/**
+ * Makes sure that the master of a replica still runs, right before a step takes that replica out of its shard. The preflight
+ * can be minutes old by then, and the replica of a dead master may have the only copy.
+ */
+
+import { ifSilent } from '../client/command.ts';
+import { peerOfLine } from '../client/peer.ts';
+import { isUp } from '../cluster/node-state.ts';
+import { nodeById, type Topology } from '../cluster/topology.ts';
+import { type Outcome, reportingWait, type StepContext, waitFor } from '../context/context.ts';
+import { advice } from '../core/advice.ts';
+import { TribError } from '../core/errors.ts';
+import { type NodeRef, nameOfRef } from '../plan/plan.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import type { NodeLine } from '../protocol/text/nodes.ts';
+import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
+import { presenceOf } from '../survey/presence.ts';
+
+const answering = { timeoutMs: 2000 };
+
+/** IDs of the replicas whose master is down. The rule `best-copy` decides about these. */
+export function orphansIn(topology: Topology): Set<string> {
+  const orphans = topology.nodes.filter(({ masterId, view }) => {
+    const master = nodeById(topology, masterId ?? '');
+    const isMarked = view?.lines.some(({ id, flags }) => id === masterId && flags.includes('fail'));
+    return masterId !== undefined && (master === undefined || !isUp(master) || isMarked);
+  });
+  return new Set(orphans.map(({ id }) => id));
+}
+
+/**
+ * Waits until the master answers, or another replica has replaced it. `seen`: the node's CLUSTER NODES of just now.
+ * Throws a TribError after the join timeout, or if the node itself is elected.
+ */
+export async function untilCopyIsSpare(
+  node: NodeRef,
+  seen: readonly NodeLine[],
+  context: StepContext,
+): Promise<Outcome> {
+  if (context.orphans.has(node.id) || ownLineOf(seen)?.masterId === undefined) return 'already';
+  const name = nameOfRef(node);
+  let lines = seen;
+  const giveUp = (reason: string) =>
+    new TribError('timeout', `${name} keeps its data, which may be the only copy: ${reason}.`, {
+      hint: `Do not stop it. See: ${advice`trib check ${name}`}`,
+    });
+  const report = reportingWait(context, `the master of ${name} is down, so its copy may be needed`);
+  return waitFor(context, giveUp, async (attempt) => {
+    if (attempt.count > 1) lines = await fetchNodes(context.pool.at(node), answering).catch(ifSilent(lines));
+    const own = ownLineOf(lines);
+    if (isMaster(own) && own.slots.length > 0) throw electedMeanwhile(name);
+    const master = lines.find(({ id }) => id === own?.masterId);
+    const reason = master?.slots.length ? await whyDown(master, context) : undefined;
+    if (reason !== undefined) report(reason, attempt);
+    return reason;
+  });
+}
+
+/** A master that is cut off from the cluster may still answer trib. */
+async function whyDown(master: NodeLine, context: StepContext): Promise<string | undefined> {
+  const peer = peerOfLine(master);
+  const name = formatAddress(context.pool.addressOf(peer));
+  if (master.flags.includes('fail')) return `the cluster has marked its master ${name} as failed`;
+  const presence = await presenceOf(peer, context, answering);
+  return presence === 'there' ? undefined : `its master ${name} does not answer`;
+}
+
+export function electedMeanwhile(name: string): TribError {
+  return new TribError('unsafe', `${name} has been elected master meanwhile, so it stays in its shard.`, {
+    hint: `Do not stop it. See: ${advice`trib check ${name}`}`,
+  });
+}

@@ -1,0 +1,79 @@
+/** The changes of members that are tried under failures, and what each has done if it exits with 0. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Stage } from '../servers/failure.ts';
+import type { Server } from '../servers/server.ts';
+
+/** The nodes of the shard that changes, and an empty node. */
+export interface Cast {
+  readonly master: Server;
+  readonly replica: Server;
+  readonly 'new node': Server;
+}
+
+export interface Job {
+  readonly args: (cast: Cast, seed: string, stage: Stage) => string[];
+  /** The node that is to join, and whether it is to serve or copy the keys of a shard. */
+  readonly joins?: 'empty' | 'a shard';
+  readonly leaves?: 'master' | 'replica';
+  /** The replica has left before the job begins. */
+  readonly isAlone?: boolean;
+}
+
+/** Writes a topology file of the cluster without `omitted`, in which `node` is a replica of `master`. */
+function fileWith({ world, cluster }: Stage, node: Server, master: Server, omitted?: Server): string {
+  const masterOf = (one: Server): Server => (one === node ? master : cluster.masterOf(one));
+  const nodes = [...new Set([...cluster.members, node])]
+    .filter((one) => one !== omitted)
+    .map((one) => ({
+      address: one.address,
+      ...(masterOf(one) === one ? { role: 'master' } : { 'replica-of': masterOf(one).address }),
+    }));
+  const file = join(world.dir, 'cluster.json');
+  writeFileSync(file, JSON.stringify({ nodes }));
+  return file;
+}
+
+const leaving = ['--redirect-time', '1', '--yes'];
+
+const replacing = (old: 'master' | 'replica'): Job => ({
+  args: (cast, seed) => ['replace-node', seed, cast[old].address, cast['new node'].address, ...leaving],
+  joins: 'a shard',
+  leaves: old,
+});
+
+export const jobs = {
+  'add a master': { args: (cast, seed) => ['add-node', cast['new node'].address, seed], joins: 'empty' },
+  'add a replica': {
+    args: (cast, seed) => [
+      'add-node',
+      cast['new node'].address,
+      seed,
+      '--replica',
+      `--master-id=${cast.master.id}`,
+    ],
+    joins: 'a shard',
+  },
+  'remove the replica': {
+    args: ({ replica }, seed) => ['del-node', seed, replica.address, ...leaving],
+    leaves: 'replica',
+  },
+  'replace the replica': replacing('replica'),
+  'replace the master': replacing('master'),
+  'replace a master without replicas': { ...replacing('master'), isAlone: true },
+  'apply a file that replaces the replica': {
+    args: (cast, _, stage) => [
+      ...['apply', fileWith(stage, cast['new node'], cast.master, cast.replica), '--prune'],
+      ...leaving,
+    ],
+    joins: 'a shard',
+    leaves: 'replica',
+  },
+  'apply a file that moves the replica': {
+    args: ({ replica }, _, stage) => [
+      'apply',
+      fileWith(stage, replica, stage.cluster.all[0] as Server),
+      '--yes',
+    ],
+  },
+} satisfies Record<string, Job>;

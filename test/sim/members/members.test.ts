@@ -1,0 +1,138 @@
+/** A machine fails while the members of its shard change. `npm run test:long -- members` tries every moment. */
+import { describe, expect, it } from 'vitest';
+import type { StepContext } from '../../../src/context/context.ts';
+import type { NodeRef } from '../../../src/plan/plan.ts';
+import { release } from '../../../src/steps/release.ts';
+import { replicate } from '../../../src/steps/replicate.ts';
+import { stepContext, testPool } from '../../helpers/fakes/step-context.ts';
+import { start } from '../moves/four-slots.ts';
+import type { Server } from '../servers/server.ts';
+import { startTrib } from '../world/trib.ts';
+import { simulated } from '../world/vitest.ts';
+import { currentWorld, type World } from '../world/world.ts';
+import { caseNamed, tryCase } from './change.ts';
+
+interface Scene {
+  readonly master: Server;
+  readonly replica: Server;
+  readonly spare: Server;
+  readonly world: World;
+}
+
+// Only a node that redirects its clients is asked for NUMPAT.
+it.each([
+  'replace the replica, new node, reboots, redis-7.0, 2000, NUMPAT 2',
+  'replace a master without replicas, new node, stays dead, valkey-8.1, 15000, NUMPAT 2',
+  'apply a file that replaces the replica, master, stays dead, valkey-9.1, 15000, NUMPAT 2',
+  'add a master, new node, stays dead, redis-7.0, 2000, 50',
+])('No copy is erased, and no success is false: %s', async (name) => {
+  expect(await tryCase(caseNamed(name)), `npm run test:long -- members '${name}'`).toEqual([]);
+});
+
+describe('While a replica redirects its clients before it leaves', () => {
+  simulated();
+
+  /** Causes the fault during that wait, and counts the keys of the replica afterwards. */
+  async function leave(
+    command: 'del-node' | 'replace-node',
+    fault: (scene: Scene) => unknown,
+    at = 'NUMPAT',
+  ) {
+    const world = currentWorld() as World;
+    const { cluster, source: master, third } = await start({ count: 7, nodeTimeoutMs: 15_000 });
+    const [replica, spare] = [cluster.replicasOf(master)[0], cluster.spares[0]] as [Server, Server];
+    const client = world.network.connect({ port: replica.port }).on('error', () => {});
+    const nodes = [third, replica, ...(command === 'replace-node' ? [spare] : [])].map(
+      ({ address }) => address,
+    );
+    const trib = startTrib(world, [command, ...nodes, '--redirect-time=1', '--yes']);
+    const unwatch = world.network.watch((_, packet) => {
+      if (!packet.includes(`\n${at}\r`)) return;
+      unwatch();
+      void fault({ master, replica, spare, world });
+    });
+    const { code, stdout, stderr } = await trib.exited;
+    client.destroy();
+    return { code, text: stdout + stderr, keys: await replica.call('DBSIZE'), spare };
+  }
+
+  it('it stays if its master fails, and is elected', async () => {
+    expect(await leave('del-node', ({ master }) => master.cutPower())).toMatchObject({
+      code: 5,
+      text: expect.stringContaining('has been elected master meanwhile'),
+      keys: 80,
+    });
+  });
+
+  it('it keeps its data if its master fails when the others have forgotten it', async () => {
+    const afterwards = ({ master, replica, world }: Scene) =>
+      world.network.watch((to, packet) => {
+        if (to.localPort === replica.port && packet.includes('\nPING\r') && master.isUp) master.cutPower();
+      });
+    expect(await leave('del-node', afterwards, 'FORGET')).toMatchObject({
+      code: 6,
+      text: expect.stringContaining('keeps its data, which may be the only copy'),
+      keys: 80,
+    });
+  });
+
+  it('it leaves if its master only stalls, and that master forgets it too', async () => {
+    const { code, text, keys } = await leave('del-node', ({ master, world }) => {
+      master.pause();
+      world.scheduler.after(12_000, () => master.resume());
+    });
+    expect({ code, keys }, text).toEqual({ code: 0, keys: 0 });
+    expect(text).not.toContain('is unreachable');
+  });
+
+  it('it stays if its replacement fails', async () => {
+    expect(await leave('replace-node', ({ spare }) => spare.cutPower())).toMatchObject({
+      code: 1,
+      text: expect.stringMatching(/stays in the cluster, because its replacement \S+ has failed since/),
+      keys: 80,
+    });
+  });
+
+  it('it stays if its replacement is no replica any more', async () => {
+    expect(await leave('replace-node', ({ spare }) => spare.call('CLUSTER', 'RESET', 'SOFT'))).toMatchObject({
+      code: 1,
+      text: expect.stringMatching(/its replacement \S+ is a master without slots now/),
+      keys: 80,
+    });
+  });
+
+  it('it leaves if its replacement reboots, and copies its master again', async () => {
+    const reboot = async ({ spare }: Scene) => {
+      spare.cutPower();
+      await spare.boot();
+    };
+    const { code, keys, spare } = await leave('replace-node', reboot);
+    expect([code, keys, spare.report?.linkUp]).toEqual([0, 0, true]);
+  });
+});
+
+describe('A replica whose master has failed since the preflight', () => {
+  simulated();
+
+  const refOf = ({ id, port }: Server) => ({
+    id,
+    address: { host: '127.0.0.1', port },
+    busPort: port + 10_000,
+  });
+  const steps = {
+    'gets no other master': (node: NodeRef, master: NodeRef, context: StepContext) =>
+      replicate({ kind: 'replicate', node, master, formerMasterId: '' }, context),
+    'does not become an empty master': (node: NodeRef, master: NodeRef, context: StepContext) =>
+      release({ kind: 'release', node, members: [master] }, context),
+  };
+
+  it.each(Object.entries(steps))('%s', async (_, run) => {
+    const { cluster, source, third } = await start({ nodeTimeoutMs: 15_000 });
+    const replica = cluster.replicasOf(source)[0] as Server;
+    source.cutPower();
+    await expect(run(refOf(replica), refOf(third), stepContext(testPool()))).rejects.toThrow(
+      'keeps its data',
+    );
+    expect([replica.report?.masterId, await replica.call('DBSIZE')]).toEqual([source.id, 80]);
+  });
+});
