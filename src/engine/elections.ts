@@ -34,7 +34,8 @@ export async function surveyAfterElections(
     const [master] = failed;
     if (master === undefined || (!hasMajority(topology) && elapsedMs >= withoutMajorityMs))
       return { topology, isOver: true };
-    const candidates = replicasOf(topology, master.id).filter(
+    // A master that only stalls goes on to give away its last slot, and no step would bar its replicas again.
+    const candidates = (master.suspectedBy.length > 0 ? replicasOf(topology, master.id) : []).filter(
       (replica) => !isOfOtherShard(replica, master.id, plan) && held.delete(replica.id),
     );
     if (context.dryRun !== true) await setBack(candidates, noFailover, 'no', context);

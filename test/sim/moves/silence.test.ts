@@ -596,6 +596,23 @@ describe('In a drain', () => {
     expect(Number(replica.promotions.at(-1)?.timeMs) - failedMs).toBeLessThan(2.5 * cluster.nodeTimeoutMs);
   });
 
+  it.each([
+    ['within a step', undefined],
+    ['between two steps', /\nNODES\r/],
+  ])('the replica stays barred while a source only stalls %s, with its last slot', async (_, later) => {
+    const { cluster, source, disturb } = await start();
+    const replica = cluster.replicasOf(source)[0] as Server;
+    let setting: unknown;
+    const { code, text } = await disturb(['drain', source.address], 1, async () => {
+      await whenSent(source, /no-failover\r\n\$3\r\nyes/, () => later ?? source.pause());
+      if (later !== undefined) await whenSent(source, later, () => source.pause());
+      await world().sleep(0.8 * cluster.nodeTimeoutMs);
+      setting = await replica.call('CONFIG', 'GET', 'cluster-replica-no-failover');
+      source.resume();
+    });
+    expect([code, setting], text).toEqual([0, ['cluster-replica-no-failover', 'yes']]);
+  });
+
   it('resume closes the slots that a replaced source still has open', async () => {
     const { cluster, source, disturb, run } = await start();
     const successor = cluster.replicasOf(source)[0] as Server;
