@@ -15,7 +15,7 @@ import { refuseAny } from '../../transfer/slot-commands.ts';
 import { replicateSlots } from '../actions.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged, type Running } from '../ends.ts';
-import type { BatchKeeper, SendBatches, SentBatches } from '../migrate/slot-drainer.ts';
+import type { BatchKeeper, SendBatches, SentBatches } from '../migrate/drain-ends.ts';
 import { saveTarget } from '../recovery/save-target.ts';
 import { isIntact } from '../verdict/judge.ts';
 import type { BatchRecord, Begun, Contents, KeyCopy } from './batches.ts';

@@ -5,17 +5,14 @@
  */
 
 import { type Command, isTemporary, NotNow, type Reply, ReplyError } from '../../client/command.ts';
-import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
-import type { BatchWatcher } from '../../context/guards/target-guard.ts';
 import { sumOf } from '../../core/collections.ts';
 import { messageOf, type TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { databasesIn, keyspaceCommand } from '../../survey/databases.ts';
 import { keysIn, listKeys } from '../../survey/slot-keys.ts';
 import type { SlotKeys } from '../../transfer/keys-differ.ts';
-import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
 import {
   cannotSend,
   isBroken,
@@ -26,52 +23,11 @@ import {
 } from '../../transfer/migrate/migrate.ts';
 import { Sender } from '../../transfer/migrate/sender.ts';
 import type { SizeGuard } from '../../transfer/migrate/size-guard.ts';
-import { commandsOfReading } from '../../transfer/read-copies.ts';
 import { type StuckKey, StuckSlot } from '../../transfer/stuck-slot.ts';
+import type { DrainEnds, SendBatches, SentBatches } from './drain-ends.ts';
 import { Leftovers } from './leftovers.ts';
+import { settleCopies } from './settle-copies.ts';
 import { lookAt } from './slot-look.ts';
-
-/** The nodes between which keys move, and which of them serves the slot. */
-export interface DrainEnds {
-  readonly source: NodeClient;
-  /** Connection to the source for MIGRATE; may be the same. */
-  readonly stream: NodeClient;
-  readonly target: NodeClient;
-  /** Address of the target as seen from the source. */
-  readonly targetForSource: Address;
-  /** Aborted when nothing is to be retried. */
-  readonly lost?: AbortController;
-  /**
-   * True if the target owns the slot and serves clients. Then nothing is overwritten there; unwanted copies are
-   * deleted on the source, which imports the slot.
-   */
-  readonly targetServes?: boolean;
-  /** Throws a TribError, and aborts `lost`, if no more keys may be sent. */
-  readonly verify?: () => Promise<void>;
-  readonly log?: BatchKeeper | undefined;
-  /** Those of the journal, which include earlier attempts. */
-  readonly leftovers?: Leftovers;
-  /** Slots of which the target had no key when the move began. */
-  readonly isNewToTarget?: (slot: number) => boolean;
-}
-
-/** The outcome of a request, by batch. */
-export interface SentBatches {
-  /** The replies to MIGRATE. */
-  readonly replies: readonly Reply[];
-  /** Some of the keys that the slot has left. `stayed`: those of the batch among them. */
-  readonly listed: readonly Reply[];
-  readonly stayed: readonly (readonly Buffer[])[];
-  readonly prior: readonly Reply[];
-}
-
-/** Sends the batches of one request. `prior` is pipelined right before them. */
-export type SendBatches = (prior?: readonly Command[], watcher?: BatchWatcher) => Promise<SentBatches>;
-
-/** Records the batches that `migrate` sends. */
-export interface BatchKeeper {
-  during(batches: readonly SlotKeys[], migrate: SendBatches): Promise<SentBatches>;
-}
 
 /** How far the keys of one slot and database have moved. */
 interface Progress extends Omit<SlotKeys, 'keys'> {
@@ -344,35 +300,16 @@ export class SlotDrainer {
     return judgeMigrate(reply, this.#ends.source.address, this.#ends.target.address);
   }
 
-  /**
-   * Handles keys that the target already has, from an earlier attempt or from a client. Returns those that differ,
-   * which stay.
-   */
+  /** Returns the keys that stay, because the target has other values. */
   async #settleCopies(batch: SlotKeys): Promise<readonly Buffer[]> {
-    const { source, target, targetServes = false } = this.#ends;
-    const ends = { source: source.in(batch.database), target: target.in(batch.database) };
-    for (const end of [source, target])
-      this.#context.pace?.throttle.noteOwn(end, [...commandsOfReading, 'DEL']);
-    const compared = await compareCopies(
-      { ...ends, sourceImports: targetServes },
-      batch.keys,
-      this.#context.clock,
+    const { replace, send, differing } = await settleCopies(
+      batch,
+      this.#ends,
+      this.#leftovers,
+      this.#context,
     );
-    const { missing } = compared;
-    // Clients use the source's copy as long as there is one, so a copy that a broken MIGRATE has left is only older.
-    const isLeftover = this.#leftovers.among(batch);
-    if (![...compared.equal, ...compared.differing].every(isLeftover))
-      this.#leftovers.noteUnrecorded(batch.slot);
-    const isOutdated = (key: Buffer): boolean =>
-      this.#ends.isNewToTarget?.(batch.slot) === true && isLeftover(key);
-    const equal = [...compared.equal, ...compared.differing.filter(isOutdated)];
-    // Where the target serves, --replace keeps its values.
-    const keepsTarget = targetServes && this.#context.moveOptions.replace;
-    const differing = keepsTarget ? [] : compared.differing.filter((key) => !isOutdated(key));
-    if (targetServes)
-      await deleteImported(ends.source, keepsTarget ? [...equal, ...compared.differing] : equal);
-    else await this.#sendAgain({ ...batch, keys: equal }, true);
-    await this.#sendAgain({ ...batch, keys: missing }, false);
+    await this.#sendAgain({ ...batch, keys: replace }, true);
+    await this.#sendAgain({ ...batch, keys: send }, false);
     return differing;
   }
 
@@ -405,10 +342,4 @@ export class SlotDrainer {
       },
     });
   }
-}
-
-/** Deletes keys of a slot that the node imports. */
-export async function deleteImported(node: NodeClient, keys: readonly Buffer[]): Promise<void> {
-  const commands = keys.flatMap((key): Command[] => [['ASKING'], ['DEL', key]]);
-  if (commands.length > 0) await node.callAllOrFail(commands, { repeatable: true });
 }

@@ -27,7 +27,7 @@ import type { MoveContext } from '../context.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { EvidenceFolder } from '../journal/folder.ts';
 import type { Leg } from '../journal/records.ts';
-import { deleteImported } from '../migrate/slot-drainer.ts';
+import { deleteImported } from '../migrate/settle-copies.ts';
 import { setSlots, setStable } from '../protocol.ts';
 import { byShards, mastersOf } from '../verdict/audit.ts';
 import { isIntact } from '../verdict/judge.ts';
