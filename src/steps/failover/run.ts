@@ -188,12 +188,16 @@ const strongerWays: Readonly<Record<FailoverWay, string>> = {
 
 async function untilPromoted({ replica, master, way }: Failover, context: StepContext): Promise<void> {
   const name = formatAddress(replica.address);
-  let [isMistaken, wasUnlinked, willPass] = [false, false, false];
+  let [isMistaken, wasUnlinked, willPass, isSilent] = [false, false, false, false];
   let [attempts, maxAttempts, attemptAtMs] = [1, 2, 0];
   const giveUp = (reason: string | undefined) =>
-    new TribError('timeout', `${name} was not promoted: ${reason}.`, {
-      hint: `The slots keep their owner. See ${advice`trib check`}.${strongerWays[way]}`,
-    });
+    isSilent
+      ? new TribError('timeout', `It is unknown whether ${name} was promoted: ${reason}.`, {
+          hint: `See ${advice`trib check`}.`,
+        })
+      : new TribError('timeout', `${name} was not promoted: ${reason}.`, {
+          hint: `The slots keep their owner. See ${advice`trib check`}.${strongerWays[way]}`,
+        });
   // A replica that has lost an election, as right after another one, stands again after four node timeouts.
   const retryMs = 4 * (await askNodeTimeoutMs(context.pool.at(replica))) + 1000;
   const standsAgain = retryMs - 1000 <= context.joinTimeoutMs;
@@ -207,6 +211,7 @@ async function untilPromoted({ replica, master, way }: Failover, context: StepCo
   const whyNot = async (attempt: Attempt): Promise<string | undefined> => {
     willPass = false;
     const view = await askNode(context.pool, replica).catch(reasonToWait);
+    isSilent = typeof view === 'string';
     if (typeof view === 'string') return view;
     if (hasWon(view, master)) return undefined;
     const wasMistaken = isMistaken;

@@ -93,6 +93,7 @@ class Change {
   /** A master that never fails. */
   readonly #seed: string;
   #failure: Failure | undefined;
+  #hasFailedAtHandOver = false;
   /** When trib has first sent a command that takes a replica out of its shard, and one that erases its data. */
   #removalMs = Number.POSITIVE_INFINITY;
   #erasureMs = Number.POSITIVE_INFINITY;
@@ -131,20 +132,33 @@ class Change {
       erased:
         left < keyCount && !isLastCopy(this.#erasureMs) && `running nodes have ${left} of ${keyCount} keys`,
       // Without a replica, a shard is down for as long as its master.
-      'not recovered': !isLastCopy(this.#removalMs) && (await this.#whyNotRecovered()),
+      'not recovered': !isLastCopy(this.#removalMs) && (await this.#whyNotRecovered(exit)),
     };
     return Object.entries(problems).flatMap(([kind, example]) => (example ? `${kind}: ${example}` : []));
   }
 
-  async #whyNotRecovered(): Promise<string | undefined> {
+  async #whyNotRecovered({ stderr }: Exit): Promise<string | undefined> {
     const { cluster, application } = this.#stage;
     await followCheck(this.#stage, this.#seed);
+    // Servers do not elect a former master that has never reached its successor, so the operator must.
+    if (this.#hasFailedAtHandOver && (await cluster.untilWell()) !== undefined) {
+      if (stderr.includes('keep their owner')) return `trib has said: ${stderr}`;
+      await repair(this.#stage, ['fix', this.#seed, '--fix-with-unreachable-masters', '--allow-data-loss']);
+    }
     return (await cluster.untilWell()) ?? (await application.findHarm())[0]?.text;
+  }
+
+  #strike(): void {
+    const { victim, way } = this.#case;
+    const node = this.#cast[victim];
+    const hasHeir = this.#stage.cluster.replicasOf(node).some(({ report }) => report?.linkUp);
+    this.#hasFailedAtHandOver = victim === 'new node' && slotCount(node) > 0 && !hasHeir;
+    this.#failure = new Failure(this.#stage, node, way);
   }
 
   async #change(): Promise<Exit> {
     const { world } = this.#stage;
-    const { victim, way, moment } = this.#case;
+    const { moment } = this.#case;
     const old = this.#job.leaves && this.#cast[this.#job.leaves];
     // The node that leaves waits for this client.
     const client = old && world.network.connect({ port: old.port }).on('error', () => {});
@@ -160,8 +174,7 @@ class Change {
       if (isMoved || text.includes('\nRESET\r')) this.#erasureMs = Math.min(this.#erasureMs, timeMs);
       hasBegun ||= begin.test(text);
       if (!hasBegun || !new RegExp(word ? `\n${word}\r` : '').test(text) || --left !== 0) return;
-      const strike = () => (this.#failure = new Failure(this.#stage, this.#cast[victim], way));
-      world.scheduler.after(world.network.latencyMs() / 2, strike);
+      world.scheduler.after(world.network.latencyMs() / 2, () => this.#strike());
     });
     return trib.exited.finally(() => {
       unwatch();

@@ -23,6 +23,7 @@ interface Scene {
 it.each([
   'replace the replica, new node, reboots, redis-7.0, 2000, NUMPAT 2',
   'replace a master without replicas, new node, stays dead, valkey-8.1, 15000, NUMPAT 2',
+  'replace a master without replicas, new node, stays dead, valkey-9.1, 15000, 110',
   'apply a file that replaces the replica, master, stays dead, valkey-9.1, 15000, NUMPAT 2',
   'add a master, new node, stays dead, redis-7.0, 2000, 50',
 ])('No copy is erased, and no success is false: %s', async (name) => {
