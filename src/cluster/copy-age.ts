@@ -18,7 +18,7 @@ export function writesMissed(topology: Topology, copy: ClusterNode, master: Clus
   // In a cluster without keys, every replica is empty.
   if (awaitsFirstCopy(copy) && topology.nodes.some((node) => keysOf(node) > 0))
     return `every key of ${writer}`;
-  if (!hasSynced(copy)) return `every write of ${writer} that is not in the file that ${name} has loaded`;
+  if (!hasSynced(copy)) return `every write of ${writer} that ${name} has not received`;
   const downSeconds = copy.view?.replication.downSeconds ?? 0;
   const missedSeconds = Math.floor(downSeconds - (secondsGone(topology, master) ?? downSeconds));
   return missedSeconds > toleranceSeconds
@@ -36,7 +36,7 @@ export function describeAge(copy: ClusterNode): string {
   if (awaitsFirstCopy(copy)) return 'is empty and barred from elections, so it may never have got its copy';
   return hasSynced(copy)
     ? 'lost its link while the master still ran'
-    : 'has not been connected to the master since it started, so its data may be of any age';
+    : 'has not been connected to the master since it started or became a replica, so its data may be of any age';
 }
 
 /** Seconds since a node last answered. Undefined if no peer that ran at that time reports it. */

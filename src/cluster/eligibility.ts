@@ -44,7 +44,7 @@ function whyIneligible(topology: Topology, replica: ClusterNode): string | undef
   const factor = setting('cluster-replica-validity-factor');
   if (masterLinkUp === true || factor === 0 || isGettingCopy(topology, replica)) return undefined;
   if (!hasSynced(replica))
-    return `has not been connected to it since it started${settings === undefined ? ', which counts unless cluster-replica-validity-factor is 0' : ''}`;
+    return `has not been connected to it since it started or became a replica${settings === undefined ? ', which counts unless cluster-replica-validity-factor is 0' : ''}`;
   const limitSeconds = setting(pingPeriod) + ((factor + 1) * setting('cluster-node-timeout')) / 1000;
   const downSeconds = replication?.downSeconds ?? 0;
   return downSeconds > limitSeconds

@@ -82,7 +82,7 @@ export async function redirectClients(node: NodeRef, context: StepContext): Prom
   if (left === 0) return;
   emit(
     note(
-      `${name} still has ${counted(left, 'client')}. Stop that server soon: one that has had no redirection can get errors while it runs.`,
+      `${name} still has ${counted(left, 'client')}. Stop that server as soon as it has left: a client that has had no redirection can get errors while it runs.`,
     ),
   );
 }

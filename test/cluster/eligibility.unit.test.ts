@@ -29,7 +29,7 @@ const barred = { 'cluster-replica-no-failover': 'yes' };
 
 it.each([
   ['has cluster-replica-no-failover set', {}, barred],
-  ['has not been connected to it since it started', down(-1), {}],
+  ['has not been connected to it since it started or became a replica', down(-1), {}],
   ['has been without it for 176 s, longer than cluster-replica-validity-factor allows', down(176), {}],
 ])('reports a master whose only replica %s', (reason, replica, settings) => {
   expect(found([replica], settings)).toEqual([
