@@ -60,6 +60,8 @@ export class MasterTracker implements Failovers {
   #looks = 0;
   /** A replica has last reported its master as failing. */
   #seesFailure = false;
+  /** Nodes are barred from elections. */
+  #hasBars = false;
 
   constructor(plan: Plan, context: Omit<MoveContext, 'failovers'>) {
     this.#plan = plan;
@@ -111,6 +113,7 @@ export class MasterTracker implements Failovers {
   async follow<S extends Step>(step: S, context: StepContext): Promise<S | undefined> {
     // A cluster in creation has no failovers.
     if (this.#plan.operation === 'create') return step;
+    if (step.kind === 'replica-failover') this.#hasBars = !step.allow;
     return this.#reported.size === 0 && (await this.#allStand(step)) ? step : this.#followNow(step, context);
   }
 
@@ -190,12 +193,14 @@ export class MasterTracker implements Failovers {
 
   /** While any step waits for a node, asks the members in turn whether they have marked it as failed. That ends the wait. */
   async #lookForFailures(context: Context): Promise<void> {
-    if (!this.#pool.directory.hasOverdueRequest) return;
+    const { hasOverdueRequest } = this.#pool.directory;
     const members = shardsIn(this.#plan).flatMap(nodesOfShard);
-    const member = members[this.#looks++ % members.length];
+    const member = hasOverdueRequest ? members[this.#looks++ % members.length] : undefined;
     await Promise.all([
       member && this.#fetchNodes(member),
-      unbarHeirs(this.#plan, (node) => this.#fetchNodes(node), context),
+      // A source that is cut off from the cluster may answer every request.
+      (hasOverdueRequest || this.#hasBars) &&
+        unbarHeirs(this.#plan, (node) => this.#fetchNodes(node), context),
     ]);
   }
 

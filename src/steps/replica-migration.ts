@@ -39,7 +39,9 @@ async function pin(node: NodeRef, context: StepContext): Promise<Outcome> {
 /** A node decides whether to follow when it learns of the last slot's new owner, which a replica does from gossip. */
 async function unpin({ node, emptiedId }: EmptiedMember, context: StepContext): Promise<'done'> {
   const hasDecided = async (): Promise<boolean> => {
-    if ((await presenceOf(node, context)) !== 'there') return true;
+    // A former master that is cut off from the cluster does not learn of it.
+    if (context.pool.directory.replaced.has(node.id) || (await presenceOf(node, context)) !== 'there')
+      return true;
     const lines = await fetchNodes(context.pool.at(node)).catch(ifFailed([]));
     return !lines.some(({ id, slots }) => id === emptiedId && slots.length > 0);
   };

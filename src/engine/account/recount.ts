@@ -137,7 +137,9 @@ export class Recount {
 
   /** True if the targets must have every key that was counted as sent, unless their statistics explain its absence. */
   async isExact(flows: readonly Flow[]): Promise<boolean> {
-    if (flows.every(({ step }) => step.kind === 'move-slots')) return true;
+    // The successor of a source sends the keys again whose deletion it has missed.
+    if (flows.every(({ step }) => step.kind === 'move-slots'))
+      return flows.every(({ source }) => !this.pool.directory.replaced.has(source?.id ?? ''));
     const { plan, topology } = this.#facts;
     // A key that SCAN lists twice would be replaced twice.
     if (plan.operation !== 'import' || plan.options.replace) return false;

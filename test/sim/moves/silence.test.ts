@@ -613,6 +613,33 @@ describe('In a drain', () => {
     expect([code, setting], text).toEqual([0, ['cluster-replica-no-failover', 'yes']]);
   });
 
+  it('the replica is not kept from replacing a source that is cut off, but answers trib', async () => {
+    const { cluster, source, disturb } = await start();
+    const replica = cluster.replicasOf(source)[0] as Server;
+    let failedMs = 0;
+    await disturb(['drain', source.address], 1, async (trib) => {
+      // The cluster marks the source while trib bars its replica.
+      await whenSent(replica, /no-failover\r\n\$3\r\nyes/, () => cluster.isolate(source));
+      failedMs = nowMs();
+      for (const socket of world().network.sockets)
+        if (socket.owner === trib.owner && socket.remotePort === source.port)
+          socket.holdUntil(failedMs + 900);
+    });
+    expect(Number(replica.promotions.at(-1)?.timeMs) - failedMs).toBeLessThan(2.5 * cluster.nodeTimeoutMs);
+  });
+
+  it('a replaced source that is still cut off holds up no clean-up, and keys that are sent twice are not called lost', async () => {
+    const { cluster, source, disturb } = await start({ nodeTimeoutMs: 2000 });
+    const beginMs = nowMs();
+    const { code, text } = await disturb(['drain', source.address], 2, async (_trib) => {
+      source.stallReplication();
+      await world().sleep(300);
+      cluster.isolate(source);
+    });
+    expect(code, text).toBe(0);
+    expect(nowMs() - beginMs).toBeLessThan(30_000);
+  });
+
   it('resume closes the slots that a replaced source still has open', async () => {
     const { cluster, source, disturb, run } = await start();
     const successor = cluster.replicasOf(source)[0] as Server;
