@@ -3,7 +3,8 @@
  * replace its own master again. One that has come from another shard may lack the data, and stays barred.
  */
 
-import { nameOfNode, replicasOf, slotHolders, type Topology } from '../cluster/topology.ts';
+import { hasSynced } from '../cluster/copies.ts';
+import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from '../cluster/topology.ts';
 import { type Context, joinLimits, stillWaiting } from '../context/context.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import { awaitingElection } from '../plan/follow-failovers.ts';
@@ -15,8 +16,8 @@ import type { NodeLine } from '../protocol/text/nodes.ts';
 import { noFailover, setBack } from '../steps/temporary-settings.ts';
 import { ownLineOf } from '../survey/cluster-nodes.ts';
 
-/** No replica is elected without a majority of the masters. This is the time for a supervisor to start them again. */
-const withoutMajorityMs = 10_000;
+/** If no election can be expected, this is the time for a supervisor to start the masters again. */
+const withoutElectionMs = 10_000;
 
 /** Surveys the cluster until no election is expected for the masters in `steps`, or until the timeout. */
 export async function surveyAfterElections(
@@ -32,7 +33,7 @@ export async function surveyAfterElections(
     const topology = await resurvey();
     const failed = awaitingElection(steps, plan, topology);
     const [master] = failed;
-    if (master === undefined || (!hasMajority(topology) && elapsedMs >= withoutMajorityMs))
+    if (master === undefined || (!mayElect(master, topology) && elapsedMs >= withoutElectionMs))
       return { topology, isOver: true };
     // A master that only stalls goes on to give away its last slot, and no step would bar its replicas again.
     const candidates = (master.suspectedBy.length > 0 ? replicasOf(topology, master.id) : []).filter(
@@ -64,6 +65,12 @@ export async function unbarHeirs(
       await setBack([node], noFailover, 'no', context);
   };
   await Promise.all(held.filter(({ id }) => sources.length > 0 && !sources.includes(id)).map(unbar));
+}
+
+/** By default, a replica that has never had a link to its master does not stand for election. */
+function mayElect(master: ClusterNode, topology: Topology): boolean {
+  const hasCandidate = master.suspectedBy.length === 0 || replicasOf(topology, master.id).some(hasSynced);
+  return hasCandidate && hasMajority(topology);
 }
 
 /** A master that only trib cannot reach may still vote. */

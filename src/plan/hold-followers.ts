@@ -14,6 +14,7 @@ import { groupBy, sumOf } from '../core/collections.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { promotedBy } from './follow-failovers.ts';
 import type { Plan } from './plan.ts';
+import { replicasBeforeMoves } from './shards.ts';
 import { type Step, type StepOf, stepsOf } from './steps/kinds.ts';
 import { idsOf, type NodeRef, refTo } from './steps/step-kind.ts';
 
@@ -54,8 +55,10 @@ export function describeBarred({ steps }: Plan, topology: Topology): string | un
 
 /** The plan with `nodes` barred from elections between its first and last step that concerns them. */
 export function withHeldFollowers(plan: Plan, nodes: readonly NodeRef[]): Plan {
-  const concerns = plan.steps.map(({ kind }) =>
-    ['move-slots', 'replicate', 'take-over', 'reconnect'].includes(kind),
+  const early: readonly Step[] = replicasBeforeMoves(plan.steps);
+  const concerns = plan.steps.map(
+    (step) =>
+      ['move-slots', 'replicate', 'take-over', 'reconnect'].includes(step.kind) && !early.includes(step),
   );
   const [first, last] = [concerns.indexOf(true), concerns.lastIndexOf(true)];
   if (nodes.length === 0 || first < 0) return plan;
@@ -105,6 +108,8 @@ function emptiedMasters(steps: readonly Step[], topology: Topology): string[] {
 function isNewFollower(step: Step, steps: readonly Step[]): step is StepOf<'replicate' | 'take-over'> {
   if (step.kind === 'take-over') return true;
   if (step.kind !== 'replicate' || step.formerMasterId === step.master.id) return false;
+  // Its master has no keys yet.
+  if (replicasBeforeMoves(steps).includes(step)) return false;
   // Replicas of a replaced master have the data of its successor.
   const promotions = [...stepsOf(steps, 'take-over'), ...stepsOf(steps, 'failover')];
   return !promotions.some(

@@ -13,7 +13,7 @@ import {
   type Topology,
 } from '../cluster/topology.ts';
 import type { Plan, Shard } from './plan.ts';
-import { mastersIn, stepsOf } from './steps/kinds.ts';
+import { mastersIn, type Step, type StepOf, stepsOf } from './steps/kinds.ts';
 import { distinctNodes, idsOf, type NodeRef, refTo } from './steps/step-kind.ts';
 
 /** Adds the shards of all masters that the plan names, unless it has them already. */
@@ -30,7 +30,24 @@ export function withShards(plan: Plan, topology: Topology): Plan {
     }))
     .filter(({ master, replicas }) => [master, ...replicas].some(({ id }) => named.has(id)))
     .map(({ master, replicas }): Shard => ({ master: refTo(master), replicas: replicas.map(refTo) }));
+  for (const { node, master } of replicasBeforeMoves(plan.steps)) {
+    const at = shards.findIndex((shard) => shard.master.id === master.id);
+    shards[at < 0 ? shards.length : at] = { master, replicas: [...(shards[at]?.replicas ?? []), node] };
+  }
   return shards.length === 0 ? plan : { ...plan, shards };
+}
+
+/** The steps that give a target a synchronized replica before any slot moves. */
+export function replicasBeforeMoves(steps: readonly Step[]): StepOf<'replicate'>[] {
+  const early = steps.slice(
+    0,
+    Math.max(
+      0,
+      steps.findIndex(({ kind }) => kind === 'move-slots'),
+    ),
+  );
+  const synced = stepsOf(early, 'wait-replica-sync').map(({ replica }) => replica.id);
+  return stepsOf(early, 'replicate').filter(({ node }) => synced.includes(node.id));
 }
 
 /** The shards of a plan. Plans of older versions have none; for these only the masters in their moves are known. */

@@ -8,6 +8,7 @@ import { lineIn, type NodeView } from '../cluster/topology.ts';
 import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
 import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
+import type { MoveContext } from '../move/context.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { ActivateMasters, Activation } from '../plan/steps/activate-masters.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
@@ -26,7 +27,7 @@ const writePauseMs = 250;
 /** Makes these nodes send their state to the polled one, if that is due. */
 type Nudge = (others: readonly NodeRef[]) => Promise<void>;
 
-export async function activateMasters({ masters }: ActivateMasters, context: StepContext): Promise<Outcome> {
+export async function activateMasters({ masters }: ActivateMasters, context: MoveContext): Promise<Outcome> {
   const waiting = await filterAsync(
     masters,
     async ({ node }) => !isServing(await askNode(context.pool, node)),
@@ -49,7 +50,7 @@ export async function activateMasters({ masters }: ActivateMasters, context: Ste
 async function untilReady(
   { node, through }: Activation,
   holders: readonly NodeRef[],
-  context: StepContext,
+  context: MoveContext,
 ): Promise<void> {
   await untilSo(node, context, async (view, nudge) => {
     if (lineIn(view, node.id)?.masterId !== through.id) {
@@ -73,7 +74,7 @@ async function whyNotServing(
   return 'it does not know the slots of all masters yet';
 }
 
-async function takeSlots({ node, through }: Activation, context: StepContext): Promise<void> {
+async function takeSlots({ node, through }: Activation, context: MoveContext): Promise<void> {
   if (await pausedWithoutKeys(through, context))
     await failover({ kind: 'failover', replica: node, master: through, way: 'takeover' }, context);
   // With a short node timeout the owner already serves clients, which may have written to it.
@@ -94,7 +95,7 @@ async function pausedWithoutKeys(node: NodeRef, { pool }: StepContext): Promise<
 }
 
 /** Waits until the former owner knows the new one, so that it can become a replica. */
-async function untilHandedOver({ node, through }: Activation, context: StepContext): Promise<void> {
+async function untilHandedOver({ node, through }: Activation, context: MoveContext): Promise<void> {
   await untilSo(through, context, async (view, nudge) => {
     if (lineIn(view, through.id)?.slots.length === 0) return undefined;
     await nudge([node]);
@@ -105,7 +106,7 @@ async function untilHandedOver({ node, through }: Activation, context: StepConte
 /** Polls the node until `whyNot` returns undefined. */
 async function untilSo(
   node: NodeRef,
-  context: StepContext,
+  context: MoveContext,
   whyNot: (view: NodeView, nudge: Nudge) => Promise<string | undefined>,
 ): Promise<void> {
   let nextNudgeMs = 0;

@@ -9,6 +9,7 @@ import { type Outcome, type StepContext, stillWaiting, waitFor } from '../contex
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import type { MoveContext } from '../move/context.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { Forget } from '../plan/steps/forget.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
@@ -32,7 +33,7 @@ interface Answer {
   readonly lines: readonly NodeLine[] | undefined;
 }
 
-export async function forget(step: Forget, context: StepContext): Promise<Outcome> {
+export async function forget(step: Forget, context: MoveContext): Promise<Outcome> {
   // Once it is forgotten, the node could join again by itself, so it redirects as a member.
   const leaving = stepsOf(context.plan.steps, 'reset').find(({ node }) => node.id === step.id);
   if (leaving !== undefined) await redirectClients(leaving.node, context);
@@ -99,7 +100,7 @@ async function ask(node: NodeRef, { pool }: StepContext): Promise<Answer> {
 async function askLeaving(
   step: Forget,
   answers: readonly Answer[],
-  context: StepContext,
+  context: MoveContext,
 ): Promise<Answer | undefined> {
   const all = answers.flatMap((answer) => answer.lines ?? []).filter(({ id }) => id === step.id);
   const seen = all.find(({ ip, flags }) => ip !== '' && !flags.includes('noaddr'));
@@ -131,7 +132,7 @@ function whyNotYet({ node, lines = [] }: Answer, answers: readonly Answer[]): st
 async function untilDispensable(
   { node, lines }: Answer,
   step: Forget,
-  context: StepContext,
+  context: MoveContext,
 ): Promise<Outcome> {
   if (lines === undefined) return 'already';
   const outcome = await untilReplaced(node, step.nodes, context);

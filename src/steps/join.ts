@@ -108,10 +108,10 @@ async function askMember(member: NodeRef, { pool }: StepContext): Promise<Member
 function stillMembers(members: readonly Member[], own: readonly NodeView[]): Member[] {
   if (members.length === 1) return [...members];
   const views = [...own, ...members.flatMap(({ view }) => view ?? [])];
-  return members.filter(({ member }) =>
-    views.some((view) => {
-      const line = view.lines.find(({ id }) => id === member.id);
-      return view.id !== member.id && line !== undefined && isSettled(line) && !line.flags.includes('fail');
-    }),
-  );
+  return members.filter(({ member, view }) => {
+    const lines = views.flatMap((other) => (other.id === member.id ? [] : (lineIn(other, member.id) ?? [])));
+    const alive = lines.filter((line) => !line.flags.includes('fail'));
+    // A node that the others have forgotten does not learn of later failures.
+    return alive.some(isSettled) && (view !== undefined || alive.length === lines.length);
+  });
 }

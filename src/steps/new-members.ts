@@ -3,7 +3,7 @@
  * the end. Other steps pass over a node that has failed, and accept any role on which all nodes agree.
  */
 
-import { ifFailed, reasonToWait } from '../client/command.ts';
+import { reasonToWait } from '../client/command.ts';
 import { peerOfLine } from '../client/peer.ts';
 import { whyBehind } from '../cluster/readiness.ts';
 import { lineIn, type NodeView } from '../cluster/topology.ts';
@@ -16,11 +16,11 @@ import { isOfOtherShard, nodesOfShard, shardsIn } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { askNode } from '../survey/ask-node.ts';
-import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
+import { ownLineOf } from '../survey/cluster-nodes.ts';
+import { askFailedIds } from '../survey/presence.ts';
 import { watchCopy } from './copy-progress.ts';
 
 const answering = { timeoutMs: 2000, waitMs: 0 };
-const maxWitnesses = 3;
 /** The others end with a check of their own. */
 const adding: readonly PlanOperation[] = ['add-node', 'replace-node', 'topology'];
 
@@ -93,7 +93,7 @@ async function untilInPlace(
   context: StepContext,
 ): Promise<{ readonly waited: Outcome; readonly view: NodeView | undefined }> {
   const { pool, plan } = context;
-  const others = witnesses.filter(({ id }) => id !== node.id).slice(0, maxWitnesses);
+  const others = witnesses.filter(({ id }) => id !== node.id);
   const hint = `See: ${advice`trib check ${nameOfRef(others[0] ?? node)}`}`;
   const giveUp = (reason: string) =>
     new TribError('timeout', `${subject} is not ready: ${reason}.`, { hint });
@@ -105,7 +105,7 @@ async function untilInPlace(
     view = typeof answer === 'string' ? undefined : answer;
     const fault = view
       ? lostRole(view, plan)
-      : (await hasFailed(node, others, context)) && 'has failed since';
+      : (await askFailedIds(others, pool)).has(node.id) && 'has failed since';
     if (fault) throw new TribError('failed', `${subject} ${fault}.`, { hint });
     const masterId = view && ownLineOf(view.lines)?.masterId;
     const lack = needsCopy && masterId !== undefined ? whyBehind(view, masterId, undefined) : undefined;
@@ -125,15 +125,4 @@ function lostRole({ id, lines }: NodeView, { steps }: StepContext['plan']): stri
   const copiers = [...stepsOf(steps, 'replicate'), ...stepsOf(steps, 'take-over')];
   if (copiers.some(({ node }) => node.id === id)) return 'is a master without slots now';
   return lines.length === 1 ? 'has forgotten the other nodes' : undefined;
-}
-
-async function hasFailed(
-  node: NodeRef,
-  witnesses: readonly NodeRef[],
-  { pool }: StepContext,
-): Promise<boolean> {
-  const views = await Promise.all(
-    witnesses.map((one) => fetchNodes(pool.at(one), answering).catch(ifFailed([]))),
-  );
-  return views.flat().some(({ id, flags }) => id === node.id && flags.includes('fail'));
 }

@@ -1,22 +1,23 @@
 /** Makes a node a replica with CLUSTER REPLICATE, and waits until it has reached its master. */
 
 import { ReplyError, refusal } from '../client/command.ts';
-import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
+import { type Outcome, waitFor } from '../context/context.ts';
 import { untilTrimmed } from '../move/atomic/tasks.ts';
+import type { MoveContext } from '../move/context.ts';
 import type { Replicate } from '../plan/plan.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { untilMasterIsReached } from './reach-master.ts';
 import { untilCopyIsSpare } from './spare-copy.ts';
 
-export async function replicate(step: Replicate, context: StepContext): Promise<Outcome> {
+export async function replicate(step: Replicate, context: MoveContext): Promise<Outcome> {
   const outcome = await follow(step, context);
   // The rest of a repair is more urgent, and its final check reports a replica without a link.
   if (context.plan.operation !== 'fix') await untilMasterIsReached(step.node, step.master, context);
   return outcome;
 }
 
-async function follow({ node, master }: Replicate, context: StepContext): Promise<Outcome> {
+async function follow({ node, master }: Replicate, context: MoveContext): Promise<Outcome> {
   const view = await askNode(context.pool, node);
   const masterId = view.lines.find(({ id }) => id === node.id)?.masterId;
   if (masterId === master.id) return 'already';

@@ -5,11 +5,12 @@
 
 import { ConnectionLost, ifThrown, ReplyError, refusal } from '../client/command.ts';
 import type { NodeView } from '../cluster/topology.ts';
-import type { Outcome, StepContext } from '../context/context.ts';
+import type { Outcome } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { untilTrimmed } from '../move/atomic/tasks.ts';
+import type { MoveContext } from '../move/context.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { Reset } from '../plan/steps/reset.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -21,7 +22,7 @@ import { killCommands, noteConnectedClients } from './disconnect-clients.ts';
 import { emptyFiles } from './empty-files.ts';
 import { untilCopyIsSpare } from './spare-copy.ts';
 
-export async function reset({ node }: Reset, context: StepContext): Promise<Outcome> {
+export async function reset({ node }: Reset, context: MoveContext): Promise<Outcome> {
   const name = formatAddress(node.address);
   const view = await viewOf(node, context);
   if (view === undefined) {
@@ -66,13 +67,13 @@ export async function reset({ node }: Reset, context: StepContext): Promise<Outc
 }
 
 /** Redis deletes the keys of an atomic migration after it has ended. */
-async function keysThatStay(node: NodeRef, context: StepContext): Promise<number> {
+async function keysThatStay(node: NodeRef, context: MoveContext): Promise<number> {
   await untilTrimmed(context.pool.at(node), context);
   return (await askNode(context.pool, node)).keyCount;
 }
 
 /** Undefined if the node does not answer. Throws a TribError if it refuses. */
-async function viewOf(node: NodeRef, context: StepContext): Promise<NodeView | undefined> {
+async function viewOf(node: NodeRef, context: MoveContext): Promise<NodeView | undefined> {
   if (await isAbsent(node, context)) return undefined;
   return askNode(context.pool, node).catch(ifThrown(ConnectionLost, undefined));
 }

@@ -1,5 +1,5 @@
 /**
- * Makes sure that the master of a replica still runs, right before a step takes that replica out of its shard. The preflight
+ * Makes sure that the master of a replica still runs and has its keys, right before a step takes that replica out of its shard. The preflight
  * can be minutes old by then, and the replica of a dead master may have the only copy.
  */
 
@@ -7,14 +7,16 @@ import { ifSilent } from '../client/command.ts';
 import { peerOfLine } from '../client/peer.ts';
 import { isUp } from '../cluster/node-state.ts';
 import { nodeById, type Topology } from '../cluster/topology.ts';
-import { type Outcome, reportingWait, type StepContext, waitFor } from '../context/context.ts';
+import { type Outcome, reportingWait, waitFor } from '../context/context.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import type { MoveContext } from '../move/context.ts';
+import { auditRestart } from '../move/verdict/restarts.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
-import { presenceOf } from '../survey/presence.ts';
 
 const answering = { timeoutMs: 2000 };
 
@@ -30,12 +32,12 @@ export function orphansIn(topology: Topology): Set<string> {
 
 /**
  * Waits until the master answers, or another replica has replaced it. `seen`: the node's CLUSTER NODES of just now.
- * Throws a TribError after the join timeout, or if the node itself is elected.
+ * Throws a TribError after the join timeout, if the node itself is elected, or if the master has restarted and lacks keys.
  */
 export async function untilCopyIsSpare(
   node: NodeRef,
   seen: readonly NodeLine[],
-  context: StepContext,
+  context: MoveContext,
 ): Promise<Outcome> {
   if (context.orphans.has(node.id) || ownLineOf(seen)?.masterId === undefined) return 'already';
   const name = nameOfRef(node);
@@ -50,19 +52,26 @@ export async function untilCopyIsSpare(
     const own = ownLineOf(lines);
     if (isMaster(own) && own.slots.length > 0) throw electedMeanwhile(name);
     const master = lines.find(({ id }) => id === own?.masterId);
-    const reason = master?.slots.length ? await whyDown(master, context) : undefined;
+    const reason = master?.slots.length ? await whyDown(master, name, context) : undefined;
     if (reason !== undefined) report(reason, attempt);
     return reason;
   });
 }
 
-/** A master that is cut off from the cluster may still answer trib. */
-async function whyDown(master: NodeLine, context: StepContext): Promise<string | undefined> {
+/** A master that is cut off from the cluster may still answer trib. Throws a TribError. */
+async function whyDown(master: NodeLine, replica: string, context: MoveContext): Promise<string | undefined> {
+  const { pool, evidence } = context;
   const peer = peerOfLine(master);
-  const name = formatAddress(context.pool.addressOf(peer));
+  const name = formatAddress(pool.addressOf(peer));
   if (master.flags.includes('fail')) return `the cluster has marked its master ${name} as failed`;
-  const presence = await presenceOf(peer, context, answering);
-  return presence === 'there' ? undefined : `its master ${name} does not answer`;
+  const info = await pool.at(peer).info('default', answering).catch(ifSilent(undefined));
+  if (info === undefined) return `its master ${name} does not answer`;
+  await auditRestart(master.id, info, context, true);
+  const owned = SlotSet.fromRanges(master.slots);
+  // A repair is what follows a loss.
+  if (context.plan.operation !== 'fix' && evidence.damage.some(({ slots }) => owned.within(slots).size > 0))
+    throw new TribError('failed', `${replica} keeps its data, because its master ${name} lacks keys.`);
+  return undefined;
 }
 
 export function electedMeanwhile(name: string): TribError {

@@ -1,11 +1,11 @@
 /** Finds out whether a node answers, is silent, or is gone from its address. */
-import { asFailure } from '../client/command.ts';
+import { asFailure, ifFailed } from '../client/command.ts';
 import { isRefused } from '../client/dial.ts';
 import type { RequestOptions } from '../client/node-client.ts';
-import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
 import type { NodeRef } from '../plan/plan.ts';
+import { fetchNodes } from './cluster-nodes.ts';
 
 /**
  * "failed": it is silent, and the cluster has marked it as failed. "gone": nothing listens at its address, or another server
@@ -20,7 +20,7 @@ export async function isAbsent(node: NodeRef, context: { readonly pool: ClientPo
 
 /** Checks a node without waiting for one that is gone. */
 export async function presenceOf(
-  node: Peer,
+  node: NodeRef,
   { pool }: { readonly pool: ClientPool },
   options: RequestOptions = {},
 ): Promise<Presence> {
@@ -34,6 +34,15 @@ export async function presenceOf(
   const first = await ask();
   // The connection may have broken long ago.
   return first === 'silent' ? ask() : first;
+}
+
+const maxWitnesses = 3;
+
+/** IDs of the nodes that the first few of these members report as failed. */
+export async function askFailedIds(members: readonly NodeRef[], pool: ClientPool): Promise<Set<string>> {
+  const ask = (member: NodeRef) => fetchNodes(pool.at(member), { timeoutMs: 1000 }).catch(ifFailed([]));
+  const lines = (await Promise.all(members.slice(0, maxWitnesses).map(ask))).flat();
+  return new Set(lines.flatMap(({ id, flags }) => (flags.includes('fail') ? id : [])));
 }
 
 /** For a node that is gone: the error that names the server at its address, if there is one. */

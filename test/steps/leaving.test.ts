@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
-import type { StepContext } from '../../src/context/context.ts';
 import type { TribEvent } from '../../src/context/events.ts';
+import type { MoveContext } from '../../src/move/context.ts';
 import type { NodeRef } from '../../src/plan/plan.ts';
 import { bulk } from '../../src/protocol/resp/encode.ts';
 import { copyFunctions } from '../../src/steps/copy-functions.ts';
@@ -40,7 +40,7 @@ async function node(
   return { ref: { id: idOf(number), address: server.address, busPort: 0 }, server };
 }
 
-function context(joinTimeoutMs = 2000): StepContext {
+function context(joinTimeoutMs = 2000): MoveContext {
   pool = testPool({ retryTimeoutMs: 0 });
   events = [];
   return stepContext(pool, { emit: (event) => events.push(event), joinTimeoutMs });

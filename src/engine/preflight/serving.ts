@@ -2,9 +2,11 @@
 
 import { writeRefusalsOf } from '../../cluster/refused-writes.ts';
 import { describeRemedy, seedsOf } from '../../cluster/remedy.ts';
-import { nodeById, replicasOf } from '../../cluster/topology.ts';
+import { replicasOf } from '../../cluster/topology.ts';
 import { rolesOf } from '../../plan/predict-roles.ts';
 import { leftUnprotected } from '../../plan/resilience.ts';
+import { replicasBeforeMoves } from '../../plan/shards.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
 import { brandedVersion, needsReplicasToWrite, versionOf } from '../../protocol/text/server-replies.ts';
@@ -82,13 +84,15 @@ function hasOnlineReplica(info: InfoFields): boolean {
 export const replicasRule: Rule = {
   name: 'replicas',
   holds: 'Each node that receives keys has a live replica.',
-  judge({ flows, topology, outlook }) {
+  judge({ plan, flows, topology, outlook }) {
     const targets = new Set(
       flows.filter((flow) => isWritten(flow) && flow.keys > 0).map(({ target }) => target),
     );
     if (targets.size === 0) return undefined;
     const lacking = [...targets]
-      .filter(({ id }) => nodeById(topology, id)?.role === 'master')
+      // A replica that is promoted first has its former master.
+      .filter(({ id }) => !stepsOf(plan.steps, 'failover').some(({ replica }) => replica.id === id))
+      .filter(({ id }) => !replicasBeforeMoves(plan.steps).some(({ master }) => master.id === id))
       .filter(({ id }) => !replicasOf(topology, id).some(({ view }) => view?.masterLinkUp === true))
       // The guard follows a replica that trib cannot reach by its acknowledgements.
       .filter(

@@ -1,6 +1,6 @@
 /**
- * Finds the keys that a master had before the move, and has lost by restarting from old files. The move is not the cause, but
- * must not hide it, nor overwrite the last files that have them.
+ * Finds the keys that a master had before a plan moved its slots or changed its shard, and has lost by restarting from old files.
+ * The plan is not the cause, but must not hide it, nor overwrite the last files that have them.
  */
 
 import { ifFailed } from '../../client/command.ts';
@@ -15,27 +15,98 @@ import {
   type Topology,
 } from '../../cluster/topology.ts';
 import { sumOf } from '../../core/collections.ts';
-import { type Step, stepsOf } from '../../plan/steps/kinds.ts';
-import { distinctNodes, idsOf, refTo } from '../../plan/steps/step-kind.ts';
+import { kindOf, type Step, type StepOf, stepsOf } from '../../plan/steps/kinds.ts';
+import { idsOf, refTo } from '../../plan/steps/step-kind.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
+import { hasAppendOnlyFile, type InfoFields, infoKeyCount } from '../../protocol/text/info.ts';
 import { readingOf } from '../../protocol/text/reading.ts';
+import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { infoOnceLoaded } from '../../survey/once-loaded.ts';
 import { countKeys, countKeysBySlot } from '../../survey/slot-keys.ts';
 import { survey } from '../../survey/survey.ts';
 import type { MoveContext } from '../context.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { Holding } from '../journal/records.ts';
-import { historyOf, judgeBatch, judgeCount } from './judge.ts';
+import { type Fate, historyOf, judgeBatch, judgeCount } from './judge.ts';
 import { describeRestart } from './words.ts';
 
 const answering = { timeoutMs: 1000 };
 
-/** What the masters of the moves in these steps have now. */
+/** What the masters have now whose slots these steps move, or whose replicas they overwrite, and those that they replace. */
 export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[] {
-  return distinctNodes(
-    stepsOf(steps, 'move-slots').flatMap(({ source, target }) => [source, target]),
-  ).flatMap(({ id }) => holdingOf(nodeById(topology, id), topology) ?? []);
+  const ends = stepsOf(steps, 'move-slots').flatMap(({ source, target }) => [source, target]);
+  const overwritten = steps.flatMap((step) =>
+    kindOf(step)
+      .discards(step)
+      .flatMap((way) => (way.by === 'overwriting' ? way.id : [])),
+  );
+  const ids = new Set([
+    ...idsOf([...ends, ...stepsOf(steps, 'take-over').map(({ master }) => master)]),
+    ...overwritten.flatMap((id) => nodeById(topology, id)?.masterId ?? []),
+  ]);
+  return [...ids].flatMap((id) => holdingOf(nodeById(topology, id), topology) ?? []);
+}
+
+/**
+ * Runs the planned failover of a step, after which the new master answers for the keys. If either node has restarted meanwhile, it may
+ * lack some. Throws a TribError.
+ */
+export async function handingOver<Result>(
+  { node, master }: StepOf<'take-over'>,
+  { evidence, pool }: MoveContext,
+  run: () => Promise<Result>,
+): Promise<Result> {
+  const holdingOfNode = (id: string) => evidence.holdings.find((holding) => holding.id === id);
+  const successor = pool.at(node);
+  // An earlier run may have promoted it already.
+  const before = holdingOfNode(master.id) ?? holdingOfNode(node.id);
+  evidence.beginHoldings([
+    { ...node, ...readingOf(await successor.info('default')), keys: 0, slots: [], replicas: [] },
+  ]);
+  const result = await run();
+  const [ofFormer, now, own] = await Promise.all([
+    pool.at(master).info('default', answering).catch(ifFailed(undefined)),
+    infoOnceLoaded(successor),
+    fetchOwnNode(successor),
+  ]);
+  const keys = infoKeyCount(now);
+  const restarted = [
+    { node: master, info: ofFormer },
+    { node, info: now },
+  ].find(({ node: { id }, info }) => hasRestarted(holdingOfNode(id), info));
+  if (before !== undefined && restarted?.info !== undefined) {
+    const ofReadings = judgeBatch({ to: before }, historyOf(before, now));
+    recordHarm({ ...before, ...restarted.node }, ofReadings, keys, restarted.info, evidence);
+  }
+  const replicas = [master, ...(before?.replicas ?? [])].filter(({ id }) => id !== node.id);
+  evidence.setHoldings([
+    ...(before === undefined ? [] : [{ ...before, keys: 0 }]),
+    { ...node, ...readingOf(now), keys, slots: own?.slots ?? [], replicas },
+  ]);
+  return result;
+}
+
+function hasRestarted(before: Holding | undefined, info: InfoFields | undefined): boolean {
+  return before !== undefined && (info?.get('run_id') ?? before.runId) !== before.runId;
+}
+
+/** Returns true if keys are missing. `info`: of the master that has restarted. */
+function recordHarm(
+  before: Holding,
+  ofReadings: Fate,
+  found: number,
+  info: InfoFields,
+  evidence: Evidence,
+  slots = before.slots,
+): boolean {
+  const held = SlotSet.fromRanges(before.slots);
+  const told = [...evidence.reported, ...evidence.damage].filter((one) => held.within(one.slots).size > 0);
+  const unseen = { mayHaveRemoved: true, hasWrites: false };
+  const { fate, missing } = judgeCount(before, ofReadings, found + sumOf(told, ({ keys }) => keys), unseen);
+  // An append only file has all but the latest writes, which any failure can cost.
+  if (fate === 'kept' || (hasAppendOnlyFile(info) && found > 0)) return false;
+  evidence.add({ type: 'damage', damage: describeRestart(fate, missing, { ...before, slots }) });
+  return true;
 }
 
 function holdingOf(node: ClusterNode | undefined, topology: Topology): Holding | undefined {
@@ -48,7 +119,7 @@ function holdingOf(node: ClusterNode | undefined, topology: Topology): Holding |
   return { ...refTo(node), ...reading, keys: keyCount, slots: node.slots, replicas };
 }
 
-/** For all masters of the move that answer. Throws a TribError. */
+/** For all masters of the plan that answer. Throws a TribError. */
 export async function auditRestarts(context: MoveContext): Promise<void> {
   const { evidence, pool } = context;
   const holdings = evidence.holdings.filter(({ keys }) => keys > 0);
@@ -67,8 +138,7 @@ export async function auditRestart(
 ): Promise<void> {
   const { evidence, pool } = context;
   const before = evidence.holdings.find((holding) => holding.id === id);
-  if (before === undefined || info === undefined || (info.get('run_id') ?? before.runId) === before.runId)
-    return;
+  if (before === undefined || info === undefined || !hasRestarted(before, info)) return;
   const ofReadings = judgeBatch({ to: before }, historyOf(before, info));
   // A replica has the keys of its master.
   if (info.get('role') === 'slave' || ofReadings === 'kept') {
@@ -84,15 +154,8 @@ export async function auditRestart(
   const found = await countWherever(before, evidence, topology, pool);
   // Another step may have examined it meanwhile.
   if (found === undefined || !evidence.holdings.includes(before)) return;
-  const held = SlotSet.fromRanges(before.slots);
-  const told = [...evidence.reported, ...evidence.damage].filter(({ slots }) => held.within(slots).size > 0);
-  const unseen = { mayHaveRemoved: true, hasWrites: false };
-  const { fate, missing } = judgeCount(before, ofReadings, found + sumOf(told, ({ keys }) => keys), unseen);
-  // An append only file has all but the latest writes, which any failure can cost.
-  const isHarmed = fate !== 'kept' && !(hasAppendOnlyFile(info) && found > 0);
   const slots = before.isReturn === true ? before.slots : slotsAtRestart(before, evidence, topology);
-  if (isHarmed)
-    evidence.add({ type: 'damage', damage: describeRestart(fate, missing, { ...before, slots }) });
+  const isHarmed = recordHarm(before, ofReadings, found, info, evidence, slots);
   // Old copies in open slots can hide a small loss, so it is counted again at the end.
   if (isHarmed || isFinal) evidence.setHoldings([{ ...before, ...readingOf(info), keys: found }]);
 }

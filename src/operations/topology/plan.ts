@@ -1,6 +1,6 @@
 /**
- * Plans how a cluster reaches a layout: new nodes join, replicas are promoted where masters change, slots move,
- * replicas get their masters, and unwanted nodes leave. Pure.
+ * Plans how a cluster reaches a layout: new nodes join, replicas are promoted where masters change, new masters get a
+ * replica, slots move, replicas get their masters, and unwanted nodes leave. Pure.
  */
 
 import { isAt, type Layout } from '../../cluster/layout.ts';
@@ -66,7 +66,9 @@ export function planApplyLayout(found: FoundCluster, request: ApplyLayoutRequest
   const newcomers = joining.map(({ node }) => node);
   const all = [...staying, ...newcomers].map(refTo);
   const waitForAll: Step = { kind: 'wait-agreement', nodes: all, roles: true };
-  const following = replicaSteps(request.layout, roster, transfers);
+  const replicas = replicaSteps(request.layout, roster, transfers);
+  const first = firstReplicas(replicas, newcomers, transfers);
+  const following = replicas.filter((step) => !first.includes(step));
   const placed = new Set([...leaving, ...following.map(({ node }) => node)].map(({ id }) => id));
   const demoted = following.filter(
     ({ node }) =>
@@ -79,6 +81,10 @@ export function planApplyLayout(found: FoundCluster, request: ApplyLayoutRequest
   const work: Step[][] = [
     joinSteps(found, roster, all),
     roster.failovers.map(({ replica, master }) => failoverStep(replica, master, 'manual')),
+    [
+      ...first,
+      ...first.map(({ node, master }): Step => ({ kind: 'wait-replica-sync', replica: node, master })),
+    ],
     [
       ...servingSteps(found, roster, transfers),
       ...stayingSteps(roster, false),
@@ -188,6 +194,21 @@ function replicaSteps(layout: Layout, roster: Roster, transfers: readonly Transf
       },
     ];
   });
+}
+
+/** A master without slots gets a new node as its replica before it gets keys: otherwise its failure would lose them. */
+function firstReplicas(
+  steps: readonly Replicate[],
+  newcomers: readonly ClusterNode[],
+  transfers: readonly Transfer[],
+): Replicate[] {
+  const empty = new Set(
+    transfers.flatMap(({ target }) => (target.slotCount === 0 && target.role === 'master' ? target.id : [])),
+  );
+  // The cluster could give a second one to a master without replicas.
+  return steps.filter(
+    ({ node, master }) => newcomers.some(({ id }) => id === node.id) && empty.delete(master.id),
+  );
 }
 
 /** Master of the node after the failovers; undefined if it has none. */

@@ -19,6 +19,7 @@ import { note } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
+import type { MoveContext } from '../../move/context.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { Failover, FailoverWay, TakeOver } from '../../plan/steps/failover.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -57,7 +58,7 @@ export async function failover(step: Failover, context: StepContext): Promise<Ou
   return 'done';
 }
 
-export async function takeOver({ node, master }: TakeOver, context: StepContext): Promise<Outcome> {
+export async function takeOver({ node, master }: TakeOver, context: MoveContext): Promise<Outcome> {
   const before = await askNode(context.pool, node);
   if (isServing(before)) return 'already';
   const joinedMs = context.clock.monotonicMs();

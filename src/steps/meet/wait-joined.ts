@@ -10,6 +10,7 @@ import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import type { WaitJoined } from '../../plan/plan.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
+import { askFailedIds } from '../../survey/presence.ts';
 import { maxExtraPairs } from '../../transfer/meets.ts';
 import type { Group } from './addresses.ts';
 import { untilClientAddressesSpread } from './client-addresses.ts';
@@ -88,12 +89,18 @@ function watchProgress(): (missing: number, elapsedMs: number) => boolean {
   };
 }
 
-export async function waitJoined({ nodes }: WaitJoined, context: StepContext): Promise<'done'> {
+export async function waitJoined(step: WaitJoined, context: StepContext): Promise<'done'> {
+  let { nodes } = step;
   await untilLinked(context, {
     async find() {
       const views = await tryAskNodes(context.pool, nodes);
-      if (typeof views === 'string') return views;
-      return { nodes, views, missing: missingAmong(views, nodes).filter(({ why }) => why !== 'failing') };
+      if (typeof views !== 'string')
+        return { nodes, views, missing: missingAmong(views, nodes).filter(({ why }) => why !== 'failing') };
+      // A running cluster tells a failed member of the others when it returns.
+      if (context.plan.operation === 'create') return views;
+      const failed = await askFailedIds(nodes, context.pool);
+      nodes = nodes.filter(({ id }) => !failed.has(id));
+      return views;
     },
     async meet(links, isFirst) {
       // The step before has just sent them.

@@ -137,6 +137,8 @@ class Life {
       exits.push(...(await repair(this.#stage, ['fix', this.#seed])));
     } else if (failure?.way !== 'stays dead') {
       await this.#cluster.untilQuiet();
+      // A node that had failed learns of new members by gossip.
+      if (failure !== undefined) await this.#cluster.untilAllKnowEachOther();
       // A source that restarts from an old snapshot opens slots by itself. The advised repair must keep the result.
       if (wasWholeBefore) exits.push(...(await followCheck(this.#stage, this.#seed)));
       this.#verify(command, exit, failure !== undefined);

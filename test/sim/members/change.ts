@@ -32,6 +32,8 @@ export interface Case extends Kind {
   readonly family: (typeof families)[number];
   /** With the default of 15 s, trib acts before the cluster has noticed the failure. */
   readonly nodeTimeoutMs: number;
+  /** No master has the keys in a file. */
+  readonly isUnsaved: boolean;
   /** The request of trib after which it happens: "7" after the plan has begun, or "FORGET 2" for the second with that word. */
   readonly moment: string;
 }
@@ -43,28 +45,35 @@ export const kinds: readonly Kind[] = Object.entries<Job>(jobs).flatMap(([job, {
 );
 
 /** "replace the master, new node, reboots, redis-7.0, 15000, FORGET 2" */
-export function nameOf({ job, victim, way, family, nodeTimeoutMs, moment }: Case): string {
-  return [job, victim, way, family, nodeTimeoutMs, moment].join(', ');
+export function nameOf({ job, victim, way, family, nodeTimeoutMs, moment, isUnsaved }: Case): string {
+  return [job, victim, way, family, nodeTimeoutMs, moment, ...(isUnsaved ? ['unsaved'] : [])].join(', ');
 }
 
 export function caseNamed(name: string): Case {
-  const [job, victim, way, familyName, nodeTimeoutMs, moment] = name.split(', ');
+  const [job, victim, way, familyName, nodeTimeoutMs, moment, variant] = name.split(', ');
   const kind = kinds.find((one) => one.job === job && one.victim === victim && one.way === way);
   const family = families.find((one) => one === familyName);
   if (kind === undefined || family === undefined || moment === undefined)
     throw new Error(`There is no case "${name}".`);
-  return { ...kind, family, nodeTimeoutMs: Number(nodeTimeoutMs), moment };
+  return { ...kind, family, nodeTimeoutMs: Number(nodeTimeoutMs), moment, isUnsaved: variant === 'unsaved' };
 }
 
 export function drawCase(kind: Kind, moment: string, random: Random): Case {
   const family = families[random.below(families.length)] as Case['family'];
-  return { ...kind, family, nodeTimeoutMs: random.below(2) === 0 ? 2000 : 15_000, moment };
+  const nodeTimeoutMs = random.below(2) === 0 ? 2000 : 15_000;
+  // What a restart costs beside add-node is not the business of trib.
+  const isUnsaved = random.below(2) === 0 && !kind.job.startsWith('add');
+  return { ...kind, family, nodeTimeoutMs, moment, isUnsaved };
 }
 
 /** The default of servers: a replica has its first copy on its disk. */
-const config = { 'repl-diskless-load': 'disabled' };
+const onDisk = { 'repl-diskless-load': 'disabled' };
+/** The delay is the default of servers too. */
+const inMemory = { save: '', 'repl-diskless-load': 'swapdb', 'repl-diskless-sync-delay': '5' };
 /** The plan begins with the announcement of the job. */
 const begin = /\nSETNAME\r/;
+/** After the cluster has marked a node as failed. Only a wait that has run into --join-timeout takes longer. */
+const longestWaitMs = 45_000;
 /** trib cannot notice a failure that comes between its last look and its next request. */
 const lastLookMs = 2;
 
@@ -74,10 +83,12 @@ export function tryCase(given: Case, options?: WorldOptions): Promise<string[] |
     crc32(nameOf(given)),
     async (world) => {
       const { family: version, nodeTimeoutMs } = given;
+      const config = given.isUnsaved ? inMemory : onDisk;
       const settings = { count: 7, version, nodeTimeoutMs, hasAof: false, databases: 1, config };
       await using cluster = await Cluster.start(world, settings);
-      await cluster.form();
+      await cluster.form(6);
       const application = new Application(world, cluster, [0, 5461, 10_923]);
+      await cluster.save();
       await application.fill();
       return await new Change({ world, cluster, application }, given).run();
     },
@@ -94,9 +105,12 @@ class Change {
   readonly #seed: string;
   #failure: Failure | undefined;
   #hasFailedAtHandOver = false;
+  #markedMs = Number.POSITIVE_INFINITY;
   /** When trib has first sent a command that takes a replica out of its shard, and one that erases its data. */
   #removalMs = Number.POSITIVE_INFINITY;
   #erasureMs = Number.POSITIVE_INFINITY;
+  /** At that time it had keys that no other node had. */
+  #wasOnlyCopy = false;
 
   constructor(stage: Stage, given: Case) {
     const [seed, master, , , replica, , spare] = stage.cluster.all as Server[];
@@ -111,28 +125,32 @@ class Change {
     const { world, cluster, application } = this.#stage;
     if (this.#job.isAlone)
       await startTrib(world, ['del-node', this.#seed, this.#cast.replica.address]).exited;
-    await cluster.save();
+    await (this.#case.isUnsaved ? world.sleep(200) : cluster.save());
     const keyCount = application.keysOn(cluster.all).size;
     const exit = await this.#change();
     const failure = this.#failure;
     if (failure === undefined) return undefined;
     const isTooLate = (timeMs: number): boolean => timeMs - failure.timeMs <= lastLookMs;
     const hasSucceeded = exit.code === 0 && !isTooLate(world.scheduler.timeMs);
+    const waitedMs = world.scheduler.timeMs - this.#markedMs;
     // A node answers a moment before its start has resolved.
     await world.sleep(1);
     const undone = hasSucceeded && this.#whyNotDone(exit);
     await failure.over;
     if (exit.code !== 0) await repair(this.#stage, ['resume', this.#seed]);
-    const isLastCopy = (removalMs: number): boolean =>
-      failure.way === 'stays dead' &&
-      (isTooLate(removalMs) || (this.#job.isAlone === true && this.#case.victim === 'master'));
-    const left = application.keysOn(cluster.all.filter(({ isUp }) => isUp)).size;
+    // Without a replica, a shard is down for as long as its master.
+    const isAlone =
+      isTooLate(this.#removalMs) || (this.#job.isAlone === true && this.#case.victim === 'master');
+    const isFatal = isAlone && failure.way === 'stays dead';
+    const illness = !isFatal && (await this.#whyNotRecovered(exit));
+    const lacksKeys = application.keysOn(cluster.all.filter(({ isUp }) => isUp)).size < keyCount;
     const problems = {
-      'false success': undone,
-      erased:
-        left < keyCount && !isLastCopy(this.#erasureMs) && `running nodes have ${left} of ${keyCount} keys`,
-      // Without a replica, a shard is down for as long as its master.
-      'not recovered': !isLastCopy(this.#removalMs) && (await this.#whyNotRecovered(exit)),
+      'false success':
+        undone || (hasSucceeded && lacksKeys && !isTooLate(this.#erasureMs) && 'keys are lost'),
+      'false alarm': !lacksKeys && /.*(?:were lost|cannot tell).*/.exec(exit.stdout + exit.stderr)?.[0],
+      erased: this.#wasOnlyCopy && !isTooLate(this.#erasureMs) && 'no other node had its keys',
+      stall: waitedMs > longestWaitMs && `it has waited ${Math.round(waitedMs / 1000)} s for a failed node`,
+      'not recovered': illness,
     };
     return Object.entries(problems).flatMap(([kind, example]) => (example ? `${kind}: ${example}` : []));
   }
@@ -145,7 +163,21 @@ class Change {
       if (stderr.includes('keep their owner')) return `trib has said: ${stderr}`;
       await repair(this.#stage, ['fix', this.#seed, '--fix-with-unreachable-masters', '--allow-data-loss']);
     }
-    return (await cluster.untilWell()) ?? (await application.findHarm())[0]?.text;
+    const illness = await cluster.untilWell();
+    return illness ?? (this.#case.isUnsaved ? undefined : (await application.findHarm())[0]?.text);
+  }
+
+  get #isMarked(): boolean {
+    const id = this.#failure?.id;
+    return id !== undefined && this.#stage.cluster.members.some(({ core }) => core.state.node(id)?.failed);
+  }
+
+  #noteErasure(port: number): void {
+    const { world, cluster, application } = this.#stage;
+    const running = cluster.all.filter(({ isUp }) => isUp);
+    const others = running.filter((node) => node.port !== port);
+    this.#erasureMs = world.scheduler.timeMs;
+    this.#wasOnlyCopy = application.keysOn(others).size < application.keysOn(running).size;
   }
 
   #strike(): void {
@@ -171,7 +203,8 @@ class Change {
       const isMoved = to.localPort === this.#cast.replica.port && text.includes('\nREPLICATE\r');
       const { timeMs } = world.scheduler;
       if (isMoved || text.includes('\nFORGET\r')) this.#removalMs = Math.min(this.#removalMs, timeMs);
-      if (isMoved || text.includes('\nRESET\r')) this.#erasureMs = Math.min(this.#erasureMs, timeMs);
+      if (isMoved || text.includes('\nRESET\r')) this.#noteErasure(to.localPort);
+      if (this.#isMarked) this.#markedMs = Math.min(this.#markedMs, timeMs);
       hasBegun ||= begin.test(text);
       if (!hasBegun || !new RegExp(word ? `\n${word}\r` : '').test(text) || --left !== 0) return;
       world.scheduler.after(world.network.latencyMs() / 2, () => this.#strike());

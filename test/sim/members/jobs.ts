@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Stage } from '../servers/failure.ts';
 import type { Server } from '../servers/server.ts';
+import type { World } from '../world/world.ts';
 
 /** The nodes of the shard that changes, and an empty node. */
 export interface Cast {
@@ -20,18 +21,24 @@ export interface Job {
   readonly isAlone?: boolean;
 }
 
-/** Writes a topology file of the cluster without `omitted`, in which `node` is a replica of `master`. */
-function fileWith({ world, cluster }: Stage, node: Server, master: Server, omitted?: Server): string {
-  const masterOf = (one: Server): Server => (one === node ? master : cluster.masterOf(one));
-  const nodes = [...new Set([...cluster.members, node])]
-    .filter((one) => one !== omitted)
-    .map((one) => ({
-      address: one.address,
-      ...(masterOf(one) === one ? { role: 'master' } : { 'replica-of': masterOf(one).address }),
-    }));
+/** Writes a topology file. Each node is given with its master, or with itself. */
+export function writeTopology(world: World, pairs: readonly (readonly [Server, Server])[]): string {
+  const nodes = pairs.map(([node, master]) => ({
+    address: node.address,
+    ...(master === node ? { role: 'master' } : { 'replica-of': master.address }),
+  }));
   const file = join(world.dir, 'cluster.json');
   writeFileSync(file, JSON.stringify({ nodes }));
   return file;
+}
+
+/** The file of the cluster without `omitted`, in which `node` is a replica of `master`. */
+function fileWith({ world, cluster }: Stage, node: Server, master: Server, omitted?: Server): string {
+  const others = cluster.members.filter((one) => one !== omitted && one !== node);
+  return writeTopology(world, [
+    ...others.map((one) => [one, cluster.masterOf(one)] as const),
+    [node, master],
+  ]);
 }
 
 const leaving = ['--redirect-time', '1', '--yes'];

@@ -1,16 +1,18 @@
 /** A machine fails while the members of its shard change. `npm run test:long -- members` tries every moment. */
 import { describe, expect, it } from 'vitest';
-import type { StepContext } from '../../../src/context/context.ts';
+import type { MoveContext } from '../../../src/move/context.ts';
 import type { NodeRef } from '../../../src/plan/plan.ts';
 import { release } from '../../../src/steps/release.ts';
 import { replicate } from '../../../src/steps/replicate.ts';
 import { stepContext, testPool } from '../../helpers/fakes/step-context.ts';
 import { start } from '../moves/four-slots.ts';
+import { slotCount } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { currentWorld, type World } from '../world/world.ts';
 import { caseNamed, tryCase } from './change.ts';
+import { writeTopology } from './jobs.ts';
 
 interface Scene {
   readonly master: Server;
@@ -21,12 +23,19 @@ interface Scene {
 
 // Only a node that redirects its clients is asked for NUMPAT.
 it.each([
+  'add a master, new node, stays dead, redis-7.0, 2000, 50',
   'replace the replica, new node, reboots, redis-7.0, 2000, NUMPAT 2',
   'replace a master without replicas, new node, stays dead, valkey-8.1, 15000, NUMPAT 2',
-  'replace a master without replicas, new node, stays dead, valkey-9.1, 15000, 110',
   'apply a file that replaces the replica, master, stays dead, valkey-9.1, 15000, NUMPAT 2',
-  'add a master, new node, stays dead, redis-7.0, 2000, 50',
-])('No copy is erased, and no success is false: %s', async (name) => {
+  // A restart loses keys.
+  'remove the replica, master, restarts at once, redis-7.0, 15000, NUMPAT 2, unsaved',
+  'replace the master, master, restarts at once, redis-6.0, 15000, REPLICATE 1, unsaved',
+  'replace the master, new node, reboots, valkey-9.1, 15000, NUMPAT 2, unsaved',
+  // No step waits for a node that is marked as failed.
+  'replace a master without replicas, master, stays dead, redis-7.0, 2000, REPLICATE 1',
+  'replace the replica, new node, stays dead, redis-7.0, 2000, SAVECONFIG 1',
+  'apply a file that replaces the replica, master, stays dead, redis-7.0, 2000, MEET 1',
+])('A change of members ends truthfully: %s', async (name) => {
   expect(await tryCase(caseNamed(name)), `npm run test:long -- members '${name}'`).toEqual([]);
 });
 
@@ -40,7 +49,7 @@ describe('While a replica redirects its clients before it leaves', () => {
     at = 'NUMPAT',
   ) {
     const world = currentWorld() as World;
-    const { cluster, source: master, third } = await start({ count: 7, nodeTimeoutMs: 15_000 });
+    const { cluster, source: master, third } = await start({ spares: 1, nodeTimeoutMs: 15_000 });
     const [replica, spare] = [cluster.replicasOf(master)[0], cluster.spares[0]] as [Server, Server];
     const client = world.network.connect({ port: replica.port }).on('error', () => {});
     const nodes = [third, replica, ...(command === 'replace-node' ? [spare] : [])].map(
@@ -121,9 +130,9 @@ describe('A replica whose master has failed since the preflight', () => {
     busPort: port + 10_000,
   });
   const steps = {
-    'gets no other master': (node: NodeRef, master: NodeRef, context: StepContext) =>
+    'gets no other master': (node: NodeRef, master: NodeRef, context: MoveContext) =>
       replicate({ kind: 'replicate', node, master, formerMasterId: '' }, context),
-    'does not become an empty master': (node: NodeRef, master: NodeRef, context: StepContext) =>
+    'does not become an empty master': (node: NodeRef, master: NodeRef, context: MoveContext) =>
       release({ kind: 'release', node, members: [master] }, context),
   };
 
@@ -135,5 +144,84 @@ describe('A replica whose master has failed since the preflight', () => {
       'keeps its data',
     );
     expect([replica.report?.masterId, await replica.call('DBSIZE')]).toEqual([source.id, 80]);
+  });
+});
+
+describe('A plan that adds a node', () => {
+  simulated();
+
+  it('is resumed beside a failed member of which the forgotten node has not heard', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, third, run } = await start({ spares: 1 });
+    const [spare, bystander] = [cluster.spares[0], cluster.replicasOf(third)[0]] as [Server, Server];
+    const trib = startTrib(world, ['replace-node', third.address, source.address, spare.address, '--yes']);
+    const unwatch = world.network.watch((_, packet) => packet.includes('\nFORGET\r') && trib.kill('SIGKILL'));
+    await trib.exited.finally(unwatch);
+    await bystander.crash();
+    await world.sleep(2 * cluster.nodeTimeoutMs);
+    expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
+  });
+
+  it('goes on if the master restarts with all keys during the copy, and counts its offset anew', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, run } = await start({ spares: 1, hasAof: true });
+    const nodes = [cluster.replicasOf(source)[0], cluster.spares[0]].map((node) => `${node?.address}`);
+    world.scheduler.after(500, () => source.crash().then(() => source.boot()));
+    expect(await run('replace-node', ...nodes, '--yes')).toMatchObject({ code: 0 });
+  });
+
+  it('claims no result of a promotion if the node fails at once', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, run } = await start({ spares: 1 });
+    const spare = cluster.spares[0] as Server;
+    await run('del-node', `${cluster.replicasOf(source)[0]?.address}`);
+    const unwatch = world.network.watch(() => {
+      if (slotCount(spare) === 0) return;
+      unwatch();
+      void spare.crash();
+    });
+    const { text } = await run('replace-node', source.address, spare.address, '--yes');
+    expect(text).toContain(`It is unknown whether ${spare.address} was promoted`);
+  });
+
+  /** Replaces the first shard by two new nodes, or by a new master for its replica. */
+  async function replaceShard(hasNewReplica: boolean) {
+    const world = currentWorld() as World;
+    const scene = await start({ spares: 2 });
+    const { cluster, source } = scene;
+    const [master, spare] = cluster.spares as [Server, Server];
+    const old = cluster.replicasOf(source)[0] as Server;
+    const replica = hasNewReplica ? spare : old;
+    const staying = cluster.members.filter((node) => node !== source && node !== old);
+    const pairs = [
+      ...staying.map((node) => [node, cluster.masterOf(node)]),
+      [master, master],
+      [replica, master],
+    ];
+    const file = writeTopology(world, pairs as [Server, Server][]);
+    return {
+      ...scene,
+      master,
+      replica,
+      args: ['apply', file, '--prune', '--pipeline=10', '--rate=100', '--yes'],
+    };
+  }
+
+  it('gives a new master its new replica before any slot, so that the move survives its failure', async () => {
+    const world = currentWorld() as World;
+    const { master, replica, args } = await replaceShard(true);
+    let batches = 0;
+    world.network.watch((_, packet) => {
+      if (packet.includes('\nMIGRATE\r') && ++batches === 6) void master.crash();
+    });
+    const { code, stdout, stderr } = await startTrib(world, args).exited;
+    expect([code, stdout + stderr]).toEqual([1, expect.stringContaining('has failed since')]);
+    expect([replica.role, await replica.call('DBSIZE')]).toEqual(['master', 80]);
+  });
+
+  it('says so if that master gets its replica only after its slots', async () => {
+    const { master, args } = await replaceShard(false);
+    const { stdout } = await startTrib(currentWorld() as World, [...args, '--dry-run']).exited;
+    expect(stdout).toContain(`${master.address} has no live replica.`);
   });
 });

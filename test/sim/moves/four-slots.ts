@@ -13,10 +13,14 @@ type Fault = (trib: Child) => Promise<unknown>;
 export const keyOf = (slot: number, index: number): string => `{${slotTags()[slot]}}${index}`;
 
 /** Slots 0 to 3 have 20 keys each, and move in 8 batches. */
-export async function start({ range = '0-3', ...settings }: Partial<Settings> & { range?: string } = {}) {
+export async function start({
+  range = '0-3',
+  spares = 0,
+  ...settings
+}: Partial<Settings> & { range?: string; spares?: number } = {}) {
   const world = currentWorld() as World;
   const cluster = await Cluster.start(world, {
-    count: 6,
+    count: 6 + spares,
     version: 'redis-7.0',
     nodeTimeoutMs: 5000,
     hasAof: false,
@@ -27,7 +31,7 @@ export async function start({ range = '0-3', ...settings }: Partial<Settings> & 
     await cluster[Symbol.asyncDispose]();
     for (const name of readdirSync(world.dir)) rmSync(join(world.dir, name), { recursive: true });
   });
-  await cluster.form();
+  await cluster.form(cluster.all.length - spares);
   const [source, target, third] = cluster.all as [Server, Server, Server];
   for (let index = 0; index < 80; index++) await source.call('SET', keyOf(index % 4, index), index);
   await cluster.save();

@@ -60,9 +60,8 @@ export class Cluster {
     return cluster;
   }
 
-  /** Makes masters of the first half of the nodes, each with a replica. The first three get the slots. An odd node stays outside. */
-  async form(): Promise<void> {
-    const count = this.all.length - (this.all.length % 2);
+  /** Makes masters of the first half of `count` nodes, each with a replica. The first three get the slots. */
+  async form(count = this.all.length): Promise<void> {
     const members: Member[] = [];
     for (const [index, { core }] of this.all.slice(0, count).entries()) {
       const slots = divideSlots(3).slice(index, index + 1);
@@ -131,6 +130,15 @@ export class Cluster {
   async untilQuiet(): Promise<void> {
     const reason = await this.#until(() => this.#whyNotQuiet(), 120_000);
     if (reason !== undefined) throw new Error(`The cluster does not recover: ${reason}.`);
+  }
+
+  /** Gives gossip the time to tell each member of the nodes that most members know. */
+  async untilAllKnowEachOther(): Promise<void> {
+    const isNews = ({ id }: Server): boolean => {
+      const { length } = this.knowersOf(id);
+      return length > this.members.length / 2 && length < this.members.length;
+    };
+    await this.#until(() => this.members.find(isNews)?.address, 2 * this.nodeTimeoutMs);
   }
 
   /** Gives the cluster the time to settle by itself. Returns what is wrong with it then. */
