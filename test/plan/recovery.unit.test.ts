@@ -192,7 +192,7 @@ describe('a replica that may be far behind its dead master', () => {
     planFailover(topology, { replicaId: idOf(4), way: 'takeover' });
 
   it.each([
-    ['has only loaded a file', outage([copy(100, 1, 'new', -1)]), 'that is not in the file'],
+    ['has only loaded a file', outage([copy(100, 1, 'new', -1)]), 'has not received'],
     [
       'lost its link earlier',
       goneFor(20, outage([copy(100, 500, 'shard', 80)])),
