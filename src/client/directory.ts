@@ -65,6 +65,8 @@ export class Directory {
   noteFailures(lines: readonly NodeLine[]): void {
     const failedIds = new Set<string | undefined>();
     for (const { id, flags, slots } of lines) {
+      // A new node may have become a replica, and failed, since the last view.
+      if (flags.includes('slave')) this.#emptyMasters.delete(id);
       if (flags.includes('fail')) failedIds.add(id);
       else if (flags.includes('master') && slots.length === 0) this.#emptyMasters.add(id);
       else this.#emptyMasters.delete(id);

@@ -6,7 +6,7 @@
 import { explain } from '../cluster/diagnosis.ts';
 import { findProblems } from '../cluster/health.ts';
 import { seedsOf } from '../cluster/remedy.ts';
-import { nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
+import { nameOfNode, nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
 import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
@@ -14,7 +14,7 @@ import { formatAddress } from '../protocol/text/addresses.ts';
 import { whyNotMoved } from './obstacles.ts';
 import type { Plan, PlanOperation, Step } from './plan.ts';
 import { withoutSlots } from './slots-of-plan.ts';
-import { kindOf } from './steps/kinds.ts';
+import { kindOf, stepsOf } from './steps/kinds.ts';
 import { containsKeys, distinctNodes, type NodeRef, nameOfRef } from './steps/step-kind.ts';
 
 /**
@@ -49,7 +49,13 @@ export function remedyFor(plan: Plan, topology: Topology): string {
   const silent = topology.nodes.filter(({ view, slotCount }) => view === undefined && slotCount > 0);
   const needs = new Set(needed(plan.steps, topology).map(({ id }) => id));
   const lost = silent.filter(({ id }) => needs.has(id));
-  const hasOnlyProblems = whyStale(plan, topology).join() === problems(plan, topology).join();
+  const passing = [...promotedLeavers(plan.steps, topology), ...problems(plan, topology)];
+  const hasOnlyProblems = whyStale(plan, topology).every((reason) => passing.includes(reason));
+  const absent = stepsOf(plan.steps, 'join').find(
+    ({ node }) => needs.has(node.id) && nodeById(topology, node.id)?.view === undefined,
+  );
+  if (lost.length === 0 && absent !== undefined)
+    return `If ${nameOfRef(absent.node)} can be started again, do that and run this command again. Otherwise drop the plan with ${advice`trib resume ${seed} --forget`}, and see ${advice`trib check ${seed}`}.`;
   if (lost.length === 0)
     return hasOnlyProblems ? 'Once that is resolved, run this command again.' : 'Make a new plan.';
   return `${explain(findProblems(topology))}\nIf no shard was given up, continue with: ${advice`trib resume ${seed}`}`;
@@ -88,9 +94,12 @@ function promotedLeavers(steps: readonly Step[], topology: Topology): string[] {
   return steps.flatMap((step) => {
     const node = step.kind === 'forget' && step.superseded !== true ? nodeById(topology, step.id) : undefined;
     if (node?.role !== 'master' || node.slotCount === 0 || givers.has(node.id)) return [];
-    return [
-      `${nameOfNode(node)} has ${counted(node.slotCount, 'slot')} now; to move them to other masters first, use trib del-node --drain.`,
-    ];
+    const heir = replicasOf(topology, node.id).find(({ view }) => view?.masterLinkUp === true);
+    const way =
+      heir === undefined
+        ? 'give it a replica and use trib failover, or move them to other masters with trib del-node --drain.'
+        : `let its replica take over: ${advice`trib failover ${seedsOf(topology)} ${nameOfNode(heir)}`}`;
+    return [`${nameOfNode(node)} has ${counted(node.slotCount, 'slot')} now. Before it can leave, ${way}`];
   });
 }
 

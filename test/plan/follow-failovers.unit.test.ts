@@ -89,7 +89,7 @@ describe('A plan after failovers', () => {
   it('refuses to remove a replica that has become a master', () => {
     const leaving = kept(planDelNode(before, { nodeId: idOf(4), drain: false, options }));
     expect(whyStale(followFailovers(leaving, died), died)).toEqual([
-      '127.0.0.1:7004 has 5461 slots now; to move them to other masters first, use trib del-node --drain.',
+      '127.0.0.1:7004 has 5461 slots now. Before it can leave, give it a replica and use trib failover, or move them to other masters with trib del-node --drain.',
     ]);
   });
 
