@@ -1,5 +1,6 @@
 /**
- * Waits until a new replica has asked its master for the data. CLUSTER REPLICATE needs only the bus, so it succeeds
+ * Waits for the master of a new replica: until it answers, and until the replica has asked it for the data.
+ * CLUSTER REPLICATE needs only the bus, so it succeeds
  * although a firewall keeps the replica from the client port. The copy itself may take minutes, and is not awaited.
  */
 
@@ -10,16 +11,50 @@ import { clientPortRemedy } from '../cluster/paths.ts';
 import { lineIn, type NodeView } from '../cluster/topology.ts';
 import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { warning } from '../context/events.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
+import { fetchNodes } from '../survey/cluster-nodes.ts';
+import { presenceOf } from '../survey/presence.ts';
 
 /** Linux repeats a SYN after 1, 3 and 7 s. */
 const limitMs = 8000;
 /** Most replicas have connected by then, so that settings and statistics need not be read. */
 const inquireAfterMs = 300;
+const answering = { timeoutMs: 1000 };
+
+/** For a replica that is about to leave its master for this one. Throws a TribError once the cluster has marked that as failed. */
+export async function untilMasterAnswers(
+  node: NodeRef,
+  master: NodeRef,
+  context: StepContext,
+): Promise<void> {
+  const refusal = (code: 'failed' | 'timeout', reason: string) =>
+    new TribError(
+      code,
+      `${nameOfRef(node)} was not made a replica of ${nameOfRef(master)}, which ${reason}.`,
+      {
+        hint: `See: ${advice`trib check ${nameOfRef(node)}`}`,
+      },
+    );
+  await waitFor(
+    context,
+    (reason: string) => refusal('timeout', reason),
+    async () => {
+      const lines = await fetchNodes(context.pool.at(node), answering).catch(ifFailed([]));
+      const marked = lines.find(({ id, flags }) => id === master.id && flags.includes('fail'));
+      const answers = (await presenceOf(master, context, answering)) === 'there';
+      // A master that has returned keeps the mark for a while. One that is cut off loses its slots.
+      if (marked !== undefined && (!answers || marked.slots.length === 0))
+        throw refusal('failed', 'has failed');
+      if (marked !== undefined) return 'is marked as failed';
+      return answers ? undefined : 'does not answer';
+    },
+  );
+}
 
 /** Throws a TribError ("timeout"). Leaves nodes that fail or change their role to the later steps. */
 export async function untilMasterIsReached(

@@ -7,7 +7,7 @@ import type { MoveContext } from '../move/context.ts';
 import type { Replicate } from '../plan/plan.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
-import { untilMasterIsReached } from './reach-master.ts';
+import { untilMasterAnswers, untilMasterIsReached } from './reach-master.ts';
 import { untilCopyIsSpare } from './spare-copy.ts';
 
 export async function replicate(step: Replicate, context: MoveContext): Promise<Outcome> {
@@ -23,6 +23,9 @@ async function follow({ node, master }: Replicate, context: MoveContext): Promis
   if (masterId === master.id) return 'already';
   // A master must be empty, and Redis deletes the keys of an atomic migration after it has ended.
   if (masterId === undefined && view.keyCount > 0) await untilTrimmed(context.pool.at(node), context);
+  // A replica of a dead master is never elected. A repair has judged its masters itself.
+  if (masterId !== undefined && context.plan.operation !== 'fix')
+    await untilMasterAnswers(node, master, context);
   await untilCopyIsSpare(node, view.lines, context);
   const command = ['CLUSTER', 'REPLICATE', master.id];
   const giveUp = (reply: ReplyError) => refusal(node.address, command, reply);
