@@ -9,3 +9,10 @@ export function fsyncPolicyOf(settings: ReadonlyMap<string, string> | undefined)
   // With that setting, a server skips the fsync during a BGSAVE or rewrite, and Redis 6 does not catch up afterwards.
   return settings?.get(noFsyncOnRewrite) === 'yes' ? 'no' : (settings?.get('appendfsync') ?? 'everysec');
 }
+
+export const disklessLoad = 'repl-diskless-load';
+
+/** True if a replica writes the snapshot of its master to its RDB file before it loads it. */
+export function keepsCopyOnDisk(settings: ReadonlyMap<string, string> | undefined): boolean {
+  return settings?.get(disklessLoad) === 'disabled';
+}

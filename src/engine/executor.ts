@@ -13,7 +13,8 @@ import { deleteOldCopies, recordTransfers } from '../move/recovery/old-copies.ts
 import { putBack, secureMoves } from '../move/recovery/secure.ts';
 import { moveSlots } from '../move/run.ts';
 import { auditMoves } from '../move/verdict/audit.ts';
-import { auditRestarts, handingOver } from '../move/verdict/restarts.ts';
+import { handingOver } from '../move/verdict/hand-over.ts';
+import { auditRestarts } from '../move/verdict/restarts.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { kindOf, type StepOf, stepsOf } from '../plan/steps/kinds.ts';
@@ -234,7 +235,8 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   'copy-functions': copyFunctions,
   'copy-libraries': copyLibraries,
   failover,
-  'take-over': (step, context) => handingOver(step, context, () => takeOver(step, context)),
+  'take-over': (step, context) =>
+    handingOver(step, context, (beforePromotion) => takeOver(step, context, beforePromotion)),
   'sentinel-failover': sentinelFailover,
   forget,
   join,

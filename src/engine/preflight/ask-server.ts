@@ -3,7 +3,7 @@
 import { type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { parseUsers } from '../../cluster/acl-users.ts';
-import { saveSettings } from '../../cluster/persistence.ts';
+import { disklessLoad, saveSettings } from '../../cluster/persistence.ts';
 import { writeSettings } from '../../cluster/refused-writes.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoLoadedModules, parseInfo } from '../../protocol/text/info.ts';
@@ -25,7 +25,7 @@ export async function askServer(
   const questions = [['INFO'], ['INFO', 'commandstats'], ['ACL', 'LIST'], ['FUNCTION', 'LIST', 'WITHCODE']];
   const [[text, stats, users, functions], settings, secrets] = await Promise.all([
     client.pipeline(questions, { repeatable: true }),
-    askSettings(client, [...writeSettings, ...requestLimitSettings, ...saveSettings]),
+    askSettings(client, [...writeSettings, ...requestLimitSettings, ...saveSettings, disklessLoad]),
     askSettings(client, ['requirepass', 'masterauth']),
   ]);
   // Without INFO, the server would seem to have no keys and no memory limit.

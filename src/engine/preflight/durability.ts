@@ -1,6 +1,6 @@
 /** Names what trib does to keep moved keys through a failure of their target, and refuses --durable where it cannot hold. Pure. */
 
-import { fsyncPolicyOf } from '../../cluster/persistence.ts';
+import { fsyncPolicyOf, keepsCopyOnDisk } from '../../cluster/persistence.ts';
 import { replicasOf } from '../../cluster/topology.ts';
 import { skipsSave } from '../../plan/plan.ts';
 import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
@@ -13,7 +13,10 @@ export const durabilityRule: Rule = {
   judge(facts) {
     const moves = facts.flows.filter(({ step }) => step.kind === 'move-slots');
     const returns = facts.flows.filter(({ step }) => step.kind === 'roll-back');
-    const targets = [...moves, ...returns].flatMap(({ target, keys }) =>
+    const handOvers = facts.flows.filter(
+      ({ way, target }) => way === 'take-over' && !keepsCopyOnDisk(target.settings),
+    );
+    const targets = [...moves, ...returns, ...handOvers].flatMap(({ target, keys }) =>
       keys > 0 && !hasAppendOnlyFile(target.info) ? target : [],
     );
     const protectedTargets = facts.plan.options.durable === true ? moves.map(({ target }) => target) : [];

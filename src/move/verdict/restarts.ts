@@ -15,19 +15,18 @@ import {
   type Topology,
 } from '../../cluster/topology.ts';
 import { sumOf } from '../../core/collections.ts';
-import { kindOf, type Step, type StepOf, stepsOf } from '../../plan/steps/kinds.ts';
+import { kindOf, type Step, stepsOf } from '../../plan/steps/kinds.ts';
 import { idsOf, refTo } from '../../plan/steps/step-kind.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { hasAppendOnlyFile, type InfoFields, infoKeyCount } from '../../protocol/text/info.ts';
+import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
 import { readingOf } from '../../protocol/text/reading.ts';
-import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { infoOnceLoaded } from '../../survey/once-loaded.ts';
 import { countKeys, countKeysBySlot } from '../../survey/slot-keys.ts';
 import { survey } from '../../survey/survey.ts';
 import type { MoveContext } from '../context.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { Holding } from '../journal/records.ts';
-import { type Fate, historyOf, judgeBatch, judgeCount } from './judge.ts';
+import { historyOf, judgeBatch, judgeCount } from './judge.ts';
 import { describeRestart } from './words.ts';
 
 const answering = { timeoutMs: 1000 };
@@ -47,65 +46,41 @@ export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[
   return [...ids].flatMap((id) => holdingOf(nodeById(topology, id), topology) ?? []);
 }
 
-/**
- * Runs the planned failover of a step, after which the new master answers for the keys. If either node has restarted meanwhile, it may
- * lack some. Throws a TribError.
- */
-export async function handingOver<Result>(
-  { node, master }: StepOf<'take-over'>,
-  { evidence, pool }: MoveContext,
-  run: () => Promise<Result>,
-): Promise<Result> {
-  const holdingOfNode = (id: string) => evidence.holdings.find((holding) => holding.id === id);
-  const successor = pool.at(node);
-  // An earlier run may have promoted it already.
-  const before = holdingOfNode(master.id) ?? holdingOfNode(node.id);
-  evidence.beginHoldings([
-    { ...node, ...readingOf(await successor.info('default')), keys: 0, slots: [], replicas: [] },
-  ]);
-  const result = await run();
-  const [ofFormer, now, own] = await Promise.all([
-    pool.at(master).info('default', answering).catch(ifFailed(undefined)),
-    infoOnceLoaded(successor),
-    fetchOwnNode(successor),
-  ]);
-  const keys = infoKeyCount(now);
-  const restarted = [
-    { node: master, info: ofFormer },
-    { node, info: now },
-  ].find(({ node: { id }, info }) => hasRestarted(holdingOfNode(id), info));
-  if (before !== undefined && restarted?.info !== undefined) {
-    const ofReadings = judgeBatch({ to: before }, historyOf(before, now));
-    recordHarm({ ...before, ...restarted.node }, ofReadings, keys, restarted.info, evidence);
-  }
-  const replicas = [master, ...(before?.replicas ?? [])].filter(({ id }) => id !== node.id);
-  evidence.setHoldings([
-    ...(before === undefined ? [] : [{ ...before, keys: 0 }]),
-    { ...node, ...readingOf(now), keys, slots: own?.slots ?? [], replicas },
-  ]);
-  return result;
-}
-
-function hasRestarted(before: Holding | undefined, info: InfoFields | undefined): boolean {
+export function hasRestarted(before: Holding | undefined, info: InfoFields | undefined): boolean {
   return before !== undefined && (info?.get('run_id') ?? before.runId) !== before.runId;
 }
 
-/** Returns true if keys are missing. `info`: of the master that has restarted. */
-function recordHarm(
+/**
+ * For a master that is being replaced, and its successor. Their snapshots are as old as the copy, and new keys of clients would
+ * hide what came later. So only an append only file acquits them. `info`: of the one that has restarted.
+ */
+export function recordRestartInHandOver(
   before: Holding,
-  ofReadings: Fate,
-  found: number,
   info: InfoFields,
+  found: number,
   evidence: Evidence,
-  slots = before.slots,
+): void {
+  const fate = found === 0 && historyOf(before, info).has === 'empty' ? 'lost' : 'unknown';
+  recordHarm(
+    before,
+    judgeCount(before, fate, found, { mayHaveRemoved: true, hasWrites: true }),
+    info,
+    found,
+    evidence,
+  );
+}
+
+/** Returns true if it has recorded a loss or a doubt. */
+function recordHarm(
+  master: Holding,
+  { fate, missing }: ReturnType<typeof judgeCount>,
+  info: InfoFields,
+  found: number,
+  evidence: Evidence,
 ): boolean {
-  const held = SlotSet.fromRanges(before.slots);
-  const told = [...evidence.reported, ...evidence.damage].filter((one) => held.within(one.slots).size > 0);
-  const unseen = { mayHaveRemoved: true, hasWrites: false };
-  const { fate, missing } = judgeCount(before, ofReadings, found + sumOf(told, ({ keys }) => keys), unseen);
   // An append only file has all but the latest writes, which any failure can cost.
-  if (fate === 'kept' || (hasAppendOnlyFile(info) && found > 0)) return false;
-  evidence.add({ type: 'damage', damage: describeRestart(fate, missing, { ...before, slots }) });
+  if (fate === 'kept' || (hasAppendOnlyFile(info) && found > 0) || master.keys + found === 0) return false;
+  evidence.add({ type: 'damage', damage: describeRestart(fate, missing, master) });
   return true;
 }
 
@@ -140,8 +115,9 @@ export async function auditRestart(
   const before = evidence.holdings.find((holding) => holding.id === id);
   if (before === undefined || info === undefined || !hasRestarted(before, info)) return;
   const ofReadings = judgeBatch({ to: before }, historyOf(before, info));
+  const isHandOver = stepsOf(context.plan.steps, 'take-over').length > 0;
   // A replica has the keys of its master.
-  if (info.get('role') === 'slave' || ofReadings === 'kept') {
+  if (info.get('role') === 'slave' || (ofReadings === 'kept' && !isHandOver)) {
     if (isFinal) evidence.setHoldings([{ ...before, ...readingOf(info) }]);
     return;
   }
@@ -154,8 +130,16 @@ export async function auditRestart(
   const found = await countWherever(before, evidence, topology, pool);
   // Another step may have examined it meanwhile.
   if (found === undefined || !evidence.holdings.includes(before)) return;
+  if (isHandOver) {
+    recordRestartInHandOver(before, info, found, evidence);
+    return evidence.setHoldings([{ ...before, ...readingOf(info), keys: found }]);
+  }
   const slots = before.isReturn === true ? before.slots : slotsAtRestart(before, evidence, topology);
-  const isHarmed = recordHarm(before, ofReadings, found, info, evidence, slots);
+  const held = SlotSet.fromRanges(before.slots);
+  const told = [...evidence.reported, ...evidence.damage].filter((one) => held.within(one.slots).size > 0);
+  const unseen = { mayHaveRemoved: true, hasWrites: false };
+  const counted = judgeCount(before, ofReadings, found + sumOf(told, ({ keys }) => keys), unseen);
+  const isHarmed = recordHarm({ ...before, slots }, counted, info, found, evidence);
   // Old copies in open slots can hide a small loss, so it is counted again at the end.
   if (isHarmed || isFinal) evidence.setHoldings([{ ...before, ...readingOf(info), keys: found }]);
 }

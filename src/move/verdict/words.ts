@@ -103,7 +103,7 @@ function restoreAdvice(master: NodeRef, slots: readonly SlotRange[], isLost: boo
 /** For the keys that a master had before the move. */
 export function describeRestart(is: Damage['is'], missing: number, master: Holding): Damage {
   const [name, share] = [nameOfRef(master), { missing, slots: master.slots, names: [] }];
-  const event = `${name}, which had ${counted(master.keys, 'key')} when the plan began, has restarted`;
+  const event = `${name}, which had ${counted(master.keys, 'key')} before, has restarted`;
   const message =
     is === 'lost' ? describeLoss(share, `${event} without data`, false) : describeDoubt(share, event);
   const hint = `A copy may still be in your backups, or on a replica of ${name} until it synchronizes again. ${restoreAdvice(master, master.slots, false)}`;

@@ -58,7 +58,11 @@ export async function failover(step: Failover, context: StepContext): Promise<Ou
   return 'done';
 }
 
-export async function takeOver({ node, master }: TakeOver, context: MoveContext): Promise<Outcome> {
+export async function takeOver(
+  { node, master }: TakeOver,
+  context: MoveContext,
+  beforePromotion?: () => Promise<void>,
+): Promise<Outcome> {
   const before = await askNode(context.pool, node);
   if (isServing(before)) return 'already';
   const joinedMs = context.clock.monotonicMs();
@@ -70,6 +74,7 @@ export async function takeOver({ node, master }: TakeOver, context: MoveContext)
     await untilAppendOnlyFile(context.pool.at(node), context);
     // A bundled node that is alone does not count as a minority.
     if (!before.isBundled) await untilRejoinDelayEnds(node, joinedMs, context);
+    await beforePromotion?.();
     return await failover({ kind: 'failover', replica: node, master, way: 'manual' }, context);
   } catch (error) {
     if (!(error instanceof TribError)) throw error;

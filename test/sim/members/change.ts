@@ -105,6 +105,8 @@ class Change {
   readonly #seed: string;
   #failure: Failure | undefined;
   #hasFailedAtHandOver = false;
+  /** The victim had slots, or was about to be promoted. */
+  #wasMaster = false;
   #markedMs = Number.POSITIVE_INFINITY;
   /** When trib has first sent a command that takes a replica out of its shard, and one that erases its data. */
   #removalMs = Number.POSITIVE_INFINITY;
@@ -137,6 +139,7 @@ class Change {
     await world.sleep(1);
     const undone = hasSucceeded && this.#whyNotDone(exit);
     await failure.over;
+    const stranded = this.#stranded;
     if (exit.code !== 0) await repair(this.#stage, ['resume', this.#seed]);
     // Without a replica, a shard is down for as long as its master.
     const isAlone =
@@ -144,13 +147,20 @@ class Change {
     const isFatal = isAlone && failure.way === 'stays dead';
     const illness = !isFatal && (await this.#whyNotRecovered(exit));
     const lacksKeys = application.keysOn(cluster.all.filter(({ isUp }) => isUp)).size < keyCount;
+    // No server shows what a snapshot lacks, so a restart of either master of a hand-over ends in a doubt.
+    const mayDoubt =
+      this.#job.leaves === 'master' && this.#wasMaster && /restarts|reboots|power/.test(failure.way);
+    const alarm = mayDoubt
+      ? /.*keys? (?:was|were) lost in(?<!whether keys were lost in).*/
+      : /.*(?:were lost|cannot tell).*/;
     const problems = {
       'false success':
         undone || (hasSucceeded && lacksKeys && !isTooLate(this.#erasureMs) && 'keys are lost'),
-      'false alarm': !lacksKeys && /.*(?:were lost|cannot tell).*/.exec(exit.stdout + exit.stderr)?.[0],
+      'false alarm': !lacksKeys && alarm.exec(exit.stdout + exit.stderr)?.[0],
       erased: this.#wasOnlyCopy && !isTooLate(this.#erasureMs) && 'no other node had its keys',
       stall: waitedMs > longestWaitMs && `it has waited ${Math.round(waitedMs / 1000)} s for a failed node`,
       'not recovered': illness,
+      stranded,
     };
     return Object.entries(problems).flatMap(([kind, example]) => (example ? `${kind}: ${example}` : []));
   }
@@ -172,6 +182,14 @@ class Change {
     return id !== undefined && this.#stage.cluster.members.some(({ core }) => core.state.node(id)?.failed);
   }
 
+  /** Names a replica that follows a dead master although a successor serves its slots. */
+  get #stranded(): string | undefined {
+    const { cluster } = this.#stage;
+    const { id, node } = this.#failure as Failure;
+    const isReplaced = !node.isUp && cluster.owners.length === 3;
+    return isReplaced ? cluster.replicas.find(({ report }) => report?.masterId === id)?.address : undefined;
+  }
+
   #noteErasure(port: number): void {
     const { world, cluster, application } = this.#stage;
     const running = cluster.all.filter(({ isUp }) => isUp);
@@ -185,6 +203,7 @@ class Change {
     const node = this.#cast[victim];
     const hasHeir = this.#stage.cluster.replicasOf(node).some(({ report }) => report?.linkUp);
     this.#hasFailedAtHandOver = victim === 'new node' && slotCount(node) > 0 && !hasHeir;
+    this.#wasMaster = slotCount(node) > 0 || (victim === 'new node' && node.report?.linkUp === true);
     this.#failure = new Failure(this.#stage, node, way);
   }
 

@@ -5,7 +5,8 @@ import type { NodeRef } from '../../../src/plan/plan.ts';
 import { release } from '../../../src/steps/release.ts';
 import { replicate } from '../../../src/steps/replicate.ts';
 import { stepContext, testPool } from '../../helpers/fakes/step-context.ts';
-import { start } from '../moves/four-slots.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { keyOf, start } from '../moves/four-slots.ts';
 import { slotCount } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
@@ -121,7 +122,7 @@ describe('While a replica redirects its clients before it leaves', () => {
   });
 });
 
-describe('A replica whose master has failed since the preflight', () => {
+describe('A replica', () => {
   simulated();
 
   const refOf = ({ id, port }: Server) => ({
@@ -136,7 +137,7 @@ describe('A replica whose master has failed since the preflight', () => {
       release({ kind: 'release', node, members: [master] }, context),
   };
 
-  it.each(Object.entries(steps))('%s', async (_, run) => {
+  it.each(Object.entries(steps))('whose master has failed since the preflight %s', async (_, run) => {
     const { cluster, source, third } = await start({ nodeTimeoutMs: 15_000 });
     const replica = cluster.replicasOf(source)[0] as Server;
     source.cutPower();
@@ -144,6 +145,17 @@ describe('A replica whose master has failed since the preflight', () => {
       'keeps its data',
     );
     expect([replica.report?.masterId, await replica.call('DBSIZE')]).toEqual([source.id, 80]);
+  });
+
+  it('is not pointed at a master that has failed since', async () => {
+    const { cluster, source, third } = await start({ nodeTimeoutMs: 2000 });
+    const replica = cluster.replicasOf(source)[0] as Server;
+    third.cutPower();
+    const context = stepContext(testPool(), { joinTimeoutMs: 60_000 });
+    await expect(steps['gets no other master'](refOf(replica), refOf(third), context)).rejects.toThrow(
+      'which has failed',
+    );
+    expect(replica.report?.masterId).toBe(source.id);
   });
 });
 
@@ -182,6 +194,69 @@ describe('A plan that adds a node', () => {
     });
     const { text } = await run('replace-node', source.address, spare.address, '--yes');
     expect(text).toContain(`It is unknown whether ${spare.address} was promoted`);
+  });
+
+  /** Replaces the first master, and causes the fault when the new node has become a master. */
+  async function atPromotion(scene: Awaited<ReturnType<typeof start>>, fault: (node: Server) => unknown) {
+    const spare = scene.cluster.spares[0] as Server;
+    const unwatch = (currentWorld() as World).network.watch(() => {
+      if (!scene.cluster.replicasOf(spare).includes(scene.source)) return;
+      unwatch();
+      void fault(spare);
+    });
+    return { spare, ...(await scene.run('replace-node', scene.source.address, spare.address, '--yes')) };
+  }
+
+  it('does not let new keys hide what a restart of the new master has cost', async () => {
+    const scene = await start({ spares: 1, config: { 'repl-diskless-load': 'disabled' } });
+    const { code, text } = await atPromotion(scene, async (node) => {
+      await node.crash();
+      await node.boot();
+      for (let index = 0; index < 10; index++) node.parts.databases[0]?.set(keyOf(0, 100 + index), 'new', -1);
+    });
+    expect([code, text]).toEqual([
+      1,
+      expect.stringMatching(/cannot tell.*has restarted. It found none missing/),
+    ]);
+  });
+
+  it.each([
+    ['swapdb', true],
+    ['disabled', false],
+  ])(
+    'has the new master on its disk before the old one is emptied, with repl-diskless-load %s',
+    async (load, saves) => {
+      const { cluster, source, run } = await start({ spares: 1, config: { 'repl-diskless-load': load } });
+      const spare = cluster.spares[0] as Server;
+      const { code, text } = await run('replace-node', source.address, spare.address, '--yes');
+      await spare.crash();
+      await spare.boot();
+      expect([code, text.includes('runs BGSAVE'), await spare.call('DBSIZE')]).toEqual([0, saves, 80]);
+    },
+  );
+
+  it('says how to go on if the replica that is to leave was elected', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, run } = await start({ spares: 1, nodeTimeoutMs: 2000 });
+    const [replica, spare] = [cluster.replicasOf(source)[0], cluster.spares[0]] as [Server, Server];
+    world.scheduler.after(300, () => source.cutPower());
+    await run('replace-node', replica.address, spare.address, '--yes');
+    await until(() => spare.report?.linkUp === true && cluster.masterOf(spare) === replica, 'the copy');
+    const advised = /trib failover \S+ (\S+)/.exec((await run('resume', '--yes')).text)?.[1];
+    await world.sleep(4 * cluster.nodeTimeoutMs);
+    const exits = [await run('failover', `${advised}`), await run('resume', '--yes')];
+    expect([advised, ...exits.map(({ code }) => code)]).toEqual([spare.address, 0, 0]);
+  });
+
+  it('ends soon if the new replica falls silent, and says how to give it up', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, run } = await start({ spares: 1, nodeTimeoutMs: 2000 });
+    const [replica, spare] = [cluster.replicasOf(source)[0], cluster.spares[0]] as [Server, Server];
+    const beginMs = world.scheduler.timeMs;
+    world.scheduler.after(500, () => spare.cutPower());
+    await run('replace-node', replica.address, spare.address, '--yes');
+    expect(world.scheduler.timeMs - beginMs).toBeLessThan(12_000);
+    expect((await run('resume', '--yes')).text).toMatch(/can be started again.*--forget/);
   });
 
   /** Replaces the first shard by two new nodes, or by a new master for its replica. */

@@ -1,0 +1,50 @@
+/** Lets the node that replaces a master answer for its keys: judges the restarts of both, and has it save if it has no file. */
+
+import { ifFailed } from '../../client/command.ts';
+import { disklessLoad, keepsCopyOnDisk } from '../../cluster/persistence.ts';
+import type { StepOf } from '../../plan/steps/kinds.ts';
+import { hasAppendOnlyFile, infoKeyCount } from '../../protocol/text/info.ts';
+import { readingOf } from '../../protocol/text/reading.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
+import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
+import { infoOnceLoaded } from '../../survey/once-loaded.ts';
+import type { MoveContext } from '../context.ts';
+import { hasRestarted, recordRestartInHandOver } from './restarts.ts';
+
+const answering = { timeoutMs: 1000 };
+
+/** `run` calls its argument right before the promotion: an earlier restart of the new node costs nothing. Throws a TribError. */
+export async function handingOver<Result>(
+  { node, master }: StepOf<'take-over'>,
+  { evidence, pool }: MoveContext,
+  run: (beforePromotion: () => Promise<void>) => Promise<Result>,
+): Promise<Result> {
+  const holdingOf = (id: string) => evidence.holdings.find((holding) => holding.id === id);
+  const successor = pool.at(node);
+  const result = await run(async () => {
+    const info = await successor.info('default');
+    evidence.beginHoldings([
+      { ...node, ...readingOf(info), keys: infoKeyCount(info), slots: [], replicas: [] },
+    ]);
+  });
+  const [ofFormer, now, own, settings] = await Promise.all([
+    pool.at(master).info('default', answering).catch(ifFailed(undefined)),
+    infoOnceLoaded(successor),
+    fetchOwnNode(successor),
+    askSettings(successor, [disklessLoad]),
+  ]);
+  const [former, copy] = [holdingOf(master.id), holdingOf(node.id)];
+  const [keys, slots] = [infoKeyCount(now), own?.slots ?? []];
+  if (copy !== undefined && hasRestarted(copy, now))
+    recordRestartInHandOver({ ...copy, slots }, now, keys, evidence);
+  else if (former !== undefined && ofFormer !== undefined && hasRestarted(former, ofFormer))
+    recordRestartInHandOver(former, ofFormer, keys, evidence);
+  const replicas = [master, ...(former?.replicas ?? [])].filter(({ id }) => id !== node.id);
+  evidence.setHoldings([
+    ...(former === undefined ? [] : [{ ...former, keys: 0 }]),
+    { ...node, ...readingOf(now), keys, slots, replicas },
+  ]);
+  // The reset of the former master empties its files.
+  if (keys > 0 && !hasAppendOnlyFile(now) && !keepsCopyOnDisk(settings)) evidence.earlierTargets.push(node);
+  return result;
+}
