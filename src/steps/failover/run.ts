@@ -34,12 +34,15 @@ import { probeClientPort } from '../../transfer/migrate/probe-port.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';
+import { outrankIfSilent } from './outrank.ts';
 import { untilRejoinDelayEnds } from './rejoin-delay.ts';
 
 /**
  * A server gives up a manual failover after 5 s; elections take slightly longer. A busy server gets a second attempt.
  */
 const attemptMs = 7000;
+/** The master holds its clients back for 5 s, and a node has 2 s to show that it runs. */
+const handOverMs = 3000;
 /** A failover takes less unless something holds it up. */
 const usualMs = 1000;
 /** A new replica is known everywhere within half a node timeout; MEET speeds this up. */
@@ -53,9 +56,32 @@ export async function failover(step: Failover, context: StepContext): Promise<Ou
   if (way !== 'takeover') await untilKnownAsReplica(replica, view, context);
   if (way === 'manual' && hasBug(versionFrom(view), 'hands-over-only-writes'))
     await untilWritten(replica, context);
-  await sendFailover(replica, way, context);
-  await untilPromoted(step, context);
-  return 'done';
+  let outranking: Promise<boolean> | undefined;
+  const outrank = (): Promise<boolean> => outrankIfSilent(replica, step.master, context);
+  const timer = context.clock.after(handOverMs, () => (outranking = outrank()));
+  try {
+    await sendFailover(replica, way, context);
+    await untilPromoted(step, context);
+    if (await outranking) await refuseOutranked(step, context);
+    return 'done';
+  } catch (error) {
+    // It may have fallen silent in a later attempt.
+    if (error instanceof TribError) await outrank();
+    throw error;
+  } finally {
+    timer.cancel();
+    await outranking;
+  }
+}
+
+/** A replica that returns from its silence takes itself for the master until it hears of the higher epoch. Throws a TribError. */
+async function refuseOutranked({ replica, master }: Failover, context: StepContext): Promise<void> {
+  await waitAgreement({ kind: 'wait-agreement', nodes: [replica, master], roles: true }, context);
+  if (!isServing(await askNode(context.pool, replica)))
+    throw new TribError(
+      'failed',
+      `${nameOfRef(replica)} was not promoted, because it fell silent during the failover.`,
+    );
 }
 
 export async function takeOver(
