@@ -47,24 +47,28 @@ export async function surveyAfterElections(
   return (await poll(allowElection, { ...joinLimits(context), until: ({ isOver }) => isOver })).topology;
 }
 
-/** A source can fail just before it gives away its last slot. The cluster is then down for as long as its replicas are barred. */
+/** A master can fail just before it gives away its last slot, or its replica. The cluster is then down for as long as that is barred. */
 export async function unbarHeirs(
   plan: Plan,
   linesOf: (node: NodeRef) => Promise<NodeLine[]>,
   context: Context,
 ): Promise<void> {
   const sources = stepsOf(plan.steps, 'move-slots').map(({ source }) => source.id);
+  const moved = plan.operation === 'fix' ? [] : stepsOf(plan.steps, 'replicate');
   const held = distinctNodes(stepsOf(plan.steps, 'replica-failover').flatMap(({ nodes }) => nodes));
   const unbar = async (node: NodeRef): Promise<void> => {
     const lines = await linesOf(node);
     const own = ownLineOf(lines);
-    const master = lines.find(({ id }) => id === own?.masterId && sources.includes(id));
+    const formerIds = moved.flatMap((step) => (step.node.id === node.id ? step.formerMasterId : []));
+    const master = lines.find(({ id }) => id === own?.masterId && [...sources, ...formerIds].includes(id));
     if (master === undefined || !own?.flags.includes('nofailover') || isOfOtherShard(node, master.id, plan))
       return;
     if (master.flags.includes('fail') && master.slots.length > 0)
       await setBack([node], noFailover, 'no', context);
   };
-  await Promise.all(held.filter(({ id }) => sources.length > 0 && !sources.includes(id)).map(unbar));
+  await Promise.all(
+    held.filter(({ id }) => sources.length + moved.length > 0 && !sources.includes(id)).map(unbar),
+  );
 }
 
 /** By default, a replica that has never had a link to its master does not stand for election. */

@@ -19,6 +19,7 @@ import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { Join } from '../plan/steps/join.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
 import { askNetwork } from '../survey/peer-address.ts';
+import { refuseFailed } from '../survey/presence.ts';
 import { connect } from './meet/run.ts';
 import { busPortHint, untilLinked } from './meet/wait-joined.ts';
 
@@ -35,7 +36,10 @@ export async function join({ node, members }: Join, context: StepContext): Promi
   const outcome = await untilLinked(context, {
     async find() {
       const own = await tryAskNodes(context.pool, [node]);
-      if (typeof own === 'string') return own;
+      if (typeof own === 'string') {
+        await refuseFailed(node, members, context.pool);
+        return own;
+      }
       const present = stillMembers(
         await Promise.all(members.map((member) => askMember(member, context))),
         own,

@@ -103,19 +103,22 @@ async function untilInPlace(
   const waited = await waitFor(context, giveUp, async (attempt) => {
     const answer = await askNode(pool, node, answering).catch(reasonToWait);
     view = typeof answer === 'string' ? undefined : answer;
-    const fault = view
-      ? lostRole(view, plan)
-      : (await askFailedIds(others, pool)).has(node.id) && 'has failed since';
+    const isMarked = (view === undefined || needsCopy) && (await askFailedIds(others, pool)).has(node.id);
+    const fault = view ? lostRole(view, plan) : isMarked && 'has failed since';
     if (fault) throw new TribError('failed', `${subject} ${fault}.`, { hint });
-    const masterId = view && ownLineOf(view.lines)?.masterId;
-    const lack = needsCopy && masterId !== undefined ? whyBehind(view, masterId, undefined) : undefined;
-    const reason = typeof answer === 'string' ? answer : lack;
+    const reason = typeof answer === 'string' ? answer : whyNotReady(answer, needsCopy, isMarked);
     if (reason === undefined) return undefined;
     report(reason, attempt);
     if (view !== undefined && (await hasAdvanced())) attempt.renew();
     return reason;
   });
   return { waited, view };
+}
+
+function whyNotReady(view: NodeView, needsCopy: boolean, isMarked: boolean): string | undefined {
+  if (isMarked) return 'other nodes still report it as failed';
+  const masterId = ownLineOf(view.lines)?.masterId;
+  return needsCopy && masterId !== undefined ? whyBehind(view, masterId, undefined) : undefined;
 }
 
 /** A node that restarts can have an older nodes.conf, or none. */

@@ -2,16 +2,25 @@
 
 import { ReplyError, refusal } from '../client/command.ts';
 import { type Outcome, waitFor } from '../context/context.ts';
+import { TribError } from '../core/errors.ts';
 import { untilTrimmed } from '../move/atomic/tasks.ts';
 import type { MoveContext } from '../move/context.ts';
 import type { Replicate } from '../plan/plan.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
+import { isAbsent } from '../survey/presence.ts';
 import { untilMasterAnswers, untilMasterIsReached } from './reach-master.ts';
 import { untilCopyIsSpare } from './spare-copy.ts';
 
 export async function replicate(step: Replicate, context: MoveContext): Promise<Outcome> {
-  const outcome = await follow(step, context);
+  const outcome = await follow(step, context).catch(async (error: unknown) => {
+    // The step that forgets its former master warns of a replica that has failed.
+    const isLeftBehind = stepsOf(context.plan.steps, 'forget').some(({ id }) => id === step.formerMasterId);
+    if (error instanceof TribError && isLeftBehind && (await isAbsent(step.node, context))) return undefined;
+    throw error;
+  });
+  if (outcome === undefined) return 'already';
   // The rest of a repair is more urgent, and its final check reports a replica without a link.
   if (context.plan.operation !== 'fix') await untilMasterIsReached(step.node, step.master, context);
   return outcome;
@@ -24,7 +33,7 @@ async function follow({ node, master }: Replicate, context: MoveContext): Promis
   // A master must be empty, and Redis deletes the keys of an atomic migration after it has ended.
   if (masterId === undefined && view.keyCount > 0) await untilTrimmed(context.pool.at(node), context);
   // A replica of a dead master is never elected. A repair has judged its masters itself.
-  if (masterId !== undefined && context.plan.operation !== 'fix')
+  if ((masterId !== undefined || view.keyCount > 0) && context.plan.operation !== 'fix')
     await untilMasterAnswers(node, master, context);
   await untilCopyIsSpare(node, view.lines, context);
   const command = ['CLUSTER', 'REPLICATE', master.id];

@@ -11,7 +11,7 @@ import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { WaitReplicaSync } from '../plan/steps/waits.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
-import { askFailedIds, presenceOf } from '../survey/presence.ts';
+import { presenceOf, refuseFailed } from '../survey/presence.ts';
 
 const answering = { timeoutMs: 1000 };
 
@@ -27,10 +27,7 @@ export async function waitReplicaSync(
   return waitFor(context, giveUp, async () => {
     const views = await tryAskNodes(context.pool, [replica]);
     if (typeof views === 'string') {
-      if ((await askFailedIds([master], context.pool)).has(replica.id))
-        throw new TribError('failed', `${nameOfRef(replica)} has failed.`, {
-          hint: `See ${advice`trib check`}.`,
-        });
+      await refuseFailed(replica, [master], context.pool);
       return stillWaiting(context, views);
     }
     const [ofReplica] = views;

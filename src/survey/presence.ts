@@ -4,7 +4,9 @@ import { isRefused } from '../client/dial.ts';
 import type { RequestOptions } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
-import type { NodeRef } from '../plan/plan.ts';
+import { advice } from '../core/advice.ts';
+import { TribError } from '../core/errors.ts';
+import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import { fetchNodes } from './cluster-nodes.ts';
 
 /**
@@ -43,6 +45,16 @@ export async function askFailedIds(members: readonly NodeRef[], pool: ClientPool
   const ask = (member: NodeRef) => fetchNodes(pool.at(member), { timeoutMs: 1000 }).catch(ifFailed([]));
   const lines = (await Promise.all(members.slice(0, maxWitnesses).map(ask))).flat();
   return new Set(lines.flatMap(({ id, flags }) => (flags.includes('fail') ? id : [])));
+}
+
+/** For a node that a step needs, and that does not answer. Throws a TribError if these members report it as failed. */
+export async function refuseFailed(
+  node: NodeRef,
+  members: readonly NodeRef[],
+  pool: ClientPool,
+): Promise<void> {
+  if ((await askFailedIds(members, pool)).has(node.id))
+    throw new TribError('failed', `${nameOfRef(node)} has failed.`, { hint: `See ${advice`trib check`}.` });
 }
 
 /** For a node that is gone: the error that names the server at its address, if there is one. */

@@ -14,26 +14,33 @@ import { advice } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { ownLineOf } from '../../survey/cluster-nodes.ts';
+import { askFailedIds } from '../../survey/presence.ts';
 import { introduce } from '../../transfer/meets.ts';
 
 /** Time before the first MEET, and between further ones. */
 const nudgeAfterMs = 30;
 const nudgePauseMs = 400;
+const electionMs = 10_000;
 
 export async function waitAgreement(step: WaitAgreement, context: StepContext): Promise<Outcome> {
   let nextNudgeMs = nudgeAfterMs;
   let nudged = false;
+  const refuseOutage = watchOutage(context);
   const giveUp = (reason: string) =>
     new TribError('timeout', `The nodes do not agree: ${reason}.`, {
       hint: `To see the differences, use ${advice`trib check`}.`,
     });
   return waitFor(context, giveUp, async ({ elapsedMs }) => {
     const { nodes, views } = await queryRelevant(step.nodes, context);
-    if (typeof views === 'string') return views;
+    if (typeof views === 'string') {
+      await refuseOutage(nodes);
+      return views;
+    }
     const outdated = outdatedPairs(views, { ...step, nodes });
     const [example] = outdated;
     if (example === undefined) {
@@ -53,6 +60,25 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
     const reason = `${formatAddress(viewer.address)} does not know the state of ${formatAddress(told.address)} yet`;
     return stillWaiting(context, reason, outdated.length);
   });
+}
+
+/** The result throws a TribError once a master has been marked as failed for longer than an election takes. A move waits for its masters. */
+function watchOutage({ plan, pool, clock }: StepContext): (nodes: readonly NodeRef[]) => Promise<void> {
+  let sinceMs: number | undefined;
+  return async (nodes) => {
+    if (stepsOf(plan.steps, 'move-slots').length > 0) return;
+    const failedIds = await askFailedIds(nodes, pool);
+    const failed = nodes.find(({ id }) => failedIds.has(id));
+    sinceMs = failed && (sinceMs ?? clock.monotonicMs());
+    if (failed !== undefined && clock.monotonicMs() - (sinceMs ?? 0) >= electionMs)
+      throw new TribError(
+        'timeout',
+        `${formatAddress(failed.address)} has failed, and no replica has replaced it.`,
+        {
+          hint: `Its slots are not served. See ${advice`trib check`}.`,
+        },
+      );
+  };
 }
 
 /** Queries all nodes, except dead ones that have no slots or were removed. A string is a reason to wait. */

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { MoveContext } from '../../../src/move/context.ts';
 import type { NodeRef } from '../../../src/plan/plan.ts';
+import { nodeFlag } from '../../../src/protocol/bus/wire.ts';
 import { release } from '../../../src/steps/release.ts';
 import { replicate } from '../../../src/steps/replicate.ts';
 import { stepContext, testPool } from '../../helpers/fakes/step-context.ts';
@@ -33,6 +34,8 @@ it.each([
   'replace the master, master, restarts at once, redis-6.0, 15000, REPLICATE 1, unsaved',
   'replace the master, new node, reboots, valkey-9.1, 15000, NUMPAT 2, unsaved',
   // No step waits for a node that is marked as failed.
+  'apply a file that replaces the replica, new node, stays dead, redis-6.0, 2000, 60',
+  'apply a file that moves the replica, master, stays dead, redis-6.0, 2000, 36, unsaved',
   'replace a master without replicas, master, stays dead, redis-7.0, 2000, REPLICATE 1',
   'replace the replica, new node, stays dead, redis-7.0, 2000, SAVECONFIG 1',
   'apply a file that replaces the replica, master, stays dead, redis-7.0, 2000, MEET 1',
@@ -102,6 +105,25 @@ describe('While a replica redirects its clients before it leaves', () => {
       text: expect.stringMatching(/stays in the cluster, because its replacement \S+ has failed since/),
       keys: 80,
     });
+  });
+
+  it('it stays for as long as the others report its replacement as failed', async () => {
+    const { network, scheduler } = currentWorld() as World;
+    let [clearedMs, leftMs] = [Number.POSITIVE_INFINITY, 0];
+    const unwatch = network.watch((_, packet) => {
+      if (packet.includes('\nFORGET\r')) leftMs = scheduler.timeMs;
+    });
+    const { code } = await leave('replace-node', ({ master, spare }) => {
+      const marking = scheduler.every(0.05, () => {
+        const seen = master.core.state.node(spare.id);
+        if (seen !== undefined) seen.flags |= nodeFlag.fail;
+      });
+      scheduler.after(1500, () => {
+        marking.cancel();
+        clearedMs = scheduler.timeMs;
+      });
+    }).finally(unwatch);
+    expect([code, leftMs >= clearedMs]).toEqual([0, true]);
   });
 
   it('it stays if its replacement is no replica any more', async () => {
@@ -206,6 +228,32 @@ describe('A plan that adds a node', () => {
     });
     return { spare, ...(await scene.run('replace-node', scene.source.address, spare.address, '--yes')) };
   }
+
+  it('keeps a new node that has won its election unheard from undoing later writes', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, run } = await start({ spares: 1, config: { 'repl-diskless-load': 'disabled' } });
+    const spare = cluster.spares[0] as Server;
+    let reconnect = (): void => {};
+    const unwatch = world.network.watch(() => {
+      if (slotCount(spare) === 0) return;
+      unwatch();
+      reconnect = cluster.isolate(spare);
+      spare.cutPower();
+    });
+    await run('replace-node', source.address, spare.address, '--yes');
+    expect(await source.call('SET', keyOf(0, 100), 'later')).toBe('OK');
+    await spare.boot();
+    reconnect();
+    await cluster.untilWell();
+    expect(await cluster.ownersOf(0)[0]?.call('GET', keyOf(0, 100))).toBe('later');
+    expect((await run('resume', '--yes')).code).toBe(0);
+  });
+
+  it('goes on if a replica of the old master fails', async () => {
+    const scene = await start({ spares: 1, nodeTimeoutMs: 2000 });
+    const replica = scene.cluster.replicasOf(scene.source)[0] as Server;
+    expect(await atPromotion(scene, () => replica.cutPower())).toMatchObject({ code: 0 });
+  });
 
   it('does not let new keys hide what a restart of the new master has cost', async () => {
     const scene = await start({ spares: 1, config: { 'repl-diskless-load': 'disabled' } });
