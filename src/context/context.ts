@@ -86,6 +86,8 @@ export interface Failovers {
 }
 
 export const defaultJoinTimeoutMs = 60_000;
+/** A master that is marked as failed has a successor after this time, unless the election has failed. */
+export const electionMs = 10_000;
 
 /** For `poll`: the usual limits of a wait for the cluster. */
 export function joinLimits({ clock, signal, joinTimeoutMs }: Context) {

@@ -7,7 +7,7 @@ import { ifSilent } from '../client/command.ts';
 import { peerOfLine } from '../client/peer.ts';
 import { isUp } from '../cluster/node-state.ts';
 import { nodeById, type Topology } from '../cluster/topology.ts';
-import { type Outcome, reportingWait, waitFor } from '../context/context.ts';
+import { electionMs, type Outcome, reportingWait, waitFor } from '../context/context.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -32,7 +32,7 @@ export function orphansIn(topology: Topology): Set<string> {
 
 /**
  * Waits until the master answers, or another replica has replaced it. `seen`: the node's CLUSTER NODES of just now.
- * Throws a TribError after the join timeout, if the node itself is elected, or if the master has restarted and lacks keys.
+ * Throws a TribError if no successor comes, if the node itself is elected, or if the master has restarted and lacks keys.
  */
 export async function untilCopyIsSpare(
   node: NodeRef,
@@ -42,6 +42,7 @@ export async function untilCopyIsSpare(
   if (context.orphans.has(node.id) || ownLineOf(seen)?.masterId === undefined) return 'already';
   const name = nameOfRef(node);
   let lines = seen;
+  let deadAtMs = Number.POSITIVE_INFINITY;
   const giveUp = (reason: string) =>
     new TribError('timeout', `${name} keeps its data, which may be the only copy: ${reason}.`, {
       hint: `Do not stop it. See: ${advice`trib check ${name}`}`,
@@ -53,7 +54,12 @@ export async function untilCopyIsSpare(
     if (isMaster(own) && own.slots.length > 0) throw electedMeanwhile(name);
     const master = lines.find(({ id }) => id === own?.masterId);
     const reason = master?.slots.length ? await whyDown(master, name, context) : undefined;
-    if (reason !== undefined) report(reason, attempt);
+    if (reason === undefined) return undefined;
+    // A master that has returned keeps the mark for a while.
+    const isDead = master?.flags.includes('fail') === true && master.linkState !== 'connected';
+    deadAtMs = isDead ? Math.min(deadAtMs, attempt.elapsedMs) : Number.POSITIVE_INFINITY;
+    if (attempt.elapsedMs - deadAtMs >= electionMs) throw giveUp(reason);
+    report(reason, attempt);
     return reason;
   });
 }

@@ -9,7 +9,7 @@
 import { ifFailed, ifThrown, reasonToWait } from '../../client/command.ts';
 import { describeLink, missingAmong } from '../../cluster/links.ts';
 import { allAgreeAboutSlots, lineIn, type NodeView, slotSignature } from '../../cluster/topology.ts';
-import { type Outcome, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
+import { electionMs, type Outcome, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
@@ -25,7 +25,6 @@ import { introduce } from '../../transfer/meets.ts';
 /** Time before the first MEET, and between further ones. */
 const nudgeAfterMs = 30;
 const nudgePauseMs = 400;
-const electionMs = 10_000;
 
 export async function waitAgreement(step: WaitAgreement, context: StepContext): Promise<Outcome> {
   let nextNudgeMs = nudgeAfterMs;
