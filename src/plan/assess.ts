@@ -54,7 +54,8 @@ export function remedyFor(plan: Plan, topology: Topology): string {
   const absent = stepsOf(plan.steps, 'join').find(
     ({ node }) => needs.has(node.id) && nodeById(topology, node.id)?.view === undefined,
   );
-  if (lost.length === 0 && absent !== undefined)
+  // The journal of a move may have the only copies of keys, and --forget deletes it.
+  if (lost.length === 0 && absent !== undefined && stepsOf(plan.steps, 'move-slots').length === 0)
     return `If ${nameOfRef(absent.node)} can be started again, do that and run this command again. Otherwise drop the plan with ${advice`trib resume ${seed} --forget`}, and see ${advice`trib check ${seed}`}.`;
   if (lost.length === 0)
     return hasOnlyProblems ? 'Once that is resolved, run this command again.' : 'Make a new plan.';

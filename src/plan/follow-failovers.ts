@@ -20,7 +20,7 @@ import type { NodeLine, OpenSlot } from '../protocol/text/nodes.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import type { Plan } from './plan.ts';
-import { masterNow, ownsSlots, shardsIn } from './shards.ts';
+import { masterNow, ownsSlots, replicasBeforeMoves, shardsIn } from './shards.ts';
 import { followStep, mastersIn, type Step, stepsOf } from './steps/kinds.ts';
 import type { MoveSlots } from './steps/move-slots.ts';
 import type { Replicate } from './steps/replicate.ts';
@@ -44,6 +44,10 @@ interface Situation {
 export function followFailovers(plan: Plan, topology: Topology): Plan {
   if (plan.operation === 'create') return plan;
   const now = mastersOfToday(plan, topology);
+  const replaced = replicasBeforeMoves(plan.steps)
+    .map(({ master }) => master)
+    .filter((master) => nodeById(topology, master.id)?.view === undefined && now(master).id !== master.id)
+    .map(({ id }) => id);
   // IDs of replicas that earlier steps promote, before later steps name them as masters.
   const promoted = new Set<string>();
   const unlessPromoted = (node: NodeRef): NodeRef => (promoted.has(node.id) ? node : now(node));
@@ -52,9 +56,19 @@ export function followFailovers(plan: Plan, topology: Topology): Plan {
     const promotes = promotedBy(step);
     if (promotes !== undefined && nodeById(topology, promotes)?.role !== 'master') promoted.add(promotes);
     const followed = follow(step, { plan, topology, now: unlessPromoted });
-    return followed === undefined ? [] : [followed];
+    return followed === undefined ? [] : withoutNodes(followed, replaced);
   });
   return { ...plan, steps };
+}
+
+/** A new master that its replica has replaced had joined before, so the plan no longer needs it. */
+function withoutNodes(step: Step, ids: readonly string[]): Step[] {
+  if (ids.length === 0) return [step];
+  if (step.kind === 'wait-joined' || step.kind === 'wait-serving')
+    return [{ ...step, nodes: step.nodes.filter(({ id }) => !ids.includes(id)) }];
+  if (step.kind === 'join' || step.kind === 'release') return ids.includes(step.node.id) ? [] : [step];
+  const isCopy = step.kind === 'copy-functions' || step.kind === 'copy-setup';
+  return isCopy && ids.includes(step.target.id) ? [] : [step];
 }
 
 /** Updates one step when those before it are done; undefined if nothing is left to do. */
