@@ -26,6 +26,7 @@ import { cancelMigration } from '../steps/cancel-migration.ts';
 import { announceSlots } from '../steps/claims/announce.ts';
 import { dropClaim, takeSlots } from '../steps/claims/run.ts';
 import { copyFunctions, copyLibraries } from '../steps/copy-functions.ts';
+import { confirmPromotions } from '../steps/failover/confirm.ts';
 import { failover, takeOver } from '../steps/failover/run.ts';
 import { forget } from '../steps/forget.ts';
 import { gatherKeys } from '../steps/gather-keys.ts';
@@ -104,6 +105,7 @@ export async function execute(
       await runStep(step, { ...context, atomic: undefined });
     await secureMoves(context, false);
     await confirmNewMembers(uninterruptible(context));
+    await confirmPromotions(context);
   } catch (error) {
     await changed.setBack(context);
     // What cannot be examined at once is left to the next run.

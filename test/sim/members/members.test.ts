@@ -343,9 +343,45 @@ describe('A plan that adds a node', () => {
     expect([replica.role, await replica.call('DBSIZE')]).toEqual(['master', 80]);
   });
 
+  it('is resumed, with the copies of --durable, while such a master is down', async () => {
+    const world = currentWorld() as World;
+    const { master, replica, args, run } = await replaceShard(true);
+    const trib = startTrib(world, [...args, '--durable']);
+    let batches = 0;
+    const unwatch = world.network.watch((_, packet) => {
+      if (!packet.includes('\nMIGRATE\r')) return;
+      if (++batches === 4) master.stallReplication();
+      if (batches !== 6) return;
+      trib.kill('SIGKILL');
+      master.cutPower();
+    });
+    await trib.exited.finally(unwatch);
+    await until(() => replica.role === 'master', 'the election');
+    const { code, text } = await run('resume', '--yes');
+    expect([code, await replica.call('DBSIZE')], text).toEqual([0, 80]);
+  });
+
   it('says so if that master gets its replica only after its slots', async () => {
     const { master, args } = await replaceShard(false);
     const { stdout } = await startTrib(currentWorld() as World, [...args, '--dry-run']).exited;
     expect(stdout).toContain(`${master.address} has no live replica.`);
+  });
+});
+
+describe('failover', () => {
+  simulated();
+
+  it('fails if the promoted replica falls silent before the end', async () => {
+    const { cluster, source, run } = await start({ nodeTimeoutMs: 2000 });
+    const replica = cluster.replicasOf(source)[0] as Server;
+    const { network } = currentWorld() as World;
+    let looks = 0;
+    const unwatch = network.watch((to, packet) => {
+      if (slotCount(replica) === 0 || to.localPort !== replica.port || !packet.includes('\nNODES\r')) return;
+      if (++looks === 2) replica.cutPower();
+    });
+    await source.call('CONFIG', 'SET', 'cluster-replica-validity-factor', '0');
+    const { code, text } = await run('failover', replica.address).finally(unwatch);
+    expect([code, text]).toEqual([1, expect.stringContaining('was promoted, but does not answer')]);
   });
 });
