@@ -29,7 +29,7 @@ import { hasBug } from '../../protocol/text/releases.ts';
 import { isMasterAlready, isMasterAway, versionFrom } from '../../protocol/text/server-replies.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
-import { isMaster } from '../../survey/cluster-nodes.ts';
+import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { probeClientPort } from '../../transfer/migrate/probe-port.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
@@ -62,6 +62,13 @@ export async function failover(step: Failover, context: StepContext): Promise<Ou
   try {
     await sendFailover(replica, way, context);
     await untilPromoted(step, context);
+    // Until its master has heard of the result, trib may be the only one that has. A new cluster has no writes to undo.
+    if (
+      way === 'manual' &&
+      context.plan.operation !== 'create' &&
+      !(await hasSteppedDown(step.master, context))
+    )
+      outranking = outrank();
     if (await outranking) await refuseOutranked(step, context);
     return 'done';
   } catch (error) {
@@ -72,6 +79,15 @@ export async function failover(step: Failover, context: StepContext): Promise<Ou
     timer.cancel();
     await outranking;
   }
+}
+
+/** False if the master still claims its slots after `handOverMs`. */
+function hasSteppedDown(master: NodeRef, { pool, clock }: StepContext): Promise<boolean> {
+  const hasNoSlots = async (): Promise<boolean> => {
+    const lines = await fetchNodes(pool.at(master), { timeoutMs: usualMs }).catch(ifFailed([]));
+    return !ownLineOf(lines)?.slots.length;
+  };
+  return poll(hasNoSlots, { clock, timeoutMs: handOverMs });
 }
 
 /** A replica that returns from its silence takes itself for the master until it hears of the higher epoch. Throws a TribError. */

@@ -371,6 +371,27 @@ describe('A plan that adds a node', () => {
 describe('failover', () => {
   simulated();
 
+  it('undoes no write if only trib has heard of the election when the replica falls silent', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, run } = await start({ nodeTimeoutMs: 15_000 });
+    const replica = cluster.replicasOf(source)[0] as Server;
+    let writing: Promise<unknown> | undefined;
+    const silence = async (): Promise<unknown> => {
+      const reconnect = cluster.isolate(replica);
+      await world.sleep(500);
+      replica.pause();
+      await world.sleep(7000);
+      return source.call('SET', keyOf(0, 100), 'later').finally(reconnect);
+    };
+    const unwatch = world.network.watch(() => {
+      if (slotCount(replica) > 0) writing ??= silence();
+    });
+    const { code } = await run('failover', replica.address).finally(unwatch);
+    await cluster.untilWell();
+    const value = await cluster.ownersOf(0)[0]?.call('GET', keyOf(0, 100));
+    expect([code, await writing, value]).toEqual([1, 'OK', 'later']);
+  });
+
   it('fails if the promoted replica falls silent before the end', async () => {
     const { cluster, source, run } = await start({ nodeTimeoutMs: 2000 });
     const replica = cluster.replicasOf(source)[0] as Server;
