@@ -14,7 +14,9 @@ import type { ActivateMasters, Activation } from '../plan/steps/activate-masters
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
 import { introduce } from '../transfer/meets.ts';
-import { failover, isServing, takeOver } from './failover/run.ts';
+import { isServing } from './failover/promote.ts';
+import { failover } from './failover/run.ts';
+import { takeOver } from './failover/take-over.ts';
 
 /**
  * Interval of MEET commands, which make nodes exchange slots and roles at once instead of with the next regular

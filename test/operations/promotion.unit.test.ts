@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parseNodes } from '../../src/protocol/text/nodes.ts';
-import { hasWon } from '../../src/steps/failover/run.ts';
+import { hasWon } from '../../src/steps/failover/promote.ts';
 
 const [young, old, other] = ['a', 'b', 'c'].map((letter) => letter.repeat(40)) as [string, string, string];
 

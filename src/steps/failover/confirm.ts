@@ -1,6 +1,6 @@
 /** Makes sure, at the end of `trib failover`, that its replicas still serve. The wait before that passes over failed nodes. */
 
-import { ifFailed } from '../../client/command.ts';
+import { asFailure } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
@@ -11,10 +11,11 @@ import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 /** Throws a TribError. */
 export async function confirmPromotions({ plan, pool }: StepContext): Promise<void> {
   for (const { replica } of plan.operation === 'failover' ? stepsOf(plan.steps, 'failover') : []) {
-    const own = await fetchOwnNode(pool.at(replica)).catch(ifFailed(undefined));
-    if (own?.slots.length) continue;
-    const state = own === undefined ? 'does not answer any more' : 'has lost its slots again';
-    throw new TribError('failed', `${nameOfRef(replica)} was promoted, but ${state}.`, {
+    const own = await fetchOwnNode(pool.at(replica)).catch(asFailure);
+    if (!(own instanceof TribError) && own?.slots.length) continue;
+    const state =
+      own instanceof TribError ? `cannot be asked any more. ${own.message}` : 'has lost its slots again.';
+    throw new TribError('failed', `${nameOfRef(replica)} was promoted, but ${state}`, {
       hint: `Before you stop any node of its shard, see ${advice`trib check`}.`,
     });
   }

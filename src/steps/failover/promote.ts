@@ -1,0 +1,170 @@
+/**
+ * Sends CLUSTER FAILOVER. The reply OK only means that the failover has started, so this waits for its result.
+ * Source: Redis cluster.c clusterHandleManualFailover.
+ */
+
+import { ConnectionBroke, ifThrown, ReplyError, reasonToWait, refusal } from '../../client/command.ts';
+import { isFailing } from '../../cluster/merge.ts';
+import type { NodeView } from '../../cluster/topology.ts';
+import { joinLimits, type StepContext, stillWaiting } from '../../context/context.ts';
+import { note } from '../../context/events.ts';
+import { advice } from '../../core/advice.ts';
+import { TribError } from '../../core/errors.ts';
+import { type Attempt, poll } from '../../core/poll.ts';
+import type { NodeRef } from '../../plan/plan.ts';
+import type { Failover, FailoverWay } from '../../plan/steps/failover.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { isMasterAlready, isMasterAway } from '../../protocol/text/server-replies.ts';
+import { askNode } from '../../survey/ask-node.ts';
+import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
+import { isMaster } from '../../survey/cluster-nodes.ts';
+
+/**
+ * A server gives up a manual failover after 5 s; elections take slightly longer. A busy server gets a second attempt.
+ */
+const attemptMs = 7000;
+/** A failover takes less unless something holds it up. */
+const usualMs = 1000;
+const pauseMs = 100;
+
+/** Throws a TribError. */
+export async function promote(step: Failover, context: StepContext): Promise<void> {
+  await sendFailover(step.replica, step.way, context);
+  await untilPromoted(step, context);
+}
+
+export function isServing(view: Pick<NodeView, 'id' | 'lines'>): boolean {
+  const own = view.lines.find(({ id }) => id === view.id);
+  return own?.flags.includes('master') === true && own.slots.length > 0;
+}
+
+/**
+ * True if the node serves because it won an election against this master.
+ *
+ * A node that won an election a few seconds ago and has become a replica again still counts the old votes: it
+ * promotes itself at once, with its old epoch, until the other nodes correct it. A former master that already
+ * replicates the node shows the node's epoch. Source: cluster.c clusterHandleSlaveFailover (failover_auth_count),
+ * clusterGenNodeDescription.
+ */
+export function hasWon(view: Pick<NodeView, 'id' | 'lines'>, master: Pick<NodeRef, 'id'>): boolean {
+  const own = view.lines.find(({ id }) => id === view.id);
+  const former = view.lines.find(({ id }) => id === master.id);
+  if (!isMaster(own) || (!isServing(view) && former?.slots.length !== 0)) return false;
+  return former === undefined || former.masterId === own.id || own.configEpoch > former.configEpoch;
+}
+
+/** A replica refuses while its bus link to the master is being made, which takes a moment. */
+const busLinkMs = 2000;
+
+async function sendFailover(node: NodeRef, way: FailoverWay, context: StepContext): Promise<void> {
+  const { pool, clock } = context;
+  const command = ['CLUSTER', 'FAILOVER', ...(way === 'manual' ? [] : [way.toUpperCase()])];
+  const send = async ({ count, renew }: Attempt) => {
+    const [reply] = await pool.at(node).pipeline([command]).catch(ifThrown(ConnectionBroke, []));
+    if (count === 1) renew();
+    // The reply was lost. A second command would abandon an election that the first has started.
+    if (reply === undefined) {
+      const isPromoted = async () => isServing(await askNode(pool, node));
+      return { reply, isEarly: !(await poll(isPromoted, { clock, timeoutMs: usualMs })) };
+    }
+    const isAway = reply instanceof ReplyError && isMasterAway(reply.message);
+    return { reply, isEarly: isAway && (await askNode(pool, node)).masterLinkUp === true };
+  };
+  const { reply } = await poll(send, {
+    clock,
+    timeoutMs: busLinkMs,
+    pauseMs,
+    until: ({ isEarly }) => !isEarly,
+  });
+  // An earlier failover may have succeeded just now.
+  if (!(reply instanceof ReplyError) || isMasterAlready(reply.message)) return;
+  if (isMasterAway(reply.message)) {
+    throw new TribError(
+      'unsafe',
+      `${formatAddress(node.address)} is not connected to its master, which therefore cannot hand over.`,
+      {
+        hint: 'To promote it anyway, use trib failover with --force. Writes that it has not received are lost.',
+      },
+    );
+  }
+  throw refusal(node.address, command, reply);
+}
+
+const afterElection = ` If its shard had a failover within the last four node timeouts, wait that long, then use ${advice`trib resume`}.`;
+const strongerWays: Readonly<Record<FailoverWay, string>> = {
+  manual: `${afterElection} To promote the replica without its master, use trib failover with --force; to skip the vote of the other masters too, with --takeover.`,
+  force: `${afterElection} To skip the vote of the other masters, use --takeover instead of --force.`,
+  takeover: '',
+};
+
+async function untilPromoted({ replica, master, way }: Failover, context: StepContext): Promise<void> {
+  const name = formatAddress(replica.address);
+  let [isMistaken, wasUnlinked, willPass, isSilent] = [false, false, false, false];
+  let [attempts, maxAttempts, attemptAtMs] = [1, 2, 0];
+  const giveUp = (reason: string | undefined) =>
+    isSilent
+      ? new TribError('timeout', `It is unknown whether ${name} was promoted: ${reason}.`, {
+          hint: `See ${advice`trib check`}.`,
+        })
+      : new TribError('timeout', `${name} was not promoted: ${reason}.`, {
+          hint: `The slots keep their owner. See ${advice`trib check`}.${strongerWays[way]}`,
+        });
+  // A replica that has lost an election, as right after another one, stands again after four node timeouts.
+  const retryMs = 4 * (await askNodeTimeoutMs(context.pool.at(replica))) + 1000;
+  const standsAgain = retryMs - 1000 <= context.joinTimeoutMs;
+  const secondMs = standsAgain ? Math.max(attemptMs, retryMs) : attemptMs;
+  // Each attempt makes the clients of the master wait, so there are two, and a third if a lost link has spoilt one.
+  const mayRepeat = (): boolean => attempts < maxAttempts;
+  const timeoutMs = (): number =>
+    willPass
+      ? attemptAtMs + (mayRepeat() ? secondMs : 0) + attemptMs
+      : Math.min(context.joinTimeoutMs, 2 * attemptMs);
+  const whyNot = async (attempt: Attempt): Promise<string | undefined> => {
+    willPass = false;
+    const view = await askNode(context.pool, replica).catch(reasonToWait);
+    isSilent = typeof view === 'string';
+    if (typeof view === 'string') return view;
+    if (hasWon(view, master)) return undefined;
+    const wasMistaken = isMistaken;
+    isMistaken = isServing(view);
+    const isUnlinked = way === 'manual' && view.masterLinkUp === false;
+    if (isUnlinked) [wasUnlinked, maxAttempts] = [true, 3];
+    const isOver = attempt.elapsedMs - attemptAtMs > (wasUnlinked ? attemptMs : secondMs) && !isUnlinked;
+    const isDue = isOver && mayRepeat();
+    if (isDue) [attempts, attemptAtMs, wasUnlinked] = [attempts + 1, attempt.elapsedMs, false];
+    // After the correction by other nodes, start the failover again.
+    if (isDue || (wasMistaken && !isMistaken)) await sendFailover(replica, way, context);
+    const reason = whyNotYet(view, master);
+    const hasMaster = view.lines.some((line) => line.id === master.id && line.linkState === 'connected');
+    willPass = standsAgain && (reason === noVotes || (isUnlinked && hasMaster));
+    stillWaiting(context, `${name} is not a master yet: ${reason}`);
+    return reason;
+  };
+  let isTold = false;
+  await poll(whyNot, {
+    ...{ ...joinLimits(context), timeoutMs, giveUp },
+    until: (reason) => reason === undefined,
+    onWait: (reason, { elapsedMs }) => {
+      if (!isTold && elapsedMs > usualMs) context.emit(note(`Waiting until ${name} is a master: ${reason}.`));
+      isTold = elapsedMs > usualMs;
+    },
+  });
+}
+
+const noVotes = 'its master has not handed over, or the other masters have not voted for it';
+
+/** The most likely reason, from the replica's own view. */
+function whyNotYet(view: NodeView, master: NodeRef): string {
+  if (isServing(view))
+    return 'it counts the votes of an earlier election, and the other nodes do not accept it';
+  const voters = view.lines.filter(({ flags, slots }) => flags.includes('master') && slots.length > 0);
+  const able = voters.filter((line) => line.linkState === 'connected' && !isFailing(line));
+  if (able.length <= voters.length / 2) {
+    return `it reaches only ${able.length} of ${voters.length} masters with slots, which is no majority`;
+  }
+  if (view.masterLinkUp === false)
+    return `it is not connected to its master ${formatAddress(master.address)}`;
+  const ofMaster = view.lines.find(({ id }) => id === master.id);
+  if (ofMaster?.slots.length === 0) return 'its master has no slots';
+  return noVotes;
+}

@@ -1,0 +1,60 @@
+/** Makes a new node a replica of a master, and promotes it once it has the data. */
+
+import { ifFailed } from '../../client/command.ts';
+import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
+import type { Outcome, StepContext } from '../../context/context.ts';
+import { TribError } from '../../core/errors.ts';
+import type { MoveContext } from '../../move/context.ts';
+import type { NodeRef } from '../../plan/plan.ts';
+import type { TakeOver } from '../../plan/steps/failover.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { askNode } from '../../survey/ask-node.ts';
+import { probeClientPort } from '../../transfer/migrate/probe-port.ts';
+import { replicate } from '../replicate.ts';
+import { waitReplicaSync } from '../wait-replica-sync.ts';
+import { hasWon, isServing } from './promote.ts';
+import { untilRejoinDelayEnds } from './rejoin-delay.ts';
+import { failover } from './run.ts';
+
+export async function takeOver(
+  { node, master }: TakeOver,
+  context: MoveContext,
+  beforePromotion?: () => Promise<void>,
+): Promise<Outcome> {
+  const before = await askNode(context.pool, node);
+  if (isServing(before)) return 'already';
+  const joinedMs = context.clock.monotonicMs();
+  try {
+    await replicate({ kind: 'replicate', node, master, formerMasterId: '' }, context);
+    await waitReplicaSync({ kind: 'wait-replica-sync', replica: node, master }, context);
+    await refuseClosedPort(node, master, context);
+    // Until then, a crash of the new master would leave its shard empty.
+    await untilAppendOnlyFile(context.pool.at(node), context);
+    // A bundled node that is alone does not count as a minority.
+    if (!before.isBundled) await untilRejoinDelayEnds(node, joinedMs, context);
+    await beforePromotion?.();
+    return await failover({ kind: 'failover', replica: node, master, way: 'manual' }, context);
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    // If the master dies, the cluster may elect this node.
+    const view = await askNode(context.pool, node).catch(ifFailed(undefined));
+    if (view !== undefined && hasWon(view, master)) return 'done';
+    throw error;
+  }
+}
+
+/** The new node has connected to its master, which does not show that replicas can connect to it. */
+async function refuseClosedPort(node: NodeRef, master: NodeRef, { pool, plan }: StepContext): Promise<void> {
+  if (!stepsOf(plan.steps, 'replicate').some((step) => step.master.id === node.id)) return;
+  const closed = await askNode(pool, master)
+    .then((view) => probeClientPort(pool, view, node, 'replication'))
+    .catch(ifFailed(undefined));
+  if (closed === undefined) return;
+  throw new TribError(
+    'unsafe',
+    `${nameOfRef(master)} cannot connect to ${formatAddress(closed.address)}, so its replicas may be unable to follow that node: ${closed.cause}.`,
+    { hint: `${nameOfRef(master)} is still the master. ${closed.remedy}.` },
+  );
+}
