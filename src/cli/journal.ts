@@ -80,9 +80,13 @@ export class Journal {
     return this.dir !== undefined && new EvidenceFolder(this.dir).leftFor(nodes).length > 0;
   }
 
-  forgetEvidenceOf(nodes: readonly { readonly id: string }[]): void {
-    const folder = this.dir === undefined ? undefined : new EvidenceFolder(this.dir);
-    folder?.forget(folder.leftFor(nodes));
+  /** Returns true if that has deleted copies of --durable. */
+  forgetEvidenceOf(nodes: readonly { readonly id: string }[]): boolean {
+    if (this.dir === undefined) return false;
+    const folder = new EvidenceFolder(this.dir);
+    const left = folder.leftFor(nodes);
+    folder.forget(left);
+    return left.some(({ records }) => legsIn(records).some(({ engine }) => engine === 'durable'));
   }
 
   /** A repair for each cluster that has the evidence of a move, but no plan that would use it. */

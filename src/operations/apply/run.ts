@@ -60,27 +60,48 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
     const saved = { ...options.plan, steps: options.plan.steps.filter((step) => !isRecoveryStep(step)) };
     await waitForNodes(seeds.length > 0 ? seeds : nodesInPlan(saved).map(({ address }) => address), context);
     const located = await relocated(saved, seeds, context.pool);
-    let found = await surveyFor(located, context);
+    const found = await surveyFor(located, context);
     const given = seeds.length > 0 ? relocate(located, found) : located;
     yield { type: 'surveyed', topology: found };
     refuseWhileTargetIsCutOff(given, found);
     const mending = mendingSteps(given, found);
-    if (mending.length > 0) {
-      const repair = plainPlan('fix', found.seed, mending, { ...given.options, engine: 'migrate' });
-      const finished = yield* runPlan(repair, found, { ...context, savePlan: undefined, left: [] });
-      if (finished.outcome !== 'done') return void (yield finished);
-      found = await surveyFor(given, context);
+    if (mending.length === 0) {
+      const finished = yield* runWithSuccessors(given, found, context);
+      return void (yield finished);
     }
-    const successions = given.operation === 'create' ? [] : successionsIn(given.steps, given, found);
-    for (const succession of successions) yield successionNote(succession);
-    const topology = withSuccessions(found, successions);
-    const plan = followFailovers(given, topology);
-    const left = leftEvidence(plan, topology, context).filter(
-      (one) => options.recoversAll === true || isOfPlan(one, given),
-    );
-    const finished = yield* runRest(plan, topology, { ...context, left });
-    yield finished;
+    const repair = plainPlan('fix', found.seed, mending, { ...given.options, engine: 'migrate' });
+    const repaired = yield* runPlan(repair, found, { ...context, savePlan: undefined, left: [] });
+    if (repaired.outcome !== 'done') return void (yield repaired);
+    try {
+      const finished = yield* runWithSuccessors(given, await surveyFor(given, context), context);
+      yield finished;
+    } catch (error) {
+      throw afterRepair(error);
+    }
   });
+}
+
+/** Refusals say that nothing was changed. */
+function afterRepair(error: unknown): unknown {
+  const unchanged = /^Nothing was changed/;
+  if (!(error instanceof TribError) || !error.hint?.match(unchanged)) return error;
+  const hint = error.hint.replace(unchanged, 'Nothing else was changed');
+  return new TribError(error.code, error.message, { hint, cause: error });
+}
+
+async function* runWithSuccessors(
+  given: Plan,
+  found: Topology,
+  context: Context & ApplyOptions,
+): AsyncGenerator<TribEvent, Finished> {
+  const successions = given.operation === 'create' ? [] : successionsIn(given.steps, given, found);
+  for (const succession of successions) yield successionNote(succession);
+  const topology = withSuccessions(found, successions);
+  const plan = followFailovers(given, topology);
+  const left = leftEvidence(plan, topology, context).filter(
+    (one) => context.recoversAll === true || isOfPlan(one, given),
+  );
+  return yield* runRest(plan, topology, { ...context, left });
 }
 
 /** Begins with the steps that the evidence of earlier runs calls for. */

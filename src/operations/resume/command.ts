@@ -125,13 +125,13 @@ function forget(
   journal: Journal,
   session: Session,
 ): void {
-  for (const { file, plan } of found) {
-    journal.forgetEvidenceOf(nodesInPlan(plan));
-    journal.forget(file);
-  }
+  const hadCopies = journal.forgetEvidenceOf(found.flatMap(({ plan }) => nodesInPlan(plan)));
+  for (const { file } of found) journal.forget(file);
   const deleted = found.map(({ plan }) => plan.operation);
   if (session.mode === 'human')
-    session.write(`Deleted plans: ${deleted.join(', ')}. The cluster was not changed.\n`);
+    session.write(
+      `Deleted plans: ${deleted.join(', ')}${hadCopies ? ', with the copies of --durable' : ''}. The cluster was not changed.\n`,
+    );
   else if (session.mode === 'events') writeResult(session, 'resume', { deleted });
   else session.write(`${JSON.stringify({ ok: true, deleted })}\n`);
   for (const { barred } of found) if (barred !== undefined) writeWarning(barred, session);

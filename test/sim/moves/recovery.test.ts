@@ -111,7 +111,12 @@ describe('The copies of a run that has died', () => {
 
   it('are deleted by resume --forget', async () => {
     const { run, journal } = await crashWithCopies();
-    expect([(await run('resume', '--forget')).code, readdirSync(journal)]).toEqual([0, []]);
+    const { code, text } = await run('resume', '--forget');
+    expect([code, text, readdirSync(journal)]).toEqual([
+      0,
+      expect.stringContaining('with the copies of --durable'),
+      [],
+    ]);
   });
 });
 
