@@ -22,6 +22,8 @@ export class Directory {
   readonly cutOff = new Set<string>();
   /** The IDs of the masters whose failover this run has followed. One that had no slots returns as a master. */
   readonly replaced = new Set<string>();
+  /** The IDs of the nodes that the plan adds, and to which it moves no slots. They never have the only copy of keys. */
+  readonly newcomers = new Set<string>();
   readonly #shared = new Set<string>();
   readonly #clusters = new Map<string, ReadonlySet<string>>();
   readonly #liveness = new Map<string, Liveness>();
@@ -72,8 +74,9 @@ export class Directory {
       else this.#emptyMasters.delete(id);
     }
     if (failedIds.size === 0 && this.#marked.size === 0) return;
+    const mayImport = (id: string): boolean => this.#emptyMasters.has(id) && !this.newcomers.has(id);
     const isDispensable = ({ id, slots, masterId }: NodeLine): boolean =>
-      failedIds.has(id) && slots.length === 0 && !failedIds.has(masterId) && !this.#emptyMasters.has(id);
+      failedIds.has(id) && slots.length === 0 && !failedIds.has(masterId) && !mayImport(id);
     // A new node may have the address of a failed one.
     for (const [liveness, atAddress] of groupBy(lines, (line) =>
       this.livenessAt(this.detours.get(line.id)?.address ?? peerOfLine(line).address),

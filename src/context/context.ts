@@ -47,6 +47,8 @@ export interface StepContext extends Context {
   readonly restarts: Restarts;
   /** IDs of the replicas whose master was down at the preflight already. */
   readonly orphans: ReadonlySet<string>;
+  /** The slots that the plan moves, or has moved in an earlier run. */
+  readonly received: SlotSet;
   /** Set if slots move by atomic migration. */
   readonly atomic?: Atomic | undefined;
   /** Set if a source can have time series. */
@@ -87,7 +89,16 @@ export interface Failovers {
 
 export const defaultJoinTimeoutMs = 60_000;
 /** A master that is marked as failed has a successor after this time, unless the election has failed. */
-export const electionMs = 10_000;
+const electionMs = 10_000;
+
+/** The result takes whether a master is marked as failed now, and is true once that has lasted for longer than an election. */
+export function watchElection(clock: Clock): (hasFailed: boolean) => boolean {
+  let sinceMs: number | undefined;
+  return (hasFailed) => {
+    sinceMs = hasFailed ? (sinceMs ?? clock.monotonicMs()) : undefined;
+    return sinceMs !== undefined && clock.monotonicMs() - sinceMs >= electionMs;
+  };
+}
 
 /** For `poll`: the usual limits of a wait for the cluster. */
 export function joinLimits({ clock, signal, joinTimeoutMs }: Context) {

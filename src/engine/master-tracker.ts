@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { ifFailed } from '../client/command.ts';
+import { peerOfLine } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { hasDeposed } from '../cluster/broken-moves.ts';
 import { isFailing } from '../cluster/merge.ts';
@@ -24,6 +25,7 @@ import { nodesOfShard, shardsIn } from '../plan/shards.ts';
 import { mastersIn, stepsOf } from '../plan/steps/kinds.ts';
 import { distinctNodes } from '../plan/steps/step-kind.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { presenceOf } from '../survey/presence.ts';
@@ -57,6 +59,8 @@ export class MasterTracker implements Failovers {
   readonly #reported = new Map<string, NodeRef>();
   readonly #restarts: RestartWatch;
   readonly #timer: Timer;
+  readonly #awaited = new Set<string>();
+  #isClosed = false;
   #looks = 0;
   /** A replica has last reported its master as failing. */
   #seesFailure = false;
@@ -67,6 +71,9 @@ export class MasterTracker implements Failovers {
     this.#plan = plan;
     this.#pool = context.pool.withoutRetries();
     this.#restarts = new RestartWatch({ ...context, pool: this.#pool });
+    const targets = stepsOf(plan.steps, 'move-slots').map(({ target }) => target.id);
+    for (const { node } of stepsOf(plan.steps, 'join'))
+      if (!targets.includes(node.id)) this.#pool.directory.newcomers.add(node.id);
     this.#timer = context.clock.every(answerTimeoutMs, () => void this.#lookForFailures(context));
   }
 
@@ -186,6 +193,7 @@ export class MasterTracker implements Failovers {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#timer.cancel();
     this.#restarts.close();
     this.#pool.close();
@@ -197,11 +205,24 @@ export class MasterTracker implements Failovers {
     const members = shardsIn(this.#plan).flatMap(nodesOfShard);
     const member = hasOverdueRequest ? members[this.#looks++ % members.length] : undefined;
     await Promise.all([
-      member && this.#fetchNodes(member),
+      member && this.#fetchNodes(member).then((lines) => this.#reportAwaited(lines, context)),
       // A source that is cut off from the cluster may answer every request.
       (hasOverdueRequest || this.#hasBars) &&
         unbarHeirs(this.#plan, (node) => this.#fetchNodes(node), context),
     ]);
+  }
+
+  /** Says once for which failed node the plan waits. */
+  #reportAwaited(lines: readonly NodeLine[], { emit }: Context): void {
+    for (const line of lines.filter(({ id, flags }) => flags.includes('fail') && !this.#awaited.has(id))) {
+      const address = this.#pool.addressOf(peerOfLine(line));
+      const { isOverdue, isDown } = this.#pool.directory.livenessAt(address);
+      if (!isOverdue || isDown || this.#isClosed) continue;
+      this.#awaited.add(line.id);
+      emit(
+        note(`Waiting: ${formatAddress(address)} does not answer, and the cluster has marked it as failed.`),
+      );
+    }
   }
 
   get #seeds(): NodeRef['address'][] {

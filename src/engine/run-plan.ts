@@ -4,7 +4,7 @@
  *     preflight -> approve -> claim -> survey and preflight again -> execute under guards -> account -> report
  */
 
-import type { Topology } from '../cluster/topology.ts';
+import { nodeById, type Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
 import { type Finished, type TribEvent, warning } from '../context/events.ts';
 import { Guards } from '../context/guards/guards.ts';
@@ -28,6 +28,7 @@ import type { NodeRef, Plan } from '../plan/plan.ts';
 import type { RuleResult } from '../plan/reports.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import { orphansIn } from '../steps/spare-copy.ts';
 import { accountForKeys, withLosses } from './account/account.ts';
@@ -172,6 +173,10 @@ async function* runApproved(
       evidence,
       restarts,
       orphans: orphansIn(present.topology),
+      received: SlotSet.fromRanges([
+        ...stepsOf(plan.steps, 'move-slots').flatMap(({ slots }) => slots),
+        ...(context.earlierTargets ?? []).flatMap(({ id }) => nodeById(present.topology, id)?.slots ?? []),
+      ]),
       atomic,
       rulesInTransit,
     };

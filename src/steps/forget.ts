@@ -17,6 +17,7 @@ import { formatAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { isOwnMaster, isUnknownNode } from '../protocol/text/server-replies.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
+import { saveConfig } from '../transfer/save-config.ts';
 import { untilReplaced } from './new-members.ts';
 import { redirectClients } from './redirect-clients.ts';
 import { electedMeanwhile, untilCopyIsSpare } from './spare-copy.ts';
@@ -136,7 +137,7 @@ async function untilDispensable(
 ): Promise<Outcome> {
   if (lines === undefined) return 'already';
   const outcome = await untilReplaced(node, step.nodes, context);
-  return outcome === 'done' ? outcome : untilCopyIsSpare(node, lines, context);
+  return outcome === 'done' ? outcome : untilCopyIsSpare(node, lines, context, context.received);
 }
 
 const inHandshake = (name: string): string => `${name} has a handshake in progress with another node`;
@@ -164,6 +165,6 @@ async function sendForget({ id }: Forget, node: NodeRef, { pool }: StepContext):
   await pool
     .at(node)
     .callUnless(['CLUSTER', 'FORGET', id], (text) => isUnknownNode(text) || isOwnMaster(text));
-  // FORGET does not sync nodes.conf, so a power failure would bring the node back. A refusal does no harm.
-  await pool.at(node).pipeline([['CLUSTER', 'SAVECONFIG']], { repeatable: true });
+  // A power failure would otherwise bring the node back.
+  await saveConfig(pool.at(node));
 }

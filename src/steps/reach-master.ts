@@ -1,7 +1,6 @@
 /**
- * Waits for the master of a new replica: until it answers, and until the replica has asked it for the data.
- * CLUSTER REPLICATE needs only the bus, so it succeeds
- * although a firewall keeps the replica from the client port. The copy itself may take minutes, and is not awaited.
+ * Waits for the master of a new replica: until it answers, and until the replica has asked it for the data. CLUSTER REPLICATE needs
+ * only the bus, so it succeeds although a firewall keeps the replica from the client port. The copy itself is not awaited.
  */
 
 import { ifFailed } from '../client/command.ts';

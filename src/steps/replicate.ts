@@ -10,6 +10,7 @@ import { stepsOf } from '../plan/steps/kinds.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { isAbsent } from '../survey/presence.ts';
+import { saveConfig } from '../transfer/save-config.ts';
 import { untilMasterAnswers, untilMasterIsReached } from './reach-master.ts';
 import { untilCopyIsSpare } from './spare-copy.ts';
 
@@ -42,7 +43,7 @@ async function follow({ node, master }: Replicate, context: MoveContext): Promis
     const reply = await context.pool.at(node).callUnless(command, isUnknownNode);
     return reply instanceof ReplyError ? reply : undefined;
   });
-  // REPLICATE does not sync nodes.conf. After a power failure the node would be a master, with the keys of its copy.
-  await context.pool.at(node).pipeline([['CLUSTER', 'SAVECONFIG']], { repeatable: true });
+  // After a power failure, the node would otherwise be a master, with the keys of its copy.
+  await saveConfig(context.pool.at(node));
   return 'done';
 }

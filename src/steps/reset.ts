@@ -49,7 +49,7 @@ export async function reset({ node }: Reset, context: MoveContext): Promise<Outc
       },
     );
   }
-  await untilCopyIsSpare(node, view.lines, context);
+  await untilCopyIsSpare(node, view.lines, context, context.received);
   // Servers that gossip forgotten nodes would refuse the old node ID for 60 s.
   const command = [
     'CLUSTER',

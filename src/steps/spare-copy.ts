@@ -1,13 +1,13 @@
 /**
- * Makes sure that the master of a replica still runs and has its keys, right before a step takes that replica out of its shard. The preflight
- * can be minutes old by then, and the replica of a dead master may have the only copy.
+ * Makes sure that the masters whose keys a node has, in memory or in old files, still run, right before a step takes that node out
+ * of its shard. The preflight can be minutes old by then, and the node may have the only copy of what a dead master had.
  */
 
 import { ifSilent } from '../client/command.ts';
 import { peerOfLine } from '../client/peer.ts';
 import { isUp } from '../cluster/node-state.ts';
 import { nodeById, type Topology } from '../cluster/topology.ts';
-import { electionMs, type Outcome, reportingWait, waitFor } from '../context/context.ts';
+import { type Outcome, reportingWait, waitFor, watchElection } from '../context/context.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -31,52 +31,71 @@ export function orphansIn(topology: Topology): Set<string> {
 }
 
 /**
- * Waits until the master answers, or another replica has replaced it. `seen`: the node's CLUSTER NODES of just now.
- * Throws a TribError if no successor comes, if the node itself is elected, or if the master has restarted and lacks keys.
+ * Waits until its master and the owners of `moved` answer, or have been replaced. `seen`: the node's CLUSTER NODES of just now.
+ * Throws a TribError if no successor comes, if the node itself is elected, or if its master has restarted and lacks keys.
  */
 export async function untilCopyIsSpare(
   node: NodeRef,
   seen: readonly NodeLine[],
   context: MoveContext,
+  moved = new SlotSet(),
 ): Promise<Outcome> {
-  if (context.orphans.has(node.id) || ownLineOf(seen)?.masterId === undefined) return 'already';
+  const isReplica = ownLineOf(seen)?.masterId !== undefined;
+  if (context.orphans.has(node.id) || (!isReplica && moved.size === 0)) return 'already';
   const name = nameOfRef(node);
   let lines = seen;
-  let deadAtMs = Number.POSITIVE_INFINITY;
   const giveUp = (reason: string) =>
     new TribError('timeout', `${name} keeps its data, which may be the only copy: ${reason}.`, {
       hint: `Do not stop it. See: ${advice`trib check ${name}`}`,
     });
-  const report = reportingWait(context, `the master of ${name} is down, so its copy may be needed`);
+  const isElectionOver = watchElection(context.clock);
+  const report = reportingWait(context, `a master is down, so the copy on ${name} may be needed`);
   return waitFor(context, giveUp, async (attempt) => {
     if (attempt.count > 1) lines = await fetchNodes(context.pool.at(node), answering).catch(ifSilent(lines));
     const own = ownLineOf(lines);
-    if (isMaster(own) && own.slots.length > 0) throw electedMeanwhile(name);
-    const master = lines.find(({ id }) => id === own?.masterId);
-    const reason = master?.slots.length ? await whyDown(master, name, context) : undefined;
+    if (isReplica && isMaster(own) && own.slots.length > 0) throw electedMeanwhile(name);
+    const masters = lines.filter(
+      (line) =>
+        line !== own &&
+        line.slots.length > 0 &&
+        (line.id === own?.masterId || moved.within(line.slots).size > 0),
+    );
+    const reasons = await Promise.all(
+      masters.map((master) => whyDown(master, master.id === own?.masterId ? name : undefined, context)),
+    );
+    const reason = reasons.find((one) => one !== undefined);
     if (reason === undefined) return undefined;
     // A master that has returned keeps the mark for a while.
-    const isDead = master?.flags.includes('fail') === true && master.linkState !== 'connected';
-    deadAtMs = isDead ? Math.min(deadAtMs, attempt.elapsedMs) : Number.POSITIVE_INFINITY;
-    if (attempt.elapsedMs - deadAtMs >= electionMs) throw giveUp(reason);
+    if (
+      isElectionOver(
+        masters.some(({ flags, linkState }) => flags.includes('fail') && linkState !== 'connected'),
+      )
+    )
+      throw giveUp(reason);
     report(reason, attempt);
     return reason;
   });
 }
 
-/** A master that is cut off from the cluster may still answer trib. Throws a TribError. */
-async function whyDown(master: NodeLine, replica: string, context: MoveContext): Promise<string | undefined> {
+/** A master that is cut off from the cluster may still answer trib. `replica`: the name of the node if it is one of this master. Throws a TribError. */
+async function whyDown(
+  master: NodeLine,
+  replica: string | undefined,
+  context: MoveContext,
+): Promise<string | undefined> {
   const { pool, evidence } = context;
   const peer = peerOfLine(master);
-  const name = formatAddress(pool.addressOf(peer));
-  if (master.flags.includes('fail')) return `the cluster has marked its master ${name} as failed`;
+  const address = formatAddress(pool.addressOf(peer));
+  const name = replica === undefined ? `the target ${address}` : `its master ${address}`;
+  if (master.flags.includes('fail')) return `the cluster has marked ${name} as failed`;
   const info = await pool.at(peer).info('default', answering).catch(ifSilent(undefined));
-  if (info === undefined) return `its master ${name} does not answer`;
+  if (info === undefined) return `${name} does not answer`;
+  if (replica === undefined) return undefined;
   await auditRestart(master.id, info, context, true);
   const owned = SlotSet.fromRanges(master.slots);
   // A repair is what follows a loss.
   if (context.plan.operation !== 'fix' && evidence.damage.some(({ slots }) => owned.within(slots).size > 0))
-    throw new TribError('failed', `${replica} keeps its data, because its master ${name} lacks keys.`);
+    throw new TribError('failed', `${replica} keeps its data, because ${name} lacks keys.`);
   return undefined;
 }
 

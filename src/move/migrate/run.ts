@@ -13,6 +13,7 @@ import { databasesOf } from '../../survey/databases.ts';
 import { keysIn, listKeys } from '../../survey/slot-keys.ts';
 import type { SlotKeys } from '../../transfer/keys-differ.ts';
 import { SizeGuard } from '../../transfer/migrate/size-guard.ts';
+import { saveConfig } from '../../transfer/save-config.ts';
 import type { StuckSlot } from '../../transfer/stuck-slot.ts';
 import { releaseSlots, replicateSlots } from '../actions.ts';
 import type { MoveContext } from '../context.ts';
@@ -154,10 +155,9 @@ async function verifyReleased(
   const lost = slots.filter((slot) => stateOf(slot) === 'unclaimed');
   await reclaimSlots(ends, lost, context);
   if (untold.length > 0) await releaseSlots(ends, untold);
-  // A server syncs nodes.conf only for a new epoch, so a power failure could take its last slots. A refusal does no harm.
-  const saving = ends.target.pipeline([['CLUSTER', 'SAVECONFIG']], { repeatable: true });
   await allEnded([
-    saving,
+    // A power failure could otherwise take its last slots.
+    saveConfig(ends.target),
     notifyOthers(ends, slots, context),
     closeOnReplicas(ends, new SlotSet(slots), context),
   ]);

@@ -9,7 +9,14 @@
 import { ifFailed, ifThrown, reasonToWait } from '../../client/command.ts';
 import { describeLink, missingAmong } from '../../cluster/links.ts';
 import { allAgreeAboutSlots, lineIn, type NodeView, slotSignature } from '../../cluster/topology.ts';
-import { electionMs, type Outcome, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
+import {
+  type Outcome,
+  reportingWait,
+  type StepContext,
+  stillWaiting,
+  waitFor,
+  watchElection,
+} from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
@@ -29,15 +36,19 @@ const nudgePauseMs = 400;
 export async function waitAgreement(step: WaitAgreement, context: StepContext): Promise<Outcome> {
   let nextNudgeMs = nudgeAfterMs;
   let nudged = false;
+  let report: ReturnType<typeof reportingWait> | undefined;
   const refuseOutage = watchOutage(context);
   const giveUp = (reason: string) =>
     new TribError('timeout', `The nodes do not agree: ${reason}.`, {
       hint: `To see the differences, use ${advice`trib check`}.`,
     });
-  return waitFor(context, giveUp, async ({ elapsedMs }) => {
+  return waitFor(context, giveUp, async (attempt) => {
+    const { elapsedMs } = attempt;
     const { nodes, views } = await queryRelevant(step.nodes, context);
     if (typeof views === 'string') {
       await refuseOutage(nodes);
+      report ??= reportingWait(context, views);
+      report(views, attempt);
       return views;
     }
     const outdated = outdatedPairs(views, { ...step, nodes });
@@ -63,13 +74,12 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
 
 /** The result throws a TribError once a master has been marked as failed for longer than an election takes. A move waits for its masters. */
 function watchOutage({ plan, pool, clock }: StepContext): (nodes: readonly NodeRef[]) => Promise<void> {
-  let sinceMs: number | undefined;
+  const isElectionOver = watchElection(clock);
   return async (nodes) => {
     if (stepsOf(plan.steps, 'move-slots').length > 0) return;
     const failedIds = await askFailedIds(nodes, pool);
     const failed = nodes.find(({ id }) => failedIds.has(id));
-    sinceMs = failed && (sinceMs ?? clock.monotonicMs());
-    if (failed !== undefined && clock.monotonicMs() - (sinceMs ?? 0) >= electionMs)
+    if (isElectionOver(failed !== undefined) && failed !== undefined)
       throw new TribError(
         'timeout',
         `${formatAddress(failed.address)} has failed, and no replica has replaced it.`,

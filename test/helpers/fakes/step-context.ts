@@ -13,6 +13,7 @@ import type { MoveContext } from '../../../src/move/context.ts';
 import { Evidence } from '../../../src/move/journal/evidence.ts';
 import { defaultMoveOptions } from '../../../src/plan/plan.ts';
 import { mastersIn } from '../../../src/plan/steps/kinds.ts';
+import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
 import { survey } from '../../../src/survey/survey.ts';
 
 /** A pool that is closed after the test. */
@@ -57,6 +58,7 @@ export function stepContext(pool: ClientPool, given: Partial<MoveContext> = {}):
     },
     restarts: { topology: { seed: { host: '', port: 0 }, nodes: [] }, vet: async () => [] },
     orphans: new Set(),
+    received: new SlotSet(),
     ...given,
   };
 }

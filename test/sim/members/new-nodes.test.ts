@@ -1,0 +1,246 @@
+/** A machine fails while a plan adds a node. */
+import { describe, expect, it } from 'vitest';
+import { until } from '../../helpers/servers/servers.ts';
+import { keyOf, start } from '../moves/four-slots.ts';
+import { slotCount } from '../servers/cluster.ts';
+import type { Server } from '../servers/server.ts';
+import { startTrib } from '../world/trib.ts';
+import { simulated } from '../world/vitest.ts';
+import { currentWorld, type World } from '../world/world.ts';
+import { writeTopology } from './jobs.ts';
+
+/** Stops the node at its first such command. */
+function stallAt(node: Server, word: string, ms: number): void {
+  const { network, scheduler } = currentWorld() as World;
+  const unwatch = network.watch((to, packet) => {
+    if (to.localPort !== node.port || !packet.includes(`\n${word}\r`)) return;
+    unwatch();
+    node.pause();
+    scheduler.after(ms, () => node.resume());
+  });
+}
+
+describe('A plan that adds a node', () => {
+  simulated();
+
+  it('is resumed beside a failed member of which the forgotten node has not heard', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, third, run } = await start({ spares: 1 });
+    const [spare, bystander] = [cluster.spares[0], cluster.replicasOf(third)[0]] as [Server, Server];
+    const trib = startTrib(world, ['replace-node', third.address, source.address, spare.address, '--yes']);
+    const unwatch = world.network.watch((_, packet) => packet.includes('\nFORGET\r') && trib.kill('SIGKILL'));
+    await trib.exited.finally(unwatch);
+    await bystander.crash();
+    await world.sleep(2 * cluster.nodeTimeoutMs);
+    expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
+  });
+
+  it('goes on if the master restarts with all keys during the copy, and counts its offset anew', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, run } = await start({ spares: 1, hasAof: true });
+    const nodes = [cluster.replicasOf(source)[0], cluster.spares[0]].map((node) => `${node?.address}`);
+    world.scheduler.after(500, () => source.crash().then(() => source.boot()));
+    expect(await run('replace-node', ...nodes, '--yes')).toMatchObject({ code: 0 });
+  });
+
+  it('claims no result of a promotion if the node fails at once', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, run } = await start({ spares: 1 });
+    const spare = cluster.spares[0] as Server;
+    await run('del-node', `${cluster.replicasOf(source)[0]?.address}`);
+    const unwatch = world.network.watch(() => {
+      if (slotCount(spare) === 0) return;
+      unwatch();
+      void spare.crash();
+    });
+    const { text } = await run('replace-node', source.address, spare.address, '--yes');
+    expect(text).toContain(`It is unknown whether ${spare.address} was promoted`);
+  });
+
+  /** Replaces the first master, and causes the fault when the new node has become a master. */
+  async function atPromotion(scene: Awaited<ReturnType<typeof start>>, fault: (node: Server) => unknown) {
+    const spare = scene.cluster.spares[0] as Server;
+    const unwatch = (currentWorld() as World).network.watch(() => {
+      if (!scene.cluster.replicasOf(spare).includes(scene.source)) return;
+      unwatch();
+      void fault(spare);
+    });
+    return { spare, ...(await scene.run('replace-node', scene.source.address, spare.address, '--yes')) };
+  }
+
+  it('goes on if a replica of the old master fails', async () => {
+    const scene = await start({ spares: 1, nodeTimeoutMs: 2000 });
+    const replica = scene.cluster.replicasOf(scene.source)[0] as Server;
+    expect(await atPromotion(scene, () => replica.cutPower())).toMatchObject({ code: 0 });
+  });
+
+  it('does not let new keys hide what a restart of the new master has cost', async () => {
+    const scene = await start({ spares: 1, config: { 'repl-diskless-load': 'disabled' } });
+    const { code, text } = await atPromotion(scene, async (node) => {
+      await node.crash();
+      await node.boot();
+      for (let index = 0; index < 10; index++) node.parts.databases[0]?.set(keyOf(0, 100 + index), 'new', -1);
+    });
+    expect([code, text]).toEqual([
+      1,
+      expect.stringMatching(/cannot tell.*has restarted. It found none missing/),
+    ]);
+  });
+
+  it.each([
+    ['swapdb', true],
+    ['disabled', false],
+  ])(
+    'has the new master on its disk before the old one is emptied, with repl-diskless-load %s',
+    async (load, saves) => {
+      const { cluster, source, run } = await start({ spares: 1, config: { 'repl-diskless-load': load } });
+      const spare = cluster.spares[0] as Server;
+      const { code, text } = await run('replace-node', source.address, spare.address, '--yes');
+      await spare.crash();
+      await spare.boot();
+      expect([code, text.includes('runs BGSAVE'), await spare.call('DBSIZE')]).toEqual([0, saves, 80]);
+    },
+  );
+
+  it('says how to go on if the replica that is to leave was elected', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, run } = await start({ spares: 1, nodeTimeoutMs: 2000 });
+    const [replica, spare] = [cluster.replicasOf(source)[0], cluster.spares[0]] as [Server, Server];
+    world.scheduler.after(300, () => source.cutPower());
+    await run('replace-node', replica.address, spare.address, '--yes');
+    await until(() => spare.report?.linkUp === true && cluster.masterOf(spare) === replica, 'the copy');
+    const advised = /trib failover \S+ (\S+)/.exec((await run('resume', '--yes')).text)?.[1];
+    await world.sleep(4 * cluster.nodeTimeoutMs);
+    const exits = [await run('failover', `${advised}`), await run('resume', '--yes')];
+    expect([advised, ...exits.map(({ code }) => code)]).toEqual([spare.address, 0, 0]);
+  });
+
+  it('ends soon if the new replica falls silent, and says how to give it up', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, run } = await start({ spares: 1, nodeTimeoutMs: 2000 });
+    const [replica, spare] = [cluster.replicasOf(source)[0], cluster.spares[0]] as [Server, Server];
+    const beginMs = world.scheduler.timeMs;
+    world.scheduler.after(500, () => spare.cutPower());
+    await run('replace-node', replica.address, spare.address, '--yes');
+    expect(world.scheduler.timeMs - beginMs).toBeLessThan(12_000);
+    expect((await run('resume', '--yes')).text).toMatch(/can be started again.*--forget/);
+  });
+
+  /** Replaces the first shard by two new nodes, or by a new master for its replica. */
+  async function replaceShard(hasNewReplica: boolean) {
+    const world = currentWorld() as World;
+    const scene = await start({ spares: 2 });
+    const { cluster, source } = scene;
+    const [master, spare] = cluster.spares as [Server, Server];
+    const old = cluster.replicasOf(source)[0] as Server;
+    const replica = hasNewReplica ? spare : old;
+    const staying = cluster.members.filter((node) => node !== source && node !== old);
+    const pairs = [
+      ...staying.map((node) => [node, cluster.masterOf(node)]),
+      [master, master],
+      [replica, master],
+    ];
+    const file = writeTopology(world, pairs as [Server, Server][]);
+    return {
+      ...scene,
+      master,
+      replica,
+      args: ['apply', file, '--prune', '--pipeline=10', '--rate=100', '--yes'],
+    };
+  }
+
+  it('gives a new master its new replica before any slot, so that the move survives its failure', async () => {
+    const world = currentWorld() as World;
+    const { master, replica, args } = await replaceShard(true);
+    let batches = 0;
+    world.network.watch((_, packet) => {
+      if (packet.includes('\nMIGRATE\r') && ++batches === 6) void master.crash();
+    });
+    const { code, stdout, stderr } = await startTrib(world, args).exited;
+    expect([code, stdout + stderr]).toEqual([1, expect.stringContaining('has failed since')]);
+    expect([replica.role, await replica.call('DBSIZE')]).toEqual(['master', 80]);
+  });
+
+  it('is resumed, with the copies of --durable, while such a master is down', async () => {
+    const world = currentWorld() as World;
+    const { master, replica, args, run } = await replaceShard(true);
+    const trib = startTrib(world, [...args, '--durable']);
+    let batches = 0;
+    const unwatch = world.network.watch((_, packet) => {
+      if (!packet.includes('\nMIGRATE\r')) return;
+      if (++batches === 4) master.stallReplication();
+      if (batches !== 6) return;
+      trib.kill('SIGKILL');
+      master.cutPower();
+    });
+    await trib.exited.finally(unwatch);
+    await until(() => replica.role === 'master', 'the election');
+    const { code, text } = await run('resume', '--yes');
+    expect([code, await replica.call('DBSIZE')], text).toEqual([0, 80]);
+  });
+
+  it('does not deny its own promotion of a replica when it then refuses the rest', async () => {
+    const world = currentWorld() as World;
+    const { source, target, master, replica, args, run } = await replaceShard(true);
+    const trib = startTrib(world, args);
+    const unwatch = world.network.watch((_, packet) => {
+      if (!packet.includes('\nIMPORTING\r')) return;
+      trib.kill('SIGKILL');
+      master.cutPower();
+    });
+    await trib.exited.finally(unwatch);
+    for (const node of [target, source]) await node.call('CLUSTER', 'SETSLOT', 5, 'NODE', target.id);
+    await world.sleep(15_000);
+    const { code, text } = await run('resume', '--yes');
+    expect([code, replica.role, text]).toEqual([
+      5,
+      'master',
+      expect.stringContaining('Nothing else was changed'),
+    ]);
+  });
+
+  it('keeps the files of the drained shard while no master serves its slots', async () => {
+    const world = currentWorld() as World;
+    const { source, master, replica, args } = await replaceShard(true);
+    const client = world.network.connect({ port: source.port }).on('error', () => {});
+    let resets = 0;
+    const unwatch = world.network.watch((_, packet) => {
+      if (packet.includes('\nRESET\r')) resets++;
+      if (packet.includes('\nNUMPAT\r') && master.isUp) for (const node of [master, replica]) node.cutPower();
+    });
+    const { code, stderr } = await startTrib(world, [...args, '--redirect-time=1']).exited.finally(unwatch);
+    client.destroy();
+    expect([code, stderr, resets]).toEqual([6, expect.stringContaining('keeps its data'), 0]);
+  });
+
+  it('does not wait for a new master without slots that the cluster has marked as failed', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, run } = await start({ spares: 1, nodeTimeoutMs: 2000 });
+    const spare = cluster.spares[0] as Server;
+    const unwatch = world.network.watch((_, packet) => packet.includes('\nREPLICATE\r') && spare.cutPower());
+    const beginMs = world.scheduler.timeMs;
+    const { code } = await run('replace-node', source.address, spare.address, '--yes').finally(unwatch);
+    expect(code).not.toBe(0);
+    expect(world.scheduler.timeMs - beginMs).toBeLessThan(12_000);
+  });
+
+  it.each([
+    ['is denied', (node: Server) => node.call('ACL', 'SETUSER', 'default', '-cluster|saveconfig')],
+    ['takes 20 s', (node: Server) => stallAt(node, 'SAVECONFIG', 20_000)],
+  ])('replaces a replica if CLUSTER SAVECONFIG %s', async (_, fault) => {
+    const { cluster, source, run } = await start({ spares: 1, nodeTimeoutMs: 30_000 });
+    const [replica, spare] = [cluster.replicasOf(source)[0], cluster.spares[0]] as [Server, Server];
+    await fault(spare);
+    const { code, text } = await run('replace-node', replica.address, spare.address, '--yes');
+    expect([code, cluster.replicasOf(source).map(({ address }) => address)], text).toEqual([
+      0,
+      [spare.address],
+    ]);
+  });
+
+  it('says so if that master gets its replica only after its slots', async () => {
+    const { master, args } = await replaceShard(false);
+    const { stdout } = await startTrib(currentWorld() as World, [...args, '--dry-run']).exited;
+    expect(stdout).toContain(`${master.address} has no live replica.`);
+  });
+});
