@@ -194,7 +194,7 @@ async function* runApproved(
     const defers = context.hasSequel === true && left.length > 0 && tally.isComplete;
     const { damage, reported } = evidence;
     if (defers && damage.length + reported.length > 0) return tally.finished('done');
-    const records = { tally, guards, staying, damage, reported };
+    const records = { tally, guards, staying, damage, reported, unsaved: evidence.unsaved };
     const failure = withLosses(tally.failure, yield* accountForKeys(present, records, context.pool));
     isReported = true;
     if (failure !== undefined) throw failure;

@@ -90,12 +90,12 @@ async function whyDown(
   if (master.flags.includes('fail')) return `the cluster has marked ${name} as failed`;
   const info = await pool.at(peer).info('default', answering).catch(ifSilent(undefined));
   if (info === undefined) return `${name} does not answer`;
-  if (replica === undefined) return undefined;
+  if (replica === undefined && !evidence.unsavedIds.has(master.id)) return undefined;
   await auditRestart(master.id, info, context, true);
   const owned = SlotSet.fromRanges(master.slots);
   // A repair is what follows a loss.
   if (context.plan.operation !== 'fix' && evidence.damage.some(({ slots }) => owned.within(slots).size > 0))
-    throw new TribError('failed', `${replica} keeps its data, because ${name} lacks keys.`);
+    throw new TribError('failed', `${replica ?? 'The node'} keeps its data, because ${name} lacks keys.`);
   return undefined;
 }
 

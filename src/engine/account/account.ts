@@ -17,7 +17,7 @@ import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
-import type { Damage } from '../../move/journal/records.ts';
+import type { Damage, Holding } from '../../move/journal/records.ts';
 import type { Account } from '../../plan/reports.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -30,6 +30,7 @@ import { batchesAtRisk, doubtAbout, doubtAfterStop, findMissing } from './in-fli
 import { examineKeys } from './observe.ts';
 import { type Counts, Recount } from './recount.ts';
 import type { StayingKeys } from './staying-keys.ts';
+import { doubtsAboutUnsaved } from './unsaved.ts';
 
 /** What a plan has recorded while it ran. */
 export interface Records {
@@ -40,6 +41,8 @@ export interface Records {
   readonly damage: readonly Damage[];
   /** The losses of an unfinished move, of which the operator has been told. */
   readonly reported: readonly Damage[];
+  /** The masters that have keys of the plan in none of their files. */
+  readonly unsaved: readonly Holding[];
 }
 
 /** Yields the account if the plan carries keys. Returns the losses that the operator has not accepted. */
@@ -67,11 +70,15 @@ export async function* accountForKeys(
     const counts = await recount.count(flows, tally);
     const evictions = await findEvictions(flows, facts, guards, recount);
     const evicted = sumOf(evictions, ({ keys }) => keys);
+    const damage = [
+      ...records.damage,
+      ...(await doubtsAboutUnsaved(tally.isComplete ? records.unsaved : [], recount)),
+    ];
     // A sync copies again what a target has lost, and compares both sides itself.
     const { losses, ...found } =
       facts.plan.operation === 'sync'
         ? { losses: [], missing: [] }
-        : await findLosses({ ...records, facts, flows, counts, evicted, recount });
+        : await findLosses({ ...records, damage, facts, flows, counts, evicted, recount });
     const { shortfall: _, ...numbers } = counts;
     const isSound =
       tally.failure === undefined && losses.length + evicted + reported.length === 0 && !('doubt' in found);

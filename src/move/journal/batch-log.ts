@@ -164,7 +164,7 @@ export class BatchLog implements BatchKeeper {
   async #checkpoint(): Promise<void> {
     const { target } = this.#ends;
     const isDurable = this.#leg.engine === 'durable';
-    if (isDurable && !(await saveTarget(target, this.#context))) return;
+    if (isDurable && (await saveTarget(target, this.#context)) === 'interrupted') return;
     const offset = await replicateSlots(this.#ends, [], this.#context);
     if (!isIntact(this.#leg.target, await target.info()))
       throw new EndChanged(`${formatAddress(target.address)} has failed over.`);

@@ -59,6 +59,8 @@ export class Evidence {
   readonly unresolved = new Map<string, readonly Damage[]>();
   /** Targets of earlier runs that may not have saved their keys. */
   readonly earlierTargets: NodeRef[] = [];
+  /** The IDs of the masters that have keys of the plan in none of their files. Any restart of these is a doubt. It is not written. */
+  readonly unsavedIds = new Set<string>();
   /** Set if a later run needs the evidence although all legs have ended. */
   isNeeded = false;
   readonly #storage: Storage | undefined;
@@ -102,6 +104,10 @@ export class Evidence {
 
   get holdings(): Holding[] {
     return [...this.#holdings.values()];
+  }
+
+  get unsaved(): Holding[] {
+    return this.holdings.filter(({ id }) => this.unsavedIds.has(id));
   }
 
   /** The size of the batch records that this run has written and kept. */

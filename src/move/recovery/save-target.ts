@@ -31,6 +31,8 @@ const hints = {
   unsynced: 'It could lose them in a power failure. See its log and its disk.',
 };
 
+type Saving = 'saved' | 'keeps no files' | 'interrupted';
+
 export class NotSaved extends TribError {
   /** The server has not tried. */
   readonly isRefused: boolean;
@@ -78,15 +80,17 @@ export class Disk {
 
 /**
  * Writes a snapshot if the target has save points and no append only file, or waits until that file is complete and synced.
- * Returns false if that is needed, but the operator has interrupted. Throws a NotSaved or another TribError.
+ * Throws a NotSaved or another TribError.
  */
-export function saveTarget(target: NodeClient, context: StepContext, disk = new Disk()): Promise<boolean> {
-  return context.guards.of(target).saving.run(async () => {
+export function saveTarget(target: NodeClient, context: StepContext, disk = new Disk()): Promise<Saving> {
+  const write = async (command: 'BGSAVE' | 'BGREWRITEAOF'): Promise<Saving> =>
+    (await disk.write(() => writeFile(target, command, context))) ? 'saved' : 'interrupted';
+  return context.guards.of(target).saving.run(async (): Promise<Saving> => {
     const [info, settings] = await Promise.all([
       infoOnceLoaded(target, [['INFO', 'persistence']]),
       askSettings(target, saveSettings),
     ]);
-    if (context.signal.aborted && infoNumber(info, 'rdb_changes_since_last_save') === 0) return true;
+    if (context.signal.aborted && infoNumber(info, 'rdb_changes_since_last_save') === 0) return 'saved';
     // A server without save points would load that snapshot at any later restart.
     if (!hasAppendOnlyFile(info) && settings === undefined)
       throw new NotSaved(
@@ -94,15 +98,14 @@ export function saveTarget(target: NodeClient, context: StepContext, disk = new 
         'it denies CONFIG GET, so trib cannot tell whether it keeps snapshots',
         'refused',
       );
-    if (!hasAppendOnlyFile(info))
-      return !settings?.get('save') || disk.write(() => writeFile(target, 'BGSAVE', context));
+    if (!hasAppendOnlyFile(info)) return settings?.get('save') ? write('BGSAVE') : 'keeps no files';
     const isDurable = context.moveOptions.durable === true;
     const policy = fsyncPolicyOf(settings);
-    if (isDurable && policy === 'no') return disk.write(() => writeFile(target, 'BGREWRITEAOF', context));
+    if (isDurable && policy === 'no') return write('BGREWRITEAOF');
     if (policy === 'everysec' && !context.signal.aborted) await untilSynced(target, context);
     else await untilRewritten(target, context);
     // After Ctrl-C, the server syncs by itself.
-    return !(isDurable && context.signal.aborted);
+    return isDurable && context.signal.aborted ? 'interrupted' : 'saved';
   });
 }
 

@@ -1,6 +1,7 @@
 /** Ends the evidence of a run: finds out whether a failure has cost keys, and has the targets save the others. */
 
 import { ConnectionLost, ifFailed } from '../../client/command.ts';
+import { peerOfLine } from '../../client/peer.ts';
 import { redisCli } from '../../cluster/remedy.ts';
 import { type Outcome, uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
@@ -12,10 +13,12 @@ import { type NodeRef, nameOfRef, skipsSave } from '../../plan/plan.ts';
 import type { DeleteOldCopies, PutBack } from '../../plan/steps/recovery.ts';
 import { distinctNodes } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { hasAppendOnlyFile, infoKeyCount } from '../../protocol/text/info.ts';
+import { readingOf } from '../../protocol/text/reading.ts';
 import { fetchNodes, fetchOwnNode, ownLineOf } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged } from '../ends.ts';
-import type { Leg } from '../journal/records.ts';
+import type { Holding, Leg } from '../journal/records.ts';
 import { auditMoves, failedLegs } from '../verdict/audit.ts';
 import { isIntact } from '../verdict/judge.ts';
 import { auditRestarts } from '../verdict/restarts.ts';
@@ -38,17 +41,19 @@ export async function putBack({ legIds }: PutBack, context: MoveContext): Promis
 /** `erasesFiles`: the plan is about to empty a node and its replicas, whose files may be the last copy. Throws a TribError. */
 export async function secureMoves(context: MoveContext, erasesFiles: boolean): Promise<void> {
   const { evidence } = context;
-  let [unjudged, settled]: [Leg[], Leg[]] = [[], []];
+  let [unjudged, settled, unsaved]: [Leg[], Leg[], Holding[]] = [[], [], []];
   for (let round = 1; evidence.legs.length + evidence.earlierTargets.length > 0; round++) {
     try {
       unjudged = await auditMoves(context);
-      settled = await settleAll(context, unjudged, erasesFiles);
+      ({ settled, unsaved } = await settleAll(context, unjudged, erasesFiles));
       break;
     } catch (error) {
       if (round === maxRounds || !(await isOfFailedTarget(error, context))) throw error;
     }
   }
   await auditRestarts(context);
+  if (unsaved.length > 0) evidence.setHoldings(unsaved);
+  for (const { id } of unsaved) evidence.unsavedIds.add(id);
   const oldCopies = await oldCopiesOf(context, unjudged);
   // They may be deleted only while the targets have the keys, so a later run has to judge these again.
   if (oldCopies.length > 0) await recordTransfers(evidence, context.pool);
@@ -68,14 +73,14 @@ async function isOfFailedTarget(error: unknown, context: MoveContext): Promise<b
   return isSilence && (await failedLegs(context.evidence.legs, context)).length > 0;
 }
 
-/** Returns the legs that may end. */
+/** Returns the legs that may end, and the targets that have their keys only in memory. */
 async function settleAll(
   context: MoveContext,
   unjudged: readonly Leg[],
   erasesFiles: boolean,
-): Promise<Leg[]> {
+): Promise<{ settled: Leg[]; unsaved: Holding[] }> {
   const { evidence } = context;
-  const settled: Leg[] = [];
+  const [settled, unsaved]: [Leg[], Holding[]] = [[], []];
   // A repair may still have to give that target a successor.
   if (unjudged[0] !== undefined && context.plan.operation !== 'fix') throw notCounted(unjudged[0]);
   const legs = evidence.legs.filter((leg) => !evidence.unresolved.has(leg.id) && !unjudged.includes(leg));
@@ -84,11 +89,11 @@ async function settleAll(
   const settleOne = async (target: NodeRef): Promise<void> => {
     const own = legs.filter((leg) => leg.target.id === target.id);
     const disk = getOrAdd(disks, target.address.host, () => new Disk());
-    if (
-      own.some((leg) => evidence.hasSent(leg)) ||
-      evidence.earlierTargets.some(({ id }) => id === target.id)
-    )
-      await save(target, { erasesFiles, disk }, context);
+    const hasKeys =
+      own.some((leg) => evidence.hasSent(leg)) || evidence.earlierTargets.some(({ id }) => id === target.id);
+    // It is read before the legs are found intact, so that no restart falls in between.
+    if (hasKeys && !(await save(target, { erasesFiles, disk }, context)))
+      unsaved.push(...(await volatileHoldingOf(target, context)));
     if (own.length > 0) settled.push(...(await settle(target, own, context)));
   };
   // Until an owner has saved the keys of a roll-back, only the snapshot of their former target has them.
@@ -98,7 +103,22 @@ async function settleAll(
   for (const some of [owners, targets.filter((target) => !owners.includes(target))])
     await allReported(some.map(settleOne), context);
   evidence.earlierTargets.length = 0;
-  return settled;
+  return { settled, unsaved };
+}
+
+/** Empty if it has an append only file. */
+async function volatileHoldingOf(
+  { id, address, busPort }: NodeRef,
+  { pool }: MoveContext,
+): Promise<Holding[]> {
+  const client = pool.at({ id, address });
+  const [info, lines] = await Promise.all([client.info(), fetchNodes(client)]);
+  if (hasAppendOnlyFile(info)) return [];
+  const replicas = lines
+    .filter(({ masterId }) => masterId === id)
+    .map((line) => ({ ...peerOfLine(line), busPort: line.busPort }));
+  const slots = ownLineOf(lines)?.slots ?? [];
+  return [{ id, address, busPort, ...readingOf(info), keys: infoKeyCount(info), slots, replicas }];
 }
 
 /** Throws the first error when all tasks have ended. Each other target may need the operator too, so its error is a warning. */
@@ -153,25 +173,24 @@ async function settle(node: NodeRef, legs: readonly Leg[], context: MoveContext)
   return legs.filter((leg) => !own?.importing.some(({ slot }) => evidence.stateOf(leg).slots.has(slot)));
 }
 
+/** Returns true if the keys are on its disk. */
 async function save(
   node: NodeRef,
   { erasesFiles, disk }: { readonly erasesFiles: boolean; readonly disk: Disk },
   context: MoveContext,
-): Promise<void> {
+): Promise<boolean> {
   const { pool, plan, moveOptions, emit } = context;
-  if (skipsSave(moveOptions)) return;
+  if (skipsSave(moveOptions)) return false;
   // After Ctrl-C, only --durable is worth the wait. Nobody has approved a repair without steps.
   const { signal } = moveOptions.durable === true ? uninterruptible(context) : context;
   const isUnapproved = plan.operation === 'fix' && plan.steps.length === 0;
   try {
-    if (
-      await saveTarget(
-        pool.at(node),
-        { ...context, signal: isUnapproved ? AbortSignal.abort() : signal },
-        disk,
-      )
-    )
-      return;
+    const saving = await saveTarget(
+      pool.at(node),
+      { ...context, signal: isUnapproved ? AbortSignal.abort() : signal },
+      disk,
+    );
+    if (saving !== 'interrupted') return saving === 'saved';
     emit(
       warning(
         `${nameOfRef(node)} has not saved the moved keys yet, and would lose them in a crash. To save them, run BGSAVE there.`,
@@ -181,6 +200,7 @@ async function save(
     if (!(error instanceof NotSaved) || (erasesFiles && !error.isRefused)) throw error;
     emit(warning(`${error.message} ${error.hint}`));
   }
+  return false;
 }
 
 /** Only a step of a later plan may delete them. */

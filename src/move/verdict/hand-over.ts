@@ -44,6 +44,7 @@ export async function handingOver<Result>(
     ...(former === undefined ? [] : [{ ...former, keys: 0 }]),
     { ...node, ...readingOf(now), keys, slots, replicas },
   ]);
+  if (keys > 0 && !hasAppendOnlyFile(now)) evidence.unsavedIds.add(node.id);
   // The reset of the former master empties its files.
   if (keys > 0 && !hasAppendOnlyFile(now) && !keepsCopyOnDisk(settings)) evidence.earlierTargets.push(node);
   return result;

@@ -51,8 +51,8 @@ export function hasRestarted(before: Holding | undefined, info: InfoFields | und
 }
 
 /**
- * For a master that is being replaced, and its successor. Their snapshots are as old as the copy, and new keys of clients would
- * hide what came later. So only an append only file acquits them. `info`: of the one that has restarted.
+ * For a master that is being replaced, its successor, and a target that has not saved. Their snapshots lack what came later, and new
+ * keys of clients would hide that. So only an append only file acquits them. `info`: of the one that has restarted.
  */
 export function recordRestartInHandOver(
   before: Holding,
@@ -115,12 +115,14 @@ export async function auditRestart(
   const before = evidence.holdings.find((holding) => holding.id === id);
   if (before === undefined || info === undefined || !hasRestarted(before, info)) return;
   const ofReadings = judgeBatch({ to: before }, historyOf(before, info));
-  const isHandOver = stepsOf(context.plan.steps, 'take-over').length > 0;
+  const isUnsaved = evidence.unsavedIds.has(id);
+  const isHandOver = isUnsaved || stepsOf(context.plan.steps, 'take-over').length > 0;
   // A replica has the keys of its master.
   if (info.get('role') === 'slave' || (ofReadings === 'kept' && !isHandOver)) {
     if (isFinal) evidence.setHoldings([{ ...before, ...readingOf(info) }]);
     return;
   }
+  if (isUnsaved && (await context.failovers.deposes(before, info.get('run_id') ?? ''))) return;
   const quickPool = pool.withoutRetries();
   const topology = await survey(quickPool, [before.address]).finally(() => quickPool.close());
   const isReplaced = before.replicas.some((replica) => nodeById(topology, replica.id)?.role === 'master');

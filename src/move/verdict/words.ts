@@ -110,6 +110,18 @@ export function describeRestart(is: Damage['is'], missing: number, master: Holdi
   return damageOf(is, share, message, hint);
 }
 
+/** For a master that has not saved what it has received. */
+export function describeSilence(master: Holding): Damage {
+  const [name, share] = [nameOfRef(master), { missing: 0, slots: master.slots, names: [] }];
+  const message = `trib cannot tell whether keys will be lost in ${nameSlots(SlotSet.fromRanges(master.slots))}: ${name} no longer answers, and may not have saved its keys.`;
+  const [replica] = master.replicas;
+  const hint =
+    replica === undefined
+      ? 'Count its keys when it is back.'
+      : `Do not start it again before a replica has replaced it. See ${advice`trib check ${nameOfRef(replica)}`}.`;
+  return damageOf('unknown', share, message, hint);
+}
+
 /** For the moment at which a loss is found. The move goes on, and may take long. */
 export function copyFilesNow({ source, target }: Leg, isTargetCutOff: boolean): string {
   const save = inMessage(redisCli(target, '--rdb', 'FILE'));
