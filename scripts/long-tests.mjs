@@ -87,6 +87,10 @@ const searches = {
     does: 'lets each machine of a shard fail in each way at each request of add-node, del-node, replace-node and apply',
     args: '[EVERY [SEED [PATTERN]]], or CASE [logs|packets]',
   },
+  promotions: {
+    does: 'lets each kind of failure strike at each packet of a planned failover, and looks for undone writes',
+    args: '[EVERY [SEED [PATTERN]]], or CASE [logs|packets]',
+  },
   moves: {
     does: 'lets each machine of a small move fail in each way at each request of trib, on each family of servers',
     args: '[EVERY [SEED [PATTERN]]], or CASE [logs|packets]',

@@ -22,8 +22,8 @@ export class Directory {
   readonly cutOff = new Set<string>();
   /** The IDs of the masters whose failover this run has followed. One that had no slots returns as a master. */
   readonly replaced = new Set<string>();
-  /** The IDs of the nodes that the plan adds, and to which it moves no slots. They never have the only copy of keys. */
-  readonly newcomers = new Set<string>();
+  /** The IDs of nodes to which the running plan moves no keys. Without slots, they have none. */
+  readonly nonTargets = new Set<string>();
   readonly #shared = new Set<string>();
   readonly #clusters = new Map<string, ReadonlySet<string>>();
   readonly #liveness = new Map<string, Liveness>();
@@ -74,7 +74,7 @@ export class Directory {
       else this.#emptyMasters.delete(id);
     }
     if (failedIds.size === 0 && this.#marked.size === 0) return;
-    const mayImport = (id: string): boolean => this.#emptyMasters.has(id) && !this.newcomers.has(id);
+    const mayImport = (id: string): boolean => this.#emptyMasters.has(id) && !this.nonTargets.has(id);
     const isDispensable = ({ id, slots, masterId }: NodeLine): boolean =>
       failedIds.has(id) && slots.length === 0 && !failedIds.has(masterId) && !mayImport(id);
     // A new node may have the address of a failed one.

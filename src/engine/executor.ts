@@ -27,6 +27,7 @@ import { announceSlots } from '../steps/claims/announce.ts';
 import { dropClaim, takeSlots } from '../steps/claims/run.ts';
 import { copyFunctions, copyLibraries } from '../steps/copy-functions.ts';
 import { confirmPromotions } from '../steps/failover/confirm.ts';
+import { Unheard } from '../steps/failover/outrank.ts';
 import { failover } from '../steps/failover/run.ts';
 import { takeOver } from '../steps/failover/take-over.ts';
 import { forget } from '../steps/forget.ts';
@@ -187,8 +188,8 @@ async function throughFailovers(step: Step, context: MoveContext): Promise<Outco
     try {
       return await runStep(current, context);
     } catch (error) {
-      if (!(error instanceof TribError) || error instanceof KeysDiffer || failovers === maxFailovers)
-        throw error;
+      const isFinal = error instanceof KeysDiffer || error instanceof Unheard || failovers === maxFailovers;
+      if (!(error instanceof TribError) || isFinal) throw error;
       const next: Step | undefined = await context.failovers.followFailure(current, context);
       if (next === undefined) return 'done';
       const mayRepeat = kindOf(step).pacing === 'none' && !runsOnce.includes(step.kind) && failovers === 0;

@@ -71,9 +71,7 @@ export class MasterTracker implements Failovers {
     this.#plan = plan;
     this.#pool = context.pool.withoutRetries();
     this.#restarts = new RestartWatch({ ...context, pool: this.#pool });
-    const targets = stepsOf(plan.steps, 'move-slots').map(({ target }) => target.id);
-    for (const { node } of stepsOf(plan.steps, 'join'))
-      if (!targets.includes(node.id)) this.#pool.directory.newcomers.add(node.id);
+    for (const { id } of nonTargetsOf(plan)) this.#pool.directory.nonTargets.add(id);
     this.#timer = context.clock.every(answerTimeoutMs, () => void this.#lookForFailures(context));
   }
 
@@ -279,6 +277,14 @@ export class MasterTracker implements Failovers {
     this.#pool.directory.replaced.add(former.id);
     emit(successionNote({ former, master }));
   }
+}
+
+/** In a move or a repair, any member can have become a target in a failover. */
+function nonTargetsOf(plan: Plan): NodeRef[] {
+  const targets = stepsOf(plan.steps, 'move-slots').map(({ target }) => target.id);
+  const members = targets.length > 0 || plan.operation === 'fix' ? [] : shardsIn(plan).flatMap(nodesOfShard);
+  const joining = stepsOf(plan.steps, 'join').map(({ node }) => node);
+  return [...members, ...joining].filter(({ id }) => !targets.includes(id));
 }
 
 export function successionNote({ former, master }: Succession): TribEvent {

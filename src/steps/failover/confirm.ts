@@ -1,22 +1,35 @@
 /** Makes sure, at the end of `trib failover`, that its replicas still serve. The wait before that passes over failed nodes. */
 
 import { asFailure } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
 import type { StepContext } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { nameOfRef } from '../../plan/plan.ts';
+import type { Failover } from '../../plan/steps/failover.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
+import { askOpinions } from './opinions.ts';
 
 /** Throws a TribError. */
 export async function confirmPromotions({ plan, pool }: StepContext): Promise<void> {
-  for (const { replica } of plan.operation === 'failover' ? stepsOf(plan.steps, 'failover') : []) {
-    const own = await fetchOwnNode(pool.at(replica)).catch(asFailure);
-    if (!(own instanceof TribError) && own?.slots.length) continue;
-    const state =
-      own instanceof TribError ? `cannot be asked any more. ${own.message}` : 'has lost its slots again.';
-    throw new TribError('failed', `${nameOfRef(replica)} was promoted, but ${state}`, {
-      hint: `Before you stop any node of its shard, see ${advice`trib check`}.`,
-    });
+  for (const step of plan.operation === 'failover' ? stepsOf(plan.steps, 'failover') : []) {
+    const reason = await whyNotServing(step, pool);
+    if (reason !== undefined)
+      throw new TribError('failed', `${nameOfRef(step.replica)} was promoted, but ${reason}`, {
+        hint: `Before you stop any node of its shard, see ${advice`trib check`}.`,
+      });
   }
+}
+
+async function whyNotServing(step: Failover, pool: ClientPool): Promise<string | undefined> {
+  const own = await fetchOwnNode(pool.at(step.replica)).catch(asFailure);
+  if (own instanceof TribError) return `cannot be asked any more. ${own.message}`;
+  if (!own?.slots.length) return 'has lost its slots again.';
+  // A takeover is meant to do without the majority.
+  if (step.way === 'takeover') return undefined;
+  const { forReplica, answers } = await askOpinions(step, pool);
+  return 2 * forReplica > answers
+    ? undefined
+    : `only ${forReplica} of ${answers} nodes take it for a working master.`;
 }

@@ -14,6 +14,7 @@ import { askNode } from '../../survey/ask-node.ts';
 import { probeClientPort } from '../../transfer/migrate/probe-port.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
+import { Unheard } from './outrank.ts';
 import { hasWon, isServing } from './promote.ts';
 import { untilRejoinDelayEnds } from './rejoin-delay.ts';
 import { failover } from './run.ts';
@@ -37,7 +38,7 @@ export async function takeOver(
     await beforePromotion?.();
     return await failover({ kind: 'failover', replica: node, master, way: 'manual' }, context);
   } catch (error) {
-    if (!(error instanceof TribError)) throw error;
+    if (!(error instanceof TribError) || error instanceof Unheard) throw error;
     // If the master dies, the cluster may elect this node.
     const view = await askNode(context.pool, node).catch(ifFailed(undefined));
     if (view !== undefined && hasWon(view, master)) return 'done';

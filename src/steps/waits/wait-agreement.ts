@@ -36,7 +36,7 @@ const nudgePauseMs = 400;
 export async function waitAgreement(step: WaitAgreement, context: StepContext): Promise<Outcome> {
   let nextNudgeMs = nudgeAfterMs;
   let nudged = false;
-  let report: ReturnType<typeof reportingWait> | undefined;
+  const report = reportingWait(context, 'not all nodes answer, and the cluster has not replaced them yet');
   const refuseOutage = watchOutage(context);
   const giveUp = (reason: string) =>
     new TribError('timeout', `The nodes do not agree: ${reason}.`, {
@@ -47,7 +47,6 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
     const { nodes, views } = await queryRelevant(step.nodes, context);
     if (typeof views === 'string') {
       await refuseOutage(nodes);
-      report ??= reportingWait(context, views);
       report(views, attempt);
       return views;
     }

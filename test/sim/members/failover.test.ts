@@ -5,8 +5,16 @@ import { slotCount } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
 import { currentWorld, type World } from '../world/world.ts';
+import { caseNamed, tryCase } from './promotion.ts';
 
 type Scene = Awaited<ReturnType<typeof start>>;
+
+it.each(['master, freezes, redis-6.0, 15000, 3', 'replica, is cut off, redis-7.0, 2000, 23'])(
+  'A planned failover undoes no write: %s',
+  async (name) => {
+    expect(await tryCase(caseNamed(name)), `npm run test:long -- promotions '${name}'`).toEqual([]);
+  },
+);
 
 describe('failover', () => {
   simulated();
@@ -92,6 +100,25 @@ describe('failover', () => {
     expect([code, await writing]).toEqual([1, 'OK']);
     await cluster.untilWell();
     expect(await cluster.ownersOf(0)[0]?.call('GET', keyOf(0, 100))).toBe('later');
+  });
+
+  it('undoes no write if the replica is cut off together with a master that has heard of the election', async () => {
+    const world = currentWorld() as World;
+    let writing: Promise<unknown> | undefined;
+    const { cluster, code, text } = await failOver(({ cluster, source, target, replica }) => {
+      const reconnect = cluster.isolate(replica, target);
+      writing = world.sleep(12_000).then(() => source.call('SET', keyOf(0, 100), 'later').finally(reconnect));
+    });
+    expect([code, await writing, text.includes('failed over to')]).toEqual([1, 'OK', false]);
+    await cluster.untilWell();
+    expect(await cluster.ownersOf(0)[0]?.call('GET', keyOf(0, 100))).toBe('later');
+  });
+
+  it('changes no epoch, and fails, if as many nodes have heard of the election as have not', async () => {
+    const { code, text, bumps } = await failOver(({ cluster, target, replica }) =>
+      cluster.isolate(replica, target, cluster.replicasOf(target)[0] as Server),
+    );
+    expect([code, bumps, text]).toEqual([1, 0, expect.stringContaining('too few nodes confirm that')]);
   });
 
   it('leaves the shard to the replica if it is the master that has not heard of the election', async () => {

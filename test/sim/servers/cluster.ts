@@ -147,9 +147,10 @@ export class Cluster {
     return (await this.#until(whyNot, 3 * this.nodeTimeoutMs + 5000)) ?? this.whyNotWhole;
   }
 
-  /** Returns what connects it again. */
-  isolate(node: Server): () => void {
-    for (const other of this.all) if (other !== node) this.#network.disconnect(node, other);
+  /** Cuts these nodes off from the others. Returns what connects them again. */
+  isolate(...nodes: Server[]): () => void {
+    for (const node of nodes)
+      for (const other of this.all) if (!nodes.includes(other)) this.#network.disconnect(node, other);
     return () => {
       this.#network.reconnect();
       for (const each of this.all) if (each.isRunning) each.resume();

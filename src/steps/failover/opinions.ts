@@ -1,0 +1,56 @@
+/** Asks all nodes who serves a shard after a failover. Its master and its replica can both be cut off, and still answer trib. */
+
+import { ifFailed } from '../../client/command.ts';
+import { type Peer, peerOfLine } from '../../client/peer.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { isFailing, isSettled } from '../../cluster/merge.ts';
+import type { Failover } from '../../plan/steps/failover.ts';
+import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { fetchNodes } from '../../survey/cluster-nodes.ts';
+
+export const answering = { timeoutMs: 1000 };
+
+export interface Opinions {
+  /** The nodes that list it with slots, and not as failing. */
+  readonly forMaster: number;
+  readonly forReplica: number;
+  readonly answers: number;
+  /** Without the nodes that were known to have failed. */
+  readonly members: number;
+}
+
+/** Throws no TribError. */
+export async function askOpinions({ master, replica }: Failover, given: ClientPool): Promise<Opinions> {
+  const pool = given.withoutRetries();
+  try {
+    const known = (await Promise.all([linesOf(master, pool), linesOf(replica, pool)])).flat();
+    const working = known.filter((line) => isSettled(line) && !line.flags.includes('fail'));
+    const nodes = new Map([...working.map(peerOfLine), master, replica].map((node) => [node.id, node]));
+    const views = await Promise.all(Array.from(nodes.values(), (node) => linesOf(node, pool)));
+    const countFor = ({ id }: Peer): number =>
+      views.filter((lines) =>
+        lines.some((line) => line.id === id && line.slots.length > 0 && !isFailing(line)),
+      ).length;
+    const answers = views.filter(({ length }) => length > 0).length;
+    return { forMaster: countFor(master), forReplica: countFor(replica), answers, members: nodes.size };
+  } finally {
+    pool.close();
+  }
+}
+
+/** The side that half of the members confirm, and most of those that answer. */
+export function winnerIn({
+  forMaster,
+  forReplica,
+  answers,
+  members,
+}: Opinions): 'master' | 'replica' | undefined {
+  const wins = (count: number): boolean => 2 * count >= members && 2 * count > answers;
+  if (wins(forMaster)) return 'master';
+  return wins(forReplica) ? 'replica' : undefined;
+}
+
+/** Empty if the node does not answer. */
+export function linesOf(node: Peer, pool: ClientPool): Promise<NodeLine[]> {
+  return fetchNodes(pool.at(node), answering).catch(ifFailed([]));
+}
