@@ -1,14 +1,14 @@
-/** Warns at the end of a run of unfinished plans that its success would hide. */
+/** Warns of unfinished plans that a run would overlook, or that its success would hide. */
 
 import { describeSplit } from '../cluster/broken-moves.ts';
 import { alternative, describeRemedies, type Remedy, seedsOf } from '../cluster/remedy.ts';
-import { countSlots, nodeById, type Topology } from '../cluster/topology.ts';
+import { countSlots, nodeById, slotHolders, type Topology } from '../cluster/topology.ts';
 import { type TribEvent, warning } from '../context/events.ts';
 import { advice, commandLine } from '../core/advice.ts';
 import { unfinishedMove } from '../move/journal/open.ts';
 import { splitShardsOf } from '../move/recovery/plan-shards.ts';
 import { describeBarred } from '../plan/hold-followers.ts';
-import type { Plan } from '../plan/plan.ts';
+import { type NodeRef, nameOfRef, type Plan } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
@@ -24,8 +24,11 @@ export class EarlierRuns {
 
   /** Call this for every event. `ownFile`: the plan of this run. */
   warningsBefore(event: TribEvent, ownFile: string | undefined): TribEvent[] {
-    if (event.type === 'planned' || event.type === 'checked' || event.type === 'surveyed')
+    if (event.type === 'planned' || event.type === 'checked' || event.type === 'surveyed') {
+      const isFirst = Object.keys(this.#seen).length === 0;
       this.#seen[event.type] = event.topology;
+      return isFirst ? this.#ofRemovals(event.topology) : [];
+    }
     if (event.type !== 'finished') return [];
     const ofDeletion = event.operation === 'delete-keys' ? this.#ofDeletion() : [];
     const ofMoves = event.operation === 'check' ? this.#ofMoves() : [];
@@ -70,6 +73,22 @@ export class EarlierRuns {
     const plans = this.#movesOf(topology);
     const splits = plans.flatMap((plan) => splitShardsOf(plan, topology));
     return [...splits.map(describeSplit).map(warning), unfinishedMove(topology)];
+  }
+
+  /** No member knows a replica that was forgotten just as its master failed. This comes before a repair can give up its slots. */
+  #ofRemovals(topology: Topology): TribEvent[] {
+    if (slotHolders(topology).every(({ view }) => view !== undefined)) return [];
+    const isMember = ({ id }: NodeRef): boolean => nodeById(topology, id) !== undefined;
+    return this.#journal
+      .unfinished()
+      .filter(({ plan }) => stepsOf(plan.steps, 'forget').some(({ nodes }) => nodes.some(isMember)))
+      .flatMap(({ plan }) => stepsOf(plan.steps, 'reset'))
+      .filter(({ node }) => !isMember(node))
+      .map(({ node }) =>
+        warning(
+          `An unfinished run has removed ${nameOfRef(node)}, which may still have the keys of a master that is down. Before you give up any slot, see ${advice`trib check ${nameOfRef(node)}`}`,
+        ),
+      );
   }
 
   /** A command that is repeated finds the slots and roles in place, and would not mention these settings. */

@@ -51,7 +51,7 @@ describe('While a replica redirects its clients before it leaves', () => {
     at = 'NUMPAT',
   ) {
     const world = currentWorld() as World;
-    const { cluster, source: master, third } = await start({ spares: 1, nodeTimeoutMs: 15_000 });
+    const { cluster, source: master, third, run } = await start({ spares: 1, nodeTimeoutMs: 15_000 });
     const [replica, spare] = [cluster.replicasOf(master)[0], cluster.spares[0]] as [Server, Server];
     const client = world.network.connect({ port: replica.port }).on('error', () => {});
     const nodes = [third, replica, ...(command === 'replace-node' ? [spare] : [])].map(
@@ -65,7 +65,7 @@ describe('While a replica redirects its clients before it leaves', () => {
     });
     const { code, stdout, stderr } = await trib.exited;
     client.destroy();
-    return { code, text: stdout + stderr, keys: await replica.call('DBSIZE'), spare };
+    return { code, text: stdout + stderr, keys: await replica.call('DBSIZE'), spare, run };
   }
 
   it('it stays if its master fails, and is elected', async () => {
@@ -81,11 +81,14 @@ describe('While a replica redirects its clients before it leaves', () => {
       world.network.watch((to, packet) => {
         if (to.localPort === replica.port && packet.includes('\nPING\r') && master.isUp) master.cutPower();
       });
-    expect(await leave('del-node', afterwards, 'FORGET')).toMatchObject({
+    const { run, ...result } = await leave('del-node', afterwards, 'FORGET');
+    expect(result).toMatchObject({
       code: 6,
       text: expect.stringContaining('keeps its data, which may be the only copy'),
       keys: 80,
     });
+    const { text } = await run('fix', '--fix-with-unreachable-masters', '--allow-data-loss', '--dry-run');
+    expect(text).toContain('which may still have the keys of a master that is down');
   });
 
   it('it leaves if its master only stalls, and that master forgets it too', async () => {
