@@ -17,6 +17,8 @@ import { answering, askOpinions, linesOf, winnerIn } from './opinions.ts';
 
 /** The master holds its clients back for 5 s, and a node has 2 s to show that it runs. */
 const handOverMs = 3000;
+/** Redis 6.0 answers no request for those 5 s. A silent node is asked twice. */
+const afterPause = { timeoutMs: 3000 };
 
 /** The replica takes itself for the master, so no step may follow it there. */
 export class Unheard extends TribError {}
@@ -34,20 +36,19 @@ export async function withoutUnheardElection(
     if (!isWarned) context.emit(adviseBump(step));
     isWarned = true;
   };
-  const outrank = () => raiseEpoch(step.master, context, onRefusal);
-  const winner = async () => winnerIn(await askOpinions(step, context.pool));
-  // The master may be the one that is cut off. A higher epoch would then win the shard back from a replica that serves.
-  const outrankIfSilent = async () =>
-    (await isSilent(step.replica, context)) && (await winner()) === 'master' && outrank();
+  const outrank = () => outrankIfMaster(step, context, onRefusal);
+  const outrankIfSilent = async () => (await isSilent(step.replica, context)) && outrank();
   let outranking: Promise<boolean> | undefined;
   const timer = context.clock.after(handOverMs, () => (outranking = outrankIfSilent()));
   try {
     await promote();
     // Until its master has heard of the result, trib may be the only one that has.
-    const owner = (await hasSteppedDown(step, context)) ? 'replica' : await winner();
+    const owner = (await hasSteppedDown(step, context))
+      ? 'replica'
+      : winnerIn(await askOpinions(step, context.pool));
     if (owner === undefined) throw undecided(step);
-    if ((owner === 'master' && (await outrank())) || (await outranking)) await refuseOutranked(step, context);
-    else if (isWarned) throw promotedUnheard(step);
+    if ((await outranking) || (owner === 'master' && (await outrank()))) await refuseOutranked(step, context);
+    else if (isWarned || owner === 'master') throw promotedUnheard(step);
   } catch (error) {
     // It may have fallen silent in a later attempt.
     if (error instanceof TribError && !(error instanceof Unheard)) await outrankIfSilent();
@@ -93,14 +94,28 @@ async function isSilent(replica: NodeRef, context: StepContext): Promise<boolean
   return (await presenceOf(replica, { pool }, answering).finally(() => pool.close())) !== 'there';
 }
 
-async function raiseEpoch(master: NodeRef, { pool }: StepContext, onRefusal: () => void): Promise<boolean> {
-  const [reply] = await pool
-    .at(master)
-    .pipeline([['CLUSTER', 'BUMPEPOCH']], answering)
-    .catch(ifFailed([]));
-  const isRaised = reply !== undefined && !(reply instanceof ReplyError);
-  if (!isRaised) onRefusal();
-  return isRaised;
+/** Raises the epoch of the master if most nodes confirm that it still serves. Returns true if it has. */
+async function outrankIfMaster(
+  step: Failover,
+  context: StepContext,
+  onRefusal: () => void,
+): Promise<boolean> {
+  const pool = context.pool.withoutRetries();
+  try {
+    const master = pool.at(step.master);
+    // BUMPEPOCH must not wait in a queue: the shard may have another master by the time that it runs.
+    const answers = (await presenceOf(step.master, { pool }, afterPause)) === 'there';
+    // The master may be the one that is cut off. A higher epoch would then win the shard back from a replica that serves.
+    if (winnerIn(await askOpinions(step, pool)) !== 'master') return false;
+    const [reply] = answers
+      ? await master.pipeline([['CLUSTER', 'BUMPEPOCH']], answering).catch(ifFailed([]))
+      : [];
+    const isRaised = reply !== undefined && !(reply instanceof ReplyError);
+    if (!isRaised) onRefusal();
+    return isRaised;
+  } finally {
+    pool.close();
+  }
 }
 
 /** A replica that was cut off takes itself for the master until it hears of the higher epoch. Throws a TribError. */

@@ -114,6 +114,14 @@ describe('failover', () => {
     expect(await cluster.ownersOf(0)[0]?.call('GET', keyOf(0, 100))).toBe('later');
   });
 
+  it('raises the epoch after the pause if the master answers no request during it, as Redis 6.0 does', async () => {
+    const { code, text, bumps } = await failOver(({ cluster, source, replica }) => {
+      cluster.isolate(replica);
+      return source.call('CLIENT', 'PAUSE', 5000, 'ALL');
+    });
+    expect([code, bumps, text]).toEqual([1, 1, expect.stringContaining('is still the master')]);
+  });
+
   it('changes no epoch, and fails, if as many nodes have heard of the election as have not', async () => {
     const { code, text, bumps } = await failOver(({ cluster, target, replica }) =>
       cluster.isolate(replica, target, cluster.replicasOf(target)[0] as Server),
