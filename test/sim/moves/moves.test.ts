@@ -24,6 +24,10 @@ it.each([
     'valkey-9.1, migrate, trib and target, stays dead, ADDSLOTS 1, aof',
   ],
   ['a target without slots dies', 'redis-7.0, migrate, trib and target, stays dead, MIGRATE 1, new target'],
+  [
+    'its replica has not heard of its first slot',
+    'redis-6.0, migrate, trib then target, stays dead, 94, new target, writes',
+  ],
   ['a target without slots restarts', 'redis-7.0, migrate, target, restarts at once, MIGRATE 1, new target'],
   [
     'keys are lost at an atomic hand-over',

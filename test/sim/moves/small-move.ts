@@ -25,6 +25,7 @@ const clusterCronMs = 100;
 /** The plan begins with the announcement of the job. */
 const begin = /\nSETNAME\r/;
 const unconfirmedFile = /(?<=Their copies are in )\S+\.rdb/g;
+const promoteByHand = /Promote \S+: `trib fix \S+ --fix-with-unreachable-masters`/;
 /** Servers count an atomic import like writes of clients, and after two failures no offset tells them apart. */
 const doubtOfImport =
   /trib cannot tell whether keys were lost in slots? [\d,-]+: the target \S+ was replaced by \S+ It found none missing, but clients may have added keys, or created lost ones anew\./;
@@ -141,7 +142,7 @@ class SmallMove {
         isProvablyDeleted,
         isLostAndReplaced: (key) => replaced.includes(key) && this.#failure?.hadToLose(key, true) === true,
       }),
-      ...this.#outages(),
+      ...this.#outages(text),
     ];
   }
 
@@ -216,8 +217,11 @@ class SmallMove {
   }
 
   /** Only a failed master may take the cluster down, and only until an election can have ended. */
-  #outages(): string[] {
+  #outages(text: string): string[] {
     const failure = this.#failure;
+    // A replica that has not heard of the first slot of its master does not stand for election, so the operator must promote it.
+    if (failure?.hasNoHeir === true && this.#case.victim.startsWith('trib') && promoteByHand.test(text))
+      return [];
     const isOfMaster = failure !== undefined && failure.node !== this.#replica;
     let limitMs = isOfMaster ? failure.timeMs + 3 * nodeTimeoutMs : 0;
     // A master that returns with a first slot of which nobody has heard is still marked as failed, until the next PING.

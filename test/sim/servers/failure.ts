@@ -105,6 +105,8 @@ export class Failure {
   overMs: number | undefined;
   /** It had just taken slots, and no other node has heard of that. */
   hasUnannouncedSlots = false;
+  /** It had just taken its first slot, and its replicas have not heard of that. */
+  hasNoHeir = false;
   /** The keys that other nodes had right after it. */
   #survivingKeys = new Set<string>();
   /** It can return as the master however late: it had no slots, or an epoch of which no other node has heard. */
@@ -122,7 +124,8 @@ export class Failure {
     this.timeMs = world.scheduler.timeMs;
     this.#cluster = cluster;
     this.#replicationId = node.parts.replication.replicationId;
-    this.#formerMasters = cluster.replicasOf(node);
+    const replicas = cluster.replicasOf(node);
+    this.#formerMasters = replicas;
     node.unsavedSinceMs = Number.POSITIVE_INFINITY;
     const { configEpoch } = node.core.state.myself;
     const slotCount = node.core.state.myself.slots.size;
@@ -131,6 +134,11 @@ export class Failure {
       this.#survivingKeys = application.keysOn(others);
       const states = others.map(({ core }) => core.state);
       this.hasUnannouncedSlots = states.every((state) => (state.node(this.id)?.slots.size ?? 0) < slotCount);
+      const heirs = others.filter((other) => replicas.includes(other));
+      this.hasNoHeir =
+        slotCount > 0 &&
+        heirs.length > 0 &&
+        heirs.every(({ core }) => core.state.node(this.id)?.slots.size === 0);
       this.#outlastsElection =
         states.every(({ currentEpoch }) => currentEpoch < configEpoch) ||
         states.every(({ nodes }) => nodes.every(({ id, slots }) => id !== this.id || slots.size === 0));
