@@ -23,7 +23,7 @@ import type { Plan } from './plan.ts';
 import { masterNow, ownsSlots, replicasBeforeMoves, shardsIn } from './shards.ts';
 import { followStep, mastersIn, type Step, stepsOf } from './steps/kinds.ts';
 import type { MoveSlots } from './steps/move-slots.ts';
-import type { Replicate } from './steps/replicate.ts';
+import { type Replicate, substitutesOf } from './steps/replicate.ts';
 import { distinctNodes, type NodeRef } from './steps/step-kind.ts';
 
 /** A replica that replaced a master which the plan names. */
@@ -214,7 +214,11 @@ function afterPromotion(step: Replicate, situation: Situation): Replicate | unde
     const passing = new Set([...(step.passingMasterIds ?? []), successor.id]);
     return { ...step, passingMasterIds: [...passing] };
   }
-  return losesAllSlots(node, situation) ? { ...step, drainedBefore: true } : undefined;
+  if (losesAllSlots(node, situation)) return { ...step, drainedBefore: true };
+  // Without this step, another one would leave its shard with too few replicas. So it stays, and makes the plan stale.
+  const all = stepsOf(plan.steps, 'replicate');
+  const isAwaited = all.some((other) => substitutesOf(other, all).some((one) => one.node.id === node.id));
+  return isAwaited && plan.operation === 'topology' ? step : undefined;
 }
 
 function losesAllSlots({ id }: NodeRef, { plan, topology, now }: Situation): boolean {

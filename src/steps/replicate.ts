@@ -1,12 +1,14 @@
 /** Makes a node a replica with CLUSTER REPLICATE, and waits until it has reached its master. */
 
 import { ReplyError, refusal } from '../client/command.ts';
+import { lineIn, type NodeView } from '../cluster/topology.ts';
 import { type Outcome, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { untilTrimmed } from '../move/atomic/tasks.ts';
 import type { MoveContext } from '../move/context.ts';
-import type { Replicate } from '../plan/plan.ts';
+import { nameOfRef, type Replicate } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
+import { substitutesOf } from '../plan/steps/replicate.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { isAbsent } from '../survey/presence.ts';
@@ -27,10 +29,12 @@ export async function replicate(step: Replicate, context: MoveContext): Promise<
   return outcome;
 }
 
-async function follow({ node, master }: Replicate, context: MoveContext): Promise<Outcome> {
+async function follow(step: Replicate, context: MoveContext): Promise<Outcome> {
+  const { node, master } = step;
   const view = await askNode(context.pool, node);
   const masterId = view.lines.find(({ id }) => id === node.id)?.masterId;
   if (masterId === master.id) return 'already';
+  if (context.plan.operation === 'topology') refuseWithoutSubstitute(step, view, context);
   // A master must be empty, and Redis deletes the keys of an atomic migration after it has ended.
   if (masterId === undefined && view.keyCount > 0) await untilTrimmed(context.pool.at(node), context);
   // A replica of a dead master is never elected. A repair has judged its masters itself.
@@ -46,4 +50,17 @@ async function follow({ node, master }: Replicate, context: MoveContext): Promis
   // After a power failure, the node would otherwise be a master, with the keys of its copy.
   await saveConfig(context.pool.at(node));
   return 'done';
+}
+
+/** Throws a TribError if the replica that was to take the place of this one has been elected. */
+function refuseWithoutSubstitute(step: Replicate, view: NodeView, { plan }: MoveContext): void {
+  const elected = substitutesOf(step, stepsOf(plan.steps, 'replicate')).find(
+    ({ node }) => lineIn(view, node.id)?.slots.length,
+  );
+  if (elected === undefined) return;
+  throw new TribError(
+    'unsafe',
+    `${nameOfRef(step.node)} stays in its shard, because ${nameOfRef(elected.node)}, which was to take its place, has been elected master.`,
+    { hint: 'Apply the topology file again for a new plan.' },
+  );
 }

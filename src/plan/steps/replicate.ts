@@ -56,6 +56,17 @@ export const replicateKind: StepKind<Replicate> = {
   },
 };
 
+/** The steps that bring other replicas into the shard which this one takes a replica from. */
+export function substitutesOf({ node, formerMasterId }: Replicate, steps: readonly Replicate[]): Replicate[] {
+  return steps.filter(
+    (other) =>
+      other.node.id !== node.id &&
+      other.master.id === formerMasterId &&
+      other.formerMasterId !== '' &&
+      other.drainedBefore !== true,
+  );
+}
+
 function follows({ node, master }: Replicate, topology: Topology): boolean {
   return nodeById(topology, node.id)?.masterId === master.id;
 }

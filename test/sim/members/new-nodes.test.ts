@@ -238,6 +238,40 @@ describe('A plan that adds a node', () => {
     ]);
   });
 
+  /** Moves the replica of the first master to the second, lets the first fail, and resumes. */
+  async function moveElectedReplica(isSwap: boolean) {
+    const world = currentWorld() as World;
+    const { cluster, source, target, run } = await start({ spares: 1, nodeTimeoutMs: 2000 });
+    const [first, second] = [source, target].map((node) => cluster.replicasOf(node)[0]) as [Server, Server];
+    const others = cluster.members.filter((node) => node !== first && node !== second);
+    const file = writeTopology(world, [
+      ...others.map((node) => [node, cluster.masterOf(node)] as const),
+      [first, target],
+      [second, isSwap ? source : target],
+      ...(isSwap ? [] : [[cluster.spares[0] as Server, source] as const]),
+    ]);
+    const unwatch = world.network.watch((_, packet) => {
+      if (packet.includes('\ncluster-replica-no-failover\r\n$3\r\nyes') && source.isUp) source.cutPower();
+    });
+    await startTrib(world, ['apply', file, '--yes']).exited.finally(unwatch);
+    return {
+      ...(await run('resume', '--yes')),
+      role: first.role,
+      stays: second.report?.masterId === target.id,
+    };
+  }
+
+  it('takes no replica from a master if the one that was to follow it has been elected', async () => {
+    expect(await moveElectedReplica(true)).toMatchObject({ code: 5, role: 'master', stays: true });
+  });
+
+  it('says that it leaves out a replica that has been elected', async () => {
+    expect(await moveElectedReplica(false)).toMatchObject({
+      role: 'master',
+      text: expect.stringContaining('will still differ from the topology file'),
+    });
+  });
+
   it('says so if that master gets its replica only after its slots', async () => {
     const { master, args } = await replaceShard(false);
     const { stdout } = await startTrib(currentWorld() as World, [...args, '--dry-run']).exited;
