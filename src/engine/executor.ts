@@ -27,9 +27,9 @@ import { announceSlots } from '../steps/claims/announce.ts';
 import { dropClaim, takeSlots } from '../steps/claims/run.ts';
 import { copyFunctions, copyLibraries } from '../steps/copy-functions.ts';
 import { confirmPromotions } from '../steps/failover/confirm.ts';
-import { Unheard } from '../steps/failover/outrank.ts';
 import { failover } from '../steps/failover/run.ts';
 import { takeOver } from '../steps/failover/take-over.ts';
+import { Unheard } from '../steps/failover/unheard.ts';
 import { forget } from '../steps/forget.ts';
 import { gatherKeys } from '../steps/gather-keys.ts';
 import { importKeys } from '../steps/import-keys/run.ts';
@@ -105,9 +105,9 @@ export async function execute(
     }
     for (const step of await context.failovers.reunions())
       await runStep(step, { ...context, atomic: undefined });
+    await confirmPromotions(context);
     await secureMoves(context, false);
     await confirmNewMembers(uninterruptible(context));
-    await confirmPromotions(context);
   } catch (error) {
     await changed.setBack(context);
     // What cannot be examined at once is left to the next run.

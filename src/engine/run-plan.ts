@@ -23,7 +23,7 @@ import {
   refuseBesideFailure,
 } from '../move/recovery/earlier-runs.ts';
 import { unansweredWarnings } from '../move/recovery/unanswered.ts';
-import { holdingsOf } from '../move/verdict/restarts.ts';
+import { holdingsOf, promotedIn } from '../move/verdict/restarts.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
 import type { RuleResult } from '../plan/reports.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
@@ -154,6 +154,7 @@ async function* runApproved(
     // These would take the keys that return for old copies.
     evidence.folder?.forget(superseded.filter((one) => !isOfPlan(one, plan)));
     evidence.beginHoldings(holdingsOf(plan.steps, present.topology));
+    evidence.addUnsaved(promotedIn(plan, present.topology));
 
     const staying = await sampleStayingKeys(present, context.pool);
     context.pace?.start(plan.options, countMovedSlots(plan) > 0);

@@ -95,7 +95,7 @@ async function whyDown(
   const owned = SlotSet.fromRanges(master.slots);
   // A repair is what follows a loss.
   if (context.plan.operation !== 'fix' && evidence.damage.some(({ slots }) => owned.within(slots).size > 0))
-    throw new TribError('failed', `${replica ?? 'The node'} keeps its data, because ${name} lacks keys.`);
+    throw new TribError('failed', `${replica ?? 'The node'} keeps its data, because ${name} may lack keys.`);
   return undefined;
 }
 

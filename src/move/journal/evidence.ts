@@ -186,6 +186,11 @@ export class Evidence {
     else this.add({ type: 'holdings', holdings });
   }
 
+  addUnsaved(holdings: readonly Holding[]): void {
+    if (holdings.length > 0) this.setHoldings(holdings);
+    for (const { id } of holdings) this.unsavedIds.add(id);
+  }
+
   /** Continues the evidence of runs that have ended. */
   async takeOver(left: readonly LeftEvidence[]): Promise<void> {
     if (left.length === 0) return;

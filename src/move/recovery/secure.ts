@@ -52,8 +52,7 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
     }
   }
   await auditRestarts(context);
-  if (unsaved.length > 0) evidence.setHoldings(unsaved);
-  for (const { id } of unsaved) evidence.unsavedIds.add(id);
+  evidence.addUnsaved(unsaved);
   const oldCopies = await oldCopiesOf(context, unjudged);
   // They may be deleted only while the targets have the keys, so a later run has to judge these again.
   if (oldCopies.length > 0) await recordTransfers(evidence, context.pool);

@@ -15,6 +15,7 @@ import {
   type Topology,
 } from '../../cluster/topology.ts';
 import { sumOf } from '../../core/collections.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { kindOf, type Step, stepsOf } from '../../plan/steps/kinds.ts';
 import { idsOf, refTo } from '../../plan/steps/step-kind.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -44,6 +45,21 @@ export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[
     ...overwritten.flatMap((id) => nodeById(topology, id)?.masterId ?? []),
   ]);
   return [...ids].flatMap((id) => holdingOf(nodeById(topology, id), topology) ?? []);
+}
+
+/** What the replicas of `trib failover` have. Their snapshots can be much older than their promotion. */
+export function promotedIn({ operation, steps }: Plan, topology: Topology): Holding[] {
+  return (operation === 'failover' ? stepsOf(steps, 'failover') : []).flatMap(({ replica, master }) => {
+    const { view, role } = nodeById(topology, replica.id) ?? {};
+    if (view?.runId === undefined || role === 'master') return [];
+    const reading = {
+      runId: view.runId,
+      replicationId: view.replication.id ?? '',
+      offset: view.replication.offset ?? 0,
+    };
+    const slots = nodeById(topology, master.id)?.slots ?? [];
+    return { ...replica, ...reading, keys: view.keyCount, slots, replicas: [] };
+  });
 }
 
 export function hasRestarted(before: Holding | undefined, info: InfoFields | undefined): boolean {

@@ -11,12 +11,9 @@ import { fetchNodes } from '../../survey/cluster-nodes.ts';
 export const answering = { timeoutMs: 1000 };
 
 export interface Opinions {
-  /** The nodes that list it with slots, and not as failing. */
-  readonly forMaster: number;
+  /** The nodes that list the replica with slots, and not as failing. */
   readonly forReplica: number;
   readonly answers: number;
-  /** Without the nodes that were known to have failed. */
-  readonly members: number;
 }
 
 /** Throws no TribError. */
@@ -27,27 +24,15 @@ export async function askOpinions({ master, replica }: Failover, given: ClientPo
     const working = known.filter((line) => isSettled(line) && !line.flags.includes('fail'));
     const nodes = new Map([...working.map(peerOfLine), master, replica].map((node) => [node.id, node]));
     const views = await Promise.all(Array.from(nodes.values(), (node) => linesOf(node, pool)));
-    const countFor = ({ id }: Peer): number =>
-      views.filter((lines) =>
-        lines.some((line) => line.id === id && line.slots.length > 0 && !isFailing(line)),
-      ).length;
-    const answers = views.filter(({ length }) => length > 0).length;
-    return { forMaster: countFor(master), forReplica: countFor(replica), answers, members: nodes.size };
+    const serves = (line: NodeLine): boolean =>
+      line.id === replica.id && line.slots.length > 0 && !isFailing(line);
+    return {
+      forReplica: views.filter((lines) => lines.some(serves)).length,
+      answers: views.filter(({ length }) => length > 0).length,
+    };
   } finally {
     pool.close();
   }
-}
-
-/** The side that half of the members confirm, and most of those that answer. */
-export function winnerIn({
-  forMaster,
-  forReplica,
-  answers,
-  members,
-}: Opinions): 'master' | 'replica' | undefined {
-  const wins = (count: number): boolean => 2 * count >= members && 2 * count > answers;
-  if (wins(forMaster)) return 'master';
-  return wins(forReplica) ? 'replica' : undefined;
 }
 
 /** Empty if the node does not answer. */

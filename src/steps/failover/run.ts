@@ -12,8 +12,8 @@ import { hasBug } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';
-import { withoutUnheardElection } from './outrank.ts';
 import { isServing, promote } from './promote.ts';
+import { untilHeard } from './unheard.ts';
 
 /** A new replica is known everywhere within half a node timeout; MEET speeds this up. */
 const knownWithinMs = 5000;
@@ -25,7 +25,7 @@ export async function failover(step: Failover, context: StepContext): Promise<Ou
   if (way !== 'takeover') await untilKnownAsReplica(replica, view, context);
   if (way === 'manual' && hasBug(versionFrom(view), 'hands-over-only-writes'))
     await untilWritten(replica, context);
-  await withoutUnheardElection(step, context, () => promote(step, context));
+  await untilHeard(step, context, () => promote(step, context));
   return 'done';
 }
 

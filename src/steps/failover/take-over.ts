@@ -14,10 +14,10 @@ import { askNode } from '../../survey/ask-node.ts';
 import { probeClientPort } from '../../transfer/migrate/probe-port.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
-import { Unheard } from './outrank.ts';
 import { hasWon, isServing } from './promote.ts';
 import { untilRejoinDelayEnds } from './rejoin-delay.ts';
 import { failover } from './run.ts';
+import { Unheard } from './unheard.ts';
 
 export async function takeOver(
   { node, master }: TakeOver,

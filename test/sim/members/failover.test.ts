@@ -7,38 +7,118 @@ import { simulated } from '../world/vitest.ts';
 import { currentWorld, type World } from '../world/world.ts';
 import { caseNamed, tryCase } from './promotion.ts';
 
-type Scene = Awaited<ReturnType<typeof start>>;
+type Scene = Awaited<ReturnType<typeof start>> & { readonly replica: Server };
 
 it.each(['master, freezes, redis-6.0, 15000, 3', 'replica, is cut off, redis-7.0, 2000, 23'])(
-  'A planned failover undoes no write: %s',
+  'A planned failover hides no undone write: %s',
   async (name) => {
     expect(await tryCase(caseNamed(name)), `npm run test:long -- promotions '${name}'`).toEqual([]);
   },
 );
 
-describe('failover', () => {
+describe.each(['failover', 'replace-node'] as const)('When the new master has just won, %s', (command) => {
   simulated();
 
-  it('undoes no write if only trib has heard of the election when the replica falls silent', async () => {
-    const world = currentWorld() as World;
-    const { cluster, source, run } = await start({ nodeTimeoutMs: 15_000 });
-    const replica = cluster.replicasOf(source)[0] as Server;
-    let writing: Promise<unknown> | undefined;
-    const silence = async (): Promise<unknown> => {
-      const reconnect = cluster.isolate(replica);
-      await world.sleep(500);
-      replica.pause();
-      await world.sleep(7000);
-      return source.call('SET', keyOf(0, 100), 'later').finally(reconnect);
-    };
-    const unwatch = world.network.watch(() => {
-      if (slotCount(replica) > 0) writing ??= silence();
+  const sleep = (ms: number) => (currentWorld() as World).sleep(ms);
+  const key = keyOf(0, 100);
+
+  /** Promotes a replica of the first master, and causes the fault when it has won. */
+  async function promote(fault: (scene: Scene) => unknown) {
+    const { network, scheduler } = currentWorld() as World;
+    const scene = await start({
+      spares: 1,
+      nodeTimeoutMs: 15_000,
+      config: { 'repl-diskless-load': 'disabled' },
     });
-    const { code } = await run('failover', replica.address).finally(unwatch);
+    const { cluster, source } = scene;
+    const replica = (command === 'failover' ? cluster.replicasOf(source) : cluster.spares)[0] as Server;
+    const { owner } = scheduler;
+    let over: unknown;
+    const unwatch = network.watch(() => {
+      if (slotCount(replica) === 0) return;
+      unwatch();
+      // A listener can run as trib, whose timers end with it.
+      const listener = scheduler.owner;
+      scheduler.owner = owner;
+      over = fault({ ...scene, replica });
+      scheduler.owner = listener;
+    });
+    const nodes = command === 'failover' ? [replica] : [source, replica];
+    const exit = await scene.run(command, ...nodes.map(({ address }) => address), '--yes');
+    await over;
+    return { ...scene, ...exit, replica };
+  }
+
+  it('succeeds, and keeps the writes on it, if it is cut off for less than the pause of the old master', async () => {
+    const { cluster, code, text } = await promote(async ({ cluster, replica }) => {
+      const reconnect = cluster.isolate(replica);
+      await sleep(1000);
+      await replica.call('SET', key, 'later');
+      await sleep(2000);
+      reconnect();
+      // A real link would deliver its announcement now.
+      await replica.call('CLUSTER', 'MEET', '127.0.0.1', cluster.all[0]?.port ?? 0);
+    });
     await cluster.untilWell();
-    const value = await cluster.ownersOf(0)[0]?.call('GET', keyOf(0, 100));
-    expect([code, await writing, value]).toEqual([1, 'OK', 'later']);
+    expect([code, await cluster.ownersOf(0)[0]?.call('GET', key)], text).toEqual([0, 'later']);
   });
+
+  it.each([
+    ['alone', ({ replica }: Scene) => [replica]],
+    ['with another master', ({ replica, target }: Scene) => [replica, target]],
+    ['from the old master', ({ source }: Scene) => [source]],
+  ])('fails if it is cut off %s, and changes no epoch', async (_, side) => {
+    const { cluster, source, replica, code, text } = await promote(
+      (scene) => void scene.cluster.isolate(...side(scene)),
+    );
+    const epochOf = ({ core }: Server) => core.state.myself.configEpoch;
+    expect([code, text]).toEqual([1, expect.stringContaining('so both may accept writes')]);
+    expect([epochOf(source) < epochOf(replica), cluster.members.includes(source)]).toEqual([true, true]);
+  });
+
+  it('says how to keep the writes on the old master if it falls silent, and that works', async () => {
+    let reconnect = (): void => {};
+    const { cluster, source, replica, code, text } = await promote(({ cluster, replica }) => {
+      reconnect = cluster.isolate(replica);
+      replica.cutPower();
+    });
+    expect([code, text]).toEqual([6, expect.stringMatching(/may have won its election.*CLUSTER BUMPEPOCH/)]);
+    await source.send([
+      ['SET', key, 'later'],
+      ['CLUSTER', 'BUMPEPOCH'],
+    ]);
+    await replica.boot();
+    reconnect();
+    await cluster.untilWell();
+    expect(await cluster.ownersOf(0)[0]?.call('GET', key)).toBe('later');
+  });
+
+  it('reports the writes that it undoes when it returns from a stall', async () => {
+    const { code, text } = await promote(async ({ cluster, source, replica }) => {
+      const reconnect = cluster.isolate(replica);
+      replica.pause();
+      await source.call('SET', key, 'later');
+      await sleep(1000);
+      reconnect();
+      await replica.call('CLUSTER', 'MEET', '127.0.0.1', source.port);
+    });
+    expect([code, text]).toEqual([
+      1,
+      expect.stringContaining('Writes that it has accepted meanwhile may be lost'),
+    ]);
+  });
+
+  it('has a doubt if it restarts from its snapshot', async () => {
+    const { code, text } = await promote(async ({ replica }) => {
+      await replica.crash();
+      await replica.boot();
+    });
+    expect([code, text]).toEqual([1, expect.stringMatching(/cannot tell whether keys.*has restarted/)]);
+  });
+});
+
+describe('failover', () => {
+  simulated();
 
   it('fails if the promoted replica falls silent before the end', async () => {
     const { cluster, source, run } = await start({ nodeTimeoutMs: 2000 });
@@ -52,123 +132,5 @@ describe('failover', () => {
     await source.call('CONFIG', 'SET', 'cluster-replica-validity-factor', '0');
     const { code, text } = await run('failover', replica.address).finally(unwatch);
     expect([code, text]).toEqual([1, expect.stringContaining('was promoted, but cannot be asked any more')]);
-  });
-
-  it('keeps a new node that has won its election unheard from undoing later writes', async () => {
-    const world = currentWorld() as World;
-    const { cluster, source, run } = await start({ spares: 1, config: { 'repl-diskless-load': 'disabled' } });
-    const spare = cluster.spares[0] as Server;
-    let reconnect = (): void => {};
-    const unwatch = world.network.watch(() => {
-      if (slotCount(spare) === 0) return;
-      unwatch();
-      reconnect = cluster.isolate(spare);
-      spare.cutPower();
-    });
-    await run('replace-node', source.address, spare.address, '--yes');
-    expect(await source.call('SET', keyOf(0, 100), 'later')).toBe('OK');
-    await spare.boot();
-    reconnect();
-    await cluster.untilWell();
-    expect(await cluster.ownersOf(0)[0]?.call('GET', keyOf(0, 100))).toBe('later');
-    expect((await run('resume', '--yes')).code).toBe(0);
-  });
-
-  /** Promotes the replica of the first master, causes the fault when it has won, and counts the BUMPEPOCH commands. */
-  async function failOver(fault: (scene: Scene & { replica: Server }) => unknown, ...flags: string[]) {
-    const world = currentWorld() as World;
-    const scene = await start({ nodeTimeoutMs: 15_000 });
-    const replica = scene.cluster.replicasOf(scene.source)[0] as Server;
-    let [bumps, hasWon] = [0, false];
-    const unwatch = world.network.watch((_, packet) => {
-      if (packet.includes('\nBUMPEPOCH\r')) bumps++;
-      if (hasWon || slotCount(replica) === 0) return;
-      hasWon = true;
-      void fault({ ...scene, replica });
-    });
-    const exit = await scene.run('failover', replica.address, ...flags, '--yes').finally(unwatch);
-    return { ...scene, ...exit, replica, bumps };
-  }
-
-  it('undoes no write if the replica answers trib, but is cut off from the cluster when it has won', async () => {
-    const world = currentWorld() as World;
-    let writing: Promise<unknown> | undefined;
-    const { cluster, code } = await failOver(({ cluster, source, replica }) => {
-      const reconnect = cluster.isolate(replica);
-      writing = world.sleep(12_000).then(() => source.call('SET', keyOf(0, 100), 'later').finally(reconnect));
-    });
-    expect([code, await writing]).toEqual([1, 'OK']);
-    await cluster.untilWell();
-    expect(await cluster.ownersOf(0)[0]?.call('GET', keyOf(0, 100))).toBe('later');
-  });
-
-  it('undoes no write if the replica is cut off together with a master that has heard of the election', async () => {
-    const world = currentWorld() as World;
-    let writing: Promise<unknown> | undefined;
-    const { cluster, code, text } = await failOver(({ cluster, source, target, replica }) => {
-      const reconnect = cluster.isolate(replica, target);
-      writing = world.sleep(12_000).then(() => source.call('SET', keyOf(0, 100), 'later').finally(reconnect));
-    });
-    expect([code, await writing, text.includes('failed over to')]).toEqual([1, 'OK', false]);
-    await cluster.untilWell();
-    expect(await cluster.ownersOf(0)[0]?.call('GET', keyOf(0, 100))).toBe('later');
-  });
-
-  it('raises the epoch after the pause if the master answers no request during it, as Redis 6.0 does', async () => {
-    const { code, text, bumps } = await failOver(({ cluster, source, replica }) => {
-      cluster.isolate(replica);
-      return source.call('CLIENT', 'PAUSE', 5000, 'ALL');
-    });
-    expect([code, bumps, text]).toEqual([1, 1, expect.stringContaining('is still the master')]);
-  });
-
-  it('changes no epoch, and fails, if as many nodes have heard of the election as have not', async () => {
-    const { code, text, bumps } = await failOver(({ cluster, target, replica }) =>
-      cluster.isolate(replica, target, cluster.replicasOf(target)[0] as Server),
-    );
-    expect([code, bumps, text]).toEqual([1, 0, expect.stringContaining('too few nodes confirm that')]);
-  });
-
-  it('leaves the shard to the replica if it is the master that has not heard of the election', async () => {
-    const world = currentWorld() as World;
-    const { cluster, replica, bumps } = await failOver(async ({ cluster, source, replica }) => {
-      const reconnect = cluster.isolate(source);
-      await world.sleep(1000);
-      replica.pause();
-      await world.sleep(6000);
-      reconnect();
-    });
-    await cluster.untilWell();
-    expect([bumps, cluster.ownersOf(0).map(({ address }) => address)]).toEqual([0, [replica.address]]);
-  });
-
-  const vanish = ({ cluster, replica }: Scene & { replica: Server }): void => {
-    cluster.isolate(replica);
-    replica.cutPower();
-  };
-
-  it('does not raise the epoch of a master that --force is to depose', async () => {
-    expect(await failOver(vanish, '--force')).toMatchObject({ code: 6, bumps: 0 });
-  });
-
-  it('does not succeed if BUMPEPOCH is denied, and the replica returns with the shard', async () => {
-    const { code, text } = await failOver(async ({ cluster, source, replica }) => {
-      const reconnect = cluster.isolate(replica);
-      replica.pause();
-      (currentWorld() as World).scheduler.after(9000, reconnect);
-      await source.call('ACL', 'SETUSER', 'default', '-cluster|bumpepoch');
-    });
-    expect([code, text]).toEqual([
-      1,
-      expect.stringContaining('Writes that it has accepted since may be lost'),
-    ]);
-  });
-
-  it('says what to run if the master denies BUMPEPOCH', async () => {
-    const { code, text } = await failOver(async (scene) => {
-      vanish(scene);
-      await scene.source.call('ACL', 'SETUSER', 'default', '-cluster|bumpepoch');
-    });
-    expect([code, text.match(/Before it returns, run CLUSTER BUMPEPOCH/g)?.length]).toEqual([6, 1]);
   });
 });

@@ -83,7 +83,7 @@ async function promote(stage: Stage, { victim, way, moment }: Case): Promise<str
       world.scheduler.after(world.network.latencyMs() / 2, strike, owner);
   });
   application.start();
-  const { code } = await startTrib(world, [
+  const { code, stderr } = await startTrib(world, [
     'failover',
     seed.address,
     replica.address,
@@ -102,9 +102,11 @@ async function promote(stage: Stage, { victim, way, moment }: Case): Promise<str
     way === 'loses power' && write.timeMs <= timeMs && write.timeMs > timeMs - unsyncedMs;
   application.excuse((write) => write.node === node || isUnsynced(write));
   const [harm] = illness === undefined ? await application.findHarm() : [];
+  // A replica that fails just as it wins undoes later writes, as with a plain CLUSTER FAILOVER.
+  const isReported = victim === 'replica' && code !== 0 && /undoes all later writes|may be lost/.test(stderr);
   const problems = {
     'false success': code === 0 && !isPromoted && 'the replica has no slots',
-    undone: harm && `${harm.text}, with exit code ${code}`,
+    undone: harm && !isReported && `${harm.text}, with exit code ${code}`,
     'not recovered': way !== 'stays dead' && illness,
   };
   return Object.entries(problems).flatMap(([kind, example]) => (example ? `${kind}: ${example}` : []));
