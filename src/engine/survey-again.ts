@@ -13,8 +13,11 @@ import {
 } from '../cluster/topology.ts';
 import { note, type TribEvent } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
+import { advice } from '../core/advice.ts';
+import { counted } from '../core/counted.ts';
+import { holdingsOf } from '../move/verdict/restarts.ts';
 import { changesBetween, whyNotAsApproved } from '../plan/changes.ts';
-import type { Plan } from '../plan/plan.ts';
+import { nameOfRef, type Plan } from '../plan/plan.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
 import { findNodeAt } from '../survey/ask-node.ts';
@@ -40,7 +43,7 @@ export async function* surveyAgain(
   const changes = changesBetween(approved, now);
   if (changes.length === 0) return now;
   const heading = 'The cluster has changed since the plan was made:';
-  const reasons = whyNotAsApproved(plan, approved, now);
+  const reasons = [...whyNotAsApproved(plan, approved, now), ...emptiedMasters(plan, approved, now)];
   if (reasons.length > 0) {
     throw new Conflict([heading, ...changes, ...reasons].join('\n  '), {
       hint: 'Nothing was changed. Run the command again for a new plan.',
@@ -48,6 +51,19 @@ export async function* surveyAgain(
   }
   yield note([heading, ...changes, 'The plan still fits.'].join(' '));
   return now;
+}
+
+/** The account starts from the present cluster, so it would hide what such a restart has cost. A repair is what follows a loss. */
+function emptiedMasters({ operation, steps }: Plan, approved: Topology, now: Topology): string[] {
+  return (operation === 'fix' ? [] : holdingsOf(steps, approved)).flatMap((before) => {
+    const { role, view } = nodeById(now, before.id) ?? {};
+    return role === 'master' &&
+      view !== undefined &&
+      view.runId !== before.runId &&
+      view.keyCount < before.keys
+      ? `${nameOfRef(before)} has ${counted(view.keyCount, 'key')}, and had ${before.keys} before. Its replicas may still have the others: see ${advice`trib check ${nameOfRef(before)}`}.`
+      : [];
+  });
 }
 
 /** Queries each node at its known address, since nodes that are to join do not know the others yet. */

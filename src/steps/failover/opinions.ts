@@ -21,7 +21,7 @@ export async function askOpinions({ master, replica }: Failover, given: ClientPo
   const pool = given.withoutRetries();
   try {
     const known = (await Promise.all([linesOf(master, pool), linesOf(replica, pool)])).flat();
-    const working = known.filter((line) => isSettled(line) && !line.flags.includes('fail'));
+    const working = known.filter((line) => isSettled(line) && line.ip !== '' && !line.flags.includes('fail'));
     const nodes = new Map([...working.map(peerOfLine), master, replica].map((node) => [node.id, node]));
     const views = await Promise.all(Array.from(nodes.values(), (node) => linesOf(node, pool)));
     const serves = (line: NodeLine): boolean =>

@@ -30,6 +30,7 @@ it.each([
   'remove the replica, master, restarts at once, redis-7.0, 15000, NUMPAT 2, unsaved',
   'replace the master, master, restarts at once, redis-6.0, 15000, REPLICATE 1, unsaved',
   'replace the master, new node, reboots, valkey-9.1, 15000, NUMPAT 2, unsaved',
+  'replace the master, master, reboots, redis-7.0, 2000, 16, unsaved',
   // No step waits for a node that is marked as failed.
   'remove the replica, master, stays dead, valkey-9.1, 2000, 55',
   'apply a file that replaces the replica, new node, stays dead, redis-6.0, 2000, 60',

@@ -90,6 +90,8 @@ async function promote(stage: Stage, { victim, way, moment }: Case): Promise<str
     '--yes',
   ]).exited.finally(unwatch);
   const isPromoted = !replica.isRunning || slotCount(replica) > 0;
+  // A failure at the last packet is still to come.
+  await world.sleep(1);
   if (failure === undefined) return void (await application.stop());
   await failure.over;
   // A master that has failed keeps the mark for two node timeouts, and a replica can wait as long for its next election.
