@@ -36,12 +36,16 @@ function convertErrors(reply: Parsed): Reply {
 /** Timers are later than this only if the process was busy. */
 const LATE_MS = 100;
 
+/** A command without a reply for this long may not have left this machine. */
+const OVERDUE_MS = 1000;
+
 /** Node.js reads at most this much from a socket at a time. */
 const FULL_READ_BYTES = 64 * 1024;
 
 /** Commands that were written together and wait for their replies. */
 interface Batch {
   readonly expected: number;
+  readonly sentMs: number;
   readonly replies: Reply[];
   readonly resolve: (replies: Reply[]) => void;
   readonly reject: (error: Error) => void;
@@ -142,6 +146,7 @@ export class Connection {
       };
       const batch: Batch = {
         expected: commands.length,
+        sentMs,
         replies: [],
         resolve,
         reject,
@@ -203,12 +208,21 @@ export class Connection {
     this.#parse();
     if (this.#end !== undefined) return;
     this.#end = error;
-    this.#socket.destroy();
+    // After a normal close, the kernel would go on delivering a command that was given up, for minutes.
+    const waitedMs = this.#clock.monotonicMs() - (this.#pending[0]?.sentMs ?? Number.POSITIVE_INFINITY);
+    if (waitedMs >= OVERDUE_MS && canReset(this.#socket)) this.#socket.resetAndDestroy();
+    else this.#socket.destroy();
     for (const batch of this.#pending.splice(0)) {
       batch.timer.cancel();
       batch.reject(error);
     }
   }
+}
+
+/** Node.js resets only plain TCP sockets. */
+function canReset(socket: Socket): boolean {
+  const isTcp = socket.remotePort !== undefined && !('encrypted' in socket);
+  return isTcp && !socket.destroyed && typeof socket.resetAndDestroy === 'function';
 }
 
 function replyTimeout(address: Address, first: Command, timeoutMs: number): TribError {

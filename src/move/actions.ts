@@ -23,6 +23,7 @@ import {
 import type { MoveContext } from './context.ts';
 import { EndChanged, type Ends, fetchViews, type Running, refuseRestarted } from './ends.ts';
 import { raiseCurrentEpoch } from './epochs.ts';
+import { nameTaker } from './late-takes.ts';
 import type { Obstacle } from './protocol.ts';
 import { commandsOf, takeCommands, type Views, whyNotTake } from './protocol.ts';
 
@@ -152,6 +153,7 @@ export async function giveToTarget(
   slots: readonly number[],
 ): Promise<void> {
   const { commands } = commandsOf('take', step, slots);
+  await nameTaker(target);
   if (traits.takesBy === 'SETSLOT')
     return refuseAny(target, commands, await sendSetSlots(target, targetInfo, commands));
   const together = takeCommands(step, slots, traits);

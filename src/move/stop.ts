@@ -14,6 +14,7 @@ import { countKeys } from '../survey/slot-keys.ts';
 import { SetSlotNotReplicated, sendAll } from '../transfer/slot-commands.ts';
 import type { MoveContext } from './context.ts';
 import { fetchViews } from './ends.ts';
+import { cutOffTakers } from './late-takes.ts';
 import { commandsOf, isHalfMoved, readStates, setStable, type Views } from './protocol.ts';
 
 /** Its hint says which slots are open. */
@@ -58,6 +59,7 @@ async function closeUntouched(
   { pool }: MoveContext,
 ): Promise<number[] | undefined> {
   const [source, target] = [pool.at(step.source), pool.at(step.target)];
+  await cutOffTakers(target);
   const [views, info] = await Promise.all([fetchViews({ source, target }), target.info('server')]);
   if (![views.source, views.target].map(ownLineOf).every(isMaster)) return undefined;
   const stateOf = readStates(step, views);

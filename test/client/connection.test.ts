@@ -27,3 +27,21 @@ describe.each(['write', 'end'] as const)('a server that replies with socket.%s',
     },
   );
 });
+
+it('resets a connection whose reply is overdue, so that the kernel delivers nothing later', async () => {
+  let report = (_: string): void => {};
+  const ending = new Promise<string>((resolve) => (report = resolve));
+  await using server = await listen((socket) => {
+    socket
+      .on('error', ({ message }) => report(message))
+      .on('end', () => report('closed'))
+      .resume();
+  });
+  const address = { host: '127.0.0.1', port: server.port };
+  const connection = await Connection.open(address, systemClock, {
+    tls: undefined,
+    connectTimeoutMs: 60_000,
+  });
+  await expect(connection.send([['PING']], 1050)).rejects.toThrow('did not answer');
+  expect(await ending).toContain('ECONNRESET');
+});

@@ -60,7 +60,7 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
   if (erasesFiles && evidence.damage.length > 0)
     throw new TribError(
       'failed',
-      'No node was removed, because its files may have keys that are missing now.',
+      'No further node is removed or reset, because its files may have keys that are missing now.',
     );
   if (oldCopies.length > 0) throw oldCopiesLeft(oldCopies);
 }

@@ -232,7 +232,7 @@ it('del-node empties no node after a loss', async () => {
   });
   const { code, text } = await disturb(['del-node', source.address, '--drain']).finally(unwatch);
   await striking;
-  expect([code, text]).toEqual([1, expect.stringMatching(/No node was removed.*keys were lost/s)]);
+  expect([code, text]).toEqual([1, expect.stringMatching(/No further node is removed.*keys were lost/s)]);
   expect(cluster.knowersOf(source.id).length).toBeGreaterThan(1);
 });
 
