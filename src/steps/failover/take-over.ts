@@ -6,12 +6,13 @@ import type { Outcome, StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import type { MoveContext } from '../../move/context.ts';
 import type { NodeRef } from '../../plan/plan.ts';
+import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import type { TakeOver } from '../../plan/steps/failover.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { askNode } from '../../survey/ask-node.ts';
-import { probeClientPort } from '../../transfer/migrate/probe-port.ts';
+import { probeClientPort, proberFor } from '../../transfer/migrate/probe-port.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
 import { hasWon, isServing } from './promote.ts';
@@ -47,15 +48,21 @@ export async function takeOver(
 }
 
 /** The new node has connected to its master, which does not show that replicas can connect to it. */
-async function refuseClosedPort(node: NodeRef, master: NodeRef, { pool, plan }: StepContext): Promise<void> {
+async function refuseClosedPort(
+  node: NodeRef,
+  master: NodeRef,
+  { pool, plan, restarts }: StepContext,
+): Promise<void> {
   if (!stepsOf(plan.steps, 'replicate').some((step) => step.master.id === node.id)) return;
-  const closed = await askNode(pool, master)
-    .then((view) => probeClientPort(pool, view, node, 'replication'))
+  const prober = proberFor(master, node, restarts.topology);
+  if (prober === undefined) return;
+  const closed = await askNode(pool, prober, { timeoutMs: 1000 })
+    .then((view) => probeClientPort(pool, view, node, 'replication', slotsOfPlan(plan)))
     .catch(ifFailed(undefined));
   if (closed === undefined) return;
   throw new TribError(
     'unsafe',
-    `${nameOfRef(master)} cannot connect to ${formatAddress(closed.address)}, so its replicas may be unable to follow that node: ${closed.cause}.`,
+    `${nameOfRef(prober)} cannot connect to ${formatAddress(closed.address)}, so replicas may be unable to follow that node: ${closed.cause}.`,
     { hint: `${nameOfRef(master)} is still the master. ${closed.remedy}.` },
   );
 }

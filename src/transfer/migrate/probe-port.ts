@@ -1,6 +1,7 @@
 /**
  * Tests whether MIGRATE gets from one host to another, which no setting shows if a firewall is between them. The source
  * offers a copy of one small key. The target does not import its slot, so it replies MOVED and stores nothing.
+ * The copy can arrive minutes late, so it must be of a slot that the plan never gives to that target.
  */
 
 import { type Command, ifFailed, type Reply, ReplyError } from '../../client/command.ts';
@@ -9,9 +10,16 @@ import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { DataAddress } from '../../cluster/endpoints.ts';
 import { clientPortRemedy, type PathFault } from '../../cluster/paths.ts';
-import { lineIn, type NodeView } from '../../cluster/topology.ts';
+import {
+  type ClusterNode,
+  lineIn,
+  type NodeView,
+  slotHolders,
+  type Topology,
+} from '../../cluster/topology.ts';
 import { type Clock, within } from '../../core/clock.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
+import type { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
@@ -30,7 +38,7 @@ const candidates = 8;
 const replyWithinMs = 100;
 
 /**
- * `use`: what the connection is needed for. `sample`: keys of the source, if some are known. Undefined if the port is open, or
+ * `use`: what the connection is needed for. `arriving`: the slots of `from` that the target may get. Undefined if the port is open, or
  * cannot be tested. Throws a TribError.
  */
 export async function probeClientPort(
@@ -38,13 +46,14 @@ export async function probeClientPort(
   from: NodeView,
   to: Peer,
   use: 'migrate' | 'replication',
-  sample?: readonly Buffer[],
+  arriving: SlotSet,
 ): Promise<(PathFault & { readonly address: DataAddress }) | undefined> {
   const seen = lineIn(from, to.id);
   if (!isRoutable(seen?.ip) || seen?.ip === lineIn(from, from.id)?.ip) return undefined;
   const [source, target] = [pool.at(from), pool.at(to)];
+  const stays = (key: Buffer): boolean => !arriving.has(keySlot(key.latin1Slice()));
   const [key, address, nodeTimeoutMs] = await Promise.all([
-    smallKey(source, (sample ?? (await someKeys(source))).slice(0, candidates)),
+    someKeys(source).then((keys) => smallKey(source, keys.filter(stays).slice(0, candidates))),
     targetForSource(source, target, seen),
     askNodeTimeoutMs(source),
   ]);
@@ -62,6 +71,14 @@ export async function probeClientPort(
       ? 'Name the target by the address that other nodes use, or set its cluster-announce-ip to that: cluster-announce-client-ipv4 or -ipv6 hides it'
       : clientPortRemedy,
   };
+}
+
+/** The master that tests the port of a future master. Not the one that hands over, since all its slots go there. */
+export function proberFor(master: Peer, to: Peer, topology: Topology): ClusterNode | undefined {
+  const others = slotHolders(topology).filter(
+    ({ id, address, view }) => id !== master.id && address.host !== to.address.host && view?.keyCount,
+  );
+  return others.find(({ address }) => address.host === master.address.host) ?? others[0];
 }
 
 /** The same for the source of an import. `listed`: the address that clients get. Returns the error of the source. */
@@ -138,6 +155,6 @@ async function smallKey(source: NodeClient, keys: readonly Buffer[]): Promise<Bu
 }
 
 async function someKeys(source: NodeClient): Promise<Buffer[]> {
-  const [reply] = await source.pipeline([['SCAN', 0]], { repeatable: true });
+  const [reply] = await source.pipeline([['SCAN', 0, 'COUNT', 100]], { repeatable: true });
   return Array.isArray(reply) && Array.isArray(reply[1]) ? reply[1].filter(Buffer.isBuffer) : [];
 }

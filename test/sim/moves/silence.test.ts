@@ -3,9 +3,14 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { defaultClientOptions, type NodeClient } from '../../../src/client/node-client.ts';
+import type { Peer } from '../../../src/client/peer.ts';
 import { ClientPool } from '../../../src/client/pool.ts';
 import { systemClock } from '../../../src/core/clock.ts';
-import { probeFromOutside } from '../../../src/transfer/migrate/probe-port.ts';
+import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
+import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
+import { askNode } from '../../../src/survey/ask-node.ts';
+import { probeClientPort, probeFromOutside } from '../../../src/transfer/migrate/probe-port.ts';
+import { testPool } from '../../helpers/fakes/step-context.ts';
 import type { Server } from '../servers/server.ts';
 import type { SimSocket } from '../world/socket.ts';
 import { simulated } from '../world/vitest.ts';
@@ -316,6 +321,31 @@ describe('The probe of a port', () => {
     expect(await probe(async () => 0)).toEqual({ ...harmless, isSent: true });
   });
 
+  it.each([
+    [2, [3]],
+    [3, []],
+  ])('offers no key of slots 0-%i if these are to move, since it can arrive late', async (last, slots) => {
+    const { source, target } = await start();
+    const pool = testPool();
+    const [from, to] = [source, target].map((node) => ({ id: node.id, address: node })) as [Peer, Peer];
+    const view = await askNode(pool, from);
+    // Nodes of one host are not tested.
+    const lines = view.lines.map((line) => (line.id === to.id ? { ...line, ip: '10.0.0.2' } : line));
+    const offered = new Set<number>();
+    const unwatch = world().network.watch((_, packet) => {
+      const key = /\nMIGRATE\r.*\n(\{.+\}\d+)\r/s.exec(String(packet))?.[1];
+      if (key !== undefined) offered.add(keySlot(key));
+    });
+    await probeClientPort(
+      pool,
+      { ...view, lines },
+      to,
+      'migrate',
+      new SlotSet([0, 1, 2, 3].slice(0, last + 1)),
+    ).finally(unwatch);
+    expect([...offered]).toEqual(slots);
+  });
+
   it('finds one that is closed', async () => {
     expect(await probe(async () => 0, 1)).toMatchObject({
       ...harmless,
@@ -328,6 +358,38 @@ describe('The probe of a port', () => {
     ['MIGRATE is denied', (source: Server) => deny(source, 'migrate')],
   ])('is given up if %s', async (_, prepare) => {
     expect(await probe(prepare)).toEqual({ ...harmless, isSent: false });
+  });
+});
+
+describe('A command that takes slots and arrives a minute late', () => {
+  it.each(['lives', 'dies'])('takes none that were rolled back, if trib %s', async (fate) => {
+    const { source, target, cluster, move, run } = await start({ nodeTimeoutMs: 15_000 });
+    const arrivalMs = nowMs() + 60_000;
+    // Nothing that trib sends after the name of the connection arrives before then.
+    const unwatch = world().network.watch((to, packet) => {
+      if (!packet.includes('trib-takes-slots') || to.localPort !== target.port) return;
+      unwatch();
+      to.peer?.holdUntil(arrivalMs);
+    });
+    await move(
+      [],
+      1,
+      async (child) =>
+        fate === 'dies' &&
+        world()
+          .sleep(3000)
+          .then(() => child.kill('SIGKILL')),
+    );
+    const { code } = await run('fix', '--roll-back', '--yes');
+    await world().sleep(arrivalMs + 5000 - nowMs());
+    const owners = [0, 1, 2, 3].flatMap((slot) => cluster.ownersOf(slot).map(({ address }) => address));
+    expect([code, new Set(owners), await source.call('DBSIZE')]).toEqual([0, new Set([source.address]), 80]);
+  });
+
+  it('gets no name if the target denies CLIENT, and the move goes on', async () => {
+    const { target, move } = await start();
+    await deny(target, 'client');
+    expect([(await move([])).code, await target.call('DBSIZE')]).toEqual([0, 80]);
   });
 });
 
