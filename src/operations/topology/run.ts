@@ -2,10 +2,11 @@
 
 import type { Layout } from '../../cluster/layout.ts';
 import { mergeViews } from '../../cluster/merge.ts';
-import { type ClusterNode, type Topology, viewsOf } from '../../cluster/topology.ts';
+import { type ClusterNode, nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { finishedWithoutMoves, note, type TribEvent } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { waitForNodes } from '../../engine/wait-for-nodes.ts';
@@ -99,10 +100,26 @@ export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEve
       plan = planApplyLayout({ ...renewed, cluster }, request);
     }
     const finished = yield* runPlan(plan, cluster, context);
-    if (finished.outcome === 'done' && plan.steps.length > 0)
-      yield* compare(layout, await surveyAfresh(context, layout));
+    if (finished.outcome === 'done' && plan.steps.length > 0) {
+      const after = await surveyAfresh(context, layout);
+      yield* compare(layout, after);
+      refuseSilentNewcomer(plan, after);
+    }
     yield finished;
   });
+}
+
+/** It can have failed after the last step. Throws a TribError. */
+function refuseSilentNewcomer({ steps }: Plan, { cluster }: Found): void {
+  const silent = stepsOf(steps, 'join').find(({ node }) => cluster && !nodeById(cluster, node.id)?.view);
+  if (silent !== undefined)
+    throw new TribError(
+      'failed',
+      `${nameOfRef(silent.node)} has joined the cluster, but no longer answers.`,
+      {
+        hint: `See ${advice`trib check`}.`,
+      },
+    );
 }
 
 function surveyAfresh(context: Context, layout: Layout): Promise<Found> {
