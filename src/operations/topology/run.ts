@@ -110,14 +110,14 @@ export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEve
 }
 
 /** It can have failed after the last step. Throws a TribError. */
-function refuseSilentNewcomer({ steps }: Plan, { cluster }: Found): void {
+function refuseSilentNewcomer({ steps, seed }: Plan, { cluster }: Found): void {
   const silent = stepsOf(steps, 'join').find(({ node }) => cluster && !nodeById(cluster, node.id)?.view);
   if (silent !== undefined)
     throw new TribError(
       'failed',
       `${nameOfRef(silent.node)} has joined the cluster, but no longer answers.`,
       {
-        hint: `See ${advice`trib check`}.`,
+        hint: `See ${advice`trib check ${formatAddress(seed)}`}.`,
       },
     );
 }

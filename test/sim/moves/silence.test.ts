@@ -3,7 +3,6 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { defaultClientOptions, type NodeClient } from '../../../src/client/node-client.ts';
-import type { Peer } from '../../../src/client/peer.ts';
 import { ClientPool } from '../../../src/client/pool.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
@@ -327,7 +326,10 @@ describe('The probe of a port', () => {
   ])('offers no key of slots 0-%i if these are to move, since it can arrive late', async (last, slots) => {
     const { source, target } = await start();
     const pool = testPool();
-    const [from, to] = [source, target].map((node) => ({ id: node.id, address: node })) as [Peer, Peer];
+    const [from, to] = [
+      { id: source.id, address: source },
+      { id: target.id, address: target },
+    ];
     const view = await askNode(pool, from);
     // Nodes of one host are not tested.
     const lines = view.lines.map((line) => (line.id === to.id ? { ...line, ip: '10.0.0.2' } : line));
