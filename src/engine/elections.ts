@@ -33,7 +33,7 @@ export async function surveyAfterElections(
     const topology = await resurvey();
     const failed = awaitingElection(steps, plan, topology);
     const [master] = failed;
-    if (master === undefined || (!mayElect(master, topology) && elapsedMs >= withoutElectionMs))
+    if (master === undefined || (!mayElect(master, plan, topology) && elapsedMs >= withoutElectionMs))
       return { topology, isOver: true };
     // A master that only stalls goes on to give away its last slot, and no step would bar its replicas again.
     const candidates = (master.suspectedBy.length > 0 ? replicasOf(topology, master.id) : []).filter(
@@ -71,9 +71,11 @@ export async function unbarHeirs(
   );
 }
 
-/** By default, a replica that has never had a link to its master does not stand for election. */
-function mayElect(master: ClusterNode, topology: Topology): boolean {
-  const hasCandidate = master.suspectedBy.length === 0 || replicasOf(topology, master.id).some(hasSynced);
+/** By default, a replica that has never had a link to its master does not stand for election. One from another shard stays barred. */
+function mayElect(master: ClusterNode, plan: Plan, topology: Topology): boolean {
+  const stands = (replica: ClusterNode): boolean =>
+    hasSynced(replica) && !(replica.flags.includes('nofailover') && isOfOtherShard(replica, master.id, plan));
+  const hasCandidate = master.suspectedBy.length === 0 || replicasOf(topology, master.id).some(stands);
   return hasCandidate && hasMajority(topology);
 }
 

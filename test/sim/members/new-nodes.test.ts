@@ -265,6 +265,32 @@ describe('A plan that adds a node', () => {
     expect(await moveElectedReplica(true)).toMatchObject({ code: 5, role: 'master', stays: true });
   });
 
+  it('expects no election of a barred replica that has just come from another shard', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, target, run } = await start({
+      nodeTimeoutMs: 2000,
+      config: { 'repl-diskless-sync-delay': '5' },
+    });
+    const [first, second] = [source, target].map((node) => cluster.replicasOf(node)[0]) as [Server, Server];
+    const others = cluster.members.filter((node) => node !== first && node !== second);
+    const file = writeTopology(world, [
+      ...others.map((node) => [node, cluster.masterOf(node)] as const),
+      [first, target],
+      [second, source],
+    ]);
+    const trib = startTrib(world, ['apply', file, '--yes']);
+    await until(
+      () => second.report?.masterId === source.id && first.report?.masterId === target.id,
+      'the swap',
+    );
+    trib.kill('SIGKILL');
+    await source.crash();
+    await world.sleep(5000);
+    const beginMs = world.scheduler.timeMs;
+    expect((await run('resume', '--yes')).code).toBe(5);
+    expect(world.scheduler.timeMs - beginMs).toBeLessThan(20_000);
+  });
+
   it('says that it leaves out a replica that has been elected', async () => {
     expect(await moveElectedReplica(false)).toMatchObject({
       role: 'master',
