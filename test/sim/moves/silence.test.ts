@@ -369,19 +369,13 @@ describe('A command that takes slots and arrives a minute late', () => {
     const arrivalMs = nowMs() + 60_000;
     // Nothing that trib sends after the name of the connection arrives before then.
     const unwatch = world().network.watch((to, packet) => {
-      if (!packet.includes('trib-takes-slots') || to.localPort !== target.port) return;
-      unwatch();
-      to.peer?.holdUntil(arrivalMs);
+      if (packet.includes('trib-takes-slots') && to.localPort === target.port) to.peer?.holdUntil(arrivalMs);
     });
-    await move(
-      [],
-      1,
-      async (child) =>
-        fate === 'dies' &&
-        world()
-          .sleep(3000)
-          .then(() => child.kill('SIGKILL')),
-    );
+    const kill = async (child: Child): Promise<void> => {
+      await world().sleep(3000);
+      child.kill('SIGKILL');
+    };
+    await move([], 1, fate === 'dies' ? kill : undefined).finally(unwatch);
     const { code } = await run('fix', '--roll-back', '--yes');
     await world().sleep(arrivalMs + 5000 - nowMs());
     const owners = [0, 1, 2, 3].flatMap((slot) => cluster.ownersOf(slot).map(({ address }) => address));
