@@ -40,8 +40,10 @@ export function hasLoneReceiver({ steps }: Plan, topology: Topology): boolean {
     if (step.kind === 'move-slots') return step.target;
     return isNewFollower(step, steps) ? step.master : [];
   });
-  const canWin = ({ view, flags }: ClusterNode) =>
-    view?.masterLinkUp === true && !flags.includes('nofailover');
+  const leaves = (id: string): boolean =>
+    steps.some((step) => (step.kind === 'release' || isNewFollower(step, steps)) && step.node.id === id);
+  const canWin = ({ id, view, flags }: ClusterNode) =>
+    view?.masterLinkUp === true && !flags.includes('nofailover') && !leaves(id);
   return receivers.some(({ id }) => !replicasOf(topology, id).some(canWin));
 }
 
@@ -60,8 +62,14 @@ export function withHeldFollowers(plan: Plan, nodes: readonly NodeRef[]): Plan {
     (step) =>
       ['move-slots', 'replicate', 'take-over', 'reconnect'].includes(step.kind) && !early.includes(step),
   );
-  const [first, last] = [concerns.indexOf(true), concerns.lastIndexOf(true)];
-  if (nodes.length === 0 || first < 0) return plan;
+  const last = concerns.lastIndexOf(true);
+  if (nodes.length === 0 || last < 0) return plan;
+  // A replica that waits for its substitute must be able to replace its own master.
+  const needed = plan.steps.findIndex(
+    (step, at) => concerns[at] && (step.kind !== 'replicate' || idsOf(nodes).includes(step.node.id)),
+  );
+  const waited = plan.steps.findLastIndex(({ kind }, at) => kind === 'wait-replica-sync' && at < needed);
+  const first = concerns.indexOf(true, waited + 1);
   const step = (held: readonly NodeRef[], allow: boolean): Step[] =>
     held.length === 0 ? [] : [{ kind: 'replica-failover', nodes: held, allow }];
   const { steps } = plan;

@@ -12,6 +12,7 @@ import type { WaitReplicaSync } from '../plan/steps/waits.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { presenceOf, refuseFailed } from '../survey/presence.ts';
+import { watchCopy } from './copy-progress.ts';
 
 const answering = { timeoutMs: 1000 };
 
@@ -20,11 +21,12 @@ export async function waitReplicaSync(
   context: StepContext,
 ): Promise<Outcome> {
   let goal: Replication | undefined;
+  const hasAdvanced = watchCopy(replica, context.pool);
   const giveUp = (reason: string) =>
     new TribError('timeout', `${formatAddress(replica.address)} has not caught up: ${reason}.`, {
       hint: 'See the logs of the replica and its master. A replica of an older version cannot read the data of a newer master. The synchronization continues: try again later, or increase --join-timeout.',
     });
-  return waitFor(context, giveUp, async () => {
+  return waitFor(context, giveUp, async ({ renew }) => {
     const views = await tryAskNodes(context.pool, [replica]);
     if (typeof views === 'string') {
       await refuseFailed(replica, [master], context.pool);
@@ -41,7 +43,9 @@ export async function waitReplicaSync(
       goal = ofMaster[0]?.replication;
     }
     const reason = whyBehind(ofReplica, master.id, goal?.offset);
-    return reason === undefined ? undefined : stillWaiting(context, reason);
+    if (reason === undefined) return undefined;
+    if (await hasAdvanced()) renew();
+    return stillWaiting(context, reason);
   });
 }
 

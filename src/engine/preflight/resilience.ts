@@ -4,6 +4,7 @@ import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { emptiedShards } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { predictRoles, rolesOf } from '../../plan/predict-roles.ts';
+import { gapsInCopies } from '../../plan/replica-order.ts';
 import { demotions, losingReplicas, weakenings } from '../../plan/resilience.ts';
 import { askMigration } from '../../steps/replica-migration.ts';
 import { askReplicaQuota } from '../../survey/ask-settings.ts';
@@ -16,7 +17,8 @@ export const resilienceRule: Rule = {
     const before = rolesOf(topology);
     // A drain is meant to take the last slot, and reports the new roles itself.
     const demoted = plan.operation === 'drain' ? [] : demotions(before, roles);
-    const messages = [...demoted, ...weakenings(before, roles, minReplicas)];
+    const gaps = plan.operation === 'topology' ? gapsInCopies(plan.steps, topology) : [];
+    const messages = [...demoted, ...weakenings(before, roles, minReplicas), ...gaps];
     return messages.map((message) => warning(message));
   },
 };

@@ -24,6 +24,7 @@ import {
   refTo,
   type Step,
 } from '../../plan/plan.ts';
+import { inSafeOrder } from '../../plan/replica-order.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { moveStep, type Transfer } from '../../plan/steps/move-slots.ts';
 import { keepsShardId } from '../../plan/steps/release.ts';
@@ -92,7 +93,10 @@ export function planApplyLayout(found: FoundCluster, request: ApplyLayoutRequest
       ...stayingSteps(roster, true),
     ],
     // A replica follows its master into another shard, so it gets its own master or leaves before that.
-    following.filter((step) => !demoted.includes(step)),
+    inSafeOrder(
+      following.filter((step) => !demoted.includes(step)),
+      cluster,
+    ),
     leave(leaving.filter(losesMaster)),
     demoted,
     // Replicas leave first, since a replica cannot forget its master.

@@ -250,10 +250,15 @@ describe('A plan that adds a node', () => {
       [second, isSwap ? source : target],
       ...(isSwap ? [] : [[cluster.spares[0] as Server, source] as const]),
     ]);
+    const trib = startTrib(world, ['apply', file, '--yes']);
+    const moment = isSwap ? '\ncluster-replica-no-failover\r\n$3\r\nyes' : '\nREPLICATE\r';
     const unwatch = world.network.watch((_, packet) => {
-      if (packet.includes('\ncluster-replica-no-failover\r\n$3\r\nyes') && source.isUp) source.cutPower();
+      if (!packet.includes(moment) || !source.isUp) return;
+      source.cutPower();
+      if (!isSwap) trib.kill('SIGKILL');
     });
-    await startTrib(world, ['apply', file, '--yes']).exited.finally(unwatch);
+    await trib.exited.finally(unwatch);
+    await until(() => first.role === 'master', 'the election');
     return {
       ...(await run('resume', '--yes')),
       role: first.role,
@@ -263,6 +268,46 @@ describe('A plan that adds a node', () => {
 
   it('takes no replica from a master if the one that was to follow it has been elected', async () => {
     expect(await moveElectedReplica(true)).toMatchObject({ code: 5, role: 'master', stays: true });
+  });
+
+  it.each(['10', '0'])(
+    'moves the only replica of a master after its substitute has the data, with validity factor %s',
+    async (factor) => {
+      const world = currentWorld() as World;
+      const config = { 'repl-diskless-sync-delay': '5', 'cluster-replica-validity-factor': factor };
+      const { cluster, source, target } = await start({ spares: 1, nodeTimeoutMs: 2000, config });
+      const [old, spare] = [cluster.replicasOf(source)[0], cluster.spares[0]] as [Server, Server];
+      const others = cluster.members.filter((node) => node !== old);
+      const file = writeTopology(world, [
+        ...others.map((node) => [node, cluster.masterOf(node)] as const),
+        [spare, source],
+        [old, target],
+      ]);
+      const { exited } = startTrib(world, ['apply', file, '--yes']);
+      await until(() => spare.report?.masterId === source.id, 'the new replica');
+      await world.sleep(1000);
+      source.cutPower();
+      const { stdout } = await exited;
+      await until(() => slotCount(old) > 0, 'the election');
+      expect([await old.call('DBSIZE'), stdout.includes('has no replica with its data')]).toEqual([
+        80,
+        false,
+      ]);
+    },
+  );
+
+  it('warns of a swap of the only replicas, and bars them on Valkey too', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, target } = await start({ version: 'valkey-8.1' });
+    const [first, second] = [source, target].map((node) => cluster.replicasOf(node)[0]) as [Server, Server];
+    const others = cluster.members.filter((node) => node !== first && node !== second);
+    const file = writeTopology(world, [
+      ...others.map((node) => [node, cluster.masterOf(node)] as const),
+      [first, target],
+      [second, source],
+    ]);
+    const { stdout, stderr } = await startTrib(world, ['apply', file, '--dry-run']).exited;
+    expect(stdout + stderr).toMatch(/set cluster-replica-no-failover of.*has no replica with its data/s);
   });
 
   it('expects no election of a barred replica that has just come from another shard', async () => {
