@@ -22,8 +22,8 @@ import { RestartWatch } from '../move/recovery/restart-watch.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
 import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../plan/plan.ts';
 import { nodesOfShard, shardsIn } from '../plan/shards.ts';
-import { mastersIn, stepsOf } from '../plan/steps/kinds.ts';
-import { distinctNodes } from '../plan/steps/step-kind.ts';
+import { followStep, mastersIn, stepsOf } from '../plan/steps/kinds.ts';
+import { distinctNodes, refTo } from '../plan/steps/step-kind.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
@@ -128,8 +128,14 @@ export class MasterTracker implements Failovers {
       this.#noteCutOff(succession, topology);
       this.#report(succession, context);
     }
+    // A former target can return as a master of the last slots that it took. Further ones would hide that it was replaced.
+    const splits = step.kind === 'move-slots' ? splitShardsOf(this.#plan, topology) : [];
+    const followed = followStep(step, (node) => {
+      const successor = splits.find(({ former }) => former.id === node.id)?.successor;
+      return successor === undefined ? node : refTo(successor);
+    });
     // A step keeps its kind.
-    return followInPlan(step, this.#plan, topology) as S | undefined;
+    return (followed && followInPlan(followed, this.#plan, topology)) as S | undefined;
   }
 
   /** Records a former master that is cut off. Throws a FailoverUndone if such a one is the master again, with its old data. */

@@ -1,0 +1,47 @@
+/** A target returns as a master of its last slots, beside its promoted replica. */
+import { expect, it, onTestFinished } from 'vitest';
+import { MasterTracker } from '../../../src/engine/master-tracker.ts';
+import { plainPlan } from '../../../src/plan/plan.ts';
+import { withShards } from '../../../src/plan/shards.ts';
+import type { MoveSlots } from '../../../src/plan/steps/move-slots.ts';
+import { survey } from '../../../src/survey/survey.ts';
+import { stepContext, testPool } from '../../helpers/fakes/step-context.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { slotCount } from '../servers/cluster.ts';
+import type { Server } from '../servers/server.ts';
+import { simulated } from '../world/vitest.ts';
+import { start } from './four-slots.ts';
+
+simulated();
+
+const refOf = ({ id, port }: Server) => ({
+  id,
+  address: { host: '127.0.0.1', port },
+  busPort: port + 10_000,
+});
+
+it('The next move of a run that has followed the failover goes to the successor', async () => {
+  const { cluster, source, target, third } = await start({ nodeTimeoutMs: 2000 });
+  const heir = cluster.replicasOf(target)[0] as Server;
+  const moveOf = (from: Server, slot: number): MoveSlots => ({
+    kind: 'move-slots',
+    source: refOf(from),
+    target: refOf(target),
+    slots: [{ first: slot, last: slot }],
+  });
+  const [first, second] = [moveOf(source, 100), moveOf(third, 16_383)];
+  const context = stepContext(testPool(), { joinTimeoutMs: 20_000 });
+  const seed = refOf(third).address;
+  const plan = withShards(plainPlan('drain', seed, [first, second]), await survey(context.pool, [seed]));
+  const tracker = new MasterTracker(plan, context);
+  onTestFinished(() => tracker.close());
+
+  const reconnect = cluster.isolate(target);
+  for (const node of [target, source]) await node.call('CLUSTER', 'SETSLOT', 100, 'NODE', target.id);
+  target.pause();
+  await until(() => slotCount(heir) > 0, 'the election');
+  await tracker.follow(first, context);
+  reconnect();
+  await until(() => slotCount(target) === 1, 'the split');
+  expect((await tracker.follow(second, context))?.target.id).toBe(heir.id);
+});
