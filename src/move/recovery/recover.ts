@@ -20,7 +20,7 @@ import type { MoveContext } from '../context.ts';
 import { Driver } from '../driver.ts';
 import type { Ends } from '../ends.ts';
 import { outrankFormerTarget } from '../epochs.ts';
-import { isHalfMoved, type SlotState, setSlots, type Views } from '../protocol.ts';
+import { isHalfMoved, isTaken, type SlotState, setSlots, type Views } from '../protocol.ts';
 import { MoveStopped } from '../stop.ts';
 import { auditMoves, auditSlots, failedIn } from '../verdict/audit.ts';
 import { disconnectFormerSources, warnOfHungSources } from './former-source.ts';
@@ -72,16 +72,23 @@ export async function recover(
     halfMoved.filter((slot) => !migrating.has(slot)),
     context,
   );
+  const outrank = async (): Promise<void> => {
+    await context.turn?.take('exclusive');
+    await outrankFormerTarget(ends, context);
+  };
+  // On Valkey, each SETSLOT waits for a silent replica of the source, and the former target could return meanwhile.
+  const isUrgent =
+    ends.traits.takesUnclaimed &&
+    formerTargets(ends, views.target, context).length > 0 &&
+    ![...states.values()].some((state) => isTaken(state) || state === 'refilled');
+  if (isUrgent) await outrank();
   await drive('importing', 'taken', 'known');
   await disconnectFormerSources(ends, views.target, context);
   await warnOfHungSources(ends, halfMoved, context);
   await warnOfOldCopies(ends, halfMoved, context);
 
   const hasFormer = formerMasters(step, views.target).length > 0;
-  if (hasFormer && ![...states.values()].includes('refilled')) {
-    await context.turn?.take('exclusive');
-    await outrankFormerTarget(ends, context);
-  }
+  if (hasFormer && !isUrgent && ![...states.values()].includes('refilled')) await outrank();
   // The failure may also have cost keys of earlier steps. So may one of another target, while no run was watching.
   const { evidence } = context;
   if (failedIn(ends, evidence.legs, context).length > 0 || evidence.legs.some((leg) => !evidence.isOwn(leg)))

@@ -10,6 +10,7 @@ import { until } from '../../helpers/servers/servers.ts';
 import { slotCount } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
+import { currentWorld, type World } from '../world/world.ts';
 import { start } from './four-slots.ts';
 
 simulated();
@@ -44,4 +45,16 @@ it('The next move of a run that has followed the failover goes to the successor'
   reconnect();
   await until(() => slotCount(target) === 1, 'the split');
   expect((await tracker.follow(second, context))?.target.id).toBe(heir.id);
+});
+
+it('On Valkey 9, the source outranks a failed target before it opens slots again, which can take seconds', async () => {
+  const { cluster, source, target, move } = await start({ version: 'valkey-9.1', nodeTimeoutMs: 2000 });
+  const heir = cluster.replicasOf(target)[0] as Server;
+  const sent: string[] = [];
+  const unwatch = (currentWorld() as World).network.watch((to, packet) => {
+    if (to.localPort === source.port && slotCount(heir) > 0)
+      sent.push(...(/(?<=\n)(BUMPEPOCH|MIGRATING)(?=\r)/.exec(String(packet))?.slice(1) ?? []));
+  });
+  await move(['--engine=migrate'], 3, async () => target.cutPower()).finally(unwatch);
+  expect([...new Set(sent)]).toEqual(['BUMPEPOCH', 'MIGRATING']);
 });
