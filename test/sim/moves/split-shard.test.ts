@@ -55,6 +55,12 @@ it('On Valkey 9, the source outranks a failed target before it opens slots again
     if (to.localPort === source.port && slotCount(heir) > 0)
       sent.push(...(/(?<=\n)(BUMPEPOCH|MIGRATING)(?=\r)/.exec(String(packet))?.slice(1) ?? []));
   });
-  await move(['--engine=migrate'], 3, async () => target.cutPower()).finally(unwatch);
+  // As if the source had not opened its last slot yet.
+  const fail = async (): Promise<void> => {
+    await source.call('CLUSTER', 'SETSLOT', 0, 'STABLE');
+    await target.call('CLUSTER', 'SETSLOT', 0, 'IMPORTING', source.id);
+    target.cutPower();
+  };
+  await move(['--engine=migrate'], 3, fail).finally(unwatch);
   expect([...new Set(sent)]).toEqual(['BUMPEPOCH', 'MIGRATING']);
 });
