@@ -60,16 +60,13 @@ export async function nodesToHold(
     ['CONFIG', 'GET', noFailover],
     ['INFO', 'server'],
     ['INFO', 'replication'],
-    ['CONFIG', 'GET', 'cluster-replica-validity-factor'],
   ];
   const holds = await Promise.all(
     nodes.map(async (node) => {
       const asking = pool.at(node).pipeline(questions, { repeatable: true });
-      const [setting, server, replication, validity] = await asking.catch(ifFailed([]));
+      const [setting, server, replication] = await asking.catch(ifFailed([]));
       const offset = infoNumber(parseInfo(String(replication)), 'master_repl_offset') ?? 0;
-      // Without that limit, even a replica that has never had a link stands for election.
-      const isUnlimited = Array.isArray(validity) && String(validity[1]) === '0';
-      const isNew = offset === 0 && !isUnlimited && !always.includes(node.id);
+      const isNew = offset === 0 && !always.includes(node.id);
       const canWin = isAlone || hasBug(versionOf(parseInfo(String(server))), 'keeps-foreign-offset');
       if (isNew || !canWin) return 'safe';
       if (!Array.isArray(setting)) return 'unheld';
