@@ -13,7 +13,7 @@ import { deleteOldCopies, recordTransfers } from '../move/recovery/old-copies.ts
 import { putBack, secureMoves } from '../move/recovery/secure.ts';
 import { moveSlots } from '../move/run.ts';
 import { auditMoves } from '../move/verdict/audit.ts';
-import { handingOver } from '../move/verdict/hand-over.ts';
+import { auditFailover, handingOver } from '../move/verdict/hand-over.ts';
 import { auditRestarts } from '../move/verdict/restarts.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
@@ -238,7 +238,11 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   'cancel-migration': cancelMigration,
   'copy-functions': copyFunctions,
   'copy-libraries': copyLibraries,
-  failover,
+  failover: async (step, context) => {
+    const outcome = await failover(step, context);
+    if (outcome === 'done') await auditFailover(step, context);
+    return outcome;
+  },
   'take-over': (step, context) =>
     handingOver(step, context, (beforePromotion) => takeOver(step, context, beforePromotion)),
   'sentinel-failover': sentinelFailover,

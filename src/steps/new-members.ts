@@ -124,6 +124,8 @@ function whyNotReady(view: NodeView, needsCopy: boolean, isMarked: boolean): str
 /** A node that restarts can have an older nodes.conf, or none. */
 function lostRole({ id, lines }: NodeView, { steps }: StepContext['plan']): string | undefined {
   const own = ownLineOf(lines);
+  const isSuccessor = stepsOf(steps, 'take-over').some(({ node }) => node.id === id);
+  if (isSuccessor && own?.masterId !== undefined) return 'is a replica now';
   if (own === undefined || own.slots.length > 0 || own.masterId !== undefined) return undefined;
   const copiers = [...stepsOf(steps, 'replicate'), ...stepsOf(steps, 'take-over')];
   if (copiers.some(({ node }) => node.id === id)) return 'is a master without slots now';

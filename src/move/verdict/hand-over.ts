@@ -2,6 +2,7 @@
 
 import { ifFailed } from '../../client/command.ts';
 import { disklessLoad, keepsCopyOnDisk } from '../../cluster/persistence.ts';
+import { nodeById } from '../../cluster/topology.ts';
 import type { StepOf } from '../../plan/steps/kinds.ts';
 import { hasAppendOnlyFile, infoKeyCount } from '../../protocol/text/info.ts';
 import { readingOf } from '../../protocol/text/reading.ts';
@@ -9,7 +10,7 @@ import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { infoOnceLoaded } from '../../survey/once-loaded.ts';
 import type { MoveContext } from '../context.ts';
-import { hasRestarted, recordRestartInHandOver } from './restarts.ts';
+import { hasRestarted, holdingOf, recordRestartInHandOver } from './restarts.ts';
 
 const answering = { timeoutMs: 1000 };
 
@@ -19,7 +20,7 @@ export async function handingOver<Result>(
   { evidence, pool }: MoveContext,
   run: (beforePromotion: () => Promise<void>) => Promise<Result>,
 ): Promise<Result> {
-  const holdingOf = (id: string) => evidence.holdings.find((holding) => holding.id === id);
+  const holdingById = (id: string) => evidence.holdings.find((holding) => holding.id === id);
   const successor = pool.at(node);
   const result = await run(async () => {
     const info = await successor.info('default');
@@ -33,7 +34,7 @@ export async function handingOver<Result>(
     fetchOwnNode(successor),
     askSettings(successor, [disklessLoad]),
   ]);
-  const [former, copy] = [holdingOf(master.id), holdingOf(node.id)];
+  const [former, copy] = [holdingById(master.id), holdingById(node.id)];
   const [keys, slots] = [infoKeyCount(now), own?.slots ?? []];
   if (copy !== undefined && hasRestarted(copy, now))
     recordRestartInHandOver({ ...copy, slots }, now, keys, evidence);
@@ -48,4 +49,16 @@ export async function handingOver<Result>(
   // The reset of the former master empties its files.
   if (keys > 0 && !hasAppendOnlyFile(now) && !keepsCopyOnDisk(settings)) evidence.earlierTargets.push(node);
   return result;
+}
+
+/** A master that restarts before it hands over gives its old data to the replica. Call it right after the promotion. */
+export async function auditFailover(
+  { replica, master, way }: StepOf<'failover'>,
+  { plan, pool, restarts, evidence }: MoveContext,
+): Promise<void> {
+  if (way !== 'manual' || !['failover', 'topology'].includes(plan.operation)) return;
+  const before = holdingOf(nodeById(restarts.topology, master.id), restarts.topology);
+  const info = before && (await pool.at(master).info('default', answering).catch(ifFailed(undefined)));
+  if (before === undefined || info === undefined || !hasRestarted(before, info)) return;
+  recordRestartInHandOver(before, info, infoKeyCount(await infoOnceLoaded(pool.at(replica))), evidence);
 }

@@ -100,7 +100,7 @@ function recordHarm(
   return true;
 }
 
-function holdingOf(node: ClusterNode | undefined, topology: Topology): Holding | undefined {
+export function holdingOf(node: ClusterNode | undefined, topology: Topology): Holding | undefined {
   // The count of a node includes the keys of slots that it imports. The run that opened those has recorded it.
   if (node?.view?.runId === undefined || node.role !== 'master' || node.importing.length > 0)
     return undefined;

@@ -120,6 +120,24 @@ describe.each(['failover', 'replace-node'] as const)('When the new master has ju
 describe('failover', () => {
   simulated();
 
+  it('has a doubt if the master restarts empty before it hands over', async () => {
+    const { network, scheduler } = currentWorld() as World;
+    const { cluster, source, run } = await start({ nodeTimeoutMs: 15_000 });
+    const { owner } = scheduler;
+    const restart = async (): Promise<void> => {
+      await source.crash();
+      await source.boot({ without: 'data' });
+    };
+    let failovers = 0;
+    const unwatch = network.watch((_, packet) => {
+      if (packet.includes('\nFAILOVER\r') && ++failovers === 1) scheduler.after(0, restart, owner);
+    });
+    const { code, text } = await run('failover', `${cluster.replicasOf(source)[0]?.address}`).finally(
+      unwatch,
+    );
+    expect([code, text]).toEqual([1, expect.stringMatching(/were lost in slots 0-5460.*has restarted/)]);
+  });
+
   it('fails if the promoted replica falls silent before the end', async () => {
     const { cluster, source, run } = await start({ nodeTimeoutMs: 2000 });
     const replica = cluster.replicasOf(source)[0] as Server;

@@ -68,6 +68,30 @@ describe('A plan that adds a node', () => {
     return { spare, ...(await scene.run('replace-node', scene.source.address, spare.address, '--yes')) };
   }
 
+  it('keeps the old master if the new one has become a replica, until resume has promoted it again', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, run } = await start({ spares: 1, nodeTimeoutMs: 2000 });
+    const [replica, spare] = [cluster.replicasOf(source)[0], cluster.spares[0]] as [Server, Server];
+    const client = world.network.connect({ port: source.port }).on('error', () => {});
+    const { owner } = world.scheduler;
+    let looks = 0;
+    const unwatch = world.network.watch((_, packet) => {
+      if (packet.includes('\nNUMPAT\r') && ++looks === 1)
+        world.scheduler.after(0, () => replica.failover(), owner);
+    });
+    const first = await run(
+      'replace-node',
+      source.address,
+      spare.address,
+      '--redirect-time=5',
+      '--yes',
+    ).finally(unwatch);
+    client.destroy();
+    expect([first.code, first.text]).toEqual([1, expect.stringContaining('is a replica now')]);
+    await world.sleep(4 * cluster.nodeTimeoutMs);
+    expect([(await run('resume', '--yes')).code, slotCount(spare)]).toEqual([0, 5461]);
+  });
+
   it('goes on if a replica of the old master fails', async () => {
     const scene = await start({ spares: 1, nodeTimeoutMs: 2000 });
     const replica = scene.cluster.replicasOf(scene.source)[0] as Server;
