@@ -172,9 +172,14 @@ function withPassingMasters(step: MoveSlots, topology: Topology): MoveSlots {
  * True for a dead replica, which a new plan would leave out too: the step that forgets its master warns of it. And for one that has
  * migrated on since its master was replaced.
  */
-function rehomesNeedlessly(step: Step, { steps }: Plan, topology: Topology): boolean {
+function rehomesNeedlessly(step: Step, { operation, steps }: Plan, topology: Topology): boolean {
   if (step.kind !== 'replicate' || !stepsOf(steps, 'forget').some(({ id }) => id === step.formerMasterId))
     return false;
+  const isSubstitute = stepsOf(steps, 'forget').some(
+    ({ id }) => nodeById(topology, id)?.masterId === step.master.id,
+  );
+  // The replica that it is to replace may leave only once it has the data.
+  if (operation === 'topology' && isSubstitute) return false;
   const node = nodeById(topology, step.node.id);
   if (node?.masterId === undefined) return node === undefined;
   const hasMigrated = ![step.master.id, step.formerMasterId].includes(node.masterId);

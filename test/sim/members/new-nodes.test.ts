@@ -334,6 +334,29 @@ describe('A plan that adds a node', () => {
     expect(stdout + stderr).toMatch(/set cluster-replica-no-failover of.*has no replica with its data/s);
   });
 
+  it('prunes no replica in resume while its substitute from a drained shard is down', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, target, third, run } = await start({ nodeTimeoutMs: 2000 });
+    const [substitute, old] = [source, target].map((node) => cluster.replicasOf(node)[0]) as [Server, Server];
+    const file = writeTopology(world, [
+      [target, target],
+      [substitute, target],
+      [third, third],
+      [cluster.replicasOf(third)[0] as Server, third],
+    ]);
+    await run('reshard', '--range=4-5460', '--to', third.address, '--yes');
+    const trib = startTrib(world, ['apply', file, '--prune', '--yes']);
+    const unwatch = world.network.watch((_, packet) => {
+      if (!packet.includes('\nMIGRATE\r') || !substitute.isUp) return;
+      trib.kill('SIGKILL');
+      void substitute.crash();
+    });
+    await trib.exited.finally(unwatch);
+    await world.sleep(10_000);
+    const { code } = await run('resume', '--yes');
+    expect([code, cluster.members.includes(old)]).toEqual([5, true]);
+  });
+
   it('expects no election of a barred replica that has just come from another shard', async () => {
     const world = currentWorld() as World;
     const { cluster, source, target, run } = await start({
