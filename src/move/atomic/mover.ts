@@ -40,6 +40,7 @@ import {
   refuseOtherFormat,
 } from './failure.ts';
 import { ImportErrors } from './import-errors.ts';
+import { watchSource } from './source-watch.ts';
 import { cancelTask, clearEarlierTasks, overlaps, untilIdle } from './tasks.ts';
 
 const shortestPauseMs = 10;
@@ -63,7 +64,7 @@ export class AtomicMover {
   readonly #keys = { total: 0, moved: 0 };
   #lastProgress = '';
   #mishaps: Mishaps = { overruns: 0, busy: '' };
-  /** Set when the target cannot take all keys of the running migration, which is then cancelled. */
+  /** Set when the running migration cannot bring all keys. It is then cancelled. */
   #obstacle: TribError | undefined;
   /** Of the running migration. */
   #errors: ImportErrors;
@@ -213,6 +214,8 @@ export class AtomicMover {
     let isCancelled = false;
     let connectingSinceMs = 0;
     let retryingSinceMs: number | undefined;
+    const restartOfSource =
+      this.#dialect.starter === 'target' ? watchSource(this.#ends, this.#context) : undefined;
     const isHopeless = ({ message }: SlotMigration): boolean => {
       if (isPermanentRefusal(message)) return true;
       if (retryingSinceMs === undefined)
@@ -225,6 +228,7 @@ export class AtomicMover {
       if (!isUnderWay(migration)) return migration;
       await this.#checkTarget(started, keys, pauseAfter(elapsedMs));
       if (isCancelled) return migration;
+      this.#obstacle ??= restartOfSource?.(elapsedMs);
       if (!isConnecting(migration)) connectingSinceMs = elapsedMs;
       else if (elapsedMs - connectingSinceMs > connectMs) this.#obstacle ??= this.#notConnected(started);
       isCancelled = signal.aborted || this.#obstacle !== undefined;

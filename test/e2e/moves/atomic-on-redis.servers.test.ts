@@ -1,10 +1,13 @@
 /** Atomic slot migration on Redis, where a node has one task at a time and keeps failed ones. */
+import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { startIdOf } from '../../../src/core/platform/processes.ts';
 import { startCluster, type TestCluster, type TestNode } from '../../../src/testing/index.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
 import { expectOutput, signalled, trib } from '../../helpers/programs/run.ts';
 import { describeOn, on } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
+import { infoOf } from '../../sync/scene.ts';
 
 const keyCount = 50;
 const tags = slotTags();
@@ -107,6 +110,27 @@ describeOn(['redis-8.8'], (engine) => {
   it.each(['atomic', 'migrate'])('moves the slots of a failed task (%s)', async (way) => {
     await leaveFailedTask();
     await expectSuccess(move(a, b, way), [0, 1, 1]);
+  });
+
+  it('starts again if the source has restarted without closing its connections', async () => {
+    await until(async () => (await infoOf(a, 'rdb_bgsave_in_progress')) === '0', 'the earlier fork to end');
+    await a.call('SAVE');
+    await slowDown(1000);
+    const moving = expectSuccess(move(a, b, 'auto'), [0, 1, 1]);
+    await until(() => hasTask(b, 'accumulate-buffer'), 'the snapshot');
+    // Its child process keeps them open.
+    const pid = await infoOf(a, 'process_id');
+    const child = Number(execFileSync('ps', ['-o', 'pid=', '--ppid', `${pid}`]));
+    process.kill(child, 'SIGSTOP');
+    try {
+      process.kill(Number(pid), 'SIGKILL');
+      await until(() => startIdOf(Number(pid)) === undefined, 'the source to end');
+      await a.restart();
+      await until(async () => !(await hasTask(b, 'accumulate-buffer')), 'trib to cancel the import');
+    } finally {
+      process.kill(child, 'SIGKILL');
+    }
+    expect(await moving).toContain(`${a.address} has restarted meanwhile`);
   });
 
   it('uses MIGRATE without waiting for retries if the target cannot connect', async () => {
