@@ -18,7 +18,7 @@ import { tryAskNodes } from '../survey/ask-node.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
 import { isAbsent } from '../survey/presence.ts';
 import { watchCopy } from './copy-progress.ts';
-import { lackingData, noFailover, setBack, setUnlessAbsent } from './temporary-settings.ts';
+import { lackingData, maySetConfig, noFailover, setBack, setUnlessAbsent } from './temporary-settings.ts';
 
 export async function replicaFailover(
   { nodes, allow }: ReplicaFailover,
@@ -49,7 +49,7 @@ export async function replicaFailover(
 /**
  * `held`: the nodes that could win an election without the data. They have a replication history, do not have the setting
  * yet, and report the offset of their former shard or may have no rival (`isAlone`). `unheld`: those that would need it, but
- * deny CONFIG. A node that does not answer cannot be elected. `always`: IDs of nodes to hold even without a history.
+ * deny CONFIG GET or SET. A node that does not answer cannot be elected. `always`: IDs of nodes to hold even without a history.
  */
 export async function nodesToHold(
   nodes: readonly NodeRef[],
@@ -70,7 +70,8 @@ export async function nodesToHold(
       const canWin = isAlone || hasBug(versionOf(parseInfo(String(server))), 'keeps-foreign-offset');
       if (isNew || !canWin) return 'safe';
       if (!Array.isArray(setting)) return 'unheld';
-      return String(setting[1]) === 'no' ? 'held' : 'safe';
+      if (String(setting[1]) !== 'no') return 'safe';
+      return (await maySetConfig(node, pool)) ? 'held' : 'unheld';
     }),
   );
   return {

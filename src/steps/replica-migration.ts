@@ -11,8 +11,13 @@ import type { ReplicaMigration } from '../plan/steps/replica-migration.ts';
 import { askSettings } from '../survey/ask-settings.ts';
 import { fetchNodes } from '../survey/cluster-nodes.ts';
 import { isAbsent, presenceOf } from '../survey/presence.ts';
-import { probeRights } from '../survey/probe-rights.ts';
-import { allowMigration, setBack, setDirective, setUnlessAbsent } from './temporary-settings.ts';
+import {
+  allowMigration,
+  maySetConfig,
+  setBack,
+  setDirective,
+  setUnlessAbsent,
+} from './temporary-settings.ts';
 
 export async function replicaMigration(
   { node, allow, emptiedId }: ReplicaMigration,
@@ -63,8 +68,6 @@ export async function askMigration(node: NodeRef, pool: ClientPool): Promise<str
 export function pinnable(members: readonly EmptiedMember[], pool: ClientPool): Promise<EmptiedMember[]> {
   return filterAsync(
     members,
-    async ({ node }) =>
-      (await askMigration(node, pool)) === 'yes' &&
-      (await probeRights(pool.at(node, 'rights'), ['config|set'], [])).length === 0,
+    async ({ node }) => (await askMigration(node, pool)) === 'yes' && (await maySetConfig(node, pool)),
   );
 }

@@ -2,6 +2,7 @@
 
 import { asFailure, ifFailed } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
+import type { ClientPool } from '../client/pool.ts';
 import type { Context, StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
@@ -13,6 +14,7 @@ import { stepsOf } from '../plan/steps/kinds.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
 import { displacementOf, isAbsent, presenceOf } from '../survey/presence.ts';
+import { probeRights } from '../survey/probe-rights.ts';
 
 export const noFailover = 'cluster-replica-no-failover';
 export const allowMigration = 'cluster-allow-replica-migration';
@@ -79,6 +81,12 @@ function nodesOf(step: SettingStep): readonly NodeRef[] {
 
 function isSetting(step: Step): step is SettingStep {
   return step.kind === 'replica-failover' || step.kind === 'replica-migration';
+}
+
+/** False only if the node has refused. The preflight reports one that does not reply. */
+export async function maySetConfig(node: Peer, pool: ClientPool): Promise<boolean> {
+  const denials = await probeRights(pool.at(node, 'rights'), ['config|set'], []);
+  return denials.every(({ why }) => why === 'no reply');
 }
 
 /** Throws a TribError. */

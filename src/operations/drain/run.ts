@@ -1,11 +1,15 @@
 /** Moves all slots of a master to the others. */
 
+import type { ClientPool } from '../../client/pool.ts';
 import { nameOfId, nameOfNode, nodeById, replicasOf, type Topology } from '../../cluster/topology.ts';
-import { note, type TribEvent } from '../../context/events.ts';
+import { note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { nameOfRef, type Plan } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import { maySetConfig } from '../../steps/temporary-settings.ts';
 import { measureRoom } from '../../survey/measure-room.ts';
 import { masterNamed } from '../../survey/named-node.ts';
 import { surveyNow } from '../../survey/survey.ts';
@@ -23,13 +27,23 @@ export function drain(options: DrainOptions): AsyncGenerator<TribEvent, void> {
     const asked = await options.request(topology);
     const request = { ...asked, nodeId: (await masterNamed(context.pool, topology, asked.nodeId)).id };
     const plan = planDrain(topology, request, await measureRoom(context.pool, topology, request.nodeId));
-    const finished = yield* runPlan(plan, topology, context);
+    const finished = yield* runPlan(yield* withinRights(plan, context.pool), topology, context);
     if (finished.outcome === 'done') {
       const now = await surveyNow(topology, context);
       yield* whatFollows(topology, now, request.nodeId).map(note);
     }
     yield finished;
   });
+}
+
+/** The rights that redis-cli needs are enough for a drain, whether or not the user may read the setting. */
+async function* withinRights(plan: Plan, pool: ClientPool): AsyncGenerator<TribEvent, Plan> {
+  const [pin] = stepsOf(plan.steps, 'replica-migration');
+  if (pin === undefined || (await maySetConfig(pin.node, pool))) return plan;
+  yield warning(
+    `${nameOfRef(pin.node)} refuses CONFIG SET, so it will become a replica of the master that takes its last slot.`,
+  );
+  return { ...plan, steps: plan.steps.filter(({ kind }) => kind !== 'replica-migration') };
 }
 
 /** Reports nodes that changed their master: they do so by themselves when their master gives up its last slot. */
