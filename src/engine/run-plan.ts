@@ -6,7 +6,7 @@
 
 import { nodeById, type Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
-import { type Finished, type TribEvent, warning } from '../context/events.ts';
+import { type Finished, note, type TribEvent, warning } from '../context/events.ts';
 import { Guards } from '../context/guards/guards.ts';
 import { Claim } from '../context/jobs/claim.ts';
 import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
@@ -24,6 +24,7 @@ import {
 } from '../move/recovery/earlier-runs.ts';
 import { unansweredWarnings } from '../move/recovery/unanswered.ts';
 import { holdingsOf, promotedIn } from '../move/verdict/restarts.ts';
+import { describeBareRestart } from '../move/verdict/words.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
 import type { RuleResult } from '../plan/reports.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
@@ -195,6 +196,7 @@ async function* runApproved(
     const defers = context.hasSequel === true && left.length > 0 && tally.isComplete;
     const { damage, reported } = evidence;
     if (defers && damage.length + reported.length > 0) return tally.finished('done');
+    yield* evidence.restartedUnharmed.map(describeBareRestart).map(note);
     const records = { tally, guards, staying, damage, reported, unsaved: evidence.unsaved };
     const failure = withLosses(tally.failure, yield* accountForKeys(present, records, context.pool));
     isReported = true;

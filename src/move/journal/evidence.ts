@@ -61,6 +61,8 @@ export class Evidence {
   readonly earlierTargets: NodeRef[] = [];
   /** The IDs of the masters that have keys of the plan in none of their files. Any restart of these is a doubt. It is not written. */
   readonly unsavedIds = new Set<string>();
+  /** The IDs of the masters that have restarted and serve again. It is not written. */
+  readonly restartedIds = new Set<string>();
   /** Set if a later run needs the evidence although all legs have ended. */
   isNeeded = false;
   readonly #storage: Storage | undefined;
@@ -108,6 +110,14 @@ export class Evidence {
 
   get unsaved(): Holding[] {
     return this.holdings.filter(({ id }) => this.unsavedIds.has(id));
+  }
+
+  /** The masters that have restarted without a loss that trib could find. */
+  get restartedUnharmed(): Holding[] {
+    const harmed = SlotSet.fromRanges([...this.damage, ...this.reported].flatMap(({ slots }) => slots));
+    return this.holdings.filter(
+      ({ id, slots }) => this.restartedIds.has(id) && harmed.within(slots).size === 0,
+    );
   }
 
   /** The size of the batch records that this run has written and kept. */

@@ -13,15 +13,14 @@ import { type NodeRef, nameOfRef, skipsSave } from '../../plan/plan.ts';
 import type { DeleteOldCopies, PutBack } from '../../plan/steps/recovery.ts';
 import { distinctNodes } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { hasAppendOnlyFile, infoKeyCount } from '../../protocol/text/info.ts';
-import { readingOf } from '../../protocol/text/reading.ts';
+import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
 import { fetchNodes, fetchOwnNode, ownLineOf } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged } from '../ends.ts';
 import type { Holding, Leg } from '../journal/records.ts';
 import { auditMoves, failedLegs } from '../verdict/audit.ts';
 import { isIntact } from '../verdict/judge.ts';
-import { auditRestarts } from '../verdict/restarts.ts';
+import { auditRestarts, holdingInInfo } from '../verdict/restarts.ts';
 import { findOldCopies, oldCopiesLeft, recordTransfers } from './old-copies.ts';
 import { Disk, NotSaved, saveTarget } from './save-target.ts';
 
@@ -106,18 +105,14 @@ async function settleAll(
 }
 
 /** Empty if it has an append only file. */
-async function volatileHoldingOf(
-  { id, address, busPort }: NodeRef,
-  { pool }: MoveContext,
-): Promise<Holding[]> {
-  const client = pool.at({ id, address });
+async function volatileHoldingOf(node: NodeRef, { pool }: MoveContext): Promise<Holding[]> {
+  const client = pool.at(node);
   const [info, lines] = await Promise.all([client.info(), fetchNodes(client)]);
   if (hasAppendOnlyFile(info)) return [];
   const replicas = lines
-    .filter(({ masterId }) => masterId === id)
+    .filter(({ masterId }) => masterId === node.id)
     .map((line) => ({ ...peerOfLine(line), busPort: line.busPort }));
-  const slots = ownLineOf(lines)?.slots ?? [];
-  return [{ id, address, busPort, ...readingOf(info), keys: infoKeyCount(info), slots, replicas }];
+  return [holdingInInfo(node, info, ownLineOf(lines)?.slots ?? [], replicas)];
 }
 
 /** Throws the first error when all tasks have ended. Each other target may need the operator too, so its error is a warning. */

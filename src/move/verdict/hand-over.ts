@@ -4,13 +4,14 @@ import { ifFailed } from '../../client/command.ts';
 import { disklessLoad, keepsCopyOnDisk } from '../../cluster/persistence.ts';
 import { nodeById } from '../../cluster/topology.ts';
 import type { StepOf } from '../../plan/steps/kinds.ts';
-import { hasAppendOnlyFile, infoKeyCount } from '../../protocol/text/info.ts';
-import { readingOf } from '../../protocol/text/reading.ts';
+import { hasAppendOnlyFile, type InfoFields, infoKeyCount } from '../../protocol/text/info.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { infoOnceLoaded } from '../../survey/once-loaded.ts';
 import type { MoveContext } from '../context.ts';
-import { hasRestarted, holdingOf, recordRestartInHandOver } from './restarts.ts';
+import type { Evidence } from '../journal/evidence.ts';
+import type { Holding } from '../journal/records.ts';
+import { hasRestarted, holdingInInfo, holdingOf, recordRestartInHandOver } from './restarts.ts';
 
 const answering = { timeoutMs: 1000 };
 
@@ -23,10 +24,7 @@ export async function handingOver<Result>(
   const holdingById = (id: string) => evidence.holdings.find((holding) => holding.id === id);
   const successor = pool.at(node);
   const result = await run(async () => {
-    const info = await successor.info('default');
-    evidence.beginHoldings([
-      { ...node, ...readingOf(info), keys: infoKeyCount(info), slots: [], replicas: [] },
-    ]);
+    evidence.beginHoldings([holdingInInfo(node, await successor.info('default'), [], [])]);
   });
   const [ofFormer, now, own, settings] = await Promise.all([
     pool.at(master).info('default', answering).catch(ifFailed(undefined)),
@@ -38,12 +36,11 @@ export async function handingOver<Result>(
   const [keys, slots] = [infoKeyCount(now), own?.slots ?? []];
   if (copy !== undefined && hasRestarted(copy, now))
     recordRestartInHandOver({ ...copy, slots }, now, keys, evidence);
-  else if (former !== undefined && ofFormer !== undefined && hasRestarted(former, ofFormer))
-    recordRestartInHandOver(former, ofFormer, keys, evidence);
+  else auditFormer(former, ofFormer, now, evidence);
   const replicas = [master, ...(former?.replicas ?? [])].filter(({ id }) => id !== node.id);
   evidence.setHoldings([
     ...(former === undefined ? [] : [{ ...former, keys: 0 }]),
-    { ...node, ...readingOf(now), keys, slots, replicas },
+    holdingInInfo(node, now, slots, replicas),
   ]);
   if (keys > 0 && !hasAppendOnlyFile(now)) evidence.unsavedIds.add(node.id);
   // The reset of the former master empties its files.
@@ -51,7 +48,7 @@ export async function handingOver<Result>(
   return result;
 }
 
-/** A master that restarts before it hands over gives its old data to the replica. Call it right after the promotion. */
+/** Call it right after the promotion. */
 export async function auditFailover(
   { replica, master, way }: StepOf<'failover'>,
   { plan, pool, restarts, evidence }: MoveContext,
@@ -59,6 +56,20 @@ export async function auditFailover(
   if (way !== 'manual' || !['failover', 'topology'].includes(plan.operation)) return;
   const before = holdingOf(nodeById(restarts.topology, master.id), restarts.topology);
   const info = before && (await pool.at(master).info('default', answering).catch(ifFailed(undefined)));
-  if (before === undefined || info === undefined || !hasRestarted(before, info)) return;
-  recordRestartInHandOver(before, info, infoKeyCount(await infoOnceLoaded(pool.at(replica))), evidence);
+  if (hasRestarted(before, info)) auditFormer(before, info, await infoOnceLoaded(pool.at(replica)), evidence);
+}
+
+/**
+ * A master that restarts before it hands over gives its old data to its successor, with a new replication ID. A restart after the
+ * hand-over costs nothing.
+ */
+function auditFormer(
+  before: Holding | undefined,
+  former: InfoFields | undefined,
+  successor: InfoFields,
+  evidence: Evidence,
+): void {
+  if (before === undefined || former === undefined || !hasRestarted(before, former)) return;
+  if (successor.get('master_replid2') !== before.replicationId)
+    recordRestartInHandOver(before, former, infoKeyCount(successor), evidence);
 }

@@ -17,9 +17,9 @@ import {
 import { sumOf } from '../../core/collections.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { kindOf, type Step, stepsOf } from '../../plan/steps/kinds.ts';
-import { idsOf, refTo } from '../../plan/steps/step-kind.ts';
+import { idsOf, type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
+import { hasAppendOnlyFile, type InfoFields, infoKeyCount } from '../../protocol/text/info.ts';
 import { readingOf } from '../../protocol/text/reading.ts';
 import { infoOnceLoaded } from '../../survey/once-loaded.ts';
 import { countKeys, countKeysBySlot } from '../../survey/slot-keys.ts';
@@ -32,16 +32,19 @@ import { describeRestart } from './words.ts';
 
 const answering = { timeoutMs: 1000 };
 
-/** What the masters have now whose slots these steps move, or whose replicas they overwrite, and those that they replace. */
+/** What the masters have now whose slots these steps move, that get or lose a replica by them, and that they replace. */
 export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[] {
   const ends = stepsOf(steps, 'move-slots').flatMap(({ source, target }) => [source, target]);
+  const copied = stepsOf(steps, 'replicate').filter(
+    ({ master }) => nodeById(topology, master.id)?.view?.keyCount,
+  );
   const overwritten = steps.flatMap((step) =>
     kindOf(step)
       .discards(step)
       .flatMap((way) => (way.by === 'overwriting' ? way.id : [])),
   );
   const ids = new Set([
-    ...idsOf([...ends, ...stepsOf(steps, 'take-over').map(({ master }) => master)]),
+    ...idsOf([...ends, ...[...stepsOf(steps, 'take-over'), ...copied].map(({ master }) => master)]),
     ...overwritten.flatMap((id) => nodeById(topology, id)?.masterId ?? []),
   ]);
   return [...ids].flatMap((id) => holdingOf(nodeById(topology, id), topology) ?? []);
@@ -50,15 +53,9 @@ export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[
 /** What the replicas of `trib failover` have. Their snapshots can be much older than their promotion. */
 export function promotedIn({ operation, steps }: Plan, topology: Topology): Holding[] {
   return (operation === 'failover' ? stepsOf(steps, 'failover') : []).flatMap(({ replica, master }) => {
-    const { view, role } = nodeById(topology, replica.id) ?? {};
-    if (view?.runId === undefined || role === 'master') return [];
-    const reading = {
-      runId: view.runId,
-      replicationId: view.replication.id ?? '',
-      offset: view.replication.offset ?? 0,
-    };
+    const node = nodeById(topology, replica.id);
     const slots = nodeById(topology, master.id)?.slots ?? [];
-    return { ...replica, ...reading, keys: view.keyCount, slots, replicas: [] };
+    return (node?.role !== 'master' && holdingInView(node, slots, [])) || [];
   });
 }
 
@@ -102,12 +99,28 @@ function recordHarm(
 
 export function holdingOf(node: ClusterNode | undefined, topology: Topology): Holding | undefined {
   // The count of a node includes the keys of slots that it imports. The run that opened those has recorded it.
-  if (node?.view?.runId === undefined || node.role !== 'master' || node.importing.length > 0)
-    return undefined;
-  const replicas = replicasOf(topology, node.id).map(refTo);
+  if (node?.role !== 'master' || node.importing.length > 0) return undefined;
+  return holdingInView(node, node.slots, replicasOf(topology, node.id).map(refTo));
+}
+
+function holdingInView(
+  node: ClusterNode | undefined,
+  slots: Holding['slots'],
+  replicas: Holding['replicas'],
+): Holding | undefined {
+  if (node?.view?.runId === undefined) return undefined;
   const { runId, keyCount, replication } = node.view;
   const reading = { runId, replicationId: replication.id ?? '', offset: replication.offset ?? 0 };
-  return { ...refTo(node), ...reading, keys: keyCount, slots: node.slots, replicas };
+  return { ...refTo(node), ...reading, keys: keyCount, slots, replicas };
+}
+
+export function holdingInInfo(
+  { id, address, busPort }: NodeRef,
+  info: InfoFields,
+  slots: Holding['slots'],
+  replicas: Holding['replicas'],
+): Holding {
+  return { id, address, busPort, ...readingOf(info), keys: infoKeyCount(info), slots, replicas };
 }
 
 /** For all masters of the plan that answer. Throws a TribError. */
@@ -134,7 +147,9 @@ export async function auditRestart(
   const isUnsaved = evidence.unsavedIds.has(id);
   const isHandOver = isUnsaved || stepsOf(context.plan.steps, 'take-over').length > 0;
   // A replica has the keys of its master.
-  if (info.get('role') === 'slave' || (ofReadings === 'kept' && !isHandOver)) {
+  const isReplica = info.get('role') === 'slave';
+  if (isReplica || (ofReadings === 'kept' && !isHandOver)) {
+    if (!isReplica) evidence.restartedIds.add(id);
     if (isFinal) evidence.setHoldings([{ ...before, ...readingOf(info) }]);
     return;
   }
@@ -148,11 +163,12 @@ export async function auditRestart(
   const found = await countWherever(before, evidence, topology, pool);
   // Another step may have examined it meanwhile.
   if (found === undefined || !evidence.holdings.includes(before)) return;
+  evidence.restartedIds.add(id);
   if (isHandOver) {
     recordRestartInHandOver(before, info, found, evidence);
     return evidence.setHoldings([{ ...before, ...readingOf(info), keys: found }]);
   }
-  const slots = before.isReturn === true ? before.slots : slotsAtRestart(before, evidence, topology);
+  const slots = slotsAtRestart(before, evidence, topology);
   const held = SlotSet.fromRanges(before.slots);
   const told = [...evidence.reported, ...evidence.damage].filter((one) => held.within(one.slots).size > 0);
   const unseen = { mayHaveRemoved: true, hasWrites: false };
@@ -163,7 +179,12 @@ export async function auditRestart(
 }
 
 /** Those of the holding, without the ones that had moved by then. */
-function slotsAtRestart({ id, runId, slots }: Holding, evidence: Evidence, topology: Topology): SlotRange[] {
+function slotsAtRestart(
+  { id, runId, slots, isReturn }: Holding,
+  evidence: Evidence,
+  topology: Topology,
+): SlotRange[] {
+  if (isReturn === true) return [...slots];
   const owners = slotOwners(topology);
   const legs = evidence.allLegs.filter(({ source }) => source.id === id);
   const hadMoved = (slot: number): boolean =>

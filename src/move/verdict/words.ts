@@ -110,6 +110,11 @@ export function describeRestart(is: Damage['is'], missing: number, master: Holdi
   return damageOf(is, share, message, hint);
 }
 
+/** No server shows whether it has saved before it stopped, and a count misses writes that came after it. */
+export function describeBareRestart(master: Holding): string {
+  return `${nameOfRef(master)} has restarted meanwhile. Unless it was shut down cleanly, the latest writes of its clients may be lost. trib cannot check those.`;
+}
+
 /** For a master that has not saved what it has received. */
 export function describeSilence(master: Holding): Damage {
   const [name, share] = [nameOfRef(master), { missing: 0, slots: master.slots, names: [] }];
