@@ -108,6 +108,11 @@ describe.each(['failover', 'replace-node'] as const)('When the new master has ju
     ]);
   });
 
+  it('has no doubt if the old master restarts', async () => {
+    const { code, text } = await promote(({ source }) => source.crash().then(() => source.boot()));
+    expect([code, text]).toEqual([0, expect.not.stringContaining('lost')]);
+  });
+
   it('has a doubt if it restarts from its snapshot', async () => {
     const { code, text } = await promote(async ({ replica }) => {
       await replica.crash();

@@ -1,23 +1,20 @@
 /** A machine fails while a plan adds a node. */
 import { describe, expect, it } from 'vitest';
 import { until } from '../../helpers/servers/servers.ts';
+import { stallAt, whenSent } from '../moves/faults.ts';
 import { keyOf, start } from '../moves/four-slots.ts';
-import { slotCount } from '../servers/cluster.ts';
+import { type Cluster, slotCount } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { currentWorld, type World } from '../world/world.ts';
 import { writeTopology } from './jobs.ts';
 
-/** Stops the node at its first such command. */
-function stallAt(node: Server, word: string, ms: number): void {
-  const { network, scheduler } = currentWorld() as World;
-  const unwatch = network.watch((to, packet) => {
-    if (to.localPort !== node.port || !packet.includes(`\n${word}\r`)) return;
-    unwatch();
-    node.pause();
-    scheduler.after(ms, () => node.resume());
-  });
+/** A topology file in which these nodes have these masters, and the other members stay as they are. */
+function fileWith(cluster: Cluster, ...changes: (readonly [node: Server, master: Server])[]): string {
+  const others = cluster.members.filter((member) => !changes.some(([node]) => node === member));
+  const staying = others.map((node) => [node, cluster.masterOf(node)] as const);
+  return writeTopology(currentWorld() as World, [...staying, ...changes]);
 }
 
 describe('A plan that adds a node', () => {
@@ -42,6 +39,34 @@ describe('A plan that adds a node', () => {
     world.scheduler.after(500, () => source.crash().then(() => source.boot()));
     expect(await run('replace-node', ...nodes, '--yes')).toMatchObject({ code: 0 });
   });
+
+  /** Adds a replica to the first master, which restarts meanwhile. */
+  async function addBesideRestart(hasAof: boolean, without?: 'data') {
+    const { cluster, source, third, runAt } = await start({ spares: 1, nodeTimeoutMs: 15_000, hasAof });
+    const spare = cluster.spares[0] as Server;
+    const { scheduler } = currentWorld() as World;
+    const { owner } = scheduler;
+    const restart = () => source.crash().then(() => source.boot(without && { without }));
+    void whenSent(spare, /\nREPLICATE\r/, () => scheduler.after(0, restart, owner));
+    return runAt(spare, 'add-node', third.address, '--replica', '--master-id', source.id);
+  }
+
+  it('fails if the master of a new replica restarts without its keys', async () => {
+    expect(await addBesideRestart(false, 'data')).toEqual({
+      code: 1,
+      text: expect.stringMatching(/80 keys were lost in slots 0-5460.*has restarted without data/),
+    });
+  });
+
+  it.each([false, true])(
+    'mentions a restart of that master with its keys (appendonly: %s)',
+    async (hasAof) => {
+      expect(await addBesideRestart(hasAof)).toEqual({
+        code: 0,
+        text: expect.stringContaining('has restarted meanwhile'),
+      });
+    },
+  );
 
   it('claims no result of a promotion if the node fails at once', async () => {
     const world = currentWorld() as World;
@@ -267,13 +292,11 @@ describe('A plan that adds a node', () => {
     const world = currentWorld() as World;
     const { cluster, source, target, run } = await start({ spares: 1, nodeTimeoutMs: 2000 });
     const [first, second] = [source, target].map((node) => cluster.replicasOf(node)[0]) as [Server, Server];
-    const others = cluster.members.filter((node) => node !== first && node !== second);
-    const file = writeTopology(world, [
-      ...others.map((node) => [node, cluster.masterOf(node)] as const),
+    const file = fileWith(
+      cluster,
       [first, target],
-      [second, isSwap ? source : target],
-      ...(isSwap ? [] : [[cluster.spares[0] as Server, source] as const]),
-    ]);
+      [isSwap ? second : (cluster.spares[0] as Server), source],
+    );
     const trib = startTrib(world, ['apply', file, '--yes']);
     const moment = isSwap ? '\ncluster-replica-no-failover\r\n$3\r\nyes' : '\nREPLICATE\r';
     const unwatch = world.network.watch((_, packet) => {
@@ -301,12 +324,7 @@ describe('A plan that adds a node', () => {
       const config = { 'repl-diskless-sync-delay': '5', 'cluster-replica-validity-factor': factor };
       const { cluster, source, target } = await start({ spares: 1, nodeTimeoutMs: 2000, config });
       const [old, spare] = [cluster.replicasOf(source)[0], cluster.spares[0]] as [Server, Server];
-      const others = cluster.members.filter((node) => node !== old);
-      const file = writeTopology(world, [
-        ...others.map((node) => [node, cluster.masterOf(node)] as const),
-        [spare, source],
-        [old, target],
-      ]);
+      const file = fileWith(cluster, [spare, source], [old, target]);
       const { exited } = startTrib(world, ['apply', file, '--yes']);
       await until(() => spare.report?.masterId === source.id, 'the new replica');
       await world.sleep(1000);
@@ -324,12 +342,7 @@ describe('A plan that adds a node', () => {
     const world = currentWorld() as World;
     const { cluster, source, target } = await start({ version: 'valkey-8.1' });
     const [first, second] = [source, target].map((node) => cluster.replicasOf(node)[0]) as [Server, Server];
-    const others = cluster.members.filter((node) => node !== first && node !== second);
-    const file = writeTopology(world, [
-      ...others.map((node) => [node, cluster.masterOf(node)] as const),
-      [first, target],
-      [second, source],
-    ]);
+    const file = fileWith(cluster, [first, target], [second, source]);
     const { stdout, stderr } = await startTrib(world, ['apply', file, '--dry-run']).exited;
     expect(stdout + stderr).toMatch(/set cluster-replica-no-failover of.*has no replica with its data/s);
   });
@@ -364,12 +377,7 @@ describe('A plan that adds a node', () => {
       config: { 'repl-diskless-sync-delay': '5' },
     });
     const [first, second] = [source, target].map((node) => cluster.replicasOf(node)[0]) as [Server, Server];
-    const others = cluster.members.filter((node) => node !== first && node !== second);
-    const file = writeTopology(world, [
-      ...others.map((node) => [node, cluster.masterOf(node)] as const),
-      [first, target],
-      [second, source],
-    ]);
+    const file = fileWith(cluster, [first, target], [second, source]);
     const trib = startTrib(world, ['apply', file, '--yes']);
     await until(
       () => second.report?.masterId === source.id && first.report?.masterId === target.id,

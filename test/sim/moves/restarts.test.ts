@@ -60,6 +60,15 @@ it('A move reports a source that returns without its keys', async () => {
   ]);
 });
 
+it('A move mentions a source that returns with its keys, but without later writes of clients', async () => {
+  const { source, move } = await start();
+  const { code, text } = await move([], 1, async () => {
+    await source.call('SET', keyOf(5000, 0), 'unsaved');
+    await source.crash().then(() => source.boot());
+  });
+  expect([code, text.split(`${source.address} has restarted meanwhile`).length]).toEqual([0, 2]);
+});
+
 /** The move takes the last slots of its source, and the target restarts without the moved keys. */
 async function loseKeysOfLastSlots() {
   const started = await start();

@@ -219,9 +219,6 @@ class SmallMove {
   /** Only a failed master may take the cluster down, and only until an election can have ended. */
   #outages(text: string): string[] {
     const failure = this.#failure;
-    // A replica that has not heard of the first slot of its master does not stand for election, so the operator must promote it.
-    if (failure?.hasNoHeir === true && this.#case.victim.startsWith('trib') && promoteByHand.test(text))
-      return [];
     const isOfMaster = failure !== undefined && failure.node !== this.#replica;
     let limitMs = isOfMaster ? failure.timeMs + 3 * nodeTimeoutMs : 0;
     // A master that returns with a first slot of which nobody has heard is still marked as failed, until the next PING.
@@ -233,6 +230,9 @@ class SmallMove {
     const hasOwnSlots = failure?.hasUnannouncedSlots === true && this.#case.victim.startsWith('trib');
     if (failure?.promotion !== undefined && (failure.isMasterAgain || hasOwnSlots))
       limitMs = (failure.overMs ?? 0) + 2 * nodeTimeoutMs;
+    // A replica that has not heard of the first slot of its master does not stand for election, so the operator must promote it.
+    if (failure?.hasNoHeir === true && this.#case.victim.startsWith('trib') && promoteByHand.test(text))
+      limitMs = Math.max(limitMs, (failure.promotion?.timeMs ?? 0) + nodeTimeoutMs);
     const down = this.#stage.application.downs.find(
       ({ timeMs, node }) => timeMs > limitMs && node !== failure?.node && !isAtReturn(timeMs),
     );

@@ -1,0 +1,28 @@
+/** Lets a test of the simulator cause a fault at a chosen moment. */
+import type { Server } from '../servers/server.ts';
+import { type Child, currentWorld, type World } from '../world/world.ts';
+
+export const world = (): World => currentWorld() as World;
+export const nowMs = (): number => world().scheduler.timeMs;
+export const deny = (node: Server, command: string) => node.call('ACL', 'SETUSER', 'default', `-${command}`);
+export const vanish = async (child: Child): Promise<void> => {
+  world().network.silence(child.owner);
+  child.kill('SIGKILL');
+};
+/** Acts before the node gets the first such request. */
+export const whenSent = <T>(node: Server, request: RegExp, act: () => T): Promise<T> =>
+  new Promise((resolve) => {
+    const unwatch = world().network.watch((to, packet) => {
+      if (to.localPort !== node.port || !request.test(String(packet))) return;
+      unwatch();
+      resolve(act());
+    });
+  });
+
+/** Stops the node at its first such command. */
+export function stallAt(node: Server, word: string, ms: number): void {
+  void whenSent(node, new RegExp(`\\n${word}\\r`), () => {
+    node.pause();
+    world().scheduler.after(ms, () => node.resume());
+  });
+}
