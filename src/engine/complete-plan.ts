@@ -62,7 +62,8 @@ export async function completePlan(
   // The last slot of a held node moves separately.
   const misled = misledFollowers(given, topology);
   const always = [...withEmptyTaker(members, given, topology), ...idsOf(misled)];
-  const risks = { always, isAlone: misled.length > 0 || hasLoneReceiver(given, topology) };
+  const hasKeys = topology.nodes.some(({ view }) => (view?.keyCount ?? 0) > 0);
+  const risks = { always, hasKeys, isAlone: misled.length > 0 || hasLoneReceiver(given, topology) };
   const unsure = distinctNodes([...newFollowers(given, topology), ...misled]);
   const { held: followers, unheld } = await nodesToHold(unsure, risks, context);
   const pinned = withPinnedMembers(

@@ -13,7 +13,7 @@ import { formatAddress } from '../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { hasBug } from '../protocol/text/releases.ts';
-import { versionOf } from '../protocol/text/server-replies.ts';
+import { isBundledNode, versionOf } from '../protocol/text/server-replies.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
 import { isAbsent } from '../survey/presence.ts';
@@ -46,28 +46,41 @@ export async function replicaFailover(
   throw new TribError('failed', `A replica still has ${noFailover} yes, so it would not replace its master.`);
 }
 
+interface Risks {
+  /** IDs of nodes to hold even without a replication history. */
+  readonly always: readonly string[];
+  /** A new replica may have no rival in an election. */
+  readonly isAlone: boolean;
+  /** The cluster has any. */
+  readonly hasKeys: boolean;
+}
+
 /**
- * `held`: the nodes that could win an election without the data. They have a replication history, do not have the setting
- * yet, and report the offset of their former shard or may have no rival (`isAlone`). `unheld`: those that would need it, but
- * deny CONFIG GET or SET. A node that does not answer cannot be elected. `always`: IDs of nodes to hold even without a history.
+ * `held`: the nodes that could win an election without the data. They would stand for it, do not have the setting yet, and report
+ * the offset of their former shard or may have no rival. `unheld`: those that would need it, but deny CONFIG GET or SET. A node
+ * that does not answer cannot be elected.
  */
 export async function nodesToHold(
   nodes: readonly NodeRef[],
-  { always, isAlone }: { readonly always: readonly string[]; readonly isAlone: boolean },
+  { always, isAlone, hasKeys }: Risks,
   { pool }: Pick<StepContext, 'pool'>,
 ): Promise<{ readonly held: NodeRef[]; readonly unheld: NodeRef[] }> {
   const questions = [
     ['CONFIG', 'GET', noFailover],
+    ['CONFIG', 'GET', 'cluster-replica-validity-factor'],
     ['INFO', 'server'],
     ['INFO', 'replication'],
   ];
   const holds = await Promise.all(
     nodes.map(async (node) => {
       const asking = pool.at(node).pipeline(questions, { repeatable: true });
-      const [setting, server, replication] = await asking.catch(ifFailed([]));
+      const [setting, validity, ofServer, replication] = await asking.catch(ifFailed([]));
       const offset = infoNumber(parseInfo(String(replication)), 'master_repl_offset') ?? 0;
-      const isNew = offset === 0 && !always.includes(node.id);
-      const canWin = isAlone || hasBug(versionOf(parseInfo(String(server))), 'keeps-foreign-offset');
+      const server = parseInfo(String(ofServer));
+      // Without that limit, even a replica that has never had a link stands for election. A bundled node does not.
+      const standsEmpty = Array.isArray(validity) && String(validity[1]) === '0' && !isBundledNode(server);
+      const isNew = offset === 0 && !always.includes(node.id) && !(standsEmpty && hasKeys);
+      const canWin = isAlone || hasBug(versionOf(server), 'keeps-foreign-offset');
       if (isNew || !canWin) return 'safe';
       if (!Array.isArray(setting)) return 'unheld';
       if (String(setting[1]) !== 'no') return 'safe';

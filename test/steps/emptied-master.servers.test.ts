@@ -212,3 +212,23 @@ describe('With a simulated cluster', () => {
     expect((await settings()).filter((text) => text.endsWith('yes'))).toEqual([]);
   });
 });
+
+describeOn(['redis-server'], (engine) => {
+  it('The first replica of a master is barred until it has the keys, if its validity factor is 0', async () => {
+    const config = { 'cluster-replica-validity-factor': '0', 'repl-diskless-sync-delay': '60' };
+    await using cluster = await testing.startCluster({ ...on(engine), masters: 3, spares: 1, config });
+    const [master, spare] = [cluster.masters[0], cluster.spares[0]] as [Node, Node];
+    const args = ['add-node', spare.address, master.address, '--replica', '--master-id', master.id];
+    expect((await trib([...args, '--dry-run'])).stdout).not.toContain(setting);
+    await master.call('SET', 'b', 1);
+    const adding = trib(args);
+    await until(async () => (await infoOf(master, 'connected_slaves')) === '1', 'the new replica');
+    expect(await spare.call('CONFIG', 'GET', setting)).toEqual([setting, 'yes']);
+    await master.call('CONFIG', 'SET', 'repl-diskless-sync-delay', 0);
+    expect(await adding).toMatchObject({ code: 0 });
+    expect([await spare.call('CONFIG', 'GET', setting), await spare.call('DBSIZE')]).toEqual([
+      [setting, 'no'],
+      1,
+    ]);
+  });
+});
