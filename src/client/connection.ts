@@ -210,7 +210,8 @@ export class Connection {
     this.#end = error;
     // After a normal close, the kernel would go on delivering a command that was given up, for minutes.
     const waitedMs = this.#clock.monotonicMs() - (this.#pending[0]?.sentMs ?? Number.POSITIVE_INFINITY);
-    if (waitedMs >= OVERDUE_MS && canReset(this.#socket)) this.#socket.resetAndDestroy();
+    const isOverdue = error.code === 'timeout' || waitedMs >= OVERDUE_MS;
+    if (isOverdue && canReset(this.#socket)) this.#socket.resetAndDestroy();
     else this.#socket.destroy();
     for (const batch of this.#pending.splice(0)) {
       batch.timer.cancel();

@@ -42,6 +42,6 @@ it('resets a connection whose reply is overdue, so that the kernel delivers noth
     tls: undefined,
     connectTimeoutMs: 60_000,
   });
-  await expect(connection.send([['PING']], 1050)).rejects.toThrow('did not answer');
+  await expect(connection.send([['PING']], 50)).rejects.toThrow('did not answer');
   expect(await ending).toContain('ECONNRESET');
 });
