@@ -6,6 +6,7 @@ import { ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { getOrAdd } from '../core/collections.ts';
 import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
+import { parseInfo, replicaLinks } from '../protocol/text/info.ts';
 import { askNodeTimeoutMs } from '../survey/ask-settings.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
 
@@ -18,8 +19,14 @@ const longestWaitMs = 30_000;
  * first refusal that can still happen: 0 if none is silent, or the user may not. `seen`: kept between calls. Throws a TribError.
  */
 export async function dropFailedReplicas(master: NodeClient, seen: Map<string, number>): Promise<number> {
-  const [[list], lines, nodeTimeoutMs] = await Promise.all([
-    master.pipeline([['CLIENT', 'LIST', 'TYPE', 'slave']], { repeatable: true }),
+  const [[list, info], lines, nodeTimeoutMs] = await Promise.all([
+    master.pipeline(
+      [
+        ['CLIENT', 'LIST', 'TYPE', 'slave'],
+        ['INFO', 'replication'],
+      ],
+      { repeatable: true },
+    ),
     fetchNodes(master),
     askNodeTimeoutMs(master),
   ]);
@@ -28,8 +35,12 @@ export async function dropFailedReplicas(master: NodeClient, seen: Map<string, n
     commandCount === undefined
       ? idleSeconds
       : ageSeconds - getOrAdd(seen, `${id} ${commandCount}`, () => ageSeconds);
+  // INFO shows it at once, but not which connection is whose.
+  const links = replicaLinks(parseInfo(String(info)));
+  const areAllSilent =
+    links.length > 0 && links.every((link) => Number(/,lag=(\d+)/.exec(link)?.[1]) > silentSeconds);
   const silent = parseClients(String(list)).filter(
-    (client) => client.command === 'replconf' && secondsSilent(client) >= silentSeconds,
+    (client) => client.command === 'replconf' && (areAllSilent || secondsSilent(client) >= silentSeconds),
   );
   const failed = lines.filter(
     ({ masterId, flags }) => masterId === ownLineOf(lines)?.id && flags.includes('fail'),

@@ -7,7 +7,7 @@ import { type Peer, peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { within } from '../../core/clock.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
+import { type InfoFields, infoNumber, replicaLinks } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 
 /** A replica that hangs delays one query by this time; it is not asked again before it has replied. */
@@ -81,10 +81,7 @@ function appliedBy(replica: InfoFields, master: InfoFields): number | undefined 
 
 /** For replicas that trib cannot reach. The master may list one under another of its IP addresses. */
 function acknowledgedBy({ host, port }: Address, master: InfoFields): number | undefined {
-  const count = infoNumber(master, 'connected_slaves') ?? 0;
-  const links = Array.from({ length: count }, (_, index) => master.get(`slave${index}`) ?? '').filter(
-    (link) => link.includes(`,port=${port},state=online,`),
-  );
+  const links = replicaLinks(master).filter((link) => link.includes(`,port=${port},state=online,`));
   const link = links.find((each) => each.startsWith(`ip=${host},`)) ?? links[0];
   return link === undefined ? undefined : Number(/offset=(\d+)/.exec(link)?.[1]);
 }

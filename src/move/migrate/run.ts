@@ -8,9 +8,12 @@ import { minBy } from '../../core/collections.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { replicaLinks } from '../../protocol/text/info.ts';
+import { replicatesSetSlot } from '../../protocol/text/server-replies.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import { databasesOf } from '../../survey/databases.ts';
 import { keysIn, listKeys } from '../../survey/slot-keys.ts';
+import { dropFailedReplicas } from '../../transfer/failed-replicas.ts';
 import type { SlotKeys } from '../../transfer/keys-differ.ts';
 import { SizeGuard } from '../../transfer/migrate/size-guard.ts';
 import { saveConfig } from '../../transfer/save-config.ts';
@@ -41,6 +44,7 @@ export async function moveWithMigrate(
   states: ReadonlyMap<number, SlotState>,
   context: MoveContext,
 ): Promise<number[]> {
+  await dropLinksOfFailed(ends);
   const decoy = await chooseDecoyOwner(ends, context);
   // This runs beside the move, unless the decoy slot itself is moved.
   const ready = Promise.all([decoy && clearStaleBits(ends, decoy, context), delay(context.clock, restMs)]);
@@ -165,4 +169,13 @@ async function verifyReleased(
   const returned = slots.filter((slot) => stateOf(slot) !== 'foreign' && !isTaken(stateOf(slot)));
   if (returned.length > 0)
     throw new EndChanged(`${nameOfRef(ends.step.source)} has ${nameSlots(returned)} again.`);
+}
+
+/** Otherwise Valkey's first SETSLOT would wait for a replica that is known to have failed. */
+async function dropLinksOfFailed(ends: Ends): Promise<void> {
+  for (const end of ['source', 'target'] as const) {
+    const info = ends[`${end}Info`];
+    if (replicatesSetSlot(info) && replicaLinks(info).length > ends[`${end}Replicas`].length)
+      await dropFailedReplicas(ends[end], new Map());
+  }
 }

@@ -93,3 +93,9 @@ export function commandStats(fields: InfoFields): Map<string, CommandStats> {
 export function infoCalls(fields: InfoFields): Map<string, number> {
   return new Map(Array.from(commandStats(fields), ([name, { calls, failed }]) => [name, calls - failed]));
 }
+
+/** The lines of a master for its connected replicas, such as "ip=10.0.0.2,port=6379,state=online,offset=14,lag=0". */
+export function replicaLinks(master: InfoFields): string[] {
+  const length = infoNumber(master, 'connected_slaves') ?? 0;
+  return Array.from({ length }, (_, index) => master.get(`slave${index}`) ?? '');
+}
