@@ -74,7 +74,8 @@ export class Directory {
       else this.#emptyMasters.delete(id);
     }
     if (failedIds.size === 0 && this.#marked.size === 0) return;
-    const mayImport = (id: string): boolean => this.#emptyMasters.has(id) && !this.nonTargets.has(id);
+    const mayImport = (id: string): boolean =>
+      this.#emptyMasters.has(id) && !this.nonTargets.has(id) && !this.replaced.has(id);
     const isDispensable = ({ id, slots, masterId }: NodeLine): boolean =>
       failedIds.has(id) && slots.length === 0 && !failedIds.has(masterId) && !mayImport(id);
     // A new node may have the address of a failed one.

@@ -119,8 +119,8 @@ export async function execute(
       .finally(() => quickPool.close());
     throw error;
   } finally {
-    await context.failovers.warnOfExited(context);
-    context.failovers.close();
+    await context.failovers.warnOfFormerMasters(context);
+    await context.failovers.close();
   }
 }
 

@@ -12,8 +12,8 @@ import { isFailing } from '../cluster/merge.ts';
 import { nodeById, type Topology } from '../cluster/topology.ts';
 import type { Context, Failovers, StepContext } from '../context/context.ts';
 import { note, type TribEvent, warning } from '../context/events.ts';
+import { advice } from '../core/advice.ts';
 import { type Timer, within } from '../core/clock.ts';
-import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -96,18 +96,28 @@ export class MasterTracker implements Failovers {
   }
 
   /** A failover during a move can end in a crash of the former master, as on Redis 8.8. */
-  async warnOfExited({ emit, clock }: StepContext): Promise<void> {
+  async warnOfFormerMasters({ emit, clock }: StepContext): Promise<void> {
     if (stepsOf(this.#plan.steps, 'move-slots').length === 0) return;
     const removed = stepsOf(this.#plan.steps, 'forget').map(({ id }) => id);
     const formers = distinctNodes([...this.#reported.values()]).filter(({ id }) => !removed.includes(id));
-    const hasExited = async (node: NodeRef): Promise<boolean> =>
-      (await within(clock, answerTimeoutMs, presenceOf(node, { pool: this.#pool }))) === 'gone';
-    for (const node of await filterAsync(formers, hasExited))
-      emit(
-        warning(
-          `The former master ${nameOfRef(node)} refuses connections. Unless somebody has stopped it, look for a crash in its log.`,
-        ),
-      );
+    const presences = await Promise.all(
+      formers.map((node) => within(clock, answerTimeoutMs, presenceOf(node, { pool: this.#pool }))),
+    );
+    for (const [at, node] of formers.entries()) {
+      const name = nameOfRef(node);
+      if (presences[at] === 'gone')
+        emit(
+          warning(
+            `The former master ${name} refuses connections. Unless somebody has stopped it, look for a crash in its log.`,
+          ),
+        );
+      if (presences[at] !== 'there' && this.#restarts.strays.some(({ id }) => id === node.id))
+        emit(
+          warning(
+            `${name} had no slots, so it will return as a master, perhaps with old copies of moved keys. Run ${advice`trib fix`} then.`,
+          ),
+        );
+    }
   }
 
   #survey(): Promise<Topology> {
@@ -196,10 +206,10 @@ export class MasterTracker implements Failovers {
     };
   }
 
-  close(): void {
+  async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer.cancel();
-    this.#restarts.close();
+    await this.#restarts.close();
     this.#pool.close();
   }
 

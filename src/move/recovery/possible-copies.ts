@@ -32,7 +32,7 @@ export async function findPossibleCopies(
   slots: Iterable<number>,
   journal: readonly Journaled[],
 ): Promise<HiddenKeys[]> {
-  const isSuspect = mayHaveOldData(holder.info);
+  const isSuspect = mayHaveOldData(holder.info) || hasReplaced(owner, holder);
   if (!isSuspect && !mayHaveLoadedKeys(holder.info)) return [];
   const served = SlotSet.fromRanges(owner.own.slots);
   for (const { slot } of owner.own.migrating) served.delete(slot);
@@ -48,6 +48,12 @@ export async function findPossibleCopies(
   // A key that has moved is gone from its source.
   if (isSuspect || hidden.length === 0 || hidden.some(({ shared }) => shared > 0)) return hidden;
   return sumOf(hidden, ({ keys }) => keys) > (await askArrivals(holder.client)) ? hidden : [];
+}
+
+/** A target that is replaced before it has a slot returns as a master, with the keys that it had then. */
+function hasReplaced(owner: Master, holder: Master): boolean {
+  const stream = holder.info.get('master_replid');
+  return stream !== undefined && stream === owner.info.get('master_replid2');
 }
 
 /** The commands since the start of a server that can have put a key into a slot of another master. 0 if it does not tell. */

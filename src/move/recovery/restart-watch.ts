@@ -12,23 +12,22 @@ import { filterAsync, getOrAdd, minBy } from '../../core/collections.ts';
 import { poll } from '../../core/poll.ts';
 import { type NodeRef, nameOfRef, type Shard } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type InfoFields, infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
+import { type InfoFields, infoKeyCount } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { readingOf } from '../../protocol/text/reading.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
-import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { fetchNodes, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
 import { historyOf } from '../verdict/judge.ts';
+import { type Election, elect, electAfterRestart } from './force-election.ts';
 import { reclaimSlots } from './reclaim.ts';
 
 const pauseMs = 50;
 const answering = { timeoutMs: 500 };
 /** The system would repeat a lost SYN only after a second, in which the replica can have dropped its keys. */
 const redialMs = 250;
-/** A forced election takes one or two runs of the servers' timer. If it fails, the usual one follows. */
-const electionMs = 2000;
 
 type WatchContext = Pick<MoveContext, 'pool' | 'clock' | 'emit' | 'evidence' | 'joinTimeoutMs' | 'signal'>;
 
@@ -53,10 +52,13 @@ interface Follower {
 }
 
 export class RestartWatch {
+  /** The replaced masters that had no slots. They do not follow their successors by themselves. */
+  readonly strays: NodeRef[] = [];
   /** Its requests fail at once if a node is unreachable. */
   readonly #context: WatchContext;
   readonly #redialing: ClientPool;
   readonly #watched = new Map<string, Watched>();
+  readonly #elections: Promise<unknown>[] = [];
   #timer: { cancel(): void } | undefined;
 
   constructor(context: WatchContext) {
@@ -88,9 +90,11 @@ export class RestartWatch {
     await Promise.all(Array.from(this.#watched.values(), (watched) => this.#untilDecided(watched)));
   }
 
-  close(): void {
+  /** Waits for an election that is under way. */
+  async close(): Promise<void> {
     this.#timer?.cancel();
     this.#watched.clear();
+    await Promise.allSettled(this.#elections);
     this.#redialing.close();
   }
 
@@ -136,10 +140,10 @@ export class RestartWatch {
       historyOf({ ...reading, runId: watched.runId }, info),
     );
     const best = bestOf(await filterAsync(followers, (one) => this.#isAhead(one, watched, master, info)));
-    // For two seconds after its start, a master refuses clients. Later, an election would undo their writes.
-    const state = best && parseInfo(String(await master.callOrFail(['CLUSTER', 'INFO'], answering)));
-    if (best !== undefined && state?.get('cluster_state') === 'fail')
-      await this.#elect(watched, best, 'has restarted without its latest keys');
+    if (best !== undefined)
+      await this.#promote(watched, best, 'has restarted without its latest keys', (election) =>
+        electAfterRestart(election, info, this.#context),
+      );
     this.#watched.delete(watched.runId);
   }
 
@@ -173,7 +177,7 @@ export class RestartWatch {
     if (best?.master?.slots.length !== 0 || hasTrait(versionOf(best.info), 'elects-without-slots')) return;
     watched.isUndecided = true;
     if (!best.master.flags.includes('fail')) return;
-    await this.#elect(watched, best, 'has failed');
+    await this.#promote(watched, best, 'has failed', (election) => elect(election, this.#context, 'failed'));
     this.#watched.delete(watched.runId);
   }
 
@@ -190,22 +194,26 @@ export class RestartWatch {
     return (await Promise.all(shard.replicas.map((replica) => ask(replica).catch(ifFailed([]))))).flat();
   }
 
-  async #elect(watched: Watched, { replica, master: seen }: Follower, what: string): Promise<void> {
-    const { pool, clock, emit } = this.#context;
+  async #promote(
+    watched: Watched,
+    { replica, master: seen }: Follower,
+    what: string,
+    run: (election: Election) => Promise<NodeLine[] | undefined>,
+  ): Promise<void> {
+    if (!this.#watched.has(watched.runId)) return;
+    const { pool, emit } = this.#context;
     const { shard, slots: planned } = watched;
     const { master } = shard;
     const client = pool.at(replica);
-    // No slot changes its owner by this takeover.
-    const way = seen?.slots.length === 0 ? 'TAKEOVER' : 'FORCE';
-    await client.callOrFail(['CLUSTER', 'FAILOVER', way], answering);
-    emit(note(`${nameOfRef(master)} ${what}. Promoting ${nameOfRef(replica)}, which has its keys.`));
-    const lines = await poll(() => fetchNodes(client, answering), {
-      ...{ clock, timeoutMs: electionMs, pauseMs: 20 },
-      until: (seen) => isMaster(ownLineOf(seen)),
-    });
+    const onBegun = () =>
+      emit(note(`${nameOfRef(master)} ${what}. Promoting ${nameOfRef(replica)}, which has its keys.`));
+    const electing = run({ master, replica, slots: seen?.slots ?? [], onBegun });
+    this.#elections.push(electing);
+    const lines = (await electing) ?? [];
     const own = ownLineOf(lines);
-    if (!isMaster(own)) return;
+    if (own === undefined) return;
     watched.isDeposed = true;
+    if (seen?.slots.length === 0) this.strays.push(master);
     // The master would keep the slots whose claim had not reached the replica, and the shard would split.
     const voters = lines.filter(({ slots }) => slots.length > 0).map((line) => pool.at(peerOfLine(line)));
     const views = await Promise.all(voters.map((voter) => fetchNodes(voter, answering).catch(ifFailed([]))));

@@ -127,6 +127,24 @@ export function describeSilence(master: Holding): Damage {
   return damageOf('unknown', share, message, hint);
 }
 
+type Election = { readonly master: NodeRef; readonly replica: NodeRef; readonly slots: readonly SlotRange[] };
+
+/** For a replica that trib has had elected, while its master could accept writes. */
+export function describeLateElection({ master, replica, slots }: Election): Damage {
+  const [former, heir] = [nameOfRef(master), nameOfRef(replica)];
+  const message = `trib cannot tell whether writes were lost in ${nameSlots(SlotSet.fromRanges(slots))}: it has had ${heir} elected to save the keys that ${former} lacked, but ${former} may have accepted writes before it heard of that.`;
+  const hint = `The logs of both show when ${former} began to serve, and when it became a replica.`;
+  return damageOf('unknown', { missing: 0, slots, names: [] }, message, hint);
+}
+
+/** For a replica that trib has asked to take over, without learning the result. */
+export function describeOpenElection({ master, replica, slots }: Election): Damage {
+  const [owner, heir] = [nameOfRef(master), nameOfRef(replica)];
+  const message = `trib cannot tell whether writes will be lost: it has asked ${heir} to take over from ${owner}, but has no answer. If ${heir} still does, the writes on ${owner} since its restart are undone.`;
+  const hint = `If ${heir} is frozen, kill that server instead of letting it continue. Once it answers, ${advice`trib check ${owner}`} shows which one is the master.`;
+  return damageOf('unknown', { missing: 0, slots, names: [] }, message, hint);
+}
+
 /** For the moment at which a loss is found. The move goes on, and may take long. */
 export function copyFilesNow({ source, target }: Leg, isTargetCutOff: boolean): string {
   const save = inMessage(redisCli(target, '--rdb', 'FILE'));

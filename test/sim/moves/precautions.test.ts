@@ -79,6 +79,88 @@ describe('A replica is elected', () => {
   });
 });
 
+describe('The election after a restart', () => {
+  const key = keyOf(6000, 0);
+  type Scene = { replica: Server; voters: Server[]; links: SimSocket[] };
+
+  /** Restarts the target, and causes the fault right before trib asks its replica. A client writes as soon as the target serves. */
+  async function electBeside(fault: (scene: Scene) => unknown, deniesPause = false) {
+    const config = { 'repl-diskless-sync-delay': '30' };
+    const { cluster, source, target, third, move } = await start({ nodeTimeoutMs: 15_000, config });
+    const replica = cluster.replicasOf(target)[0] as Server;
+    const { network, scheduler } = world();
+    const { owner } = scheduler;
+    let written: Promise<unknown> = Promise.resolve();
+    const write = async () => {
+      await world().sleep(2500);
+      return target.call('SET', key, 'later').catch(String);
+    };
+    const { code, text } = await move([], 5, async () => {
+      await target.crash().then(() => target.boot());
+      if (deniesPause) await deny(target, 'client|pause');
+      const unwatch = network.watch((to, packet) => {
+        if (!packet.includes('\nPAUSE\r')) return;
+        unwatch();
+        const links = [...network.sockets].filter(
+          (socket) => socket.owner === to.peer?.owner && socket.remotePort === replica.port,
+        );
+        const listener = scheduler.owner;
+        scheduler.owner = owner;
+        void fault({ replica, voters: [source, third], links });
+        written = write();
+        scheduler.owner = listener;
+      });
+    });
+    const isAcknowledged = (await written) === 'OK';
+    await world().sleep(40_000);
+    const master = cluster.ownersOf(6000)[0] as Server;
+    const isUndone = isAcknowledged && (await master.call('GET', key)) !== 'later';
+    return { code, text, isUndone, isPromoted: master === replica };
+  }
+
+  const stall = async (nodes: readonly Server[], ms: number): Promise<void> => {
+    for (const node of nodes) node.pause();
+    await world().sleep(ms);
+    for (const node of nodes) node.resume();
+  };
+
+  it('undoes no write if the votes come late', async () => {
+    expect(await electBeside(({ voters }) => stall(voters, 3500))).toMatchObject({
+      code: 0,
+      isPromoted: true,
+      isUndone: false,
+    });
+  });
+
+  it('says that it may have, if CLIENT PAUSE is denied', async () => {
+    expect(await electBeside(({ voters }) => stall(voters, 3500), true)).toEqual({
+      code: 1,
+      text: expect.stringContaining('cannot tell whether writes were lost in slots'),
+      isPromoted: true,
+      isUndone: true,
+    });
+  });
+
+  it('has no doubt without a pause if the votes come in time', async () => {
+    expect(await electBeside(() => {}, true)).toMatchObject({ code: 0, isPromoted: true, isUndone: false });
+  });
+
+  it.each([
+    [
+      'a proxy holds the command',
+      ({ links }: Scene) => links.map((link) => link.holdUntil(nowMs() + 12_000)),
+    ],
+    ['the replica is frozen', ({ replica }: Scene) => stall([replica], 12_000)],
+  ])('is said to be still possible if %s', async (_, fault) => {
+    expect(await electBeside(fault)).toMatchObject({
+      code: 1,
+      text: expect.stringMatching(
+        /has no answer. If \S+ still does, the writes on \S+ since its restart are undone/,
+      ),
+    });
+  });
+});
+
 describe('A MIGRATE that arrives after its timeout', () => {
   /** Delays the second batch. Clients delete each key as soon as the target serves it. */
   async function moveLate(delayMs: number, prepare = async (_: Server): Promise<unknown> => 0) {

@@ -18,6 +18,15 @@ describe('A silent replica', () => {
     },
   );
 
+  it('holds up no move on Valkey that begins after it was marked', async () => {
+    const { cluster, target, move } = await start({ version: 'valkey-8.1' });
+    cluster.replicasOf(target)[0]?.cutPower();
+    await world().sleep(2 * cluster.nodeTimeoutMs);
+    const { code } = await move([]);
+    const errors = String(await target.call('INFO', 'errorstats'));
+    expect([code, errors]).toEqual([0, expect.not.stringContaining('NOREPLICAS')]);
+  });
+
   it('stops a move on Valkey if its connection may not be closed', async () => {
     const { cluster, target, move } = await start({ version: 'valkey-8.1' });
     await deny(target, 'client|kill');
@@ -189,6 +198,29 @@ it.each(['has failed', 'is cut off'])('resume does not wait for a replaced sourc
   const beginMs = nowMs();
   const { code, text } = await run('resume', '--yes');
   expect([code, await target.call('DBSIZE'), nowMs() - beginMs < 8000], text).toEqual([0, 80, true]);
+});
+
+it('A new master that was replaced holds up nothing, and fix does not revive its keys when it thaws', async () => {
+  const { cluster, disturb, run } = await start({ count: 8 });
+  const target = cluster.all[3] as Server;
+  const successor = cluster.replicasOf(target)[0] as Server;
+  const beginMs = nowMs();
+  const { text } = await disturb(['reshard', '--range', '0', '--to', target.address], 2, async () =>
+    target.pause(),
+  );
+  expect([text, nowMs() - beginMs < 15_000]).toEqual([
+    expect.stringContaining('will return as a master'),
+    true,
+  ]);
+  await successor.call('FLUSHALL');
+  target.resume();
+  await world().sleep(3 * cluster.nodeTimeoutMs);
+  expect(await run('fix', '--yes')).toEqual({
+    code: 1,
+    text: expect.stringContaining('--delete-old-copies'),
+  });
+  expect((await run('fix', '--delete-old-copies', '--yes')).code).toBe(0);
+  expect([cluster.ownersOf(0), await successor.call('DBSIZE')]).toEqual([[successor], 0]);
 });
 
 it('A new master that is cut off and replaced keeps its keys, and holds up nothing', async () => {

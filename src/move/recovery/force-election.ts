@@ -1,0 +1,115 @@
+/**
+ * Promotes a replica in place of a target that has restarted or failed. A master that has restarted serves again after two seconds,
+ * and an election that ends later would undo its writes. So trib pauses these meanwhile, and reports a doubt where it cannot.
+ */
+
+import { asFailure, type Command, ifFailed, ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
+import type { NodeRef } from '../../plan/plan.ts';
+import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { hasTrait } from '../../protocol/text/releases.ts';
+import { versionOf } from '../../protocol/text/server-replies.ts';
+import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
+import type { MoveContext } from '../context.ts';
+import { describeLateElection, describeOpenElection } from '../verdict/words.ts';
+
+const answering = { timeoutMs: 500 };
+/** A replica gives up a forced election after 5 s. */
+const electionMs = 5200;
+/** Also covers the timeouts of the first and the last request. */
+const writePauseMs = electionMs + 3 * answering.timeoutMs;
+
+type ElectionContext = Pick<MoveContext, 'pool' | 'clock' | 'evidence'>;
+
+export interface Election {
+  readonly master: NodeRef;
+  readonly replica: NodeRef;
+  /** Those of the master, in the view of the replica. */
+  readonly slots: NodeLine['slots'];
+  /** Is called when the replica has accepted the command. */
+  onBegun(): void;
+}
+
+/**
+ * Does nothing if the master has served since its start. `info`: its INFO. Returns the CLUSTER NODES of the replica if that
+ * has won. Throws a TribError.
+ */
+export async function electAfterRestart(
+  election: Election,
+  info: InfoFields,
+  context: ElectionContext,
+): Promise<NodeLine[] | undefined> {
+  const master = context.pool.at(election.master);
+  const [isServing, own] = await Promise.all([serves(master), ownNodeOf(master)]);
+  if (isServing || (infoNumber(info, 'rdb_changes_since_last_save') ?? 0) > 0) return undefined;
+  // A paused master that loses only some of its slots deletes their keys, and fails an assertion.
+  const mayPause =
+    hasTrait(versionOf(info), 'pauses-writes') &&
+    formatRanges(own?.slots ?? [], ',') === formatRanges(election.slots, ',');
+  const pause: Command[] = mayPause ? [['CLIENT', 'PAUSE', writePauseMs, 'WRITE']] : [];
+  const replies = await master.pipeline([...pause, ['CLUSTER', 'INFO']], answering);
+  const isPaused = mayPause && !(replies[0] instanceof ReplyError);
+  try {
+    return isDown(replies.at(-1)) ? await elect(election, context, isPaused ? 'paused' : 'open') : undefined;
+  } finally {
+    if (isPaused) await master.pipeline([['CLIENT', 'UNPAUSE']], answering).catch(ifFailed(undefined));
+  }
+}
+
+/** `writes`: whether the master accepts them once it serves. Returns the CLUSTER NODES of the replica if that has won. */
+export async function elect(
+  election: Election,
+  { pool, clock, evidence }: ElectionContext,
+  writes: 'paused' | 'open' | 'failed',
+): Promise<NodeLine[] | undefined> {
+  const [master, replica] = [pool.at(election.master), pool.at(election.replica)];
+  // No slot changes its owner by this takeover.
+  const way = election.slots.length === 0 ? 'TAKEOVER' : 'FORCE';
+  const answer = await replica.pipeline([['CLUSTER', 'FAILOVER', way]], answering).catch(asFailure);
+  const isAnswered = !(answer instanceof TribError);
+  if (isAnswered && answer[0] instanceof ReplyError) return undefined;
+  if (isAnswered) election.onBegun();
+  let hasServed = false;
+  const look = async () => {
+    const [lines, role] = await Promise.all([
+      fetchNodes(replica, answering).catch(ifFailed([])),
+      writes === 'failed' ? 'replaced' : roleOf(master, election),
+    ]);
+    hasServed ||= writes === 'open' && role === 'serving';
+    return { lines, hasWon: isMaster(ownLineOf(lines)), isReplaced: role === 'replaced' };
+  };
+  const { lines, hasWon, isReplaced } = await poll(look, {
+    ...{ clock, timeoutMs: electionMs, pauseMs: 20 },
+    until: (seen) => seen.hasWon && seen.isReplaced,
+  });
+  if (hasWon && (hasServed || !isReplaced))
+    evidence.add({ type: 'damage', damage: describeLateElection(election) });
+  // A replica that is frozen, or a proxy, can still have the command. One that is cut off may have won.
+  if (!hasWon && writes !== 'failed' && (!isAnswered || lines.length === 0))
+    evidence.add({ type: 'damage', damage: describeOpenElection(election) });
+  return hasWon ? [...lines] : undefined;
+}
+
+/** One that does not answer has failed again, which costs its latest writes like any failure. */
+async function roleOf(master: NodeClient, { slots }: Election): Promise<'starting' | 'serving' | 'replaced'> {
+  const asking = Promise.all([serves(master), ownNodeOf(master)]);
+  const [isServing, own] = (await asking.catch(ifFailed(undefined))) ?? [];
+  if (SlotSet.fromRanges(slots).within(own?.slots ?? []).size === 0) return 'replaced';
+  return isServing ? 'serving' : 'starting';
+}
+
+async function ownNodeOf(master: NodeClient): Promise<NodeLine | undefined> {
+  return ownLineOf(await fetchNodes(master, answering));
+}
+
+async function serves(master: NodeClient): Promise<boolean> {
+  return !isDown(await master.callOrFail(['CLUSTER', 'INFO'], answering));
+}
+
+function isDown(clusterInfo: unknown): boolean {
+  return parseInfo(String(clusterInfo)).get('cluster_state') === 'fail';
+}
