@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../core/clock.ts';
+import { inChunks } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { removeFolder } from '../core/platform/files.ts';
 import { freePorts, portsFrom } from '../core/ports.ts';
@@ -197,5 +198,11 @@ function clusterArguments({ tls, nodeTimeoutMs, directives }: NodeRequest, port:
     ['repl-diskless-sync-delay', '0'],
     ...directives,
   ];
-  return all.flatMap(([name, value]) => [`--${name}`, value]);
+  return all.flatMap(([name, value]) => (name === 'save' ? saveArguments(value) : [`--${name}`, value]));
+}
+
+/** Redis 6 ignores save points in one argument, and takes only one pair at a time. */
+function saveArguments(value: string): string[] {
+  const words = value.trim().split(/\s+/);
+  return inChunks(words, 2).flatMap((pair) => ['--save', ...pair]);
 }
