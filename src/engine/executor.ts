@@ -89,8 +89,7 @@ export async function execute(
       const steps = group.map(({ step }) => step);
       if (steps.some(({ kind }) => afterMoves.includes(kind)))
         await secureMoves(uninterruptible(context), stepsOf(plan.steps, 'reset').length > 0);
-      changed.begin(steps);
-      const leftOfGroup = await runGroup(group, plan.steps.length, context);
+      const leftOfGroup = await runGroup(group, changed, context);
       // The caller may abort in response to an event.
       await context.handled();
       index += group.length;
@@ -101,8 +100,9 @@ export async function execute(
         context.emit({ type: 'interrupted', left });
         return;
       }
-      changed.end(steps);
     }
+    // After a failover, the last step has restored a setting on another node than the first had changed.
+    await changed.setBack(context);
     for (const step of await context.failovers.reunions())
       await runStep(step, { ...context, atomic: undefined });
     await confirmPromotions(context);
@@ -134,7 +134,12 @@ function groupAt(pieces: readonly Piece[], start: number): Piece[] {
 }
 
 /** Returns the steps that an interruption left to do. */
-async function runGroup(group: readonly Piece[], count: number, context: Running): Promise<Step[]> {
+async function runGroup(
+  group: readonly Piece[],
+  changed: TemporarySettings,
+  context: Running,
+): Promise<Step[]> {
+  const count = context.plan.steps.length;
   const steps = group.map(({ step }) => step);
   // Steps are announced in the order in which they start, whichever master answers first.
   let earlier: Promise<unknown> = Promise.resolve();
@@ -146,7 +151,7 @@ async function runGroup(group: readonly Piece[], count: number, context: Running
     const current = await following;
     const shown = { index: piece.index, count, step: wholeOf(piece, current) };
     if (piece.begins) context.emit({ type: 'step-started', ...shown });
-    const outcome = current === undefined ? 'already' : await throughFailovers(current, own);
+    const outcome = current === undefined ? 'already' : await throughFailovers(current, changed, own);
     if (typeof outcome !== 'string') return [outcome];
     if (piece.ends) context.emit({ type: 'step-finished', ...shown, outcome });
     return [];
@@ -181,12 +186,16 @@ function wholeOf({ whole }: Piece, current: Step | undefined): Step {
 const runsOnce: readonly Step['kind'][] = ['restart', 'sentinel-failover', 'set-config', 'copy-users'];
 
 /** Repeats a step that failed because of a failover, with the promoted replica, or because a connection broke. */
-async function throughFailovers(step: Step, context: MoveContext): Promise<Outcome | Step> {
+async function throughFailovers(
+  step: Step,
+  changed: TemporarySettings,
+  context: MoveContext,
+): Promise<Outcome | Step> {
   // A move asks the tracker itself, since it keeps track of its slots across attempts.
   if (step.kind === 'move-slots') return runStep(step, context);
   for (let current: Step = step, failovers = 0; ; failovers++) {
     try {
-      return await runStep(current, context);
+      return await changed.during(current, () => runStep(current, context));
     } catch (error) {
       const isFinal = error instanceof KeysDiffer || error instanceof Unheard || failovers === maxFailovers;
       if (!(error instanceof TribError) || isFinal) throw error;

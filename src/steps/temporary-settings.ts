@@ -29,17 +29,16 @@ export class TemporarySettings {
     'replica-migration': new Map<string, NodeRef>(),
   };
 
-  begin(group: readonly Step[]): void {
-    for (const step of group.filter(isSetting))
-      if (!step.allow) for (const node of nodesOf(step)) this.#changed[step.kind].set(node.id, node);
+  /** `step`: with the nodes on which it runs. */
+  async during<Result>(step: Step, run: () => Promise<Result>): Promise<Result> {
+    if (!isSetting(step)) return run();
+    if (!step.allow) for (const node of nodesOf(step)) this.#changed[step.kind].set(node.id, node);
+    const result = await run();
+    if (step.allow) for (const { id } of nodesOf(step)) this.#changed[step.kind].delete(id);
+    return result;
   }
 
-  end(group: readonly Step[]): void {
-    for (const step of group.filter(isSetting))
-      if (step.allow) for (const { id } of nodesOf(step)) this.#changed[step.kind].delete(id);
-  }
-
-  /** Restores all settings at once after the plan ended early. */
+  /** Restores all settings that no step has restored. */
   async setBack(context: StepContext): Promise<void> {
     const take = (kind: SettingStep['kind']): NodeRef[] => {
       const nodes = [...this.#changed[kind].values()];

@@ -259,6 +259,20 @@ it('The keys that only such a master has are not called lost, and resume moves t
 });
 
 describe('In a drain', () => {
+  it('no node keeps a temporary setting if the source is replaced before the first step, and returns', async () => {
+    const { cluster, source, disturb } = await start({ nodeTimeoutMs: 2000 });
+    const { owner } = world().scheduler;
+    void whenSent(source, /\nMEMORY\r/, () => {
+      source.pause();
+      world().scheduler.after(7000, () => source.resume(), owner);
+    });
+    const { code } = await disturb(['drain', source.address]);
+    const values = await Promise.all(
+      cluster.all.map((node) => node.call('CONFIG', 'GET', 'cluster-allow-replica-migration')),
+    );
+    expect([code, values.join()]).toEqual([0, expect.not.stringContaining(',no')]);
+  });
+
   it('a user without CONFIG SET is told what trib cannot prevent', async () => {
     const { cluster, source, disturb } = await start();
     for (const node of cluster.all) await deny(node, 'config|set');
