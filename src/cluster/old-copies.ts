@@ -17,6 +17,8 @@ export interface HiddenKeys {
   readonly keys: number;
   /** How many of them the owner has too. */
   readonly shared: number;
+  /** Their master has received enough keys since its start, and shows no sign of older ones. */
+  readonly mayHaveArrived?: boolean;
 }
 
 /** False only if the server shows that it has started empty. Redis 6 does not count loaded keys, and none counts those of appended commands. */
@@ -47,7 +49,7 @@ export function oldCopiesInDoubt(holder: Address, owner: Address, hidden: readon
   const remove = `To delete them, and keep those that ${to} lacks in a file: ${advice`trib fix ${to} --delete-old-copies --yes`}`;
   // MIGRATE deletes the keys that it has sent, so an unfinished move leaves few on both masters.
   const ways =
-    2 * shared > keys
+    2 * shared > keys && !hidden.every(({ mayHaveArrived }) => mayHaveArrived)
       ? [
           `As most are on both masters, they are probably old copies. ${remove}`,
           `This gives them to ${to} instead, and so brings back keys that clients have deleted there: ${gather}`,

@@ -45,9 +45,12 @@ export async function findPossibleCopies(
   const hidden: HiddenKeys[] = [];
   for (const [slot, keys] of await countKeysBySlot(holder.client, unknown))
     hidden.push({ slot, keys, shared: await countShared(holder.client, owner.client, slot, keys) });
-  // A key that has moved is gone from its source.
-  if (isSuspect || hidden.length === 0 || hidden.some(({ shared }) => shared > 0)) return hidden;
-  return sumOf(hidden, ({ keys }) => keys) > (await askArrivals(holder.client)) ? hidden : [];
+  if (isSuspect || hidden.length === 0) return hidden;
+  if (sumOf(hidden, ({ keys }) => keys) > (await askArrivals(holder.client))) return hidden;
+  // A key that has moved is gone from its source, unless that has failed in the middle of a MIGRATE.
+  return hidden.some(({ shared }) => shared > 0)
+    ? hidden.map((one) => ({ ...one, mayHaveArrived: true }))
+    : [];
 }
 
 /** A target that is replaced before it has a slot returns as a master, with the keys that it had then. */

@@ -9,6 +9,10 @@ it.each([
     'redis-6.0, migrate, target, reboots, 185, new target, writes, durable, slow loading',
   ],
   [
+    'a source fails in the middle of a MIGRATE, and the journal is gone',
+    'redis-6.0, migrate, trib and source, restarts and is failed over, 81, early, aof, no journal, durable',
+  ],
+  [
     'a new target returns just before its replica is elected',
     'valkey-9.1, atomic, target, returns during the election, 74, new target, writes, slow loading',
   ],
