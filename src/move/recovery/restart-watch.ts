@@ -8,7 +8,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { note } from '../../context/events.ts';
-import { filterAsync, getOrAdd, minBy } from '../../core/collections.ts';
+import { getOrAdd, minBy } from '../../core/collections.ts';
 import { poll } from '../../core/poll.ts';
 import { type NodeRef, nameOfRef, type Shard } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -17,8 +17,8 @@ import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { readingOf } from '../../protocol/text/reading.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchNodes, ownLineOf } from '../../survey/cluster-nodes.ts';
-import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
 import { historyOf } from '../verdict/judge.ts';
 import { type Election, elect, electAfterRestart } from './force-election.ts';
@@ -139,32 +139,15 @@ export class RestartWatch {
       reading.replicationId,
       historyOf({ ...reading, runId: watched.runId }, info),
     );
-    const best = bestOf(await filterAsync(followers, (one) => this.#isAhead(one, watched, master, info)));
+    const isBlank = await hasStartedBlank(master, info);
+    const best = bestOf(
+      followers.filter((one) => (isBlank ? infoKeyCount(one.info) > 0 : isAhead(one, info))),
+    );
     if (best !== undefined)
       await this.#promote(watched, best, 'has restarted without its latest keys', (election) =>
         electAfterRestart(election, info, this.#context),
       );
     this.#watched.delete(watched.runId);
-  }
-
-  /** After a clean restart, a master can be ahead of its replica. So a restart alone proves nothing. */
-  async #isAhead(
-    follower: Follower,
-    { slots }: Watched,
-    master: NodeClient,
-    info: InfoFields,
-  ): Promise<boolean> {
-    const reading = readingOf(follower.info);
-    const history = historyOf(reading, info);
-    if (history.has === 'cut')
-      return history.replicationId === reading.replicationId && history.offset < reading.offset;
-    if (info.get('role') !== 'master') return false;
-    if (infoKeyCount(info) === 0) return infoKeyCount(follower.info) > 0;
-    // Snapshots of Redis 6 have no offset. One that has no key of the moving slots is older than the move.
-    const [here, there] = await Promise.all(
-      [master, this.#context.pool.at(follower.replica)].map((node) => countKeysBySlot(node, [...slots])),
-    );
-    return here?.size === 0 && there?.size !== 0;
   }
 
   /** Redis holds no election for a master without slots, so its first keys would stay on a replica that nobody asks. */
@@ -221,6 +204,25 @@ export class RestartWatch {
     const missed = [...SlotSet.fromRanges(own.slots).complement().within(claimed).within(planned.ranges())];
     await reclaimSlots({ step: { source: master, target: replica }, target: client }, missed, this.#context);
   }
+}
+
+/** After a clean restart, a master can be ahead of its replica. Only the offset of its snapshot tells, and Redis 6 does not show that. */
+function isAhead({ info }: Follower, master: InfoFields): boolean {
+  const reading = readingOf(info);
+  const history = historyOf(reading, master);
+  return (
+    history.has === 'cut' &&
+    history.replicationId === reading.replicationId &&
+    history.offset < reading.offset
+  );
+}
+
+/** True if it has loaded no snapshot. An empty one can be newer than the replica, so Redis 6 must keep none. */
+async function hasStartedBlank(master: NodeClient, info: InfoFields): Promise<boolean> {
+  if (info.get('role') !== 'master' || infoKeyCount(info) > 0) return false;
+  if (info.has('rdb_last_load_keys_loaded'))
+    return historyOf({ ...readingOf(info), runId: '' }, info).has === 'empty';
+  return (await askSettings(master, ['save']))?.get('save') === '';
 }
 
 /** Of those that still follow the master and may be elected. */

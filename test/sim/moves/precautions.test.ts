@@ -71,6 +71,16 @@ describe('A replica is elected', () => {
     expect([code, target.role, await target.call('GET', keyOf(6000, 0))]).toEqual([0, 'master', 'saved']);
   });
 
+  it('not if clients have deleted all keys of its master before a clean restart', async () => {
+    const { target, move } = await start();
+    const { text } = await move([], 5, async () => {
+      target.stallReplication();
+      await target.send([['FLUSHALL'], ['SAVE']]);
+      await target.crash().then(() => target.boot());
+    });
+    expect([target.role, text]).toEqual(['master', expect.not.stringContaining('Promoting')]);
+  });
+
   it('not if that is denied, and the move reports its loss', async () => {
     const { cluster, target, move } = await start();
     await deny(cluster.replicasOf(target)[0] as Server, 'cluster|failover');
