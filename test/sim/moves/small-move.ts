@@ -134,7 +134,7 @@ class SmallMove {
         hasJournal,
         unavoidableDoubt:
           this.#case.engine === 'atomic' &&
-          this.#case.way === 'restarts and is failed over' &&
+          this.#failure?.isFailedOverAfterRestart === true &&
           move.code === null
             ? doubtOfImport
             : undefined,

@@ -113,7 +113,7 @@ export class Failure {
   #outlastsElection = false;
   readonly #cluster: Cluster;
   readonly #replicationId: string;
-  readonly #formerMasters: readonly unknown[];
+  readonly #formerMasters: readonly Server[];
 
   constructor(stage: Stage, node: Server, way: Way) {
     const { world, cluster, application } = stage;
@@ -158,6 +158,15 @@ export class Failure {
       .find(({ replicationId, timeMs }) => replicationId === this.#replicationId && timeMs >= this.timeMs);
   }
 
+  /** Its replica has followed it after its restart, and was promoted then. No server shows the first failure any more. */
+  get isFailedOverAfterRestart(): boolean {
+    return this.#formerMasters.some(({ promotions }) =>
+      promotions.some(
+        ({ replicationId, timeMs }) => replicationId !== this.#replicationId && timeMs >= this.timeMs,
+      ),
+    );
+  }
+
   /**
    * True if no tool could have kept the key: no other node had it, or the node has returned as the master with old files,
    * and emptied its replica. A running trib prevents that, except after a reboot with an append only file, which has no offset.
@@ -195,7 +204,7 @@ export class Failure {
     // Its files may be from the time when it was a replica.
     if (promotion === undefined)
       return (
-        (node === this.node || this.#formerMasters.includes(node)) &&
+        (node === this.node || this.#formerMasters.some((replica) => replica === node)) &&
         timeMs >= this.node.unsavedSinceMs &&
         timeMs <= this.timeMs + inTransitMs
       );
