@@ -71,11 +71,14 @@ export class SimNetwork implements Route {
   /** Adds to `onPacket` until the result is called. */
   watch(listener: (to: SimSocket, packet: Buffer) => void): () => void {
     const former = this.onPacket;
+    let isOn = true;
     this.onPacket = (to, packet) => {
       former?.(to, packet);
-      listener(to, packet);
+      if (isOn) listener(to, packet);
     };
     return () => {
+      // The end of a later watch can bring this one back.
+      isOn = false;
       this.onPacket = former;
     };
   }
