@@ -1,9 +1,12 @@
 /** Remembers for one operation what discovery has found out about servers and their addresses. */
 
 import { getOrAdd, groupBy } from '../core/collections.ts';
+import type { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
+import type { Commands, Reply } from './command.ts';
+import type { Connection } from './connection.ts';
 import { Liveness } from './liveness.ts';
 import { peerOfLine } from './peer.ts';
 
@@ -13,7 +16,15 @@ export interface Detour {
   readonly announced: Address | undefined;
 }
 
+/** Lets the requests of a run pass only while its claim lasts. */
+export interface Gate {
+  /** The error with which they fail afterwards. */
+  readonly expiry: TribError | undefined;
+  send(connection: Connection, commands: Commands, timeoutMs: number): Promise<Reply[]>;
+}
+
 export class Directory {
+  gate: Gate | undefined;
   /** By node ID. A run ID is cheaper to ask for, and a node tells it even while it loads its data. */
   readonly runIds = new Map<string, string>();
   /** By node ID. */

@@ -293,9 +293,13 @@ export class NodeClient {
   async #measure(connection: Connection, commands: Commands, timeoutMs: number): Promise<Reply[]> {
     if (commands.length === 0) return connection.send(commands, timeoutMs);
     const sentMs = this.#clock.monotonicMs();
-    const replies = await connection.send(commands, timeoutMs);
+    const replies = await this.#write(connection, commands, timeoutMs);
     this.occupancy.add(sentMs, this.#clock.monotonicMs());
     return replies;
+  }
+
+  #write(connection: Connection, commands: Commands, timeoutMs: number): Promise<Reply[]> {
+    return this.directory.gate?.send(connection, commands, timeoutMs) ?? connection.send(commands, timeoutMs);
   }
 
   /** The client whose connection can carry the requests of this one. */
@@ -339,12 +343,14 @@ export class NodeClient {
     timeoutMs: number,
     waitMs?: number,
   ): Promise<Reply[]> {
-    const send = () => connection.send(commands, timeoutMs);
+    const send = () => this.#write(connection, commands, timeoutMs);
     const refusalIn = (replies: Reply[]) => replies.find(isWaitedFor);
     return this.#options.waiting?.repeat(this.address, send, refusalIn, waitMs) ?? send();
   }
 
   #connect(timeoutMs: number): Promise<Connection> {
+    const expiry = this.directory.gate?.expiry;
+    if (expiry !== undefined) return Promise.reject(expiry);
     if (this.#connection?.closed === false) return Promise.resolve(this.#connection);
     const shared = this.#link.connection;
     if (shared?.closed === false && this.#proof?.accepts(shared) !== false) {

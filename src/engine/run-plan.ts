@@ -11,6 +11,7 @@ import { Guards } from '../context/guards/guards.ts';
 import { Claim } from '../context/jobs/claim.ts';
 import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
 import { RulesInTransit } from '../context/rules-in-transit.ts';
+import { anySignal } from '../core/any-signal.ts';
 import type { LeftEvidence } from '../move/journal/folder.ts';
 import { beginEvidence, leftEvidence, unfinishedMove } from '../move/journal/open.ts';
 import { legsIn } from '../move/journal/records.ts';
@@ -163,12 +164,15 @@ async function* runApproved(
     const atomic = atomicOf(present);
     const rulesInTransit = present.flows.some((flow) => flow.compactions) ? new RulesInTransit() : undefined;
     const emit = (event: TribEvent): void => {
+      // What a run concludes from its own silence says nothing about the cluster.
+      if (claim.lease?.expiry !== undefined) return;
       tally.add(event);
       context.emit(event);
     };
     const running = {
       ...context,
       emit,
+      signal: anySignal(context.signal, claim.lease?.signal),
       plan,
       moveOptions: plan.options,
       guards,
@@ -188,6 +192,7 @@ async function* runApproved(
     const volatileIds = volatile.map(({ target }) => target.id);
     // The keys are counted before an error is thrown.
     await execute(plan, running, volatileIds).catch((error: unknown) => (tally.failure = error));
+    refuseExpired(claim);
     yield* unsettledRules(rulesInTransit?.pending ?? [], plan).map(warning);
     if (!tally.isComplete) yield* leftoverWarnings(evidence);
 
@@ -199,6 +204,7 @@ async function* runApproved(
     yield* evidence.restartedUnharmed.map(describeBareRestart).map(note);
     const records = { tally, guards, staying, damage, reported, unsaved: evidence.unsaved };
     const failure = withLosses(tally.failure, yield* accountForKeys(present, records, context.pool));
+    refuseExpired(claim);
     isReported = true;
     if (failure !== undefined) throw failure;
     for (const message of await askIndexesLeft(present, context.pool)) yield warning(message);
@@ -210,6 +216,10 @@ async function* runApproved(
     guards.close();
     claim.release();
   }
+}
+
+function refuseExpired({ lease }: Claim): void {
+  if (lease?.expiry !== undefined) throw lease.expiry;
 }
 
 async function* save(plan: Plan, { savePlan }: Context): AsyncGenerator<TribEvent, void> {

@@ -111,7 +111,7 @@ describe('Beside a job', () => {
 describe('Beside a real process', needs('redis-server'), () => {
   useSetUp('redis-server');
 
-  it('fix finishes the open slots of a suspended trib once its claim has expired, and that loses no key', async () => {
+  it('fix finishes the open slots of a suspended trib once its claim has expired, and that trib then stops', async () => {
     const countKeys = async () =>
       sumOf(await Promise.all([0, 1].map((node) => live.call(node, 'DBSIZE'))), Number);
     const program = await startReshard('--rate', '400');
@@ -120,10 +120,15 @@ describe('Beside a real process', needs('redis-server'), () => {
     const fixed = await trib(['fix', live.seed, '--yes']);
     expect([fixed.code, await countOpenSlots(live)], fixed.stdout).toEqual([0, 0]);
     const keys = await countKeys();
+    const changes = async () =>
+      String(await live.call(0, 'INFO', 'commandstats')).match(/(?:setslot|migrate):calls=\d+/g);
+    const before = await changes();
     program.signal('SIGCONT');
-    await program.ended;
-    expect((await trib(['fix', live.seed, '--yes'])).code).toBe(0);
-    expect([await countKeys(), await countOpenSlots(live)]).toEqual([keys, 0]);
+    expect(await program.ended).toMatchObject({
+      code: 6,
+      stderr: expect.stringMatching(/trib was suspended.*trib resume/s),
+    });
+    expect([await countKeys(), await countOpenSlots(live), await changes()]).toEqual([keys, 0, before]);
   });
 
   it('fix skips slots that redis-cli is moving', async () => {

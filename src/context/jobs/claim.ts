@@ -12,12 +12,13 @@ import { answeringNodes, type Topology } from '../../cluster/topology.ts';
 import type { TribError } from '../../core/errors.ts';
 import { type Attempt, growing, poll } from '../../core/poll.ts';
 import { normalSelection } from '../../core/selection.ts';
-import { nameOfRef, type Plan } from '../../plan/plan.ts';
+import { nameOfRef, type Plan, type PlanOperation } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { kindOf, outsidersOf } from '../../plan/steps/kinds.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Context } from '../context.ts';
 import { Conflict } from './conflict.ts';
+import { Lease } from './lease.ts';
 import { jobsChannel } from './messages.ts';
 import { claimOf, expiryMs, NamedConnections } from './named-connections.ts';
 import { jobsRunning, otherSlotJobs } from './refuse-beside-jobs.ts';
@@ -36,7 +37,15 @@ interface Rival {
   readonly isLate?: boolean | undefined;
 }
 
+/** These act on what they know of slots and roles. The others follow the cluster, and a sync has to outlast a broken network. */
+const leased: readonly PlanOperation[] = [
+  ...(['reshard', 'rebalance', 'drain', 'fix'] as const),
+  ...(['add-node', 'del-node', 'replace-node', 'failover', 'topology'] as const),
+];
+
 export class Claim {
+  /** Undefined if the run may go on after its claim has expired. */
+  readonly lease: Lease | undefined;
   readonly #plan: Plan;
   readonly #topology: Topology;
   readonly #context: Context;
@@ -53,6 +62,9 @@ export class Claim {
       ids.has(id),
     );
     this.#connections = new NamedConnections(nodes, context.pool);
+    this.lease = leased.includes(plan.operation)
+      ? new Lease(answeringNodes(topology), context.pool)
+      : undefined;
   }
 
   /** Lets other runs find this one until `release`. */
@@ -90,6 +102,7 @@ export class Claim {
 
   release(): void {
     this.#connections.close();
+    this.lease?.release();
   }
 
   async #rivals(): Promise<Rival[]> {

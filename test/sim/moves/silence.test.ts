@@ -84,6 +84,32 @@ describe('The claim of a trib that has died with its machine', () => {
   });
 });
 
+describe('A move that gets no replies', () => {
+  async function stall(ms: number, which: 'all nodes' | 'both ends') {
+    const scene = await start({ nodeTimeoutMs: 30_000 });
+    const nodes = which === 'all nodes' ? scene.cluster.all : [scene.source, scene.target];
+    const exit = await scene.move([], 3, async () => {
+      for (const node of nodes) node.pause();
+      await world().sleep(ms);
+      for (const node of nodes) node.resume();
+    });
+    return { ...scene, ...exit };
+  }
+
+  it.each([
+    [5000, 'all nodes'],
+    [10_000, 'both ends'],
+  ] as const)('for %i ms from %s goes on', async (ms, which) => {
+    expect(await stall(ms, which)).toMatchObject({ code: 0 });
+  });
+
+  it('stops once its claim can have expired, and resume finishes it', async () => {
+    const { code, text, run, target } = await stall(10_000, 'all nodes');
+    expect([code, text]).toEqual([6, expect.stringContaining('has reached no node for 7 s')]);
+    expect([(await run('resume', '--yes')).code, await target.call('DBSIZE')]).toEqual([0, 80]);
+  });
+});
+
 it('After a failure of the source, fix warns of deleted keys, and does not advise --replace', async () => {
   const { cluster, source, target, move, run } = await start();
   const successor = cluster.replicasOf(source)[0] as Server;
