@@ -19,22 +19,22 @@ async function twoMasters() {
 }
 
 describe('Keys in transit', () => {
-  /** Each failed attempt takes 20 s, of a join timeout of 100 s. */
+  /** Each failed attempt takes 5 s, of a join timeout of 60 s. A longer jump would end the claim. */
   function runSlowly(begin: (options: trib.OperationOptions) => AsyncIterable<trib.TribEvent>) {
     let skippedMs = 0;
     const clock: Clock = Object.assign(Object.create(systemClock), {
       monotonicMs: () => systemClock.monotonicMs() + skippedMs,
     });
-    return runToEnd(begin({ clock, joinTimeoutMs: 100_000 }), ({ type }) => {
-      if (type === 'retrying') skippedMs += 20_000;
+    return runToEnd(begin({ clock, joinTimeoutMs: 60_000 }), ({ type }) => {
+      if (type === 'retrying') skippedMs += 5000;
     });
   }
 
   it.each([
-    [loading, 4, 0],
-    [busy, 4, 0],
-    [loading, 8, 6],
-    ['CLUSTERDOWN The cluster is down', 4, 6],
+    [loading, 9, 0],
+    [busy, 9, 0],
+    [loading, 16, 6],
+    ['CLUSTERDOWN The cluster is down', 9, 6],
   ])('to a target that replies %s %i times end a move with %i', async (reply, times, code) => {
     const { owner, other, seeds } = await twoMasters();
     await owner.call('SET', 'key', 'value');
@@ -56,7 +56,7 @@ describe('Keys in transit', () => {
     await using source = await startServer();
     await source.call('SET', 'key', 'value');
     const approve = async () => {
-      source.failNext('MIGRATE', `ERR Target instance replied with error: ${loading}`, 4);
+      source.failNext('MIGRATE', `ERR Target instance replied with error: ${loading}`, 9);
       return true;
     };
     const ran = await runSlowly((options) =>
