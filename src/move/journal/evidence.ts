@@ -63,6 +63,8 @@ export class Evidence {
   readonly unsavedIds = new Set<string>();
   /** The IDs of the masters that have restarted and serve again. It is not written. */
   readonly restartedIds = new Set<string>();
+  /** The IDs of the targets that this run has seen return as masters. Their replicas may copy them, and still be elected. */
+  readonly returnedIds = new Set<string>();
   /** Set if a later run needs the evidence although all legs have ended. */
   isNeeded = false;
   readonly #storage: Storage | undefined;

@@ -58,9 +58,9 @@ export async function recover(
   const outdated = halfMoved.filter((slot) => !seenAtSource.has(slot));
   if (outdated.length > 0) await sendAll(target, setSlots(outdated, 'NODE', step.source.id));
 
-  // What a replaced master has when it returns does not matter.
+  // What a replaced master has when it returns does not matter, unless it has returned first.
   const replaced = context.evidence.holdings.filter(
-    ({ id, keys }) => keys > 0 && step.formerIds?.includes(id),
+    ({ id, keys }) => keys > 0 && step.formerIds?.includes(id) && !context.evidence.returnedIds.has(id),
   );
   if (replaced.length > 0) context.evidence.setHoldings(replaced.map((holding) => ({ ...holding, keys: 0 })));
   await drive('half-open');

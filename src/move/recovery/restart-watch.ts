@@ -135,6 +135,7 @@ export class RestartWatch {
     watched.isUndecided = info.get('loading') === '1';
     if (watched.isUndecided) return;
     const reading = readingOf(info);
+    this.#context.evidence.returnedIds.add(watched.shard.master.id);
     this.#context.evidence.restarts.set(
       reading.replicationId,
       historyOf({ ...reading, runId: watched.runId }, info),

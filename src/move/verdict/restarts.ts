@@ -27,7 +27,7 @@ import { survey } from '../../survey/survey.ts';
 import type { MoveContext } from '../context.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { Holding } from '../journal/records.ts';
-import { historyOf, judgeBatch, judgeCount } from './judge.ts';
+import { type Fate, historyOf, judgeBatch, judgeCount } from './judge.ts';
 import { describeRestart } from './words.ts';
 
 const answering = { timeoutMs: 1000 };
@@ -146,19 +146,21 @@ export async function auditRestart(
   const ofReadings = judgeBatch({ to: before }, historyOf(before, info));
   const isUnsaved = evidence.unsavedIds.has(id);
   const isHandOver = isUnsaved || stepsOf(context.plan.steps, 'take-over').length > 0;
-  // A replica has the keys of its master.
+  // A replica has the keys of its master. That may have copied it first, if it has returned as the master.
   const isReplica = info.get('role') === 'slave';
-  if (isReplica || (ofReadings === 'kept' && !isHandOver)) {
+  if (isReplica ? !evidence.returnedIds.has(id) : ofReadings === 'kept' && !isHandOver) {
     if (!isReplica) evidence.restartedIds.add(id);
     if (isFinal) evidence.setHoldings([{ ...before, ...readingOf(info) }]);
     return;
   }
-  if (isUnsaved && (await context.failovers.deposes(before, info.get('run_id') ?? ''))) return;
+  if (isUnsaved) await context.failovers.deposes(before, info.get('run_id') ?? '');
   const quickPool = pool.withoutRetries();
   const topology = await survey(quickPool, [before.address]).finally(() => quickPool.close());
-  const isReplaced = before.replicas.some((replica) => nodeById(topology, replica.id)?.role === 'master');
-  if (isReplaced) return;
-  if (info.get('loading') === '1')
+  const heirs = before.replicas
+    .flatMap((replica) => nodeById(topology, replica.id) ?? [])
+    .filter(({ role }) => role === 'master');
+  if (isSafelyReplaced(before, info, heirs, evidence)) return;
+  if (info.get('loading') === '1' && heirs.length === 0)
     return auditRestart(id, await infoOnceLoaded(pool.at(before)), context, isFinal);
   const found = await countWherever(before, evidence, topology, pool);
   // Another step may have examined it meanwhile.
@@ -168,6 +170,22 @@ export async function auditRestart(
     recordRestartInHandOver(before, info, found, evidence);
     return evidence.setHoldings([{ ...before, ...readingOf(info), keys: found }]);
   }
+  judgeFound(before, info, { found, ofReadings, topology, isFinal }, evidence);
+}
+
+interface Counted {
+  readonly found: number;
+  readonly ofReadings: Fate;
+  readonly topology: Topology;
+  readonly isFinal: boolean;
+}
+
+function judgeFound(
+  before: Holding,
+  info: InfoFields,
+  { found, ofReadings, topology, isFinal }: Counted,
+  evidence: Evidence,
+): void {
   const slots = slotsAtRestart(before, evidence, topology);
   const held = SlotSet.fromRanges(before.slots);
   const told = [...evidence.reported, ...evidence.damage].filter((one) => held.within(one.slots).size > 0);
@@ -176,6 +194,18 @@ export async function auditRestart(
   const isHarmed = recordHarm({ ...before, slots }, counted, info, found, evidence);
   // Old copies in open slots can hide a small loss, so it is counted again at the end.
   if (isHarmed || isFinal) evidence.setHoldings([{ ...before, ...readingOf(info), keys: found }]);
+}
+
+/** False also if its successor had followed it after the restart, and so has only what it had loaded. */
+function isSafelyReplaced(
+  { id, replicationId }: Holding,
+  info: InfoFields,
+  heirs: readonly ClusterNode[],
+  evidence: Evidence,
+): boolean {
+  if (heirs.length === 0) return info.get('role') === 'slave';
+  const streams = heirs.flatMap(({ view }) => view?.replication.former?.id ?? []);
+  return !evidence.returnedIds.has(id) || streams.length === 0 || streams.includes(replicationId);
 }
 
 /** Those of the holding, without the ones that had moved by then. */

@@ -35,6 +35,7 @@ describe('A replica is elected', () => {
   it('too late if it has copied that master meanwhile, and the loss is no mere doubt', async () => {
     const { cluster, source, target, third, move } = await start();
     const [replica, voters] = [cluster.replicasOf(target)[0] as Server, [source, third]];
+    for (let index = 0; index < 10; index++) await target.call('SET', keyOf(6000, index), index);
     const { code, text } = await move([], 5, async () => {
       await source.call('DEL', keyOf(100, 0));
       await target.crash().then(() => target.boot());
@@ -44,6 +45,9 @@ describe('A replica is elected', () => {
       for (const voter of voters) voter.resume();
     });
     expect([code, text]).toEqual([1, expect.stringMatching(/Promoting.*\d+ keys were lost.*was replaced/s)]);
+    expect(text).toMatch(
+      /in slots 5461-10922: \S+ which had 10 keys before, has restarted. 10 keys are missing/,
+    );
   });
 
   it('not while only the client port of its master is closed', async () => {
