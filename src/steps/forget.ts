@@ -160,11 +160,18 @@ function listsSlots({ lines = [] }: Answer, { id }: Forget): boolean {
   return lines.some((line) => line.id === id && line.slots.length > 0);
 }
 
+/** The next round finds out whether a node that does not answer has failed. */
 async function sendForget({ id }: Forget, node: NodeRef, { pool }: StepContext): Promise<void> {
   // The node may already be forgotten, and a replica that is about to follow another master does not know that yet.
-  await pool
+  const isExpected = (text: string): boolean => isUnknownNode(text) || isOwnMaster(text);
+  const reply = await pool
     .at(node)
-    .callUnless(['CLUSTER', 'FORGET', id], (text) => isUnknownNode(text) || isOwnMaster(text));
+    .callUnless(['CLUSTER', 'FORGET', id], isExpected, {
+      repeatable: true,
+      timeoutMs: replyTimeoutMs,
+      waitMs: Number.POSITIVE_INFINITY,
+    })
+    .catch(ifSilent(undefined));
   // A power failure would otherwise bring the node back.
-  await saveConfig(pool.at(node));
+  if (reply !== undefined) await saveConfig(pool.at(node));
 }

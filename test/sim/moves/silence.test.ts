@@ -56,6 +56,22 @@ it('del-node removes a master whose machine fails during its drain', async () =>
   expect([code, cluster.knowersOf(id)]).toEqual([0, [source]]);
 });
 
+it('del-node goes on if a bystander falls silent at FORGET', async () => {
+  const { cluster, source, target, run } = await start({ nodeTimeoutMs: 2000 });
+  const [leaving, bystander] = [source, target].map((node) => cluster.replicasOf(node)[0]) as [
+    Server,
+    Server,
+  ];
+  void whenSent(bystander, /\nFORGET\r/, () => bystander.cutPower());
+  const beginMs = nowMs();
+  const { code, text } = await run('del-node', leaving.address);
+  expect([code, text, nowMs() - beginMs < 12_000]).toEqual([
+    0,
+    expect.stringContaining(`${bystander.address} is unreachable`),
+    true,
+  ]);
+});
+
 it('A seed that the cluster has replaced delays resume by a second', async () => {
   const { cluster, target, third, move, runAt } = await start();
   await move([], 2, async (child) => child.kill('SIGKILL'));
