@@ -3,7 +3,16 @@
  * Source: Redis cluster.c clusterHandleManualFailover.
  */
 
-import { ConnectionBroke, ifThrown, ReplyError, reasonToWait, refusal } from '../../client/command.ts';
+import {
+  type Command,
+  ConnectionBroke,
+  ifThrown,
+  type Reply,
+  ReplyError,
+  reasonToWait,
+  refusal,
+} from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
 import { joinLimits, type StepContext, stillWaiting } from '../../context/context.ts';
@@ -55,12 +64,28 @@ export function hasWon(view: Pick<NodeView, 'id' | 'lines'>, master: Pick<NodeRe
 
 /** A replica refuses while its bus link to the master is being made, which takes a moment. */
 const busLinkMs = 2000;
+/** A forced failover that arrives late undoes what the master has accepted meanwhile. A timeout resets the connection. */
+const forcing = { timeoutMs: 2000, waitMs: Number.POSITIVE_INFINITY };
+
+/** Undefined if the connection broke. Throws a TribError. */
+async function request(client: NodeClient, command: Command, way: FailoverWay): Promise<Reply | undefined> {
+  try {
+    const asking = client.pipeline([command], way === 'manual' ? {} : forcing);
+    return (await asking.catch(ifThrown(ConnectionBroke, [])))[0];
+  } catch (error) {
+    if (way === 'manual' || !(error instanceof TribError) || error.code !== 'timeout') throw error;
+    throw new TribError('timeout', `${error.message} It is unknown whether it takes over.`, {
+      hint: `If it does so later, it undoes the writes that it lacks. If it is frozen, kill that server instead of letting it continue. See ${advice`trib check`}.`,
+      cause: error,
+    });
+  }
+}
 
 async function sendFailover(node: NodeRef, way: FailoverWay, context: StepContext): Promise<void> {
   const { pool, clock } = context;
   const command = ['CLUSTER', 'FAILOVER', ...(way === 'manual' ? [] : [way.toUpperCase()])];
   const send = async ({ count, renew }: Attempt) => {
-    const [reply] = await pool.at(node).pipeline([command]).catch(ifThrown(ConnectionBroke, []));
+    const reply = await request(pool.at(node), command, way);
     if (count === 1) renew();
     // The reply was lost. A second command would abandon an election that the first has started.
     if (reply === undefined) {

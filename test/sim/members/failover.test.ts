@@ -1,5 +1,6 @@
 /** A machine fails, or only seems to, during a planned failover. */
 import { describe, expect, it } from 'vitest';
+import { stallAt } from '../moves/faults.ts';
 import { keyOf, start } from '../moves/four-slots.ts';
 import { slotCount } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
@@ -141,6 +142,16 @@ describe('failover', () => {
       unwatch,
     );
     expect([code, text]).toEqual([1, expect.stringMatching(/were lost in slots 0-5460.*has restarted/)]);
+  });
+
+  it.each(['--force', '--takeover'])('gives up %s soon if the replica does not answer it', async (flag) => {
+    const { cluster, source, run } = await start({ nodeTimeoutMs: 15_000 });
+    const replica = cluster.replicasOf(source)[0] as Server;
+    stallAt(replica, 'FAILOVER', 6000);
+    expect(await run('failover', replica.address, flag, '--yes')).toEqual({
+      code: 6,
+      text: expect.stringContaining('within 2000 ms. It is unknown whether it takes over'),
+    });
   });
 
   it('fails if the promoted replica falls silent before the end', async () => {
