@@ -27,6 +27,7 @@ import { isMasterAlready, isMasterAway } from '../../protocol/text/server-replie
 import { askNode } from '../../survey/ask-node.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 import { isMaster } from '../../survey/cluster-nodes.ts';
+import { isBesideMaster, refuseStalledReplica, warnUnlessHeard } from './beside-master.ts';
 
 /**
  * A server gives up a manual failover after 5 s; elections take slightly longer. A busy server gets a second attempt.
@@ -38,8 +39,9 @@ const pauseMs = 100;
 
 /** Throws a TribError. */
 export async function promote(step: Failover, context: StepContext): Promise<void> {
-  await sendFailover(step.replica, step.way, context);
+  await sendFailover(step, context);
   await untilPromoted(step, context);
+  if (isBesideMaster(step, context)) await warnUnlessHeard(step, context);
 }
 
 export function isServing(view: Pick<NodeView, 'id' | 'lines'>): boolean {
@@ -68,12 +70,12 @@ const busLinkMs = 2000;
 const forcing = { timeoutMs: 2000, waitMs: Number.POSITIVE_INFINITY };
 
 /** Undefined if the connection broke. Throws a TribError. */
-async function request(client: NodeClient, command: Command, way: FailoverWay): Promise<Reply | undefined> {
+async function request(client: NodeClient, command: Command, isUrgent: boolean): Promise<Reply | undefined> {
   try {
-    const asking = client.pipeline([command], way === 'manual' ? {} : forcing);
+    const asking = client.pipeline([command], isUrgent ? forcing : {});
     return (await asking.catch(ifThrown(ConnectionBroke, [])))[0];
   } catch (error) {
-    if (way === 'manual' || !(error instanceof TribError) || error.code !== 'timeout') throw error;
+    if (!isUrgent || !(error instanceof TribError) || error.code !== 'timeout') throw error;
     throw new TribError('timeout', `${error.message} It is unknown whether it takes over.`, {
       hint: `If it does so later, it undoes the writes that it lacks. If it is frozen, kill that server instead of letting it continue. See ${advice`trib check`}.`,
       cause: error,
@@ -81,11 +83,14 @@ async function request(client: NodeClient, command: Command, way: FailoverWay): 
   }
 }
 
-async function sendFailover(node: NodeRef, way: FailoverWay, context: StepContext): Promise<void> {
+async function sendFailover(step: Failover, context: StepContext): Promise<void> {
+  const { replica: node, way } = step;
   const { pool, clock } = context;
   const command = ['CLUSTER', 'FAILOVER', ...(way === 'manual' ? [] : [way.toUpperCase()])];
+  const isUrgent = isBesideMaster(step, context);
   const send = async ({ count, renew }: Attempt) => {
-    const reply = await request(pool.at(node), command, way);
+    if (isUrgent) await refuseStalledReplica(step, context);
+    const reply = await request(pool.at(node), command, isUrgent);
     if (count === 1) renew();
     // The reply was lost. A second command would abandon an election that the first has started.
     if (reply === undefined) {
@@ -122,7 +127,8 @@ const strongerWays: Readonly<Record<FailoverWay, string>> = {
   takeover: '',
 };
 
-async function untilPromoted({ replica, master, way }: Failover, context: StepContext): Promise<void> {
+async function untilPromoted(step: Failover, context: StepContext): Promise<void> {
+  const { replica, master, way } = step;
   const name = formatAddress(replica.address);
   let [isMistaken, wasUnlinked, willPass, isSilent] = [false, false, false, false];
   let [attempts, maxAttempts, attemptAtMs] = [1, 2, 0];
@@ -158,7 +164,7 @@ async function untilPromoted({ replica, master, way }: Failover, context: StepCo
     const isDue = isOver && mayRepeat();
     if (isDue) [attempts, attemptAtMs, wasUnlinked] = [attempts + 1, attempt.elapsedMs, false];
     // After the correction by other nodes, start the failover again.
-    if (isDue || (wasMistaken && !isMistaken)) await sendFailover(replica, way, context);
+    if (isDue || (wasMistaken && !isMistaken)) await sendFailover(step, context);
     const reason = whyNotYet(view, master);
     const hasMaster = view.lines.some((line) => line.id === master.id && line.linkState === 'connected');
     willPass = standsAgain && (reason === noVotes || (isUnlinked && hasMaster));

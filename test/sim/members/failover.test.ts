@@ -1,6 +1,6 @@
 /** A machine fails, or only seems to, during a planned failover. */
 import { describe, expect, it } from 'vitest';
-import { stallAt } from '../moves/faults.ts';
+import { stallAt, whenSent } from '../moves/faults.ts';
 import { keyOf, start } from '../moves/four-slots.ts';
 import { slotCount } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
@@ -144,16 +144,6 @@ describe('failover', () => {
     expect([code, text]).toEqual([1, expect.stringMatching(/were lost in slots 0-5460.*has restarted/)]);
   });
 
-  it.each(['--force', '--takeover'])('gives up %s soon if the replica does not answer it', async (flag) => {
-    const { cluster, source, run } = await start({ nodeTimeoutMs: 15_000 });
-    const replica = cluster.replicasOf(source)[0] as Server;
-    stallAt(replica, 'FAILOVER', 6000);
-    expect(await run('failover', replica.address, flag, '--yes')).toEqual({
-      code: 6,
-      text: expect.stringContaining('within 2000 ms. It is unknown whether it takes over'),
-    });
-  });
-
   it('fails if the promoted replica falls silent before the end', async () => {
     const { cluster, source, run } = await start({ nodeTimeoutMs: 2000 });
     const replica = cluster.replicasOf(source)[0] as Server;
@@ -166,5 +156,57 @@ describe('failover', () => {
     await source.call('CONFIG', 'SET', 'cluster-replica-validity-factor', '0');
     const { code, text } = await run('failover', replica.address).finally(unwatch);
     expect([code, text]).toEqual([1, expect.stringContaining('was promoted, but cannot be asked any more')]);
+  });
+});
+
+describe.each(['--force', '--takeover'])('Beside a master that runs, failover %s', (flag) => {
+  simulated();
+
+  const key = keyOf(0, 100);
+
+  async function prepare() {
+    const scene = await start({ nodeTimeoutMs: 15_000 });
+    const replica = scene.cluster.replicasOf(scene.source)[0] as Server;
+    const force = (...flags: string[]) => scene.run('failover', replica.address, flag, ...flags);
+    return { ...scene, replica, force };
+  }
+
+  it('promotes a replica that follows, without a warning', async () => {
+    const { source, replica, force } = await prepare();
+    await source.call('SET', key, 'later');
+    expect(await force()).toEqual({ code: 0, text: expect.not.stringContaining('WARNING') });
+    expect(await replica.call('GET', key)).toBe('later');
+  });
+
+  it('promotes a replica whose link has stalled only with --allow-data-loss, also by resume', async () => {
+    const { source, replica, force, run } = await prepare();
+    source.stallReplication();
+    await source.call('SET', key, 'later');
+    const refusal = { code: 5, text: expect.stringContaining('has not confirmed the latest writes') };
+    expect([await force(), await run('resume', '--yes')]).toEqual([refusal, refusal]);
+    expect([replica.role, await source.call('GET', key)]).toEqual(['replica', 'later']);
+    expect([(await force('--allow-data-loss')).code, replica.role]).toEqual([0, 'master']);
+  });
+
+  it('gives up soon if the replica does not answer it', async () => {
+    const { replica, force } = await prepare();
+    stallAt(replica, 'FAILOVER', 6000);
+    expect(await force()).toEqual({
+      code: 6,
+      text: expect.stringContaining('within 2000 ms. It is unknown whether it takes over'),
+    });
+  });
+
+  it('warns if the master does not hear of it', async () => {
+    const { cluster, source, replica, force } = await prepare();
+    void whenSent(replica, /\nFAILOVER\r/, () => cluster.isolate(source));
+    expect((await force()).text).toContain('The writes that it accepts until then will be lost');
+  });
+
+  it('waits for a busy replica once the master is down', async () => {
+    const { source, replica, force } = await prepare();
+    await source.crash();
+    stallAt(replica, 'FAILOVER', 3000);
+    expect([(await force()).code, replica.role]).toEqual([0, 'master']);
   });
 });

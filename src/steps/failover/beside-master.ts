@@ -1,0 +1,75 @@
+/**
+ * Guards `trib failover --force` and `--takeover` while the master still runs. It goes on accepting writes, and the promotion undoes
+ * those that the replica lacks. The preflight cannot see that a link has stalled: it reads "up" until repl-timeout.
+ */
+
+import { ifFailed } from '../../client/command.ts';
+import { isUp } from '../../cluster/node-state.ts';
+import { nodeById } from '../../cluster/topology.ts';
+import type { StepContext } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
+import { advice } from '../../core/advice.ts';
+import { Interrupted, TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
+import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
+import type { Failover } from '../../plan/steps/failover.ts';
+import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
+import { ownLineOf } from '../../survey/cluster-nodes.ts';
+import { answering, linesOf } from './opinions.ts';
+
+/** As in the preflight, a replica that is behind by more than this does not merely lag. */
+const followsWithinMs = 2000;
+/** A master that is connected to the replica hears of its promotion at once. */
+const hearsWithinMs = 1000;
+
+/** A repair promotes a replica because its master is down or has lost its data. */
+export function isBesideMaster({ way, master }: Failover, { plan, restarts }: StepContext): boolean {
+  const node = nodeById(restarts.topology, master.id);
+  return way !== 'manual' && plan.operation === 'failover' && node !== undefined && isUp(node);
+}
+
+/** Waits until the replica has what its master has written so far. Throws a TribError. */
+export async function refuseStalledReplica(step: Failover, context: StepContext): Promise<void> {
+  if (context.allowDataLoss === true) return;
+  const { clock, signal } = context;
+  const ofMaster = await replicationOf(step.master, context);
+  if (ofMaster?.get('role') !== 'master') return;
+  const follows = async (): Promise<boolean> => {
+    const ofReplica = await replicationOf(step.replica, context);
+    if (ofReplica === undefined) return false;
+    // The preflight has judged a master that has restarted, whose offsets are of another stream.
+    const isOfStream = ofReplica.get('master_replid') === ofMaster.get('master_replid');
+    return !isOfStream || offsetIn(ofReplica) >= offsetIn(ofMaster);
+  };
+  if (await poll(follows, { clock, signal, timeoutMs: followsWithinMs })) return;
+  if (signal.aborted) throw new Interrupted();
+  const [replica, master] = [nameOfRef(step.replica), nameOfRef(step.master)];
+  throw new TribError(
+    'unsafe',
+    `${replica} has not confirmed the latest writes of ${master} within ${followsWithinMs / 1000} s. Its promotion would undo all that it lacks.`,
+    {
+      hint: `${master} is still the master. Try again when the replica follows it: ${advice`trib wait ${master} --for replicas`}\nTo discard these writes, add --allow-data-loss.`,
+    },
+  );
+}
+
+/** For a replica that has just been promoted. */
+export async function warnUnlessHeard(step: Failover, context: StepContext): Promise<void> {
+  const { clock, pool, emit } = context;
+  const isOut = async () => !ownLineOf(await linesOf(step.master, pool))?.slots.length;
+  if (await poll(isOut, { clock, timeoutMs: hearsWithinMs })) return;
+  const [replica, master] = [nameOfRef(step.replica), nameOfRef(step.master)];
+  emit(
+    warning(
+      `${master} has not heard that ${replica} has replaced it. The writes that it accepts until then will be lost. To keep clients from it, stop that server.`,
+    ),
+  );
+}
+
+function replicationOf(node: NodeRef, { pool }: StepContext): Promise<InfoFields | undefined> {
+  return pool.at(node).info('replication', answering).catch(ifFailed(undefined));
+}
+
+function offsetIn(info: InfoFields): number {
+  return infoNumber(info, 'master_repl_offset') ?? 0;
+}
