@@ -1,6 +1,6 @@
 /**
  * Handles SIGINT, SIGTERM and SIGHUP while an operation runs. Before the first change they end the process at once.
- * After it, the first signal lets the operation finish the slots in progress, and a second SIGINT or SIGTERM ends the
+ * After it, the first signal lets the operation finish the work in progress, and a second SIGINT or SIGTERM ends the
  * process at once.
  */
 
@@ -35,6 +35,11 @@ export function surviveHangup(): void {
   process.on('SIGHUP', () => {});
 }
 
+const whileStepsRun: StopTexts = {
+  stopping: 'Finishing the step in progress.\nPress Ctrl-C again to exit at once.',
+  stopped: 'Stopped. The servers may have carried out the last step.',
+};
+
 const whileKeysMove: StopTexts = {
   stopping: 'Finishing the slots in progress.\nPress Ctrl-C again to exit at once; slots may stay open.',
   stopped: 'Stopped. Slots may be open; clients can still reach every key.',
@@ -66,7 +71,7 @@ export class Interrupts {
   readonly #controller = new AbortController();
   readonly signal = this.#controller.signal;
   readonly #options: InterruptsOptions;
-  #texts = whileKeysMove;
+  #texts = whileStepsRun;
   #hasWorkBegun = false;
   #exitCode: number | undefined;
   #stopListening = (): void => {};
@@ -96,6 +101,9 @@ export class Interrupts {
   saw(event: TribEvent): void {
     const { texts } = this.#options;
     if (event.type === 'step-started' || event.type === 'file-started') this.#hasWorkBegun = true;
+    const movesKeys =
+      event.type === 'step-started' && ['move-slots', 'gather-keys'].includes(event.step.kind);
+    if (movesKeys && this.#texts === whileStepsRun) this.#texts = whileKeysMove;
     if (event.type === 'step-started' && event.step.kind === 'roll-back') this.#texts = whileKeysReturn;
     if (event.type === texts?.from) this.#texts = texts;
     if (event.type === 'progress' && event.state !== undefined) this.#texts = whileServersMigrate;

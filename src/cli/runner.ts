@@ -3,6 +3,7 @@
  * sets the exit code. If the operation ends early, the output says what is left and how to continue.
  */
 
+import type { Connection } from '../client/connection.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { type Finished, note, type TribEvent, unchanged, warning } from '../context/events.ts';
 import { JobProgress } from '../context/jobs/job-progress.ts';
@@ -83,6 +84,7 @@ export class Runner {
     this.#session = session;
     this.#setup = setup;
     this.#record = new RunRecord(planOrigin, session, this.#journal, output.stop);
+    const openConnections = new Set<Connection>();
     this.#interrupts = new Interrupts({
       texts: output.stop && {
         ...output.stop,
@@ -93,7 +95,10 @@ export class Runner {
         session.writeError(`${text}\n`);
       },
       howToContinue: () => this.#record.howToContinue(this.#record.left),
-      beforeExit: (name) => this.#endOutput(name),
+      beforeExit: (name) => {
+        for (const connection of openConnections) connection.withdraw();
+        this.#endOutput(name);
+      },
     });
     const isApproved = flags.yes || approvesAll(process.env);
     const asks = question !== undefined && !(output.alwaysAsks ? flags.yes : isApproved);
@@ -101,6 +106,7 @@ export class Runner {
     const offer = (copies: readonly string[]) => this.#confirm(`Do you want to ${copies.join(', and ')}?`);
     this.options = {
       ...session.connection,
+      client: { ...session.connection.client, openConnections },
       ...changeOptionsOf(flags),
       copySetup: flags['copy-setup'] || (offers && offer),
       signal: this.#interrupts.signal,

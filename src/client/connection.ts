@@ -53,6 +53,11 @@ interface Batch {
   timer: Timer;
 }
 
+export interface ConnectionOptions extends DialOptions {
+  /** Has the connection while it is open, for a caller that may exit at any moment. */
+  readonly openConnections?: Set<Pick<Connection, 'withdraw'>> | undefined;
+}
+
 export class Connection {
   readonly address: Address;
   /** The IP address of the socket. The host of `address` can be a name with several addresses. Behind a proxy, that host. */
@@ -63,7 +68,7 @@ export class Connection {
   runId: string | undefined;
   readonly #socket: Socket;
   readonly #clock: Clock;
-  readonly #options: DialOptions;
+  readonly #options: ConnectionOptions;
   readonly #pending: Batch[] = [];
   readonly #parser: RedisParser;
   readonly #unparsed: Buffer[] = [];
@@ -87,7 +92,7 @@ export class Connection {
   #lastDataMs = 0;
   #end: TribError | undefined;
 
-  private constructor(address: Address, socket: Socket, clock: Clock, options: DialOptions) {
+  private constructor(address: Address, socket: Socket, clock: Clock, options: ConnectionOptions) {
     this.address = address;
     // A dual-stack socket reports IPv4 addresses in IPv6 notation.
     const ip = socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/i, '');
@@ -110,10 +115,11 @@ export class Connection {
     socket.on('data', this.#onData);
     socket.on('error', this.#onError);
     socket.on('close', this.#onClose);
+    options.openConnections?.add(this);
   }
 
   /** Throws like `dial`. */
-  static async open(address: Address, clock: Clock, options: DialOptions): Promise<Connection> {
+  static async open(address: Address, clock: Clock, options: ConnectionOptions): Promise<Connection> {
     return new Connection(address, await dial(address, clock, options), clock, options);
   }
 
@@ -162,6 +168,7 @@ export class Connection {
   detach(): Socket {
     if (this.#end !== undefined) throw this.#end;
     this.#end = lost(this.address, 'it was handed over');
+    this.#options.openConnections?.delete(this);
     this.#socket.pause();
     this.#socket.off('data', this.#onData).off('error', this.#onError).off('close', this.#onClose);
     return this.#socket;
@@ -169,6 +176,11 @@ export class Connection {
 
   close(): void {
     this.#fail(lost(this.address, 'it was closed here'));
+  }
+
+  /** Like `close`, but the commands that have not left this machine never do. */
+  withdraw(): void {
+    this.#fail(lost(this.address, 'it was closed here'), 0);
   }
 
   /** If the connection breaks before its first reply, the cause may be TLS, so add a hint. */
@@ -204,13 +216,14 @@ export class Connection {
     batch.resolve(batch.replies);
   }
 
-  #fail(error: TribError): void {
+  #fail(error: TribError, overdueMs = OVERDUE_MS): void {
     this.#parse();
     if (this.#end !== undefined) return;
     this.#end = error;
+    this.#options.openConnections?.delete(this);
     // After a normal close, the kernel would go on delivering a command that was given up, for minutes.
     const waitedMs = this.#clock.monotonicMs() - (this.#pending[0]?.sentMs ?? Number.POSITIVE_INFINITY);
-    const isOverdue = error.code === 'timeout' || waitedMs >= OVERDUE_MS;
+    const isOverdue = error.code === 'timeout' || waitedMs >= overdueMs;
     if (isOverdue && canReset(this.#socket)) this.#socket.resetAndDestroy();
     else this.#socket.destroy();
     for (const batch of this.#pending.splice(0)) {

@@ -24,8 +24,7 @@ import {
   refusal,
   withoutSecrets,
 } from './command.ts';
-import { Connection } from './connection.ts';
-import type { DialOptions } from './dial.ts';
+import { Connection, type ConnectionOptions } from './connection.ts';
 import { Directory } from './directory.ts';
 import type { Liveness } from './liveness.ts';
 import { authenticate, type LoginOptions, select, stopTouching } from './login.ts';
@@ -34,7 +33,7 @@ import { OtherServer, type Proof } from './proof.ts';
 import type { SocksProxy } from './proxy.ts';
 import { isWaitedFor, reasonToResend, type Waiting } from './waiting.ts';
 
-export interface ClientOptions extends DialOptions, LoginOptions {
+export interface ClientOptions extends ConnectionOptions, LoginOptions {
   /** The database to select on every connection. Default: 0. */
   readonly database?: number;
   /** Reads do not count as use of a key for LRU and LFU, where that is safe. Only for clients that write no keys. */

@@ -28,20 +28,26 @@ describe.each(['write', 'end'] as const)('a server that replies with socket.%s',
   );
 });
 
-it('resets a connection whose reply is overdue, so that the kernel delivers nothing later', async () => {
+it.each([
+  ['whose reply is overdue', 50, 'did not answer'],
+  ['whose commands are withdrawn', 60_000, 'closed here'],
+])('resets a connection %s, so that the kernel delivers nothing later', async (_, timeoutMs, message) => {
+  const openConnections = new Set<Connection>();
   let report = (_: string): void => {};
   const ending = new Promise<string>((resolve) => (report = resolve));
   await using server = await listen((socket) => {
     socket
       .on('error', ({ message }) => report(message))
       .on('end', () => report('closed'))
-      .resume();
+      .on('data', () => {
+        if (message === 'closed here') for (const one of openConnections) one.withdraw();
+      });
   });
-  const address = { host: '127.0.0.1', port: server.port };
-  const connection = await Connection.open(address, systemClock, {
+  const connection = await Connection.open({ host: '127.0.0.1', port: server.port }, systemClock, {
     tls: undefined,
     connectTimeoutMs: 60_000,
+    openConnections,
   });
-  await expect(connection.send([['PING']], 50)).rejects.toThrow('did not answer');
-  expect(await ending).toContain('ECONNRESET');
+  await expect(connection.send([['PING']], timeoutMs)).rejects.toThrow(message);
+  expect([await ending, openConnections.size]).toEqual([expect.stringContaining('ECONNRESET'), 0]);
 });

@@ -53,7 +53,7 @@ export class Lease implements Gate {
         { hint: 'Its temporary settings may still be in place.' },
       );
       // The kernel would deliver these when the network returns.
-      for (const { connection } of this.#unanswered) connection.close();
+      for (const { connection } of this.#unanswered) connection.withdraw();
       this.#ended.abort();
     }
     return this.#expiry;
