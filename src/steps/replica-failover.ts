@@ -15,7 +15,7 @@ import type { NodeLine } from '../protocol/text/nodes.ts';
 import { hasBug } from '../protocol/text/releases.ts';
 import { isBundledNode, versionOf } from '../protocol/text/server-replies.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
-import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
+import { fetchOwnNode } from '../survey/cluster-nodes.ts';
 import { isAbsent } from '../survey/presence.ts';
 import { watchCopy } from './copy-progress.ts';
 import { lackingData, maySetConfig, noFailover, setBack, setUnlessAbsent } from './temporary-settings.ts';
@@ -162,6 +162,6 @@ async function lineOfMaster(
 ): Promise<NodeLine | undefined> {
   const seen = seenByReplica.find((line) => line.id === id);
   if (seen === undefined) return undefined;
-  const own = ownLineOf(await fetchNodes(pool.at(peerOfLine(seen))).catch(ifFailed([])));
+  const own = await fetchOwnNode(pool.at(peerOfLine(seen))).catch(ifFailed(undefined));
   return own?.id === id ? own : seen;
 }

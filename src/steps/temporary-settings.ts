@@ -12,7 +12,7 @@ import type { NodeRef, Step } from '../plan/plan.ts';
 import { isOfOtherShard } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
+import { fetchOwnNode } from '../survey/cluster-nodes.ts';
 import { displacementOf, isAbsent, presenceOf } from '../survey/presence.ts';
 import { probeRights } from '../survey/probe-rights.ts';
 
@@ -69,7 +69,7 @@ export function lackingData(nodes: readonly NodeRef[], { plan, pool }: StepConte
     const info = await pool.at(node).info('replication', { waitMs: 0 }).catch(ifFailed(undefined));
     if (info?.get('master_link_status') !== 'down') return false;
     // Redis 6 does not list the nodes while it loads.
-    const masterId = ownLineOf(await fetchNodes(pool.at(node), { waitMs: 0 }).catch(ifFailed([])))?.masterId;
+    const masterId = (await fetchOwnNode(pool.at(node), { waitMs: 0 }).catch(ifFailed(undefined)))?.masterId;
     return masterId === undefined || isOfOtherShard(node, masterId, plan);
   });
 }

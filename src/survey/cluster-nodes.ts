@@ -23,8 +23,11 @@ export function ownLineOf(lines: readonly NodeLine[]): NodeLine | undefined {
 }
 
 /** The node's own line. Throws a TribError. */
-export async function fetchOwnNode(client: NodeClient): Promise<NodeLine | undefined> {
-  return ownLineOf(await fetchNodes(client));
+export async function fetchOwnNode(
+  client: NodeClient,
+  options?: RequestOptions,
+): Promise<NodeLine | undefined> {
+  return ownLineOf(await fetchNodes(client, options));
 }
 
 export function isMaster(line: NodeLine | undefined): line is NodeLine {

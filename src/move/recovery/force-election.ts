@@ -13,7 +13,7 @@ import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
-import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
 import { describeLateElection, describeOpenElection } from '../verdict/words.ts';
 
@@ -44,7 +44,7 @@ export async function electAfterRestart(
   context: ElectionContext,
 ): Promise<NodeLine[] | undefined> {
   const master = context.pool.at(election.master);
-  const [isServing, own] = await Promise.all([serves(master), ownNodeOf(master)]);
+  const [isServing, own] = await Promise.all([serves(master), fetchOwnNode(master, answering)]);
   if (isServing || (infoNumber(info, 'rdb_changes_since_last_save') ?? 0) > 0) return undefined;
   // A paused master that loses only some of its slots deletes their keys, and fails an assertion.
   const mayPause =
@@ -96,14 +96,10 @@ export async function elect(
 
 /** One that does not answer has failed again, which costs its latest writes like any failure. */
 async function roleOf(master: NodeClient, { slots }: Election): Promise<'starting' | 'serving' | 'replaced'> {
-  const asking = Promise.all([serves(master), ownNodeOf(master)]);
+  const asking = Promise.all([serves(master), fetchOwnNode(master, answering)]);
   const [isServing, own] = (await asking.catch(ifFailed(undefined))) ?? [];
   if (SlotSet.fromRanges(slots).within(own?.slots ?? []).size === 0) return 'replaced';
   return isServing ? 'serving' : 'starting';
-}
-
-async function ownNodeOf(master: NodeClient): Promise<NodeLine | undefined> {
-  return ownLineOf(await fetchNodes(master, answering));
 }
 
 async function serves(master: NodeClient): Promise<boolean> {

@@ -10,7 +10,7 @@ import { masterNow, ownsSlots } from '../../plan/shards.ts';
 import { type NodeRef, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
-import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { fetchOwnNode, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged, type Ends } from '../ends.ts';
@@ -223,7 +223,7 @@ async function mayReturnWithKeys({ leg, shown }: Scene, context: MoveContext): P
       hasAppendOnlyFile(targetInfo)
     );
   }
-  const own = ownLineOf(await fetchNodes(context.pool.at(leg.target), answering).catch(ifFailed([])));
+  const own = await fetchOwnNode(context.pool.at(leg.target), answering).catch(ifFailed(undefined));
   return isMaster(own) && own.slots.length === 0;
 }
 
