@@ -5,7 +5,6 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { ifFailed } from '../client/command.ts';
-import { peerOfLine } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { hasDeposed } from '../cluster/broken-moves.ts';
 import { isFailing } from '../cluster/merge.ts';
@@ -25,7 +24,6 @@ import { nodesOfShard, shardsIn } from '../plan/shards.ts';
 import { followStep, mastersIn, stepsOf } from '../plan/steps/kinds.ts';
 import { distinctNodes, refTo } from '../plan/steps/step-kind.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { presenceOf } from '../survey/presence.ts';
@@ -59,9 +57,6 @@ export class MasterTracker implements Failovers {
   readonly #reported = new Map<string, NodeRef>();
   readonly #restarts: RestartWatch;
   readonly #timer: Timer;
-  readonly #awaited = new Set<string>();
-  #isClosed = false;
-  #looks = 0;
   /** A replica has last reported its master as failing. */
   #seesFailure = false;
   /** Nodes are barred from elections. */
@@ -72,7 +67,7 @@ export class MasterTracker implements Failovers {
     this.#pool = context.pool.withoutRetries();
     this.#restarts = new RestartWatch({ ...context, pool: this.#pool });
     for (const { id } of nonTargetsOf(plan)) this.#pool.directory.nonTargets.add(id);
-    this.#timer = context.clock.every(answerTimeoutMs, () => void this.#lookForFailures(context));
+    this.#timer = context.clock.every(answerTimeoutMs, () => void this.#unbarHeirs(context));
   }
 
   protect(shard: Shard, runId: string, slots: SlotSet): void {
@@ -207,36 +202,15 @@ export class MasterTracker implements Failovers {
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
     this.#timer.cancel();
     await this.#restarts.close();
     this.#pool.close();
   }
 
-  /** While any step waits for a node, asks the members in turn whether they have marked it as failed. That ends the wait. */
-  async #lookForFailures(context: Context): Promise<void> {
-    const { hasOverdueRequest } = this.#pool.directory;
-    const members = shardsIn(this.#plan).flatMap(nodesOfShard);
-    const member = hasOverdueRequest ? members[this.#looks++ % members.length] : undefined;
-    await Promise.all([
-      member && this.#fetchNodes(member).then((lines) => this.#reportAwaited(lines, context)),
-      // A source that is cut off from the cluster may answer every request.
-      (hasOverdueRequest || this.#hasBars) &&
-        unbarHeirs(this.#plan, (node) => this.#fetchNodes(node), context),
-    ]);
-  }
-
-  /** Says once for which failed node the plan waits. */
-  #reportAwaited(lines: readonly NodeLine[], { emit }: Context): void {
-    for (const line of lines.filter(({ id, flags }) => flags.includes('fail') && !this.#awaited.has(id))) {
-      const address = this.#pool.addressOf(peerOfLine(line));
-      const { isOverdue, isDown } = this.#pool.directory.livenessAt(address);
-      if (!isOverdue || isDown || this.#isClosed) continue;
-      this.#awaited.add(line.id);
-      emit(
-        note(`Waiting: ${formatAddress(address)} does not answer, and the cluster has marked it as failed.`),
-      );
-    }
+  /** A source that is cut off from the cluster may answer every request. */
+  async #unbarHeirs(context: Context): Promise<void> {
+    if (this.#pool.directory.hasOverdueRequest || this.#hasBars)
+      await unbarHeirs(this.#plan, (node) => this.#fetchNodes(node), context);
   }
 
   get #seeds(): NodeRef['address'][] {

@@ -4,7 +4,7 @@
  *     preflight -> approve -> claim -> survey and preflight again -> execute under guards -> account -> report
  */
 
-import { nodeById, type Topology } from '../cluster/topology.ts';
+import { answeringNodes, nodeById, type Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
 import { type Finished, note, type TribEvent, warning } from '../context/events.ts';
 import { Guards } from '../context/guards/guards.ts';
@@ -37,6 +37,7 @@ import { accountForKeys, withLosses } from './account/account.ts';
 import { sampleStayingKeys } from './account/staying-keys.ts';
 import { completePlan, withSetups } from './complete-plan.ts';
 import { execute } from './executor.ts';
+import { FailureWatch } from './failure-watch.ts';
 import { untilReplicasSync } from './new-replicas.ts';
 import { askIndexesLeft } from './preflight/ask-modules.ts';
 import { atomicOf } from './preflight/choose-engine.ts';
@@ -69,6 +70,19 @@ interface RunContext extends Context {
  * `context.emit`: thousands come at once, and each generator that passed them on would cost time.
  */
 export async function* runPlan(
+  given: Plan,
+  topology: Topology,
+  context: RunContext,
+): AsyncGenerator<TribEvent, Finished> {
+  const failures = new FailureWatch(answeringNodes(topology), context);
+  try {
+    return yield* approveAndRun(given, topology, context);
+  } finally {
+    failures.close();
+  }
+}
+
+async function* approveAndRun(
   given: Plan,
   topology: Topology,
   context: RunContext,

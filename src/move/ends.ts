@@ -191,8 +191,9 @@ async function whyOtherNotReady(step: MoveSlots, other: NodeClient): Promise<str
     return whyNotReady(step, other.address, await fetchNodes(other));
   } catch (error) {
     if (error instanceof OtherServer) return error.message.replace(/^A/, 'a').replace(/\.$/, '');
-    if (error instanceof ConnectionLost) return `${formatAddress(other.address)} is unreachable`;
     if (error instanceof NotNow) return error.message;
+    if (error instanceof ConnectionLost || (error instanceof TribError && error.code === 'timeout'))
+      return `${formatAddress(other.address)} is unreachable`;
     throw error;
   }
 }

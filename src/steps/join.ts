@@ -21,7 +21,7 @@ import { askNode, tryAskNodes } from '../survey/ask-node.ts';
 import { askNetwork } from '../survey/peer-address.ts';
 import { refuseFailed } from '../survey/presence.ts';
 import { connect } from './meet/run.ts';
-import { busPortHint, untilLinked } from './meet/wait-joined.ts';
+import { busPortHint, untilLinked, warnOfFailed } from './meet/wait-joined.ts';
 
 interface Member {
   readonly member: NodeRef;
@@ -33,6 +33,7 @@ interface Member {
 
 export async function join({ node, members }: Join, context: StepContext): Promise<Outcome> {
   let displaced: OtherServer | undefined;
+  let failed: NodeRef[] = [];
   const outcome = await untilLinked(context, {
     async find() {
       const own = await tryAskNodes(context.pool, [node]);
@@ -40,10 +41,11 @@ export async function join({ node, members }: Join, context: StepContext): Promi
         await refuseFailed(node, members, context.pool);
         return own;
       }
-      const present = stillMembers(
-        await Promise.all(members.map((member) => askMember(member, context))),
-        own,
-      );
+      const asked = await Promise.all(members.map((member) => askMember(member, context)));
+      const present = stillMembers(asked, own);
+      const isMarked = ({ id }: NodeRef) =>
+        present.some(({ view }) => view && lineIn(view, id)?.flags.includes('fail'));
+      failed = asked.flatMap((one) => (!present.includes(one) && isMarked(one.member) ? one.member : []));
       displaced = present.find((member) => member.displaced !== undefined)?.displaced;
       const missing = present
         .flatMap(({ member, view }) =>
@@ -73,6 +75,7 @@ export async function join({ node, members }: Join, context: StepContext): Promi
         hint: `${busPortHint} A removed node cannot rejoin for 60 s.`,
       }),
   });
+  warnOfFailed(failed, context);
   await warnOfOtherNetwork(node, members, context).catch(ifFailed(undefined));
   return outcome;
 }

@@ -8,7 +8,7 @@ import { describeLink, type MissingLink, missingAmong } from '../../cluster/link
 import { notReady, type Outcome, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
-import type { WaitJoined } from '../../plan/plan.ts';
+import { type NodeRef, nameOfRef, type WaitJoined } from '../../plan/plan.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
 import { askFailedIds } from '../../survey/presence.ts';
 import { maxExtraPairs } from '../../transfer/meets.ts';
@@ -114,5 +114,19 @@ export async function waitJoined(step: WaitJoined, context: StepContext): Promis
       return notReady(heading, reasons, busPortHint);
     },
   });
+  warnOfFailed(
+    step.nodes.filter((node) => !nodes.includes(node)),
+    context,
+  );
   return 'done';
+}
+
+/** For the members that a wait has passed over. */
+export function warnOfFailed(members: readonly NodeRef[], { emit }: StepContext): void {
+  for (const member of members)
+    emit(
+      warning(
+        `${nameOfRef(member)} is unreachable. It learns of new nodes from the others when it returns, but ignores one that was removed within the last 60 s.`,
+      ),
+    );
 }

@@ -56,6 +56,35 @@ it('del-node removes a master whose machine fails during its drain', async () =>
   expect([code, cluster.knowersOf(id)]).toEqual([0, [source]]);
 });
 
+it('A move waits for the successor of a third master that falls silent as it begins', async () => {
+  const { source, target, third, runAt } = await start({ nodeTimeoutMs: 2000 });
+  // A survey asks more than that.
+  void whenSent(third, /\nNODES\r\n$/, () => third.cutPower());
+  const { code, text } = await runAt(source, 'reshard', '--range=0-3', '--to', target.address, '--yes');
+  expect([code, await target.call('DBSIZE')], text).toEqual([0, 80]);
+});
+
+it('The preflight stops waiting for a silent node when the cluster has marked it', async () => {
+  const { cluster, source, run } = await start({ nodeTimeoutMs: 2000 });
+  const replica = cluster.replicasOf(source)[0] as Server;
+  const silentAtMs = whenSent(replica, /commandstats/, () => {
+    replica.cutPower();
+    return nowMs();
+  });
+  const { text } = await run('failover', replica.address);
+  expect(nowMs() - (await silentAtMs), text).toBeLessThan(5 * cluster.nodeTimeoutMs);
+});
+
+it('add-node names a member that has failed before it knew the new node', async () => {
+  const { cluster, source, third, runAt } = await start({ nodeTimeoutMs: 2000, spares: 1 });
+  const [replica, spare] = [cluster.replicasOf(source)[0], cluster.spares[0]] as [Server, Server];
+  void whenSent(spare, /\nMEET\r/, () => cluster.isolate(replica));
+  expect(await runAt(spare, 'add-node', third.address)).toEqual({
+    code: 0,
+    text: expect.stringContaining(`${replica.address} is unreachable. It learns of new nodes`),
+  });
+});
+
 it('del-node goes on if a bystander falls silent at FORGET', async () => {
   const { cluster, source, target, run } = await start({ nodeTimeoutMs: 2000 });
   const [leaving, bystander] = [source, target].map((node) => cluster.replicasOf(node)[0]) as [

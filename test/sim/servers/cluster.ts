@@ -132,13 +132,13 @@ export class Cluster {
     if (reason !== undefined) throw new Error(`The cluster does not recover: ${reason}.`);
   }
 
-  /** Gives gossip the time to tell each member of the nodes that most members know. */
+  /** Gives gossip the time to tell each member of the nodes that most members know. It ignores a forgotten node for 60 s. */
   async untilAllKnowEachOther(): Promise<void> {
     const isNews = ({ id }: Server): boolean => {
       const { length } = this.knowersOf(id);
       return length > this.members.length / 2 && length < this.members.length;
     };
-    await this.#until(() => this.members.find(isNews)?.address, 2 * this.nodeTimeoutMs);
+    await this.#until(() => this.members.find(isNews)?.address, 60_000 + 2 * this.nodeTimeoutMs);
   }
 
   /** Gives the cluster the time to settle by itself. Returns what is wrong with it then. */
