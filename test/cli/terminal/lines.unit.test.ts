@@ -25,6 +25,7 @@ const session = {
   paint: plainPaint,
   signs: signsFor({}),
   cluster: { seeds: [] },
+  connection: {},
   sides: { cluster: { addresses: [], settings: {} } },
   write: (text: string) => written.push(text),
 } as unknown as Session;
