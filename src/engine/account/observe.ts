@@ -56,7 +56,7 @@ export async function examineKeys(
     samples: checks.map(({ guard, later }) => sampleOf(guard, later)),
     staying: await countVanished(hasLack ? staying : new Map(), recount.pool),
     // The statistics must be newer than the counts and the checks.
-    removals: await askAllRemovals(servers, recount),
+    removals: await askAllRemovals(servers, guards, recount),
     volatile: servers.reduce((sum, { info }) => sum + infoVolatileKeys(info), 0),
   });
   if (verdict.is !== 'vanishing') return { verdict, missing };
@@ -95,7 +95,11 @@ function sampleOf({ address, spotCheck, evictedKeys }: TargetGuard, later: Prese
   };
 }
 
-async function askAllRemovals(servers: readonly Server[], recount: Recount): Promise<Removals> {
+async function askAllRemovals(
+  servers: readonly Server[],
+  guards: readonly TargetGuard[],
+  recount: Recount,
+): Promise<Removals> {
   const asking = servers.map(async (server) => {
     const ask = async (client: NodeClient): Promise<Removals> =>
       askRemovals(client, server.info, (await askInfo(client)) ?? new Map());
@@ -104,6 +108,9 @@ async function askAllRemovals(servers: readonly Server[], recount: Recount): Pro
     );
   });
   const all = await Promise.all(asking);
+  // The successor of a target has no statistics from before the plan.
+  const sampled = guards.filter(({ spotCheck }) => spotCheck.arrivals.asked > 0);
+  if (sampled.some((guard) => servers.every(({ id }) => id !== guard.id))) all.push(unknownRemovals);
   return {
     counted: all.reduce((sum, { counted }) => sum + counted, 0),
     isBound: all.every(({ isBound }) => isBound),

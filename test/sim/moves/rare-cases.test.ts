@@ -5,6 +5,10 @@ import { tryCase } from './small-move.ts';
 
 it.each([
   [
+    'a target is replaced before its first key, and clients delete keys on its successor',
+    'valkey-9.1, migrate, trib and target, restarts at once, 82, new target, lag, writes, durable, slow loading',
+  ],
+  [
     'a client deletes a key right after its MIGRATE has failed',
     'redis-6.0, migrate, target, reboots, 185, new target, writes, durable, slow loading',
   ],
