@@ -20,7 +20,7 @@ import {
   type Reply,
   ReplyError,
 } from './command.ts';
-import { type DialOptions, dial } from './dial.ts';
+import { type DialOptions, dial, reset } from './dial.ts';
 import { readPackedScan } from './scan-page.ts';
 import { hasServerOnlyCertificate, tlsFailure } from './tls.ts';
 
@@ -224,19 +224,13 @@ export class Connection {
     // After a normal close, the kernel would go on delivering a command that was given up, for minutes.
     const waitedMs = this.#clock.monotonicMs() - (this.#pending[0]?.sentMs ?? Number.POSITIVE_INFINITY);
     const isOverdue = error.code === 'timeout' || waitedMs >= overdueMs;
-    if (isOverdue && canReset(this.#socket)) this.#socket.resetAndDestroy();
+    if (isOverdue) reset(this.#socket);
     else this.#socket.destroy();
     for (const batch of this.#pending.splice(0)) {
       batch.timer.cancel();
       batch.reject(error);
     }
   }
-}
-
-/** Node.js resets only plain TCP sockets. */
-function canReset(socket: Socket): boolean {
-  const isTcp = socket.remotePort !== undefined && !('encrypted' in socket);
-  return isTcp && !socket.destroyed && typeof socket.resetAndDestroy === 'function';
 }
 
 function replyTimeout(address: Address, first: Command, timeoutMs: number): TribError {

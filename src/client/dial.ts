@@ -46,8 +46,9 @@ function isHandshakeFailure(error: unknown): boolean {
 
 async function dialOnce(address: Address, clock: Clock, options: DialOptions): Promise<Socket> {
   const { tls, proxy, proxyWatch, connectTimeoutMs: timeoutMs } = options;
-  if (proxy === undefined) return openSocket(address, clock, timeoutMs, tls, undefined, options.signal);
+  const signal = proxy === undefined ? options.signal : undefined;
   const open = async (): Promise<Socket> => {
+    if (proxy === undefined) return openSocket(address, clock, timeoutMs, signal);
     const socket = await dialProxy(proxy, clock, options);
     await openTunnel(socket, proxy, address, timeoutMs).catch(async (error: unknown) => {
       // A proxy closes the connection if it cannot reach the node, but also if it ends.
@@ -56,8 +57,21 @@ async function dialOnce(address: Address, clock: Clock, options: DialOptions): P
     });
     return socket;
   };
-  const tunnel = await (proxyWatch?.repeat(proxy, open, clock) ?? open());
-  return tls === undefined ? tunnel : openSocket(address, clock, timeoutMs, tls, tunnel);
+  const tcp = await ((proxy && proxyWatch?.repeat(proxy, open, clock)) ?? open());
+  if (tls === undefined) return tcp;
+  const socket = await openSocket(address, clock, timeoutMs, signal, { tls, tcp });
+  carriers.set(socket, tcp);
+  return socket;
+}
+
+/** The TCP socket of each TLS socket, which Node.js cannot reset itself. */
+const carriers = new WeakMap<Socket, Socket>();
+
+/** Ends the connection so that the kernel discards what it has not delivered yet. */
+export function reset(socket: Socket): void {
+  const tcp = carriers.get(socket) ?? socket;
+  if (tcp.remotePort !== undefined && !tcp.destroyed) tcp.resetAndDestroy?.();
+  socket.destroy();
 }
 
 class ProxyRefuses extends ConnectionLost {}
@@ -111,16 +125,15 @@ function openSocket(
   address: Address,
   clock: Clock,
   timeoutMs: number,
-  tls?: TlsSettings,
-  tunnel?: Socket,
   signal?: AbortSignal,
+  { tls, tcp }: { readonly tls?: TlsSettings; readonly tcp?: Socket } = {},
 ): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const { host, port } = address;
     const socket =
       tls === undefined
         ? systemNetwork.connect({ host, port, noDelay: true, keepAlive: true })
-        : openTlsSocket(address, tls, tunnel);
+        : openTlsSocket(address, tls, tcp);
     const fail = (error: TribError): void => {
       timer.cancel();
       socket.destroy();

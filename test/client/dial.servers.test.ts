@@ -1,10 +1,10 @@
-/** The server name that trib sends with TLS. */
+/** How trib opens and ends connections with TLS. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { createSecureContext, createServer } from 'node:tls';
 import { afterAll, expect, it } from 'vitest';
-import { dial } from '../../src/client/dial.ts';
+import { dial, reset } from '../../src/client/dial.ts';
 import { tlsSettings } from '../../src/client/tls.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { Authority, type CertificateFiles } from '../helpers/servers/certificates.ts';
@@ -20,7 +20,7 @@ it.each([
   ['that of --sni', 'localhost', 'other', trusted, ['other']],
   ['none to an IP address', '127.0.0.1', undefined, trusted, []],
   ['none again if the name gets another certificate', 'localhost', undefined, foreign, ['localhost']],
-])('sends %s', async (_, host, serverName, forName, expected) => {
+])('sends as the server name %s', async (_, host, serverName, forName, expected) => {
   const names: string[] = [];
   const server = createServer({
     ...trusted,
@@ -37,4 +37,21 @@ it.each([
   );
   socket.destroy();
   expect(names).toEqual(expected);
+});
+
+it('resets the TCP connection, so that the kernel delivers nothing later', async () => {
+  const server = createServer(trusted);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const tls = tlsSettings({ authorities: [readFileSync(authority.cert)] });
+  const { port } = server.address() as AddressInfo;
+  const [[accepted], socket] = await Promise.all([
+    once(server, 'secureConnection'),
+    dial({ host: '127.0.0.1', port }, systemClock, { tls, connectTimeoutMs: 10_000 }),
+  ]).finally(() => server.close());
+  // A reset during the last writes of the handshake looks like a close.
+  accepted.write('ready');
+  await once(socket, 'data');
+  const ending = once(accepted.resume(), 'end');
+  reset(socket);
+  await expect(ending).rejects.toThrow('ECONNRESET');
 });
