@@ -1,7 +1,6 @@
 /** Makes sure, at the end of `trib failover`, that its replicas still serve. The wait before that passes over failed nodes. */
 
 import { asFailure } from '../../client/command.ts';
-import type { ClientPool } from '../../client/pool.ts';
 import type { StepContext } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
@@ -9,12 +8,14 @@ import { nameOfRef } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
+import { isBesideMaster } from './beside-master.ts';
 import { askOpinions } from './opinions.ts';
 
 /** Throws a TribError. */
-export async function confirmPromotions({ plan, pool }: StepContext): Promise<void> {
+export async function confirmPromotions(context: StepContext): Promise<void> {
+  const { plan } = context;
   for (const step of plan.operation === 'failover' ? stepsOf(plan.steps, 'failover') : []) {
-    const reason = await whyNotServing(step, pool);
+    const reason = await whyNotServing(step, context);
     if (reason !== undefined)
       throw new TribError('failed', `${nameOfRef(step.replica)} was promoted, but ${reason}`, {
         hint: `Before you stop any node of its shard, see ${advice`trib check`}.`,
@@ -22,12 +23,13 @@ export async function confirmPromotions({ plan, pool }: StepContext): Promise<vo
   }
 }
 
-async function whyNotServing(step: Failover, pool: ClientPool): Promise<string | undefined> {
+async function whyNotServing(step: Failover, context: StepContext): Promise<string | undefined> {
+  const { pool } = context;
   const own = await fetchOwnNode(pool.at(step.replica)).catch(asFailure);
   if (own instanceof TribError) return `cannot be asked any more. ${own.message}`;
   if (!own?.slots.length) return 'has lost its slots again.';
-  // A takeover is meant to do without the majority.
-  if (step.way === 'takeover') return undefined;
+  // In an outage, a takeover is meant to do without the majority.
+  if (step.way === 'takeover' && !isBesideMaster(step, context)) return undefined;
   const { forReplica, answers } = await askOpinions(step, pool);
   return 2 * forReplica > answers
     ? undefined

@@ -22,7 +22,7 @@ export async function failover(step: Failover, context: StepContext): Promise<Ou
   const { replica, way } = step;
   const view = await askNode(context.pool, replica);
   if (isServing(view)) return 'already';
-  if (way !== 'takeover') await untilKnownAsReplica(replica, view, context);
+  if (way !== 'takeover') await untilKnownAsReplica(step, view, context);
   if (way === 'manual' && hasBug(versionFrom(view), 'hands-over-only-writes'))
     await untilWritten(replica, context);
   await untilHeard(step, context, () => promote(step, context));
@@ -33,8 +33,18 @@ export async function failover(step: Failover, context: StepContext): Promise<Ou
  * Waits until the master and the voters know the node as a replica: otherwise the master does not hand over and the
  * others do not vote. On timeout the failover itself reports the reason.
  */
-async function untilKnownAsReplica(replica: NodeRef, view: NodeView, context: StepContext): Promise<void> {
+async function untilKnownAsReplica(
+  { replica, master, way }: Failover,
+  view: NodeView,
+  context: StepContext,
+): Promise<void> {
+  // The cluster marks a silent node only after the node timeout.
+  const silentIds = context.restarts.topology.nodes.flatMap((node) =>
+    node.view === undefined ? node.id : [],
+  );
+  const skippedIds = way === 'force' ? [master.id, ...silentIds] : [];
   const voters = view.lines
+    .filter(({ id }) => !skippedIds.includes(id))
     .filter(
       (line) =>
         line.flags.includes('master') && line.linkState === 'connected' && !isFailing(line) && line.ip !== '',

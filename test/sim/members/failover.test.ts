@@ -1,6 +1,6 @@
 /** A machine fails, or only seems to, during a planned failover. */
 import { describe, expect, it } from 'vitest';
-import { stallAt, whenSent } from '../moves/faults.ts';
+import { nowMs, stallAt, whenSent, world } from '../moves/faults.ts';
 import { keyOf, start } from '../moves/four-slots.ts';
 import { slotCount } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
@@ -201,6 +201,22 @@ describe.each(['--force', '--takeover'])('Beside a master that runs, failover %s
     const { cluster, source, replica, force } = await prepare();
     void whenSent(replica, /\nFAILOVER\r/, () => cluster.isolate(source));
     expect((await force()).text).toContain('The writes that it accepts until then will be lost');
+  });
+
+  it('fails if the replica is cut off from the cluster', async () => {
+    const { cluster, replica, force } = await prepare();
+    cluster.isolate(replica);
+    await world().sleep(2 * cluster.nodeTimeoutMs);
+    expect((await force('--allow-data-loss', '--join-timeout=5000')).code).not.toBe(0);
+  });
+
+  it('waits only once for a master that is silent, but not marked as failed yet', async () => {
+    const { source, replica, force } = await prepare();
+    source.cutPower();
+    const beginMs = nowMs();
+    const sentMs = whenSent(replica, /\nFAILOVER\r/, nowMs);
+    expect((await force()).code).toBe(0);
+    expect((await sentMs) - beginMs).toBeLessThan(7000);
   });
 
   it('waits for a busy replica once the master is down', async () => {
