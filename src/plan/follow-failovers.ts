@@ -24,7 +24,7 @@ import { masterNow, ownsSlots, replicasBeforeMoves, shardsIn } from './shards.ts
 import { followStep, mastersIn, type Step, stepsOf } from './steps/kinds.ts';
 import type { MoveSlots } from './steps/move-slots.ts';
 import { type Replicate, substitutesOf } from './steps/replicate.ts';
-import { distinctNodes, type NodeRef } from './steps/step-kind.ts';
+import { distinctNodes, type NodeRef, nameOfRef } from './steps/step-kind.ts';
 
 /** A replica that replaced a master which the plan names. */
 export interface Succession {
@@ -59,6 +59,24 @@ export function followFailovers(plan: Plan, topology: Topology): Plan {
     return followed === undefined ? [] : withoutNodes(followed, replaced);
   });
   return { ...plan, steps };
+}
+
+/** What `followFailovers` has left out of the plan for a topology file. A saved plan does not have that file to show the difference. */
+export function describeDropped(given: Plan, { steps }: Plan, topology: Topology): string[] {
+  if (given.operation !== 'topology') return [];
+  const following = stepsOf(steps, 'replicate').map(({ node }) => node.id);
+  const promoted = stepsOf(steps, 'failover').map(({ replica }) => replica.id);
+  return [
+    ...stepsOf(given.steps, 'replicate')
+      .filter(({ node }) => !following.includes(node.id) && nodeById(topology, node.id)?.slotCount)
+      .map(
+        ({ node, master }) =>
+          `${nameOfRef(node)} has been elected master, so it does not become a replica of ${nameOfRef(master)}.`,
+      ),
+    ...stepsOf(given.steps, 'failover')
+      .filter(({ replica }) => !promoted.includes(replica.id))
+      .map(({ replica }) => `${nameOfRef(replica)} has failed, so another node is the master of its shard.`),
+  ].map((sentence) => `${sentence} The cluster will still differ from the topology file.`);
 }
 
 /** A new master that its replica has replaced had joined before, so the plan no longer needs it. */
@@ -201,7 +219,8 @@ export function promotedBy(step: Step): string | undefined {
 function isLostPromotion(step: Step, { plan, topology, now }: Situation): boolean {
   if (step.kind !== 'failover' || plan.operation !== 'topology') return false;
   const { replica } = step;
-  return nodeById(topology, replica.id)?.view === undefined && now(replica).id !== replica.id;
+  const node = nodeById(topology, replica.id);
+  return node?.role !== 'replica' && node?.view === undefined && now(replica).id !== replica.id;
 }
 
 /**

@@ -28,10 +28,15 @@ import { leftEvidence } from '../../move/journal/open.ts';
 import { isOfPlan, recoverySteps, slotsOf } from '../../move/recovery/earlier-runs.ts';
 import { mendingSteps } from '../../move/recovery/plan-shards.ts';
 import { nodesInPlan, remedyFor, whyStale } from '../../plan/assess.ts';
-import { followFailovers, successionsIn, withSuccessions } from '../../plan/follow-failovers.ts';
+import {
+  describeDropped,
+  followFailovers,
+  successionsIn,
+  withSuccessions,
+} from '../../plan/follow-failovers.ts';
 import { describeBarred } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { type NodeRef, nameOfRef, plainPlan } from '../../plan/plan.ts';
+import { type NodeRef, plainPlan } from '../../plan/plan.ts';
 import { relocate } from '../../plan/relocate.ts';
 import { kindOf, outsidersOf, stepsOf } from '../../plan/steps/kinds.ts';
 import { isRecoveryStep } from '../../plan/steps/recovery.ts';
@@ -98,23 +103,11 @@ async function* runWithSuccessors(
   for (const succession of successions) yield successionNote(succession);
   const topology = withSuccessions(found, successions);
   const plan = followFailovers(given, topology);
-  yield* droppedReplicas(given, plan, topology);
+  yield* describeDropped(given, plan, topology).map(warning);
   const left = leftEvidence(plan, topology, context).filter(
     (one) => context.recoversAll === true || isOfPlan(one, given),
   );
   return yield* runRest(plan, topology, { ...context, left });
-}
-
-/** A saved plan does not have its topology file, so nothing else would show that difference. */
-function droppedReplicas(given: Plan, { steps }: Plan, topology: Topology): TribEvent[] {
-  const kept = stepsOf(steps, 'replicate').map(({ node }) => node.id);
-  return (given.operation === 'topology' ? stepsOf(given.steps, 'replicate') : [])
-    .filter(({ node }) => !kept.includes(node.id) && nodeById(topology, node.id)?.slotCount)
-    .map(({ node, master }) =>
-      warning(
-        `${nameOfRef(node)} has been elected master, so it does not become a replica of ${nameOfRef(master)}. The cluster will still differ from the topology file.`,
-      ),
-    );
 }
 
 /** Begins with the steps that the evidence of earlier runs calls for. */

@@ -9,7 +9,12 @@ import type { RunningJob } from '../../context/jobs/messages.ts';
 import { TribError } from '../../core/errors.ts';
 import { splitShardsOf } from '../../move/recovery/plan-shards.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
-import { followFailovers, successionsIn, withSuccessions } from '../../plan/follow-failovers.ts';
+import {
+  describeDropped,
+  followFailovers,
+  successionsIn,
+  withSuccessions,
+} from '../../plan/follow-failovers.ts';
 import { describeBarred } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { type Address, type Endpoint, formatAddress } from '../../protocol/text/addresses.ts';
@@ -26,15 +31,19 @@ export interface Candidate extends Unfinished {
   readonly hasChanged: boolean;
   /** A target has returned as a master beside its promoted replica. */
   readonly hasSplit?: boolean;
+  /** Failovers have made steps of a topology file impossible. `apply` says which. */
+  readonly hasDropped?: boolean;
   /** The warning if nodes are still barred from elections by it. */
   readonly barred?: string | undefined;
 }
 
-export function isDone({ plan, left, hasSplit }: Candidate): boolean {
+export function isDone({ plan, left, hasSplit, hasDropped }: Candidate): boolean {
   // These steps restore settings, and the cluster does not show whether that is done.
   const setsBack = plan.steps.some(({ kind }) => kind === 'replica-failover' || kind === 'replica-migration');
   // A node with a new run ID may still be loading, or have lost its keys.
-  return left?.steps === 0 && !setsBack && hasSplit !== true && plan.operation !== 'restart';
+  return (
+    left?.steps === 0 && !setsBack && hasSplit !== true && hasDropped !== true && plan.operation !== 'restart'
+  );
 }
 
 function beside(entry: Unfinished, topology: Topology | undefined): Candidate {
@@ -44,9 +53,11 @@ function beside(entry: Unfinished, topology: Topology | undefined): Candidate {
   // Restarted nodes may have left all addresses of the plan.
   const plan = entry.plan.operation === 'restart' ? { ...entry.plan, seed: topology.seed } : entry.plan;
   const followed = withSuccessions(topology, successionsIn(plan.steps, plan, topology));
-  const left = leftOf(followFailovers(plan, topology), followed);
+  const present = followFailovers(plan, topology);
+  const left = leftOf(present, followed);
+  const hasDropped = describeDropped(plan, present, topology).length > 0;
   const hasSplit = splitShardsOf(plan, topology).length > 0;
-  return { ...entry, plan, left, hasChanged, hasSplit, barred: describeBarred(plan, topology) };
+  return { ...entry, plan, left, hasChanged, hasSplit, hasDropped, barred: describeBarred(plan, topology) };
 }
 
 /** Plans for the cluster, matched by node ID, since addresses may be reused. */

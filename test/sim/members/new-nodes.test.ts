@@ -391,6 +391,19 @@ describe('A plan that adds a node', () => {
     expect(world.scheduler.timeMs - beginMs).toBeLessThan(20_000);
   });
 
+  it('does not call a promotion done whose replica has failed before it', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, run } = await start({ nodeTimeoutMs: 2000 });
+    const replica = cluster.replicasOf(source)[0] as Server;
+    const file = fileWith(cluster, [replica, replica], [source, replica]);
+    void whenSent(replica, /\nFAILOVER\r/, () => replica.cutPower());
+    expect((await startTrib(world, ['apply', file, '--yes']).exited).code).toBe(6);
+    expect((await run('resume', '--yes')).code).toBe(5);
+    await replica.boot();
+    await cluster.untilWell();
+    expect([(await run('resume', '--yes')).code, replica.role]).toEqual([0, 'master']);
+  });
+
   it('says that it leaves out a replica that has been elected', async () => {
     expect(await moveElectedReplica(false)).toMatchObject({
       role: 'master',
