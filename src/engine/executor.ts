@@ -12,7 +12,7 @@ import { EndChanged } from '../move/ends.ts';
 import { deleteOldCopies, recordTransfers } from '../move/recovery/old-copies.ts';
 import { putBack, secureMoves } from '../move/recovery/secure.ts';
 import { moveSlots } from '../move/run.ts';
-import { auditMoves } from '../move/verdict/audit.ts';
+import { auditMoves, warnOfUnjudged } from '../move/verdict/audit.ts';
 import { auditFailover, handingOver } from '../move/verdict/hand-over.ts';
 import { auditRestarts } from '../move/verdict/restarts.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
@@ -117,6 +117,7 @@ export async function execute(
       .then(() => recordTransfers(context.evidence, quickPool))
       .catch(ifFailed(undefined))
       .finally(() => quickPool.close());
+    if (error instanceof TribError && error.code === 'auth') await warnOfUnjudged(context);
     throw error;
   } finally {
     await context.failovers.warnOfFormerMasters(context);

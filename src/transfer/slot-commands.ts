@@ -144,7 +144,7 @@ export class SetSlotNotReplicated extends TribError {
       'failed',
       `${formatAddress(address)} refused CLUSTER SETSLOT, because a replica does not acknowledge it (NOREPLICAS).`,
       {
-        hint: 'This server changes slots only together with its replicas. Continue when that replica is in sync, or stop it.',
+        hint: 'This server changes slots only together with its replicas. Continue when that replica is in sync, or stop it. If its machine has failed, allow CLIENT KILL, or wait for repl-timeout.',
       },
     );
   }

@@ -68,6 +68,16 @@ export async function auditMoves(context: MoveContext, which: 'all' | 'finished'
   return failed.filter((leg) => isOpen(leg, context));
 }
 
+/** For a run that a refused login has stopped. A restart erases the users that were in no file. */
+export async function warnOfUnjudged(context: MoveContext): Promise<void> {
+  for (const [{ source, target }] of byShards(await failedLegs(context.evidence.legs, context)))
+    context.emit(
+      warning(
+        `trib cannot check the keys that ${nameOfRef(target)} has received. If it has restarted, some may be lost: copy the RDB or append only file of ${nameOfRef(source)} now. trib resume checks them.`,
+      ),
+    );
+}
+
 /** False once it was judged. */
 function isOpen(leg: Leg, { evidence }: MoveContext): boolean {
   return evidence.legs.includes(leg) && !evidence.unresolved.has(leg.id);

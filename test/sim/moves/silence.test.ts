@@ -64,6 +64,17 @@ it('A move waits for the successor of a third master that falls silent as it beg
   expect([code, await target.call('DBSIZE')], text).toEqual([0, 80]);
 });
 
+it('A move says to copy the files of the source if its target returns without the user', async () => {
+  const { cluster, target, move } = await start();
+  for (const node of cluster.all)
+    await node.call('ACL', 'SETUSER', 'op', 'on', '>secret', '~*', '&*', '+@all');
+  const { code, text } = await move(['--user=op', '--pass=secret'], 3, async () => {
+    await target.crash();
+    await target.boot();
+  });
+  expect([code, text]).toEqual([4, expect.stringContaining(`cannot check the keys that ${target.address}`)]);
+});
+
 it('The preflight stops waiting for a silent node when the cluster has marked it', async () => {
   const { cluster, source, run } = await start({ nodeTimeoutMs: 2000 });
   const replica = cluster.replicasOf(source)[0] as Server;

@@ -67,7 +67,9 @@ export function judge(
     'wrong count': isMiscounted && `${lost.length} keys are lost, not ${missing}`,
     'false alarm':
       !hasLoss &&
-      /.*(?:\d keys? (?:was|were)|are) lost\b(?! if).*|.*are not on their target.*/.exec(text)?.[0],
+      /.*(?:\d keys? (?:was|were)|(?<!has not received )are) lost\b(?! if).*|.*are not on their target.*/.exec(
+        text,
+      )?.[0],
     'needless doubt':
       isIdle &&
       hasJournal &&
