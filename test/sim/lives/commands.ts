@@ -140,12 +140,15 @@ const addMaster: Choice = ({ world, cluster, seed }) => {
 
 const addReplica: Choice = ({ world, cluster, seed }) => {
   const [node, master] = [some(world, cluster.spares), world.pick(cluster.owners)];
+  // The cluster can move a spare replica to one of these at any time, also after trib has exited.
+  const orphans = cluster.owners.filter((owner) => cluster.replicasOf(owner).length === 0);
   return (
     node && {
       args: ['add-node', node.address, seed, '--replica', '--master-id', master.id],
       whyNotDone: (hadFailover, output) => {
         const told = /follows (\S+) instead/.exec(output)?.[1] ?? master.address;
-        const follows = hadFailover || cluster.masterOf(node).address === told;
+        const present = cluster.masterOf(node);
+        const follows = hadFailover || present.address === told || orphans.includes(present);
         return whyNotMember(cluster, node, output) ?? unless(follows, `the node is no replica of ${told}`);
       },
     }

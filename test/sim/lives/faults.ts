@@ -37,10 +37,10 @@ export const passingFaults: Faults = {
     end();
   },
   async 'a new snapshot for its replicas'({ cluster, node }) {
-    const { propagation, clients } = cluster.masterOf(node).parts;
+    const { propagation, clients, dispatch } = cluster.masterOf(node).parts;
     for (const client of [...clients.all()]) if (client.kind === 'replica') client.destroy();
-    // More than the backlog holds.
-    propagation.feed(0, ['PING', '.'.repeat(40_000)]);
+    // More than the backlog holds. A master that is handing over writes nothing.
+    if (!dispatch.writesPaused) propagation.feed(0, ['PING', '.'.repeat(40_000)]);
   },
   async 'lost packets'({ world, node }) {
     const untilMs = world.scheduler.timeMs + 200 * 2 ** world.random.below(3);

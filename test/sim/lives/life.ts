@@ -35,6 +35,12 @@ const moments = [
 /** The worst moment for a target to fail is when it takes its first slot. */
 const handOver = { pattern: /\nNODE\r/, among: 1 };
 
+/** `resume` of a move that was left unfinished repeats its loss, which was judged then. */
+const withoutReminders = (exit: Exit): Exit => {
+  const reminder = /.*An earlier run has reported this.*/g;
+  return { ...exit, stdout: exit.stdout.replace(reminder, ''), stderr: exit.stderr.replace(reminder, '') };
+};
+
 export const lives: Scenario = {
   name: 'sim',
   async run(world) {
@@ -162,7 +168,11 @@ class Life {
     const isUnavoidable = (key: string): boolean => failure?.hadToLose(key, exits[0]?.code !== null) === true;
     const problems = [
       ...application.failures,
-      ...judge(harms, exits, { isIdle: false, hasJournal, isUnavoidable }),
+      ...judge(harms, this.#counts.reportedLosses > 0 ? exits.map(withoutReminders) : exits, {
+        isIdle: false,
+        hasJournal,
+        isUnavoidable,
+      }),
     ];
     if (problems.length > 0) throw new Error(problems.join('\n'));
     if (harms.length > 0) this.#counts.reportedLosses++;
