@@ -22,7 +22,7 @@ import { followInPlan, type Succession, successionsIn } from '../plan/follow-fai
 import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../plan/plan.ts';
 import { nodesOfShard, shardsIn } from '../plan/shards.ts';
 import { followStep, mastersIn, stepsOf } from '../plan/steps/kinds.ts';
-import { distinctNodes, refTo } from '../plan/steps/step-kind.ts';
+import { distinctNodes, idsOf, refTo } from '../plan/steps/step-kind.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
@@ -269,12 +269,18 @@ export class MasterTracker implements Failovers {
   }
 }
 
-/** In a move or a repair, any member can have become a target in a failover. */
+/** Any replica of a target can become the target in a failover, and in a repair any member. */
 function nonTargetsOf(plan: Plan): NodeRef[] {
-  const targets = stepsOf(plan.steps, 'move-slots').map(({ target }) => target.id);
-  const members = targets.length > 0 || plan.operation === 'fix' ? [] : shardsIn(plan).flatMap(nodesOfShard);
+  const targetIds = stepsOf(plan.steps, 'move-slots').map(({ target }) => target.id);
+  const hasTarget = (nodes: readonly NodeRef[]): boolean => nodes.some(({ id }) => targetIds.includes(id));
+  const shards = [
+    ...shardsIn(plan).map(nodesOfShard),
+    ...stepsOf(plan.steps, 'replicate').map(({ node, master }) => [node, master]),
+  ];
+  const members = plan.operation === 'fix' ? [] : shardsIn(plan).flatMap(nodesOfShard);
   const joining = stepsOf(plan.steps, 'join').map(({ node }) => node);
-  return [...members, ...joining].filter(({ id }) => !targets.includes(id));
+  const receivingIds = [...targetIds, ...idsOf(shards.filter(hasTarget).flat())];
+  return [...members, ...joining].filter(({ id }) => !receivingIds.includes(id));
 }
 
 export function successionNote({ former, master }: Succession): TribEvent {

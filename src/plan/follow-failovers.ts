@@ -161,7 +161,9 @@ export function awaitingElection(steps: readonly Step[], plan: Plan, topology: T
 }
 
 function mastersOfToday(plan: Plan, topology: Topology): Situation['now'] {
-  const shards = shardsIn(plan);
+  // A new target has no shard in the plan. It is no successor of a source whose replicas follow it.
+  const targets = stepsOf(plan.steps, 'move-slots').map(({ target }) => ({ master: target, replicas: [] }));
+  const shards = [...shardsIn(plan), ...targets];
   // A master that the plan has replaced, or its replicas, may have migrated to another shard since.
   const hasSlots = ({ id }: NodeRef): boolean => (nodeById(topology, id)?.slotCount ?? 0) > 0;
   const done = stepsOf(plan.steps, 'take-over').filter(

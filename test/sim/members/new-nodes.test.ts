@@ -198,6 +198,17 @@ describe('A plan that adds a node', () => {
     };
   }
 
+  it('takes the new master for no successor of a drained one that has died', async () => {
+    const { cluster, source, master, replica, args, run } = await replaceShard(false);
+    const trib = startTrib(currentWorld() as World, args);
+    void whenSent(source, /NUMPAT/, () => trib.kill('SIGKILL'));
+    await trib.exited;
+    await source.crash();
+    const { code, text } = await run('resume', '--yes');
+    expect([code, text]).toEqual([0, expect.not.stringContaining('failed over')]);
+    expect(cluster.masterOf(replica).address).toBe(master.address);
+  });
+
   it('gives a new master its new replica before any slot, so that the move survives its failure', async () => {
     const world = currentWorld() as World;
     const { master, replica, args } = await replaceShard(true);
