@@ -28,6 +28,9 @@ const replyTimeoutMs = 5000;
 const freshMs = 1000;
 const maxSlowRounds = 2;
 
+/** A replica that returns can follow the new owner of its slots by itself within this time. */
+const followsWithinMs = 5000;
+
 interface Answer {
   readonly node: NodeRef;
   /** Its CLUSTER NODES; undefined if it does not answer. */
@@ -45,7 +48,7 @@ export async function forget(step: Forget, context: MoveContext): Promise<Outcom
     new TribError('timeout', `${step.name} is still known to some nodes: ${reason}.`, {
       hint: `See ${advice`trib check`}. If the node has slots, move them away with trib drain or trib del-node --drain.`,
     });
-  await waitFor(context, giveUp, async ({ renew }) => {
+  await waitFor(context, giveUp, async ({ renew, elapsedMs }) => {
     const asked = [...remaining.values()].filter((node) => !unreachable.has(node));
     const askedMs = context.clock.monotonicMs();
     const answers = await Promise.all(asked.map((node) => ask(node, context)));
@@ -61,7 +64,10 @@ export async function forget(step: Forget, context: MoveContext): Promise<Outcom
       return more.length === 0 && !areOld ? handshakeWith(step.name, answers) : 'not all nodes were queried';
     const own = await askLeaving(step, answers, context);
     refuseElected(step, knowing, own);
-    const obstacle = outdatedNodeIn(step, knowing) ?? (own && whyNotYet(own, answers));
+    const obstacle =
+      leftBehindIn(step, knowing, elapsedMs, context) ??
+      outdatedNodeIn(step, knowing) ??
+      (own && whyNotYet(own, answers));
     const reason = obstacle ?? `${formatAddress(example.node.address)} still knows it`;
     stillWaiting(context, reason, knowing.length);
     if (obstacle !== undefined) return reason;
@@ -147,6 +153,24 @@ function handshakeWith(name: string, answers: readonly Answer[]): string | undef
   return meeting.some(({ ip, port }) => formatAddress({ host: ip, port }) === name)
     ? inHandshake(name)
     : undefined;
+}
+
+/** A replica that was down at the step which gives it another master cannot forget its own. Throws a TribError if it stays there. */
+function leftBehindIn(
+  step: Forget,
+  knowing: readonly Answer[],
+  elapsedMs: number,
+  { plan }: StepContext,
+): string | undefined {
+  const moved = stepsOf(plan.steps, 'replicate').filter(({ formerMasterId }) => formerMasterId === step.id);
+  const left = knowing.find(
+    ({ node, lines = [] }) =>
+      ownLineOf(lines)?.masterId === step.id && moved.some((one) => one.node.id === node.id),
+  );
+  if (left === undefined) return undefined;
+  const reason = `${nameOfRef(left.node)} was down when it was to get another master, and still follows ${step.name}`;
+  if (elapsedMs < followsWithinMs) return reason;
+  throw new TribError('timeout', `${reason}.`, { hint: 'It answers again, so the plan can continue now.' });
 }
 
 /** A node with slots must not be forgotten; that it has given them up may not have propagated yet. */

@@ -341,6 +341,33 @@ it('The keys that only such a master has are not called lost, and resume moves t
 });
 
 describe('In a drain', () => {
+  it('a source that falls silent after its last slot holds up no step', async () => {
+    const { cluster, source, disturb } = await start({ nodeTimeoutMs: 2000 });
+    const replica = cluster.replicasOf(source)[0] as Server;
+    const failedMs = whenSent(replica, /\nREPLICATE\r/, () => {
+      source.cutPower();
+      return nowMs();
+    });
+    const { code, text } = await disturb(['del-node', source.address, '--drain']);
+    expect([code, cluster.knowersOf(source.id)], text).toEqual([0, [source]]);
+    expect(nowMs() - (await failedMs)).toBeLessThan(20_000);
+  });
+
+  it('a replica that was down at its step stops the removal soon, and resume moves it', async () => {
+    const config = { 'cluster-allow-replica-migration': 'no' };
+    const { cluster, source, disturb, run } = await start({ nodeTimeoutMs: 2000, config });
+    const [id, replica] = [source.id, cluster.replicasOf(source)[0] as Server];
+    const { network, scheduler } = world();
+    const { owner } = scheduler;
+    // This client makes the source redirect for 10 s.
+    network.connect({ port: source.port }).on('error', () => {});
+    void whenSent(source, /NUMPAT/, () => scheduler.after(0, () => replica.boot(), owner));
+    const stop = await disturb(['del-node', source.address, '--drain'], 1, async () => replica.cutPower());
+    expect(stop).toEqual({ code: 6, text: expect.stringContaining('was down when it was to get another') });
+    expect(cluster.knowersOf(id)).toHaveLength(6);
+    expect([(await run('resume', '--yes')).code, cluster.knowersOf(id)]).toEqual([0, []]);
+  });
+
   it('no node keeps a temporary setting if the source is replaced before the first step, and returns', async () => {
     const { cluster, source, disturb } = await start({ nodeTimeoutMs: 2000 });
     const { owner } = world().scheduler;
