@@ -20,6 +20,7 @@ import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
 import { saveConfig } from '../transfer/save-config.ts';
 import { untilReplaced } from './new-members.ts';
 import { redirectClients } from './redirect-clients.ts';
+import { followsWithinMs } from './replica-failover.ts';
 import { electedMeanwhile, untilCopyIsSpare } from './spare-copy.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the others. */
@@ -27,9 +28,6 @@ const replyTimeoutMs = 5000;
 /** If one node takes longer to answer, the others are asked again, unless that is always so. */
 const freshMs = 1000;
 const maxSlowRounds = 2;
-
-/** A replica that returns can follow the new owner of its slots by itself within this time. */
-const followsWithinMs = 5000;
 
 interface Answer {
   readonly node: NodeRef;

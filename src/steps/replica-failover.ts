@@ -94,7 +94,7 @@ export async function nodesToHold(
 }
 
 /** A replica of a master without slots may stay there for good. After this time it counts as staying. */
-const followsWithinMs = 5000;
+export const followsWithinMs = 5000;
 
 /**
  * Waits until the node is synchronized or a master. Warns, and returns false, after a join timeout without progress.

@@ -8,6 +8,7 @@ import { Interrupted } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
+import { idsOf } from '../../plan/steps/step-kind.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { askNode } from '../../survey/ask-node.ts';
@@ -22,7 +23,7 @@ export async function failover(step: Failover, context: StepContext): Promise<Ou
   const { replica, way } = step;
   const view = await askNode(context.pool, replica);
   if (isServing(view)) return 'already';
-  if (way !== 'takeover') await untilKnownAsReplica(step, view, context);
+  if (way !== 'takeover') await untilKnownAsReplica(replica, view, context);
   if (way === 'manual' && hasBug(versionFrom(view), 'hands-over-only-writes'))
     await untilWritten(replica, context);
   await untilHeard(step, context, () => promote(step, context));
@@ -33,18 +34,11 @@ export async function failover(step: Failover, context: StepContext): Promise<Ou
  * Waits until the master and the voters know the node as a replica: otherwise the master does not hand over and the
  * others do not vote. On timeout the failover itself reports the reason.
  */
-async function untilKnownAsReplica(
-  { replica, master, way }: Failover,
-  view: NodeView,
-  context: StepContext,
-): Promise<void> {
+async function untilKnownAsReplica(replica: NodeRef, view: NodeView, context: StepContext): Promise<void> {
   // The cluster marks a silent node only after the node timeout.
-  const silentIds = context.restarts.topology.nodes.flatMap((node) =>
-    node.view === undefined ? node.id : [],
-  );
-  const skippedIds = way === 'force' ? [master.id, ...silentIds] : [];
+  const silentIds = idsOf(context.restarts.topology.nodes.filter((node) => node.view === undefined));
   const voters = view.lines
-    .filter(({ id }) => !skippedIds.includes(id))
+    .filter(({ id }) => !silentIds.includes(id))
     .filter(
       (line) =>
         line.flags.includes('master') && line.linkState === 'connected' && !isFailing(line) && line.ip !== '',
