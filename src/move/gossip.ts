@@ -107,8 +107,10 @@ export async function announceTaken(
       giveUp: () => notLearned(node, target),
     });
   };
-  const listeners = lines.filter((line) => isReplica(line) || (toAll && isSettled(line) && isThird(line)));
-  await allEnded(listeners.filter(({ id }) => !silent.has(id)).map(announce));
+  const thirds = lines.filter((line) => toAll && !isReplica(line) && isSettled(line) && isThird(line));
+  // If only the others knew of a first slot, no replica would stand for election, and the cluster would stay down.
+  for (const listeners of [lines.filter(isReplica), thirds])
+    await allEnded(listeners.filter(({ id }) => !silent.has(id)).map(announce));
 }
 
 function notLearned(replica: NodeClient, master: NodeClient): TribError {

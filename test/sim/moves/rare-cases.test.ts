@@ -5,6 +5,10 @@ import { tryCase } from './small-move.ts';
 
 it.each([
   [
+    'a new target fails while it announces its first slot',
+    'redis-6.0, migrate, target, loses power, 115, new target, writes, aof, durable',
+  ],
+  [
     'a target is replaced before its first key, and clients delete keys on its successor',
     'valkey-9.1, migrate, trib and target, restarts at once, 82, new target, lag, writes, durable, slow loading',
   ],
