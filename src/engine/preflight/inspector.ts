@@ -6,6 +6,7 @@ import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { getOrAdd, groupBy } from '../../core/collections.ts';
+import { TribError } from '../../core/errors.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { outsidersOf } from '../../plan/steps/kinds.ts';
@@ -123,6 +124,10 @@ export class Inspector {
       );
       const denials = [...ofAtomic, ...(await denialsOf(migrating))];
       return await this.#withPaths({ ...facts, flows: migrating, dialect: undefined, denials });
+    } catch (error) {
+      if (!(error instanceof TribError) || error.code !== 'timeout' || error.hint !== undefined) throw error;
+      const hint = 'Nothing was changed. Run the command again for a new plan.';
+      throw new TribError(error.code, error.message, { hint, cause: error });
     } finally {
       sources.close();
     }
