@@ -106,13 +106,18 @@ export class MasterTracker implements Failovers {
             `The former master ${name} refuses connections. Unless somebody has stopped it, look for a crash in its log.`,
           ),
         );
-      if (presences[at] !== 'there' && this.#restarts.strays.some(({ id }) => id === node.id))
-        emit(
-          warning(
-            `${name} had no slots, so it will return as a master, perhaps with old copies of moved keys. Run ${advice`trib fix`} then.`,
-          ),
-        );
+      const ending = presences[at] === 'there' ? undefined : this.#howItReturns(node);
+      if (ending !== undefined) emit(warning(`${name} ${ending}. Run ${advice`trib fix`} then.`));
     }
+  }
+
+  /** Undefined for a former master that will follow its successor by itself. */
+  #howItReturns({ id }: NodeRef): string | undefined {
+    if (this.#restarts.strays.some((stray) => stray.id === id))
+      return 'had no slots, so it will return as a master, perhaps with old copies of moved keys';
+    return stepsOf(this.#plan.steps, 'replica-migration').some(({ node }) => node.id === id)
+      ? 'can return as an empty master with open slots'
+      : undefined;
   }
 
   #survey(): Promise<Topology> {

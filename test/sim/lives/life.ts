@@ -146,7 +146,8 @@ class Life {
       // A node that had failed learns of new members by gossip.
       if (failure !== undefined) await this.#cluster.untilAllKnowEachOther();
       // A source that restarts from an old snapshot opens slots by itself. The advised repair must keep the result.
-      if (wasWholeBefore) exits.push(...(await followCheck(this.#stage, this.#seed)));
+      if (wasWholeBefore || /\breturn as (?:a|an empty) master\b.*trib fix/.test(exit.stdout + exit.stderr))
+        exits.push(...(await followCheck(this.#stage, this.#seed)));
       this.#verify(command, exit, failure !== undefined);
     }
     exits.push(...(await followCheck(this.#stage, this.#seed)));

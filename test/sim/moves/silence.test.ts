@@ -83,6 +83,7 @@ it('The preflight stops waiting for a silent node when the cluster has marked it
     return nowMs();
   });
   const { text } = await run('failover', replica.address);
+  expect(text).toContain('Nothing was changed');
   expect(nowMs() - (await silentAtMs), text).toBeLessThan(5 * cluster.nodeTimeoutMs);
 });
 
@@ -371,15 +372,31 @@ describe('In a drain', () => {
   it('no node keeps a temporary setting if the source is replaced before the first step, and returns', async () => {
     const { cluster, source, disturb } = await start({ nodeTimeoutMs: 2000 });
     const { owner } = world().scheduler;
-    void whenSent(source, /\nMEMORY\r/, () => {
+    // The first step asks only this, to see whether the source is still a master.
+    void whenSent(source, /^[^A-Z]*CLUSTER[^A-Z]*NODES[^A-Z]*$/, () => {
       source.pause();
       world().scheduler.after(7000, () => source.resume(), owner);
     });
-    const { code } = await disturb(['drain', source.address]);
+    const { code, text } = await disturb(['drain', source.address]);
+    expect(/failed over to|>>> Set/.exec(text)?.[0]).toBe('failed over to');
     const values = await Promise.all(
       cluster.all.map((node) => node.call('CONFIG', 'GET', 'cluster-allow-replica-migration')),
     );
     expect([code, values.join()]).toEqual([0, expect.not.stringContaining(',no')]);
+  });
+
+  it('trib says to run fix when a source that was cut off with open slots returns', async () => {
+    const { cluster, source, disturb, run } = await start({ nodeTimeoutMs: 2000 });
+    let reconnect = (): void => {};
+    const { code, text } = await disturb(['drain', source.address], 2, async () => {
+      reconnect = cluster.isolate(source);
+      source.pause();
+    });
+    expect([code, text]).toEqual([0, expect.stringMatching(/can return as an empty master.*trib fix/)]);
+    reconnect();
+    await cluster.untilWell();
+    await run('fix', '--yes');
+    expect(cluster.whyNotWhole).toBeUndefined();
   });
 
   it('a user without CONFIG SET is told what trib cannot prevent', async () => {
