@@ -86,10 +86,20 @@ export class Recount {
     };
   }
 
-  async #countOn(server: Server | undefined, slots: readonly number[]): Promise<number[] | null> {
+  async #countOn(
+    server: Server | undefined,
+    slots: readonly number[],
+    isRepeated = false,
+  ): Promise<number[] | null> {
     if (slots.length === 0) return [];
     const master = server && (await this.masterOf(server));
-    return master === undefined ? null : countKeys(this.pool.at(master), slots).catch(ifFailed(null));
+    if (master === undefined) return null;
+    const counts = await countKeys(this.pool.at(master), slots).catch(ifFailed(null));
+    if (counts !== null || isRepeated) return counts;
+    // It may have failed since its INFO, and have a successor by now.
+    this.#infos.delete(master.id);
+    this.#topology = undefined;
+    return this.#countOn(server, slots, true);
   }
 
   /** A sync overwrites and deletes keys, and its target may have other masters by now. */

@@ -5,6 +5,10 @@ import { tryCase } from './small-move.ts';
 
 it.each([
   [
+    'a target fails while its keys are counted',
+    'redis-6.0, migrate, target, loses power, 222, new target, aof, slow loading',
+  ],
+  [
     'a new target fails while it announces its first slot',
     'redis-6.0, migrate, target, loses power, 115, new target, writes, aof, durable',
   ],
