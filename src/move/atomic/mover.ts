@@ -40,7 +40,7 @@ import {
   refuseOtherFormat,
 } from './failure.ts';
 import { ImportErrors } from './import-errors.ts';
-import { watchSource } from './source-watch.ts';
+import { failureOfSource, watchSource } from './source-watch.ts';
 import { cancelTask, clearEarlierTasks, overlaps, untilIdle } from './tasks.ts';
 
 const shortestPauseMs = 10;
@@ -97,6 +97,8 @@ export class AtomicMover {
     if (obstacle !== undefined) throw obstacle;
     if (this.#dialect.way === 'exclusive') await untilIdle(this.#ends, this.#context);
     await refuseRestarted(this.#ends);
+    const failure = this.#dialect.starter === 'target' ? await failureOfSource(this.#ends) : undefined;
+    if (failure !== undefined) throw failure;
     // Not repeatable: the server would refuse the repetition because of the first command.
     const command = this.#dialect.start(this.#ends.step, slots);
     const [before, started, after] = await this.#starter.pipeline([this.#list, command, this.#list]);
@@ -214,7 +216,7 @@ export class AtomicMover {
     let isCancelled = false;
     let connectingSinceMs = 0;
     let retryingSinceMs: number | undefined;
-    const restartOfSource =
+    const lookAtSource =
       this.#dialect.starter === 'target' ? watchSource(this.#ends, this.#context) : undefined;
     const isHopeless = ({ message }: SlotMigration): boolean => {
       if (isPermanentRefusal(message)) return true;
@@ -228,7 +230,7 @@ export class AtomicMover {
       if (!isUnderWay(migration)) return migration;
       await this.#checkTarget(started, keys, pauseAfter(elapsedMs));
       if (isCancelled) return migration;
-      this.#obstacle ??= restartOfSource?.(elapsedMs);
+      this.#obstacle ??= await lookAtSource?.(elapsedMs);
       if (!isConnecting(migration)) connectingSinceMs = elapsedMs;
       else if (elapsedMs - connectingSinceMs > connectMs) this.#obstacle ??= this.#notConnected(started);
       isCancelled = signal.aborted || this.#obstacle !== undefined;

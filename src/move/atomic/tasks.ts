@@ -47,12 +47,17 @@ export async function cancelOnBothEnds({ source, target }: TaskEnds, { id }: Slo
   if (await cancelTask(target, id)) await cancelTask(source, id);
 }
 
-/** Removes what earlier tasks left in the way of a move with either engine: failed tasks and untrimmed keys. */
+/**
+ * Removes what earlier tasks left in the way of a move with either engine: failed tasks, untrimmed keys, and an import from a source
+ * that has been replaced (source-watch.ts).
+ */
 export async function clearEarlierTasks(ends: Ends, context: StepContext): Promise<void> {
   const slots = SlotSet.fromRanges(ends.step.slots);
   const cancelFailed = async (client: NodeClient): Promise<void> => {
     const task = await taskOf(client);
-    if (task !== undefined && isStuck(task) && overlaps(task, slots)) await cancelTask(client, task.id);
+    if (task === undefined || !overlaps(task, slots)) return;
+    const isOfFormerSource = task.operation === 'import' && task.sourceId !== ends.step.source.id;
+    if (isStuck(task) || isOfFormerSource) await cancelTask(client, task.id);
   };
   if (hasTasks(ends.targetInfo)) {
     await cancelFailed(ends.target);

@@ -1,0 +1,48 @@
+/** Redis's target goes on waiting for a source that has been replaced, and would import its old keys when it returns. */
+import { expect, it } from 'vitest';
+import { startCluster, type TestNode } from '../../../src/testing/index.ts';
+import { slotTags } from '../../helpers/data/slot-tags.ts';
+import { signalled, trib } from '../../helpers/programs/run.ts';
+import { describeOn, on } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { infoOf } from '../../sync/scene.ts';
+
+const keyOf = (index: number): string => `{${slotTags()[0]}}${index}`;
+
+describeOn(['redis-8.8'], (engine) => {
+  it.each(['runs', 'is killed, and resumes'])(
+    'cancels an import from a source that fails in silence, if trib %s',
+    async (fate) => {
+      const config = { 'cluster-node-timeout': '2000', 'repl-diskless-sync-delay': '0' };
+      await using cluster = await startCluster({ ...on(engine), replicas: 1, config });
+      const [source, target] = cluster.masters as [TestNode, TestNode];
+      const heir = cluster.replicasOf(source)[0] as TestNode;
+      await source.send([...Array.from({ length: 50 }, (_, at) => ['SET', keyOf(at), at]), ['WAIT', 1, 0]]);
+      await source.call('CONFIG', 'SET', 'rdb-key-save-delay', 1_000_000);
+      await heir.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+      const isImporting = async () =>
+        String(await target.call('CLUSTER', 'MIGRATION', 'STATUS', 'ALL')).includes(
+          ',state,accumulate-buffer,',
+        );
+      const move = ['reshard', target.address, '--range=0', '--to', target.id, '--engine=atomic', '--yes'];
+      const moving = fate === 'runs' ? trib(move) : signalled(move, 'SIGKILL', isImporting);
+      await (fate === 'runs' ? until(isImporting, 'the snapshot') : moving);
+      const pid = Number(await infoOf(source, 'process_id'));
+      process.kill(pid, 'SIGSTOP');
+      try {
+        if (fate === 'runs')
+          await until(async () => !(await isImporting()), 'the cancel before any election');
+        await heir.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'no');
+        await until(async () => (await infoOf(heir, 'role')) === 'master', 'the election');
+        const ran = await (fate === 'runs' ? moving : trib(['resume', target.address, '--yes']));
+        expect([ran.code, await target.call('DBSIZE')], ran.stderr).toEqual([0, 50]);
+        expect(String(await target.call('CLUSTER', 'MIGRATION', 'STATUS', 'ALL'))).toMatch(
+          new RegExp(`source,${heir.id},[^]*?state,completed`),
+        );
+      } finally {
+        process.kill(pid, 'SIGCONT');
+        await source.call('CONFIG', 'SET', 'rdb-key-save-delay', 0);
+      }
+    },
+  );
+});
