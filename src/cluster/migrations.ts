@@ -2,22 +2,36 @@
 
 import { counted } from '../core/counted.ts';
 import { formatRanges } from '../protocol/slots/slot-set.ts';
+import { versionFrom } from '../protocol/text/server-replies.ts';
 import { isStuck, type SlotMigration } from '../protocol/text/slot-migrations.ts';
-import { countSlots, type MeasuredMigration, nameOfId, type Topology, viewsOf } from './topology.ts';
+import { countSlots, lineIn, type MeasuredMigration, nameOfId, type Topology, viewsOf } from './topology.ts';
 
 /** Each running migration once. Undefined if no server supports atomic migration. */
 export function migrationsIn(topology: Topology): readonly MeasuredMigration[] | undefined {
-  const reported = viewsOf(topology).flatMap(({ migrations }) =>
-    migrations === undefined ? [] : [migrations],
+  if (viewsOf(topology).every(({ migrations }) => migrations === undefined)) return undefined;
+  return eachOnce(reportedIn(topology)).sort((a, b) => (a.slots[0]?.first ?? 0) - (b.slots[0]?.first ?? 0));
+}
+
+/** Redis's target goes on waiting for a source that has been replaced, and would import its old keys. That counts as failed. */
+function reportedIn(topology: Topology): MeasuredMigration[] {
+  const views = viewsOf(topology);
+  const outdatedIds = views.flatMap((view) =>
+    (view.migrations ?? []).flatMap(({ id, operation, sourceId }) => {
+      const source = lineIn(view, sourceId);
+      const isReplaced = source?.flags.includes('fail') === true && source.slots.length === 0;
+      return isReplaced && operation === 'import' && versionFrom(view).brand === 'redis' ? id : [];
+    }),
   );
-  if (reported.length === 0) return undefined;
-  return eachOnce(reported.flat()).sort((a, b) => (a.slots[0]?.first ?? 0) - (b.slots[0]?.first ?? 0));
+  const message = 'its source has been replaced, and its old keys can still overwrite newer ones';
+  return views
+    .flatMap(({ migrations = [] }) => migrations)
+    .map((one) => (outdatedIds.includes(one.id) ? { ...one, progress: 'abandoned', message } : one));
 }
 
 /** Failed migrations that an end keeps, unless the target is repeating them right now. */
 export function failedMigrationsIn(topology: Topology): SlotMigration[] {
   const byId = new Map<string, SlotMigration>();
-  for (const migration of viewsOf(topology).flatMap(({ migrations = [] }) => migrations))
+  for (const migration of reportedIn(topology))
     if (migration.operation === 'import' || !byId.has(migration.id)) byId.set(migration.id, migration);
   return [...byId.values()].filter(isStuck);
 }

@@ -34,6 +34,11 @@ describeOn(['redis-8.8'], (engine) => {
           await until(async () => !(await isImporting()), 'the cancel before any election');
         await heir.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'no');
         await until(async () => (await infoOf(heir, 'role')) === 'master', 'the election');
+        if (fate !== 'runs')
+          await until(async () => {
+            const { stdout } = await trib(['fix', target.address, '--dry-run']);
+            return stdout.includes('cancel the failed migration of slots 0');
+          }, 'fix to plan the cancel');
         const ran = await (fate === 'runs' ? moving : trib(['resume', target.address, '--yes']));
         expect([ran.code, await target.call('DBSIZE')], ran.stderr).toEqual([0, 50]);
         expect(String(await target.call('CLUSTER', 'MIGRATION', 'STATUS', 'ALL'))).toMatch(
