@@ -175,8 +175,12 @@ export class Failure {
     const hasEmptied = this.#cluster.hasAof
       ? this.way === 'reboots'
       : ['restarts at once', 'restarts and is failed over', 'reboots'].includes(this.way) &&
-        (!wasWatched || this.#isRace);
-    return hasEmptied || (this.isMasterAgain && !wasWatched) || !this.#survivingKeys.has(key);
+        (!wasWatched || (this.way === 'reboots' && this.#isRace));
+    const hasCopiedFirst =
+      this.#isRace && this.way === 'returns during the election' && this.isFailedOverAfterRestart;
+    return (
+      hasEmptied || hasCopiedFirst || (this.isMasterAgain && !wasWatched) || !this.#survivingKeys.has(key)
+    );
   }
 
   /** It has returned after the time for an election, and is the only master of its shard. */
@@ -186,9 +190,9 @@ export class Failure {
     return this.#outlastsElection && masters.includes(this.node) && !hasSuccessor;
   }
 
-  /** Without a delay, its replica can have dropped its keys before any tool has seen the restart. */
+  /** Without a delay, its replica can have dropped its keys before any tool has had it elected. */
   get #isRace(): boolean {
-    return this.way === 'reboots' && this.node.parts.config.number('repl-diskless-sync-delay') === 0;
+    return this.node.parts.config.number('repl-diskless-sync-delay') === 0;
   }
 
   /** True if this master has deleted the key in a slot of its own, and its promoted replica has received that. */

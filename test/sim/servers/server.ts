@@ -64,9 +64,12 @@ export class Server extends InProcessNode {
     const { follow } = replication;
     replication.follow = (master) => {
       const { replicationId, offset, role } = replication;
-      if (master === undefined && role === 'replica')
-        this.promotions.push({ replicationId, offset, timeMs: this.#world.scheduler.timeMs });
       follow(master);
+      if (master !== undefined || role !== 'replica') return;
+      // A promotion completes a copy that has just been loaded, which replaces the former history.
+      const history = replication.offset === offset ? { replicationId, offset } : replication;
+      const { timeMs } = this.#world.scheduler;
+      this.promotions.push({ replicationId: history.replicationId, offset: history.offset, timeMs });
     };
   }
 
