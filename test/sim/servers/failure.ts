@@ -177,7 +177,7 @@ export class Failure {
       : ['restarts at once', 'restarts and is failed over', 'reboots'].includes(this.way) &&
         (!wasWatched || (this.way === 'reboots' && this.#isRace));
     const hasCopiedFirst =
-      this.#isRace && this.way === 'returns during the election' && this.isFailedOverAfterRestart;
+      this.way === 'returns during the election' && this.isFailedOverAfterRestart && this.#isRace;
     return (
       hasEmptied || hasCopiedFirst || (this.isMasterAgain && !wasWatched) || !this.#survivingKeys.has(key)
     );
