@@ -118,7 +118,10 @@ export class AtomicMover {
    * cancelled because the operator interrupted. Throws an AtomicMigrationFailed after a failed migration has ended.
    */
   async finish(started: SlotMigration, keys: number): Promise<boolean> {
+    const { unwatched } = this.#context.evidence;
+    unwatched.add(started);
     const ended = await this.#untilEnded(started, keys);
+    unwatched.delete(started);
     this.#report(ended, ended.progress === 'done' ? keys : 0);
     if (ended.progress !== 'done' && this.#obstacle !== undefined) {
       if (this.#obstacle instanceof AtomicMigrationFailed) await this.#untilCleanedUp(started);
@@ -126,7 +129,10 @@ export class AtomicMover {
     }
     if (ended.progress === 'cancelled' && this.#context.signal.aborted) return false;
     if (ended.progress !== 'done') throw await this.#failure(ended);
+    // The source may not have heard of it yet.
+    unwatched.add(ended);
     await this.#untilOwned(started.slots);
+    unwatched.delete(ended);
     this.#keys.moved += keys;
     return true;
   }

@@ -8,6 +8,7 @@ import { renameFile } from '../../core/platform/files.ts';
 import { Semaphore } from '../../core/semaphore.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import type { Evident } from '../verdict/doubts.ts';
 import type { History } from '../verdict/judge.ts';
 import type { BatchRecord } from './batches.ts';
@@ -65,6 +66,8 @@ export class Evidence {
   readonly restartedIds = new Set<string>();
   /** The IDs of the targets that this run has seen return as masters. Their replicas may copy them, and still be elected. */
   readonly returnedIds = new Set<string>();
+  /** The atomic migrations whose end this run has not seen on both masters. It is not written. */
+  readonly unwatched = new Set<SlotMigration>();
   /** Set if a later run needs the evidence although all legs have ended. */
   isNeeded = false;
   readonly #storage: Storage | undefined;

@@ -137,6 +137,17 @@ export function describeLateElection({ master, replica, slots }: Election): Dama
   return damageOf('unknown', { missing: 0, slots, names: [] }, message, hint);
 }
 
+/** For an import from a source that was replaced, which has ended while trib could not reach its target. */
+export function describeLateImport(
+  { source, target }: { readonly source: NodeRef; readonly target: NodeRef },
+  slots: readonly SlotRange[],
+): Damage {
+  const [heir, taker] = [nameOfRef(source), nameOfRef(target)];
+  const message = `trib cannot tell whether writes were lost in ${nameSlots(SlotSet.fromRanges(slots))}: ${taker} has imported them from the former master of ${heir}, perhaps after ${heir} had begun to serve them.`;
+  const hint = `The logs show when ${heir} was elected, and when the import on ${taker} has ended.`;
+  return damageOf('unknown', { missing: 0, slots, names: [] }, message, hint);
+}
+
 /** For a replica that trib has asked to take over, without learning the result. */
 export function describeOpenElection({ master, replica, slots }: Election): Damage {
   const [owner, heir] = [nameOfRef(master), nameOfRef(replica)];

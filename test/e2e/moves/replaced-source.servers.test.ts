@@ -50,4 +50,26 @@ describeOn(['redis-8.8'], (engine) => {
       }
     },
   );
+
+  it('warns if it stops without having seen the end of a migration', async () => {
+    await using cluster = await startCluster(on(engine));
+    const [source, target] = cluster.masters as [TestNode, TestNode];
+    await source.send(Array.from({ length: 50 }, (_, at) => ['SET', keyOf(at), at]));
+    await source.call('CONFIG', 'SET', 'rdb-key-save-delay', 1_000_000);
+    const moving = trib([
+      'reshard',
+      source.address,
+      '--range=0',
+      '--to',
+      target.id,
+      '--engine=atomic',
+      '--yes',
+    ]);
+    const status = async () => String(await target.call('CLUSTER', 'MIGRATION', 'STATUS', 'ALL'));
+    await until(async () => (await status()).includes(',state,accumulate-buffer,'), 'the snapshot');
+    await target.call('ACL', 'SETUSER', 'default', '-cluster|migration');
+    const { code, stdout, stderr } = await moving;
+    await source.call('CONFIG', 'SET', 'rdb-key-save-delay', 0);
+    expect([code === 0, stdout + stderr]).toEqual([false, expect.stringContaining('has not seen the end')]);
+  });
 });
