@@ -81,7 +81,7 @@ export function remediesFor(
     case 'open-on-replica':
       return [fix('Close them')];
     case 'failed-migration':
-      return [fix('The source has all keys. Cancel the migration')];
+      return [fix('The owner of the slots has all keys. Cancel the migration')];
     case 'multiple-owners':
       return [fix('Leave them to one master, with all keys')];
     case 'unknown-node':

@@ -32,11 +32,11 @@ export async function auditUnwatched({ step, target }: Ends, context: MoveContex
 
 /** For a step that has failed. */
 export function warnOfUnwatched(step: MoveSlots, context: MoveContext): void {
-  const [source, target] = [nameOfRef(step.source), nameOfRef(step.target)];
+  const target = nameOfRef(step.target);
   for (const { slots } of unwatchedOf(step, context))
     context.emit(
       warning(
-        `trib has not seen the end of the atomic migration of ${nameSlots(SlotSet.fromRanges(slots))}. If ${target} takes or announces them late, that undoes the later writes on ${source}, and trib resume does not notice it. The logs of both show when the migration has ended.`,
+        `trib has not seen the end of the atomic migration of ${nameSlots(SlotSet.fromRanges(slots))}. If ${target} takes or announces them late, that undoes the writes in these slots until then, and trib resume does not notice it. Its log shows when the migration has ended.`,
       ),
     );
 }
