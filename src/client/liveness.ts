@@ -20,6 +20,7 @@ interface Request {
 export class Liveness {
   #state: 'unmarked' | 'marked' | 'answers' = 'unmarked';
   #silentAtMs = Number.NEGATIVE_INFINITY;
+  #repliedAtMs = Number.NEGATIVE_INFINITY;
   readonly #requests = new Set<Request>();
 
   /** True if it has not answered since it was marked. */
@@ -55,14 +56,17 @@ export class Liveness {
         return this.#requests.delete(request);
       };
       const onReply = (result: Result): void => {
-        if (isRequest) this.#silentAtMs = Number.NEGATIVE_INFINITY;
+        if (isRequest)
+          [this.#silentAtMs, this.#repliedAtMs] = [Number.NEGATIVE_INFINITY, clock.monotonicMs()];
         if (isRequest && this.isDown) this.#state = 'answers';
         end();
         resolve(result);
       };
       const onFailure = (error: unknown): void => {
         const nowMs = clock.monotonicMs();
-        if (end() && error instanceof TribError && nowMs - sentMs >= graceMs) {
+        // Valkey blocks a connection while SETSLOT waits for replicas, and answers on all others.
+        const isSilent = nowMs - Math.max(sentMs, this.#repliedAtMs) >= graceMs;
+        if (end() && error instanceof TribError && isSilent) {
           this.#silentAtMs = nowMs;
           if (this.#state === 'answers') this.#state = 'marked';
         }

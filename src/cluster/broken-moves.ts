@@ -56,11 +56,10 @@ export function continuesStream(node: ClusterNode | undefined): boolean {
 
 /** True if `node` can have replaced `former` in a failover. */
 export function isPromotedOver(node: ClusterNode, former: ClusterNode): boolean {
-  return (
-    node.role === 'master' &&
-    node.view?.replication.former !== undefined &&
-    node.configEpoch > former.configEpoch
-  );
+  if (node.role !== 'master' || node.view?.replication.former === undefined) return false;
+  // Nodes that are cut off together with a silent master can know a later epoch of it.
+  const known = former.view === undefined ? lineIn(node.view, former.id) : undefined;
+  return node.configEpoch > Math.min(former.configEpoch, known?.configEpoch ?? former.configEpoch);
 }
 
 /** True if `elected` has replaced a master that still answers trib, but is cut off from the cluster and does not know. */

@@ -13,7 +13,6 @@ import type { Context, Failovers, StepContext } from '../context/context.ts';
 import { note, type TribEvent, warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { type Timer, within } from '../core/clock.ts';
-import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import type { MoveContext } from '../move/context.ts';
 import { reunionSteps, splitShardsOf } from '../move/recovery/plan-shards.ts';
@@ -29,6 +28,7 @@ import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { presenceOf } from '../survey/presence.ts';
 import { survey } from '../survey/survey.ts';
 import { surveyAfterElections, unbarHeirs } from './elections.ts';
+import { FailoverUndone, SeenFailovers } from './undone-failovers.ts';
 
 /** A node that hangs counts as unreachable. */
 const answerTimeoutMs = 1000;
@@ -38,23 +38,13 @@ const pauseMs = 200;
 /** Clients miss the moved keys of open slots from the promotion of a source's replica until these are opened there. */
 const besideFailureMs = 20;
 
-/** A master that was cut off has won against its successor, by an epoch that it had given itself. */
-class FailoverUndone extends TribError {
-  constructor(successor: NodeRef, winner: NodeRef) {
-    super(
-      'failed',
-      `${nameOfRef(successor)} had replaced ${nameOfRef(winner)}, but follows it again. The writes that it has accepted meanwhile may be lost.`,
-      { hint: 'Its log shows from when to when it was the master.' },
-    );
-  }
-}
-
 export class MasterTracker implements Failovers {
   #plan: Plan;
   /** Pool whose requests fail at once if a node is unreachable. */
   readonly #pool: ClientPool;
   /** The former masters, by their ID and that of their successor. */
   readonly #reported = new Map<string, NodeRef>();
+  readonly #seen = new SeenFailovers();
   readonly #restarts: RestartWatch;
   readonly #timer: Timer;
   /** A replica has last reported its master as failing. */
@@ -87,6 +77,7 @@ export class MasterTracker implements Failovers {
   async reunions(): Promise<Step[]> {
     if (this.#reported.size === 0) return [];
     const topology = await this.#survey();
+    this.#seen.refuseUndone(topology);
     return splitShardsOf(this.#plan, topology).flatMap((pair) => reunionSteps(pair, topology));
   }
 
@@ -134,9 +125,10 @@ export class MasterTracker implements Failovers {
 
   async #followNow<S extends Step>(step: S, context: StepContext): Promise<S | undefined> {
     const topology = await this.surveyFor(step, context);
+    this.#seen.refuseUndone(topology);
     for (const succession of successionsIn([step], this.#plan, topology)) {
       this.#noteCutOff(succession, topology);
-      this.#report(succession, context);
+      this.#report(succession, topology, context);
     }
     // A former target can return as a master of the last slots that it took. Further ones would hide that it was replaced.
     const splits = step.kind === 'move-slots' ? splitShardsOf(this.#plan, topology) : [];
@@ -148,14 +140,11 @@ export class MasterTracker implements Failovers {
     return (followed && followInPlan(followed, this.#plan, topology)) as S | undefined;
   }
 
-  /** Records a former master that is cut off. Throws a FailoverUndone if such a one is the master again, with its old data. */
   #noteCutOff(succession: Succession, topology: Topology): void {
     const [former, master] = [succession.former, succession.master].map(({ id }) => nodeById(topology, id));
-    if (former === undefined || master?.view === undefined) return;
-    const { cutOff } = this.#pool.directory;
-    if (cutOff.has(master.view.replication.id ?? '')) throw new FailoverUndone(former, master);
-    const stream = former.view?.replication.id;
-    if (stream !== undefined && hasDeposed(master, former)) cutOff.add(stream);
+    const stream = former?.view?.replication.id;
+    if (stream !== undefined && former && master && hasDeposed(master, former))
+      this.#pool.directory.cutOff.add(stream);
   }
 
   async followFailure<S extends Step>(step: S, context: StepContext): Promise<S | undefined> {
@@ -265,10 +254,11 @@ export class MasterTracker implements Failovers {
     return fetchNodes(this.#pool.at(node), { timeoutMs: answerTimeoutMs }).catch(ifFailed([]));
   }
 
-  #report({ former, master }: Succession, { emit }: StepContext): void {
+  #report({ former, master }: Succession, topology: Topology, { emit }: StepContext): void {
     const key = `${former.id} ${master.id}`;
     if (this.#reported.has(key)) return;
     this.#reported.set(key, former);
+    this.#seen.add({ former, master }, topology);
     this.#pool.directory.replaced.add(former.id);
     emit(successionNote({ former, master }));
   }

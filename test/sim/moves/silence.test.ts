@@ -223,7 +223,10 @@ it('A target that wins its shard back from its successor is no success', async (
     target.core.state.myself.configEpoch = 100;
     reconnect();
   });
-  expect([code, text]).toEqual([1, expect.stringMatching(/follows it again. The writes .* may be lost/)]);
+  expect([code, text]).toEqual([
+    1,
+    expect.stringMatching(/has followed it again. The writes .* may be lost/),
+  ]);
 });
 
 it.each(['redis-7.0', 'valkey-8.1'] as const)(
@@ -250,6 +253,23 @@ it.each(['redis-7.0', 'valkey-8.1'] as const)(
     ]);
   },
 );
+
+it('trib follows the successor of a Valkey target that is cut off together with a witness of its last epoch', async () => {
+  const { cluster, target, third, move } = await start({ version: 'valkey-9.1' });
+  const [successor, witness] = [target, third].map((node) => cluster.replicasOf(node)[0]) as [Server, Server];
+  const epochOf = (node: Server): number => node.core.state.myself.configEpoch;
+  let lead = 0;
+  await move([], 1, async () => {
+    const reconnect = await whenSent(target, /\nADDSLOTS\r/, () => cluster.isolate(target, witness));
+    await world().sleep(1000);
+    target.pause();
+    while (successor.role !== 'master') await world().sleep(100);
+    await world().sleep(3000);
+    lead = epochOf(successor) - epochOf(target);
+    reconnect();
+  });
+  expect(lead).toBeGreaterThan(0);
+});
 
 it('While a replaced target is cut off, resume says at once to save its keys', async () => {
   const { cluster, target, move, run } = await start();
