@@ -7,6 +7,7 @@ import { ConnectionBroke, ifFailed } from '../client/command.ts';
 import type { Outcome } from '../context/context.ts';
 import { uninterruptible } from '../context/context.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
+import { auditHandOvers, leaveHandOvers } from '../move/atomic/hand-overs.ts';
 import type { MoveContext } from '../move/context.ts';
 import { EndChanged } from '../move/ends.ts';
 import { deleteOldCopies, recordTransfers } from '../move/recovery/old-copies.ts';
@@ -84,6 +85,8 @@ export async function execute(
   for (const master of base.evidence.holdings.filter(({ id }) => volatileIds.includes(id)))
     context.failovers.protect({ master, replicas: master.replicas }, master.runId, new SlotSet());
   try {
+    // A step can make a source forget its migrations.
+    await auditHandOvers(context);
     for (let index = 0; index < pieces.length; ) {
       const group = groupAt(pieces, index);
       const steps = group.map(({ step }) => step);
@@ -110,6 +113,8 @@ export async function execute(
     await confirmNewMembers(uninterruptible(context));
   } catch (error) {
     await changed.setBack(context);
+    await auditHandOvers(context);
+    leaveHandOvers(context);
     // What cannot be examined at once is left to the next run.
     const quickPool = context.pool.withoutRetries();
     await auditMoves({ ...context, joinTimeoutMs: 0 })

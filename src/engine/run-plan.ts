@@ -18,6 +18,7 @@ import { legsIn } from '../move/journal/records.ts';
 import { leftoverWarnings } from '../move/migrate/leftovers.ts';
 import {
   hasSlotsLeft,
+  inheritHandOvers,
   inheritLeftovers,
   isOfPlan,
   isSuperseded,
@@ -162,6 +163,7 @@ async function* runApproved(
     const left = found.filter(({ path }) => context.left?.some((given) => given.path === path));
     const superseded = context.left ? [] : found.filter((one) => isSuperseded(one, plan, present.topology));
     inheritLeftovers(found, plan, evidence);
+    inheritHandOvers(superseded, evidence);
     await evidence.takeOver(left);
     evidence.earlierTargets.push(
       ...(context.earlierTargets ?? []),

@@ -16,9 +16,9 @@ import { presenceOf } from '../survey/presence.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { KeysStay } from '../transfer/stuck-slot.ts';
 import { AtomicMigrationFailed } from './atomic/failure.ts';
+import { auditHandOvers } from './atomic/hand-overs.ts';
 import { dialectFor, fallBackToMigrate, moveAtomically } from './atomic/run.ts';
 import { clearEarlierTasks } from './atomic/tasks.ts';
-import { auditUnwatched, warnOfUnwatched } from './atomic/unwatched.ts';
 import type { MoveContext } from './context.ts';
 import { closeEnds, EndChanged, type Ends, prepareEnds, refuseRestarted, unfinishedSlots } from './ends.ts';
 import { slotMoved } from './journal/count.ts';
@@ -34,15 +34,6 @@ const maxReturns = 3;
 
 /** Returns the rest of the step after an interruption. Throws a TribError. */
 export async function moveSlots(given: MoveSlots, context: MoveContext): Promise<Outcome | MoveSlots> {
-  try {
-    return await moveThroughFailures(given, context);
-  } catch (error) {
-    warnOfUnwatched(given, context);
-    throw error;
-  }
-}
-
-async function moveThroughFailures(given: MoveSlots, context: MoveContext): Promise<Outcome | MoveSlots> {
   const unreported = new Map<number, number>();
   const requested = new SlotSet();
   const emit = (event: TribEvent): void => {
@@ -110,7 +101,8 @@ async function moveBetween(
     closeEnds(ends);
   });
   try {
-    await auditUnwatched(ends, context);
+    const ofTarget = context.evidence.handOvers.filter(({ target }) => target.id === step.target.id);
+    await auditHandOvers(context, ofTarget);
     const states = unfinishedSlots(step, views);
     for (const slot of states.keys()) unreported.set(slot, unreported.get(slot) ?? 0);
     const runId = ends.targetInfo.get('run_id') ?? '';

@@ -172,3 +172,7 @@ export function explainFailure(
     advice: 'Increase client-output-buffer-limit for replicas, or move slots when clients write less.',
   });
 }
+
+export function stalledHandOver(ends: Ends, slots: readonly SlotRange[]): AtomicMigrationFailed {
+  return migrationFailure(ends, slots, 'the target has stalled at the hand-over', { passesWith: 'stall' });
+}

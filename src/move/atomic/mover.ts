@@ -8,12 +8,11 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { isWaitedFor } from '../../client/waiting.ts';
 import { clientPortRemedy } from '../../cluster/paths.ts';
 import { uninterruptible, waitFor } from '../../context/context.ts';
-import { KeysDropped } from '../../context/guards/stops.ts';
 import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
-import { nameSlots, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import { isPermanentRefusal, mayHaveLostWrites, migrationLists } from '../../protocol/text/server-replies.ts';
@@ -25,9 +24,9 @@ import {
   type SlotMigration,
 } from '../../protocol/text/slot-migrations.ts';
 import { fetchNodes, ownsAll } from '../../survey/cluster-nodes.ts';
-import { askInfo, askWrites } from '../../survey/removals.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged, type Ends, refuseRestarted } from '../ends.ts';
+import type { HandOver, Leg } from '../journal/records.ts';
 import type { Dialect } from './dialects.ts';
 import {
   AtomicMigrationFailed,
@@ -38,7 +37,9 @@ import {
   migrationFailure,
   refuseOtherDatabases,
   refuseOtherFormat,
+  stalledHandOver,
 } from './failure.ts';
+import { auditHandOvers } from './hand-overs.ts';
 import { ImportErrors } from './import-errors.ts';
 import { failureOfSource, watchSource } from './source-watch.ts';
 import { cancelTask, clearEarlierTasks, overlaps, untilIdle } from './tasks.ts';
@@ -57,6 +58,7 @@ const stalledMs = 1500;
 export class AtomicMover {
   readonly #dialect: Dialect;
   readonly #ends: Ends;
+  readonly #leg: Leg;
   readonly #context: MoveContext;
   readonly #starter: NodeClient;
   readonly #list: Command;
@@ -69,7 +71,8 @@ export class AtomicMover {
   /** Of the running migration. */
   #errors: ImportErrors;
 
-  constructor(dialect: Dialect, ends: Ends, context: MoveContext, totalKeys: number) {
+  constructor(dialect: Dialect, ends: Ends, leg: Leg, context: MoveContext, totalKeys: number) {
+    this.#leg = leg;
     this.#dialect = dialect;
     this.#ends = ends;
     this.#context = context;
@@ -118,10 +121,12 @@ export class AtomicMover {
    * cancelled because the operator interrupted. Throws an AtomicMigrationFailed after a failed migration has ended.
    */
   async finish(started: SlotMigration, keys: number): Promise<boolean> {
-    const { unwatched } = this.#context.evidence;
-    unwatched.add(started);
+    const { evidence } = this.#context;
+    const handOver = this.#handOverOf(started);
+    evidence.setHandOver(handOver);
     const ended = await this.#untilEnded(started, keys);
-    unwatched.delete(started);
+    if (mayHaveLostWrites(ended.message)) evidence.setHandOver({ ...handOver, isInDoubt: true });
+    else if (ended.progress !== 'done') evidence.endHandOver(started.id);
     this.#report(ended, ended.progress === 'done' ? keys : 0);
     if (ended.progress !== 'done' && this.#obstacle !== undefined) {
       if (this.#obstacle instanceof AtomicMigrationFailed) await this.#untilCleanedUp(started);
@@ -129,44 +134,33 @@ export class AtomicMover {
     }
     if (ended.progress === 'cancelled' && this.#context.signal.aborted) return false;
     if (ended.progress !== 'done') throw await this.#failure(ended);
-    // The source may not have heard of it yet.
-    unwatched.add(ended);
     await this.#untilOwned(started.slots);
-    unwatched.delete(ended);
+    // Redis's target calls it a success even if the source has ended its pause long before.
+    if (this.#dialect.starter === 'target' || ended.state !== 'success')
+      await auditHandOvers(this.#context, [handOver]);
+    else evidence.endHandOver(started.id);
     this.#keys.moved += keys;
     return true;
   }
 
-  /** After `finish`. Throws a KeysDropped if the target has taken the slots without all writes, or another TribError. */
-  async refuseLostWrites({ id, slots }: SlotMigration): Promise<void> {
-    await this.#errors.refuseDroppedWrites(slots);
-    if (this.#dialect.starter === 'source') return;
-    // The source of Redis ends its pause after 10 s. The target still takes the slots then, and calls that a success.
-    const [list] = await this.#ends.source.pipeline([this.#list], { repeatable: true, waitMs: 0 });
-    const task = parseMigrations('redis', Array.isArray(list) ? list : []).find((one) => one.id === id);
-    if (
-      task !== undefined &&
-      task.progress !== 'done' &&
-      !isUnderWay(task) &&
-      (await this.#hasServedWrites(slots))
-    )
-      throw this.#lateHandOver(slots);
+  /** After `finish`. Throws a KeysDropped if the target has refused writes of the migration, or another TribError. */
+  refuseDroppedWrites({ slots }: SlotMigration): Promise<void> {
+    return this.#errors.refuseDroppedWrites(slots);
   }
 
-  /** False if the statistics of the source show no write since the move began. */
-  async #hasServedWrites(slots: readonly SlotRange[]): Promise<boolean> {
-    const { source } = this.#ends;
-    const leg = this.#context.evidence.legsOf(SlotSet.fromRanges(slots)).at(-1);
-    const info = await askInfo(source);
-    return info === undefined || (await askWrites(source, leg?.source.counters ?? {}, info)).hasWrites;
-  }
-
-  #lateHandOver(slots: readonly SlotRange[]): KeysDropped {
-    const { source, target } = this.#ends.step;
-    return new KeysDropped(
-      target.address,
-      `Writes to ${nameSlots(SlotSet.fromRanges(slots))} may be lost: ${nameOfRef(target)} stalled at the hand-over, and took the slots after ${nameOfRef(source)} had accepted writes again.`,
-      `The log of ${nameOfRef(source)} shows when its pause ended. Only its append only file, if it has one, has the writes from then until the hand-over.`,
+  /** An earlier run may have recorded it. */
+  #handOverOf({ id, slots }: SlotMigration): HandOver {
+    const { source, sourceReplicas } = this.#leg;
+    const earlier = this.#context.evidence.handOvers.find((one) => one.id === id);
+    return (
+      earlier ?? {
+        id,
+        brand: this.#dialect.brand,
+        slots,
+        source,
+        sourceReplicas,
+        target: this.#ends.step.target,
+      }
     );
   }
 
@@ -223,7 +217,7 @@ export class AtomicMover {
     let connectingSinceMs = 0;
     let retryingSinceMs: number | undefined;
     const lookAtSource =
-      this.#dialect.starter === 'target' ? watchSource(this.#ends, this.#context) : undefined;
+      this.#dialect.starter === 'target' ? watchSource(this.#ends, started, this.#context) : undefined;
     const isHopeless = ({ message }: SlotMigration): boolean => {
       if (isPermanentRefusal(message)) return true;
       if (retryingSinceMs === undefined)
@@ -329,12 +323,10 @@ export class AtomicMover {
   /** Valkey's source has let the target take the slots, and has ended its pause before it saw that happen. */
   async #afterLateHandOver({ slots }: SlotMigration): Promise<TribError> {
     await this.untilTargetIsClean(SlotSet.fromRanges(slots));
-    if (!(await this.#isOwned(slots)))
-      return migrationFailure(this.#ends, slots, 'the target has stalled at the hand-over', {
-        passesWith: 'stall',
-      });
-    await this.#untilOwned(slots);
-    if (await this.#hasServedWrites(slots)) return this.#lateHandOver(slots);
+    const isOwned = await this.#isOwned(slots);
+    if (isOwned) await this.#untilOwned(slots);
+    await auditHandOvers(this.#context);
+    if (!isOwned) return stalledHandOver(this.#ends, slots);
     return new EndChanged(`${nameOfRef(this.#ends.step.target)} has stalled at the hand-over.`);
   }
 

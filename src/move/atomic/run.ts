@@ -74,7 +74,7 @@ export async function moveAtomically(
     countAndRecord(ends, 'atomic', states, context),
     throttle?.measure([source, target]),
   ]);
-  const mover = new AtomicMover(dialect, ends, context, sumOf(keys.values()));
+  const mover = new AtomicMover(dialect, ends, leg, context, sumOf(keys.values()));
   const left = new SlotSet(states.keys());
   const isFirst = (): boolean => ends.needsFirstSlot && left.size === states.size;
   const record = (slots: readonly number[], fromOffset: number | undefined): void =>
@@ -91,7 +91,7 @@ export async function moveAtomically(
       left.delete(slot);
       context.emit(slotMoved(ends.step, slot, keys.get(slot) ?? 0));
     }
-    await mover.refuseLostWrites(migration);
+    await mover.refuseDroppedWrites(migration);
     const slots = moving.map((slot): MovingSlot => ({ slot, state: 'migrated' }));
     await new Driver({ ends, position }, context).drive(slots);
   };

@@ -8,7 +8,6 @@ import { renameFile } from '../../core/platform/files.ts';
 import { Semaphore } from '../../core/semaphore.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import type { Evident } from '../verdict/doubts.ts';
 import type { History } from '../verdict/judge.ts';
 import type { BatchRecord } from './batches.ts';
@@ -17,6 +16,7 @@ import { RecordFile, type RecordStore, RecordsInMemory } from './record-file.ts'
 import {
   type Damage,
   type EvidenceRecord,
+  type HandOver,
   type Holding,
   type Leftover,
   type Leg,
@@ -66,8 +66,6 @@ export class Evidence {
   readonly restartedIds = new Set<string>();
   /** The IDs of the targets that this run has seen return as masters. Their replicas may copy them, and still be elected. */
   readonly returnedIds = new Set<string>();
-  /** The atomic migrations whose end this run has not seen on both masters. It is not written. */
-  readonly unwatched = new Set<SlotMigration>();
   /** Set if a later run needs the evidence although all legs have ended. */
   isNeeded = false;
   readonly #storage: Storage | undefined;
@@ -77,6 +75,7 @@ export class Evidence {
   readonly #stores = new Map<string, RecordStore<BatchRecord>>();
   readonly #entries = new Map<number, Entry>();
   readonly #holdings = new Map<string, Holding>();
+  readonly #handOvers = new Map<string, HandOver>();
   readonly #leftovers = new Map<number, readonly Leftover[]>();
   readonly #seen = new Map<string, LeftEvidence['seen']>();
   readonly #damage: Damage[] = [];
@@ -111,6 +110,10 @@ export class Evidence {
 
   get holdings(): Holding[] {
     return [...this.#holdings.values()];
+  }
+
+  get handOvers(): HandOver[] {
+    return [...this.#handOvers.values()];
   }
 
   get unsaved(): Holding[] {
@@ -169,10 +172,16 @@ export class Evidence {
     return [...this.#leftovers].flatMap(([slot, keys]) => (keys.length > 0 ? slot : []));
   }
 
-  /** A run that has moved nothing leaves no file. */
   setLeftovers(slot: number, keys: readonly Leftover[]): void {
-    if (this.#legs.size === 0) this.#apply({ type: 'leftovers', slot, keys });
-    else this.add({ type: 'leftovers', slot, keys });
+    this.#addBesideLegs({ type: 'leftovers', slot, keys });
+  }
+
+  setHandOver(handOver: HandOver): void {
+    this.#addBesideLegs({ type: 'hand-over', handOver });
+  }
+
+  endHandOver(id: string): void {
+    this.#addBesideLegs({ type: 'hand-over-ended', id });
   }
 
   /** The slots with keys that the leg has sent without recording their names. */
@@ -195,10 +204,8 @@ export class Evidence {
     this.setHoldings(holdings.filter(({ id, runId }) => (this.#holdings.get(id)?.runId ?? runId) === runId));
   }
 
-  /** They are written with the first leg: a run that has moved nothing leaves no file. */
   setHoldings(holdings: readonly Holding[]): void {
-    if (this.#legs.size === 0) this.#apply({ type: 'holdings', holdings });
-    else this.add({ type: 'holdings', holdings });
+    this.#addBesideLegs({ type: 'holdings', holdings });
   }
 
   addUnsaved(holdings: readonly Holding[]): void {
@@ -309,7 +316,15 @@ export class Evidence {
     this.#ownIds.add(leg.id);
     this.restorable.add(leg.id);
     this.add({ type: 'leg', leg });
-    if (this.#legs.size === 1) this.setHoldings(this.holdings);
+    if (this.#legs.size > 1) return;
+    this.setHoldings(this.holdings);
+    for (const handOver of this.handOvers) this.setHandOver(handOver);
+  }
+
+  /** A run that has moved nothing leaves no file. */
+  #addBesideLegs(record: EvidenceRecord): void {
+    if (this.#legs.size === 0) this.#apply(record);
+    else this.add(record);
   }
 
   #apply(record: EvidenceRecord): void {
@@ -336,6 +351,12 @@ export class Evidence {
         break;
       case 'leftovers':
         this.#leftovers.set(record.slot, record.keys);
+        break;
+      case 'hand-over':
+        this.#handOvers.set(record.handOver.id, record.handOver);
+        break;
+      case 'hand-over-ended':
+        this.#handOvers.delete(record.id);
         break;
       case 'put-back':
         Object.assign(this.#legs.get(record.legId) ?? {}, { position: record.position });

@@ -5,6 +5,7 @@ import { fieldSchemas } from '../../plan/field-schemas.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Reading } from '../../protocol/text/reading.ts';
+import type { ServerVersion } from '../../protocol/text/server-replies.ts';
 
 /** One run of a server. */
 export interface Witness extends NodeRef, Reading {
@@ -62,6 +63,17 @@ export interface SlotEvidence {
   readonly toOffset?: number | undefined;
 }
 
+/** An atomic migration whose end has not been judged yet. */
+export interface HandOver extends Pick<Leg, 'source' | 'sourceReplicas'> {
+  /** As both servers list it. */
+  readonly id: string;
+  readonly brand: ServerVersion['brand'];
+  readonly slots: readonly SlotRange[];
+  readonly target: NodeRef;
+  /** A run has seen it stall, or has lost sight of it. Then only a source that lists it as complete clears it. */
+  readonly isInDoubt?: boolean | undefined;
+}
+
 /** A key that its source has kept after a broken MIGRATE, and that the target may have too. The name is in latin1. */
 export type Leftover = readonly [database: number, name: string];
 
@@ -88,6 +100,9 @@ export type EvidenceRecord =
   | { readonly type: 'unclaimed'; readonly slots: readonly SlotRange[] }
   /** Replaces earlier records of this slot. */
   | { readonly type: 'leftovers'; readonly slot: number; readonly keys: readonly Leftover[] }
+  /** Replaces an earlier record of this migration. */
+  | { readonly type: 'hand-over'; readonly handOver: HandOver }
+  | { readonly type: 'hand-over-ended'; readonly id: string }
   /** The keys of the leg before this position must not be put back again. */
   | { readonly type: 'put-back'; readonly legId: string; readonly position: number }
   /** The keys of the leg are accounted for, and as safe as any others. */
@@ -151,12 +166,18 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
     hint: text,
   });
   const holding = v.object({ ...server, keys: count, slots, replicas: nodes, isReturn: v.optional(flag) });
+  const handOver = v.object({
+    ...{ id: text, brand: v.picklist(['redis', 'valkey']), slots },
+    ...{ source: witness, sourceReplicas: nodes, target: node, isInDoubt: v.optional(flag) },
+  });
   return v.variant('type', [
     v.object({ type: v.literal('leg'), leg }),
     v.object({ type: v.literal('holdings'), holdings: v.array(holding) }),
     v.object({ type: v.literal('slots'), legId: text, slots: v.array(slot) }),
     v.object({ type: v.literal('unclaimed'), slots }),
     v.object({ type: v.literal('leftovers'), slot: count, keys: v.array(v.tuple([count, v.string()])) }),
+    v.object({ type: v.literal('hand-over'), handOver }),
+    v.object({ type: v.literal('hand-over-ended'), id: text }),
     v.object({ type: v.literal('put-back'), legId: text, position: count }),
     v.object({ type: v.literal('ended'), legId: text }),
     v.object({ type: v.literal('settled'), slots }),
@@ -167,6 +188,16 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
 
 export function legsIn(records: readonly EvidenceRecord[]): Leg[] {
   return records.flatMap((record) => (record.type === 'leg' ? record.leg : []));
+}
+
+/** Those that have not ended. */
+export function handOversIn(records: readonly EvidenceRecord[]): HandOver[] {
+  const open = new Map<string, HandOver>();
+  for (const record of records) {
+    if (record.type === 'hand-over') open.set(record.handOver.id, record.handOver);
+    if (record.type === 'hand-over-ended') open.delete(record.id);
+  }
+  return [...open.values()];
 }
 
 /** The members of both shards. */

@@ -16,7 +16,7 @@ import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { Evidence } from '../journal/evidence.ts';
 import type { LeftEvidence } from '../journal/folder.ts';
 import { folderOf } from '../journal/open.ts';
-import { type Leftover, type Leg, legsIn, type Witness } from '../journal/records.ts';
+import { handOversIn, type Leftover, type Leg, legsIn, type Witness } from '../journal/records.ts';
 import { byShards, failedLegs, mastersOf } from '../verdict/audit.ts';
 import { examine } from '../verdict/examine.ts';
 import { Scene } from '../verdict/scene.ts';
@@ -67,6 +67,12 @@ export function inheritLeftovers(others: readonly LeftEvidence[], plan: Plan, ev
   const planned = slotsOfPlan(plan);
   for (const [slot, keys] of others.flatMap(leftoversOf))
     if (planned.has(slot)) evidence.setLeftovers(slot, keys);
+}
+
+/** For runs whose journals the plan replaces. */
+export function inheritHandOvers(superseded: readonly LeftEvidence[], evidence: Evidence): void {
+  for (const handOver of superseded.flatMap(({ records }) => handOversIn(records)))
+    evidence.setHandOver(handOver);
 }
 
 /** True if the plan moves slots of the evidence again, and nothing has failed since: then no later run has a use for it. */

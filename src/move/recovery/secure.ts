@@ -15,6 +15,7 @@ import { distinctNodes } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
 import { fetchNodes, fetchOwnNode, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { auditHandOvers } from '../atomic/hand-overs.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged } from '../ends.ts';
 import type { Holding, Leg } from '../journal/records.ts';
@@ -41,6 +42,7 @@ export async function putBack({ legIds }: PutBack, context: MoveContext): Promis
 export async function secureMoves(context: MoveContext, erasesFiles: boolean): Promise<void> {
   const { evidence } = context;
   let [unjudged, settled, unsaved]: [Leg[], Leg[], Holding[]] = [[], [], []];
+  await auditHandOvers(context);
   for (let round = 1; evidence.legs.length + evidence.earlierTargets.length > 0; round++) {
     try {
       unjudged = await auditMoves(context);

@@ -4,7 +4,7 @@ import { advice, inMessage } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { type NodeRef, nameOfRef } from '../../plan/steps/step-kind.ts';
 import { formatRanges, nameSlots, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Damage, Holding, Leg, Witness } from '../journal/records.ts';
+import type { Damage, HandOver, Holding, Leg, Witness } from '../journal/records.ts';
 import type { Share, Verdict } from './verdict.ts';
 
 /** What trib has seen of the failure of a leg's target. */
@@ -137,15 +137,28 @@ export function describeLateElection({ master, replica, slots }: Election): Dama
   return damageOf('unknown', { missing: 0, slots, names: [] }, message, hint);
 }
 
-/** For an import from a source that was replaced, which has ended while trib could not reach its target. */
-export function describeLateImport(
-  { source, target }: { readonly source: NodeRef; readonly target: NodeRef },
-  slots: readonly SlotRange[],
-): Damage {
-  const [heir, taker] = [nameOfRef(source), nameOfRef(target)];
-  const message = `trib cannot tell whether writes were lost in ${nameSlots(SlotSet.fromRanges(slots))}: ${taker} has imported them from the former master of ${heir}, perhaps after ${heir} had begun to serve them.`;
-  const hint = `The logs show when ${heir} was elected, and when the import on ${taker} has ended.`;
+/** For an import from a source that was replaced, which trib could not cancel. */
+export function describeLateImport({ source, target, slots }: HandOver): Damage {
+  const [former, taker] = [nameOfRef(source), nameOfRef(target)];
+  const message = `trib cannot tell whether writes were lost in ${nameSlots(SlotSet.fromRanges(slots))}: ${taker} has imported them from ${former}, perhaps after a replica had taken the place of that master.`;
+  const hint = `The logs show when that replica was elected, and when the import on ${taker} has ended.`;
   return damageOf('unknown', { missing: 0, slots, names: [] }, message, hint);
+}
+
+/** `isSeen`: the source says that it has ended its pause. */
+export function describeLateHandOver({ source, target, slots }: HandOver, isSeen: boolean): Damage {
+  const [giver, taker, which] = [nameOfRef(source), nameOfRef(target), nameSlots(SlotSet.fromRanges(slots))];
+  const message = isSeen
+    ? `Writes to ${which} may be lost: ${taker} stalled at the hand-over, and took the slots after ${giver} had accepted writes again.`
+    : `trib cannot tell whether writes were lost in ${which}: ${taker} may have taken them after ${giver} had accepted writes again.`;
+  const hint = `The log of ${giver} shows whether and when its pause ran out. Only its append only file, if it has one, has the writes from then until the hand-over.`;
+  return damageOf('unknown', { missing: 0, slots, names: [] }, message, hint);
+}
+
+/** `isJournaled`: false for a move of empty slots, which has no journal. */
+export function describeUnseenEnd({ target, slots }: HandOver, isJournaled: boolean): string {
+  const check = isJournaled ? 'trib resume checks that.' : 'Its log shows when the migration has ended.';
+  return `trib has not seen the end of the atomic migration of ${nameSlots(SlotSet.fromRanges(slots))}. If ${nameOfRef(target)} takes or announces them late, that undoes the writes in these slots until then. ${check}`;
 }
 
 /** For a replica that trib has asked to take over, without learning the result. */

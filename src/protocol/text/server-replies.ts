@@ -235,6 +235,9 @@ export const isLateHandOver = matching(
 /** The target took ownership after the source had started to accept writes again. */
 export const mayHaveLostWrites = matching(/lost writes/);
 
+/** Redis's source accepts writes again, because the target has not taken the slots in time. */
+export const hasEndedPause = matching(/Write pause timeout/);
+
 /**
  * The version in REPLCONF version, which replicas of Valkey 9 send: the newest Valkey whose RDB files we can read
  * (Valkey replication.c replconfCommand).

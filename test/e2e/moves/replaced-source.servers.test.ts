@@ -51,6 +51,54 @@ describeOn(['redis-8.8'], (engine) => {
     },
   );
 
+  it.each([
+    ['before', 0],
+    ['after', 1],
+  ])('judges an import that no run has watched, and that has ended %s an election', async (order, code) => {
+    await using cluster = await startCluster({ ...on(engine), replicas: 1 });
+    const [source, target] = cluster.masters as [TestNode, TestNode];
+    const heir = cluster.replicasOf(source)[0] as TestNode;
+    await source.send(Array.from({ length: 5 }, (_, at) => ['SET', keyOf(at), at]));
+    await source.call('CONFIG', 'SET', 'rdb-key-save-delay', 200_000);
+    const move = ['reshard', target.address, '--range=0', '--to', target.id, '--engine=atomic', '--yes'];
+    const has = (node: TestNode, state: string) => async () =>
+      String(await node.call('CLUSTER', 'MIGRATION', 'STATUS', 'ALL')).includes(`,state,${state},`);
+    await signalled(move, 'SIGKILL', has(target, 'accumulate-buffer'));
+    await until(has(source, 'completed'), 'the hand-over');
+    await heir.call('CLUSTER', 'FAILOVER', 'TAKEOVER');
+    const epochOf = async (node: TestNode) =>
+      /cluster_current_epoch:\d+/.exec(String(await node.call('CLUSTER', 'INFO')))?.[0];
+    await until(async () => (await epochOf(target)) === (await epochOf(heir)), 'the news of the election');
+    // As the target does when it takes slots.
+    if (order === 'after') await target.call('CLUSTER', 'BUMPEPOCH');
+    const ran = await trib(['resume', target.address, '--yes']);
+    expect([ran.code, ran.stderr.includes('whether writes were lost in slot 0')], ran.stderr).toEqual([
+      code,
+      code === 1,
+    ]);
+  });
+
+  it('cancels an import whose source has ended its pause, and starts it again', async () => {
+    const config = { 'cluster-slot-migration-write-pause-timeout': '300', 'enable-debug-command': 'yes' };
+    await using cluster = await startCluster({ ...on(engine), config });
+    const [source, target] = cluster.masters as [TestNode, TestNode];
+    await source.call('SET', keyOf(0), 'old');
+    await target.call('DEBUG', 'ASM-FAILPOINT', 'import-main-channel', 'takeover');
+    const moving = trib([
+      'reshard',
+      source.address,
+      '--range=0',
+      '--to',
+      target.id,
+      '--engine=atomic',
+      '--yes',
+    ]);
+    const status = async () => String(await target.call('CLUSTER', 'MIGRATION', 'STATUS', 'ALL'));
+    await until(async () => (await status()).includes(',state,canceled,'), 'the cancel');
+    await target.call('DEBUG', 'ASM-FAILPOINT', '', '');
+    expect([(await moving).code, await target.call('DBSIZE')]).toEqual([0, 1]);
+  });
+
   it('warns if it stops without having seen the end of a migration', async () => {
     await using cluster = await startCluster(on(engine));
     const [source, target] = cluster.masters as [TestNode, TestNode];

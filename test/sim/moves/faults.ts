@@ -1,5 +1,6 @@
 /** Lets a test of the simulator cause a fault at a chosen moment. */
 import type { Server } from '../servers/server.ts';
+import type { SimSocket } from '../world/socket.ts';
 import { type Child, currentWorld, type World } from '../world/world.ts';
 
 export const world = (): World => currentWorld() as World;
@@ -9,15 +10,18 @@ export const vanish = async (child: Child): Promise<void> => {
   world().network.silence(child.owner);
   child.kill('SIGKILL');
 };
-/** Acts before the node gets the first such request. */
-export const whenSent = <T>(node: Server, request: RegExp, act: () => T): Promise<T> =>
+/** Acts before the first packet for which the condition holds. */
+export const whenArrives = <T>(holds: (to: SimSocket, packet: Buffer) => boolean, act: () => T): Promise<T> =>
   new Promise((resolve) => {
     const unwatch = world().network.watch((to, packet) => {
-      if (to.localPort !== node.port || !request.test(String(packet))) return;
+      if (!holds(to, packet)) return;
       unwatch();
       resolve(act());
     });
   });
+/** Acts before the node gets the first such request. */
+export const whenSent = <T>(node: Server, request: RegExp, act: () => T): Promise<T> =>
+  whenArrives((to, packet) => to.localPort === node.port && request.test(String(packet)), act);
 
 /** Stops the node at its first such command. */
 export function stallAt(node: Server, word: string, ms: number): void {

@@ -1,0 +1,105 @@
+/**
+ * Judges the end of atomic migrations, also of those that no run has watched. A target can take the slots long after its source has
+ * gone on serving them, or was replaced, and that undoes the writes in between. Both servers keep a list of their migrations.
+ */
+
+import { ifFailed } from '../../client/command.ts';
+import { warning } from '../../context/events.ts';
+import type { NodeRef } from '../../plan/plan.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { type NodeLine, parseNodes } from '../../protocol/text/nodes.ts';
+import { migrationLists } from '../../protocol/text/server-replies.ts';
+import { isUnderWay, parseMigrations, type SlotMigration } from '../../protocol/text/slot-migrations.ts';
+import { clusterNodes, isMaster, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
+import { askInfo, askWrites } from '../../survey/removals.ts';
+import type { MoveContext } from '../context.ts';
+import type { Damage, HandOver } from '../journal/records.ts';
+import { describeLateHandOver, describeLateImport, describeUnseenEnd } from '../verdict/words.ts';
+
+const answering = { timeoutMs: 1000, waitMs: 0, repeatable: true };
+
+/** What one end says. `task` is undefined if it has forgotten the migration: after a restart, or when Valkey has become a replica. */
+interface Side {
+  readonly task: SlotMigration | undefined;
+  readonly lines: readonly NodeLine[];
+}
+
+/** "open": it is too early to tell, or an end does not answer. */
+type Ruling = 'open' | 'harmless' | Damage;
+
+/** Records the damage of those that can be judged now. The others stay in the evidence. */
+export function auditHandOvers(
+  context: MoveContext,
+  handOvers: readonly HandOver[] = context.evidence.handOvers,
+): Promise<unknown> {
+  const { evidence } = context;
+  const pool = context.pool.withoutRetries();
+  const audit = async (handOver: HandOver): Promise<void> => {
+    const ruling = await judge(handOver, { ...context, pool });
+    // Another step may have judged it meanwhile.
+    if (ruling === 'open' || !evidence.handOvers.some(({ id }) => id === handOver.id)) return;
+    if (ruling !== 'harmless') evidence.add({ type: 'damage', damage: ruling });
+    evidence.endHandOver(handOver.id);
+  };
+  return Promise.all(handOvers.map(audit)).finally(() => pool.close());
+}
+
+/** For a run that stops. Leaves out targets that were replaced: the verdict on their keys covers them. */
+export function leaveHandOvers({ evidence, pool, emit }: MoveContext): void {
+  for (const handOver of evidence.handOvers) {
+    if (pool.directory.replaced.has(handOver.target.id)) continue;
+    evidence.setHandOver({ ...handOver, isInDoubt: true });
+    emit(warning(describeUnseenEnd(handOver, evidence.legs.length > 0)));
+  }
+}
+
+async function judge(handOver: HandOver, context: MoveContext): Promise<Ruling> {
+  const { source, target, slots, isInDoubt } = handOver;
+  const taker = await askSide(target, handOver, context);
+  if (taker === undefined || (taker.task !== undefined && isUnderWay(taker.task))) return 'open';
+  if (taker.task?.progress !== 'done') return 'harmless';
+  if (isAfterElection(handOver, taker.lines, context)) return describeLateImport(handOver);
+  const giver = await askSide(source, handOver, context);
+  if (giver === undefined) return 'open';
+  if (giver.task?.progress === 'done' || (giver.task === undefined && !isInDoubt)) return 'harmless';
+  // A target that is cut off has taken the slots only for itself.
+  if (!ownsAll(giver.lines, target.id, SlotSet.fromRanges(slots))) return 'open';
+  if (giver.task !== undefined && isUnderWay(giver.task)) return 'open';
+  const client = context.pool.at(source);
+  const info = await askInfo(client, answering.timeoutMs);
+  if (info === undefined) return 'open';
+  if (info.get('run_id') !== source.runId) return 'harmless';
+  const { hasWrites } = await askWrites(client, source.counters, info);
+  return hasWrites ? describeLateHandOver(handOver, giver.task !== undefined) : 'harmless';
+}
+
+/** Undefined if the node does not answer, or denies the list. */
+async function askSide(
+  node: NodeRef,
+  { id, brand }: HandOver,
+  context: MoveContext,
+): Promise<Side | undefined> {
+  const asking = context.pool.at(node).pipeline([migrationLists[brand].command, clusterNodes], answering);
+  const [list, nodes] = await asking.catch(ifFailed([]));
+  if (!Array.isArray(list) || !Buffer.isBuffer(nodes)) return undefined;
+  return {
+    task: parseMigrations(brand, list).find((task) => task.id === id),
+    lines: parseNodes(String(nodes)),
+  };
+}
+
+/**
+ * True if the target has taken the slots from a source that had a successor already. Both that and an election take the highest
+ * epoch, so the epochs show their order. Valkey ends an import when its slots change their owner.
+ */
+function isAfterElection(
+  { brand, source, sourceReplicas }: HandOver,
+  lines: readonly NodeLine[],
+  { pool }: MoveContext,
+): boolean {
+  if (brand !== 'redis') return false;
+  const heir = lines.find((line) => isMaster(line) && sourceReplicas.some(({ id }) => id === line.id));
+  // A successor that has lost its last slots is a replica again.
+  if (heir === undefined) return pool.directory.replaced.has(source.id);
+  return heir.configEpoch < (ownLineOf(lines)?.configEpoch ?? 0);
+}

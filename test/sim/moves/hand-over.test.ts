@@ -1,0 +1,91 @@
+/** The target of an atomic migration stalls at the hand-over for longer than its source pauses writes. */
+import { describe, expect, it } from 'vitest';
+import { startTrib } from '../world/trib.ts';
+import { simulated } from '../world/vitest.ts';
+import { whenArrives, world } from './faults.ts';
+import { keyOf, start } from './four-slots.ts';
+
+simulated();
+
+interface Stall {
+  readonly ms: number;
+  readonly range?: string;
+  readonly killsTrib?: boolean;
+  readonly writes?: boolean;
+}
+
+async function stall({ ms, range = '0-3', killsTrib = false, writes = true }: Stall) {
+  const scene = await start({ version: 'valkey-9.1', nodeTimeoutMs: 200_000 });
+  const { cluster, source, target, third } = scene;
+  const words = [
+    'reshard',
+    third.address,
+    '--range',
+    range,
+    '--to',
+    target.address,
+    '--engine=atomic',
+    '--yes',
+  ];
+  const child = startTrib(world(), words);
+  const stalling = whenArrives(
+    () => cluster.ownersOf(0).includes(target),
+    async () => {
+      // It has taken the slots, but no node hears of that.
+      const reconnect = cluster.isolate(target);
+      target.pause();
+      if (killsTrib) child.kill('SIGKILL');
+      const writing = writes && source.call('SET', keyOf(0, 0), 'new').catch(() => 'redirected');
+      await world().sleep(ms);
+      reconnect();
+      await writing;
+      await world().sleep(10_000);
+    },
+  );
+  const { code, stdout, stderr } = await child.exited;
+  await stalling;
+  return { ...scene, first: { code, text: stdout + stderr } };
+}
+
+const reportsLoss = { code: 1, text: expect.stringContaining('Writes to slots 0-3 may be lost') };
+
+describe('A hand-over that has undone writes is reported', () => {
+  it('by the run that sees it', async () => {
+    const { first, target } = await stall({ ms: 12_000 });
+    expect([first, await target.call('GET', keyOf(0, 0))]).toEqual([reportsLoss, '0']);
+  });
+
+  it('by resume after a kill, once', async () => {
+    const { run } = await stall({ ms: 12_000, killsTrib: true });
+    expect(await run('resume', '--yes')).toEqual(reportsLoss);
+    expect((await run('resume', '--yes')).text).toContain('nothing to resume');
+  });
+
+  it.each(['resume', 'fix'])('by %s after the first run has given up', async (command) => {
+    const { first, run } = await stall({ ms: 150_000 });
+    expect(first).toEqual({ code: 6, text: expect.stringMatching(/has not seen the end.*resume checks/) });
+    expect(await run(command, '--yes')).toEqual(reportsLoss);
+  });
+
+  it('by a move that replaces the journal', async () => {
+    const { run, source } = await stall({ ms: 12_000, killsTrib: true });
+    expect(await run('reshard', '--range=0-3', '--to', source.address, '--yes')).toEqual(reportsLoss);
+  });
+
+  it('although the source has forgotten it with its last slots', async () => {
+    const { run } = await stall({ ms: 150_000, range: '0-5460' });
+    expect(await run('resume', '--yes')).toEqual({
+      code: 1,
+      text: expect.stringMatching(/writes were lost in slots 0-5460|Writes to slots 0-5460/),
+    });
+  });
+});
+
+it.each<[string, Stall]>([
+  ['the pause has lasted', { ms: 3000 }],
+  ['the pause has lasted, and the source has forgotten the migration', { ms: 3000, range: '0-5460' }],
+  ['no client has written', { ms: 12_000, writes: false }],
+])('resume reports nothing if %s', async (_, how) => {
+  const { run } = await stall({ ...how, killsTrib: true });
+  expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
+});
