@@ -49,7 +49,12 @@ function whyNotMember(cluster: Cluster, node: Server, output = ''): string | und
 }
 
 function whyNotGone(cluster: Cluster, id: string): string | undefined {
-  return cluster.knowersOf(id).map(({ address }) => `${address} still knows the node`)[0];
+  // A node that the others have forgotten in an abandoned plan still lists them all, and trib cannot find it.
+  const isListed = (node: Server): boolean => cluster.knowersOf(node.id).length > 1;
+  return cluster
+    .knowersOf(id)
+    .filter(isListed)
+    .map(({ address }) => `${address} still knows the node`)[0];
 }
 
 export function create(cluster: Cluster): Command {

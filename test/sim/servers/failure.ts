@@ -113,6 +113,8 @@ export class Failure {
   #outlastsElection = false;
   readonly #cluster: Cluster;
   readonly #replicationId: string;
+  /** That of the master which it has replaced. */
+  readonly #formerReplicationId: string;
   readonly #formerMasters: readonly Server[];
 
   constructor(stage: Stage, node: Server, way: Way) {
@@ -124,6 +126,7 @@ export class Failure {
     this.timeMs = world.scheduler.timeMs;
     this.#cluster = cluster;
     this.#replicationId = node.parts.replication.replicationId;
+    this.#formerReplicationId = node.parts.replication.secondReplicationId;
     const replicas = cluster.replicasOf(node);
     this.#formerMasters = replicas;
     node.unsavedSinceMs = Number.POSITIVE_INFINITY;
@@ -208,7 +211,9 @@ export class Failure {
     // Its files may be from the time when it was a replica.
     if (promotion === undefined)
       return (
-        (node === this.node || this.#formerMasters.some((replica) => replica === node)) &&
+        (node === this.node ||
+          replicationId === this.#formerReplicationId ||
+          this.#formerMasters.some((replica) => replica === node)) &&
         timeMs >= this.node.unsavedSinceMs &&
         timeMs <= this.timeMs + inTransitMs
       );
