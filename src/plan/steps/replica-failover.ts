@@ -16,9 +16,10 @@ export const replicaFailoverKind: StepKind<ReplicaFailover> = {
   schema: ({ nodes, flag }) => ({ nodes, allow: flag }),
   describe({ nodes, allow }) {
     const names = nodes.map(nameOfRef).join(', ');
+    const [they, have, their] = nodes.length === 1 ? ['it', 'has', 'its'] : ['they', 'have', 'their'];
     return allow
-      ? `wait until ${names} have the data of their master, then set cluster-replica-no-failover back to no`
-      : `set cluster-replica-no-failover of ${names} to yes until they have the data of their new master`;
+      ? `wait until ${names} ${have} the data of ${their} master, then set cluster-replica-no-failover back to no`
+      : `set cluster-replica-no-failover of ${names} to yes until ${they} ${have} the data of ${their} new master`;
   },
   // The rest of the plan can continue without a node that has left the cluster.
   needs: () => [],
