@@ -75,7 +75,9 @@ async function closeUntouched(
   if (isBlocked) return open;
   const untold = planned.filter((slot) => stateOf(slot) === 'taken');
   const told = await source.pipeline(commandsOf('release', step, untold).commands);
-  const stillOpen = untold.filter((_, index) => told[index] instanceof ReplyError);
+  // Redis also refuses that for the slots of an atomic migration, which were never open.
+  const migrating = new Set(ownLineOf(views.source)?.migrating.map(({ slot }) => slot));
+  const stillOpen = untold.filter((slot, index) => told[index] instanceof ReplyError && migrating.has(slot));
   const emptyOf = async (slots: readonly number[]): Promise<number[]> => {
     const counts = await countKeys(target, slots);
     return slots.filter((_, index) => counts[index] === 0);
