@@ -8,6 +8,7 @@ import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { isCausedBy, TribError } from '../core/errors.ts';
 import { AtomicMigrationFailed } from '../move/atomic/failure.ts';
+import { leavesEvidence } from '../move/journal/open.ts';
 import { MoveStopped } from '../move/stop.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
@@ -129,9 +130,15 @@ export class RunRecord {
     return [commandToContinue(plan, isLatest ? undefined : file, flags)];
   }
 
-  /** `trib resume` finds nothing to do if only waits are left, except for nodes that have not formed their cluster. */
+  /** `trib resume` finds nothing to do if only waits are left, unless a cluster has not formed or moved keys are unchecked. */
   #canResume(left: readonly Step[]): boolean {
-    return left.some((step) => isWorthResuming(step) || this.#plan?.operation === 'create');
+    const plan = this.#plan;
+    if (plan === undefined || left.length === 0) return false;
+    if (left.some(isWorthResuming) || plan.operation === 'create') return true;
+    // A resumed plan no longer has the moves that are done.
+    return (
+      (leavesEvidence(plan) || !this.#isOwnPlan) && this.#journal.hasEvidenceOf(this.#topology?.nodes ?? [])
+    );
   }
 
   /** Adds what is left and how to continue to an error that ended the operation early. */
