@@ -101,8 +101,8 @@ async function moveBetween(
     closeEnds(ends);
   });
   try {
-    const ofTarget = context.evidence.handOvers.filter(({ target }) => target.id === step.target.id);
-    await auditHandOvers(context, ofTarget);
+    const handOvers = context.evidence.handOvers.filter(({ target }) => target.id === step.target.id);
+    await auditHandOvers(context, { handOvers });
     const states = unfinishedSlots(step, views);
     for (const slot of states.keys()) unreported.set(slot, unreported.get(slot) ?? 0);
     const runId = ends.targetInfo.get('run_id') ?? '';

@@ -24,18 +24,20 @@ interface Side {
   readonly lines: readonly NodeLine[];
 }
 
-/** "open": it is too early to tell, or an end does not answer. */
-type Ruling = 'open' | 'harmless' | Damage;
+/** "open": it is too early to tell, or the target does not answer. */
+type Ruling = 'open' | 'source is silent' | 'harmless' | Damage;
 
-/** Records the damage of those that can be judged now. The others stay in the evidence. */
+/** Records the damage of those that can be judged now. The others stay in the evidence. `isLast`: the journal is about to end. */
 export function auditHandOvers(
   context: MoveContext,
-  handOvers: readonly HandOver[] = context.evidence.handOvers,
+  { handOvers = context.evidence.handOvers, isLast = false } = {},
 ): Promise<unknown> {
   const { evidence } = context;
   const pool = context.pool.withoutRetries();
   const audit = async (handOver: HandOver): Promise<void> => {
-    const ruling = await judge(handOver, { ...context, pool });
+    const found = await judge(handOver, { ...context, pool });
+    const withoutSource = isLast && handOver.isInDoubt ? describeLateHandOver(handOver, false) : 'open';
+    const ruling = found === 'source is silent' ? withoutSource : found;
     // Another step may have judged it meanwhile.
     if (ruling === 'open' || !evidence.handOvers.some(({ id }) => id === handOver.id)) return;
     if (ruling !== 'harmless') evidence.add({ type: 'damage', damage: ruling });
@@ -60,14 +62,14 @@ async function judge(handOver: HandOver, context: MoveContext): Promise<Ruling> 
   if (taker.task?.progress !== 'done') return 'harmless';
   if (isAfterElection(handOver, taker.lines, context)) return describeLateImport(handOver);
   const giver = await askSide(source, handOver, context);
-  if (giver === undefined) return 'open';
+  if (giver === undefined) return 'source is silent';
   if (giver.task?.progress === 'done' || (giver.task === undefined && !isInDoubt)) return 'harmless';
   // A target that is cut off has taken the slots only for itself.
   if (!ownsAll(giver.lines, target.id, SlotSet.fromRanges(slots))) return 'open';
   if (giver.task !== undefined && isUnderWay(giver.task)) return 'open';
   const client = context.pool.at(source);
   const info = await askInfo(client, answering.timeoutMs);
-  if (info === undefined) return 'open';
+  if (info === undefined) return 'source is silent';
   if (info.get('run_id') !== source.runId) return 'harmless';
   const { hasWrites } = await askWrites(client, source.counters, info);
   return hasWrites ? describeLateHandOver(handOver, giver.task !== undefined) : 'harmless';

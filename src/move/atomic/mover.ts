@@ -8,6 +8,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { isWaitedFor } from '../../client/waiting.ts';
 import { clientPortRemedy } from '../../cluster/paths.ts';
 import { uninterruptible, waitFor } from '../../context/context.ts';
+import { note } from '../../context/events.ts';
 import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
@@ -137,7 +138,7 @@ export class AtomicMover {
     await this.#untilOwned(started.slots);
     // Redis's target calls it a success even if the source has ended its pause long before.
     if (this.#dialect.starter === 'target' || ended.state !== 'success')
-      await auditHandOvers(this.#context, [handOver]);
+      await auditHandOvers(this.#context, { handOvers: [handOver] });
     else evidence.endHandOver(started.id);
     this.#keys.moved += keys;
     return true;
@@ -235,7 +236,7 @@ export class AtomicMover {
       else if (elapsedMs - connectingSinceMs > connectMs) this.#obstacle ??= this.#notConnected(started);
       isCancelled = signal.aborted || this.#obstacle !== undefined;
       const hasFailed = !isCancelled && migration.progress === 'retrying' && isHopeless(migration);
-      if (isCancelled || hasFailed) await this.#dialect.cancel(this.#ends, migration);
+      if (isCancelled || hasFailed) await this.#cancel(migration);
       return hasFailed ? { ...migration, progress: 'failed' } : migration;
     };
     return poll(follow, {
@@ -243,6 +244,13 @@ export class AtomicMover {
       pauseMs: (_, elapsedMs) => pauseAfter(elapsedMs),
       until: (migration) => !isUnderWay(migration),
     });
+  }
+
+  async #cancel(migration: SlotMigration): Promise<void> {
+    if (!(this.#obstacle instanceof EndChanged)) await this.#dialect.cancel(this.#ends, migration);
+    // A source that has failed would only hold this up.
+    else if (await cancelTask(this.#ends.target, migration.id))
+      this.#context.emit(note(`${this.#obstacle.message} trib has cancelled its atomic migration.`));
   }
 
   #notConnected({ slots }: SlotMigration): AtomicMigrationFailed {

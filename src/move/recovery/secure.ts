@@ -42,7 +42,7 @@ export async function putBack({ legIds }: PutBack, context: MoveContext): Promis
 export async function secureMoves(context: MoveContext, erasesFiles: boolean): Promise<void> {
   const { evidence } = context;
   let [unjudged, settled, unsaved]: [Leg[], Leg[], Holding[]] = [[], [], []];
-  await auditHandOvers(context);
+  await auditHandOvers(context, { isLast: true });
   for (let round = 1; evidence.legs.length + evidence.earlierTargets.length > 0; round++) {
     try {
       unjudged = await auditMoves(context);

@@ -41,6 +41,7 @@ describeOn(['redis-8.8'], (engine) => {
           }, 'fix to plan the cancel');
         const ran = await (fate === 'runs' ? moving : trib(['resume', target.address, '--yes']));
         expect([ran.code, await target.call('DBSIZE')], ran.stderr).toEqual([0, 50]);
+        expect(ran.stdout.includes('has failed. trib has cancelled')).toBe(fate === 'runs');
         expect(String(await target.call('CLUSTER', 'MIGRATION', 'STATUS', 'ALL'))).toMatch(
           new RegExp(`source,${heir.id},[^]*?state,completed`),
         );

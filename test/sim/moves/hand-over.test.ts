@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
-import { whenArrives, world } from './faults.ts';
+import { deny, whenArrives, world } from './faults.ts';
 import { keyOf, start } from './four-slots.ts';
 
 simulated();
@@ -72,6 +72,15 @@ describe('A hand-over that has undone writes is reported', () => {
     expect(await run('reshard', '--range=0-3', '--to', source.address, '--yes')).toEqual(reportsLoss);
   });
 
+  it('as a doubt if the source does not tell', async () => {
+    const { source, run } = await stall({ ms: 150_000 });
+    await deny(source, 'cluster|getslotmigrations');
+    expect(await run('resume', '--yes')).toEqual({
+      code: 1,
+      text: expect.stringContaining('whether writes were lost'),
+    });
+  });
+
   it('although the source has forgotten it with its last slots', async () => {
     const { run } = await stall({ ms: 150_000, range: '0-5460' });
     expect(await run('resume', '--yes')).toEqual({
@@ -79,6 +88,13 @@ describe('A hand-over that has undone writes is reported', () => {
       text: expect.stringMatching(/writes were lost in slots 0-5460|Writes to slots 0-5460/),
     });
   });
+});
+
+it('A run that stops with only waits left advises resume if it has not checked everything', async () => {
+  const { third, source, runAt } = await stall({ ms: 150_000 });
+  await third.crash();
+  const { code, text } = await runAt(source, 'resume', '--yes', '--join-timeout=1');
+  expect([code, text]).toEqual([1, expect.stringMatching(/1 step left\.\nTo continue.*\n +trib resume/)]);
 });
 
 it.each<[string, Stall]>([
