@@ -100,6 +100,7 @@ export async function execute(
       if (leftOfGroup.length > 0 || (context.signal.aborted && left.length > 0)) {
         await changed.setBack(context);
         await secureMoves(context, false).catch(ifFailed(undefined));
+        leaveHandOvers(context);
         context.emit({ type: 'interrupted', left });
         return;
       }

@@ -4,10 +4,21 @@
  * https://redis.io/commands/cluster-migration.
  */
 import type { Command } from '../../client/command.ts';
+import type { Clock } from '../../core/clock.ts';
+import { poll } from '../../core/poll.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import { hasNothingToCancel, type ServerVersion } from '../../protocol/text/server-replies.ts';
-import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
+import {
+  hasNothingToCancel,
+  migrationLists,
+  type ServerVersion,
+} from '../../protocol/text/server-replies.ts';
+import {
+  isHandingOver,
+  isUnderWay,
+  parseMigrations,
+  type SlotMigration,
+} from '../../protocol/text/slot-migrations.ts';
 import { cancelOnBothEnds, type TaskEnds } from './tasks.ts';
 
 export interface Dialect {
@@ -20,7 +31,7 @@ export interface Dialect {
   readonly way: 'atomic' | 'exclusive';
   start(step: MoveSlots, ranges: readonly SlotRange[]): Command;
   /** The migration may just have ended; then there is nothing to cancel. */
-  cancel(ends: TaskEnds, migration: SlotMigration): Promise<unknown>;
+  cancel(ends: TaskEnds, migration: SlotMigration, clock: Clock): Promise<unknown>;
 }
 
 const valkey: Dialect = {
@@ -36,8 +47,7 @@ const valkey: Dialect = {
     'NODE',
     target.id,
   ],
-  // Valkey cannot cancel a single migration: this cancels all that the source exports.
-  cancel: ({ source }) => source.callUnless(['CLUSTER', 'CANCELSLOTMIGRATIONS'], hasNothingToCancel),
+  cancel: cancelExports,
 };
 
 const redis: Dialect = {
@@ -50,6 +60,17 @@ const redis: Dialect = {
 };
 
 export const dialects: readonly Dialect[] = [valkey, redis];
+
+/** Valkey cannot cancel a single migration, only all that the source exports. So this waits until none hands over. */
+async function cancelExports({ source }: TaskEnds, { id }: SlotMigration, clock: Clock): Promise<void> {
+  const listRunning = async (): Promise<SlotMigration[]> => {
+    const [list] = await source.pipeline([migrationLists.valkey.command], { repeatable: true });
+    return parseMigrations('valkey', Array.isArray(list) ? list : []).filter(isUnderWay);
+  };
+  const running = await poll(listRunning, { clock, until: (all) => !all.some(isHandingOver) });
+  if (running.some((migration) => migration.id === id))
+    await source.callUnless(['CLUSTER', 'CANCELSLOTMIGRATIONS'], hasNothingToCancel);
+}
 
 function bounds(ranges: readonly SlotRange[]): number[] {
   return ranges.flatMap(({ first, last }) => [first, last]);

@@ -126,9 +126,13 @@ export class AtomicMover {
     const handOver = this.#handOverOf(started);
     evidence.setHandOver(handOver);
     const ended = await this.#untilEnded(started, keys);
-    if (mayHaveLostWrites(ended.message)) evidence.setHandOver({ ...handOver, isInDoubt: true });
-    else if (ended.progress !== 'done') evidence.endHandOver(started.id);
     this.#report(ended, ended.progress === 'done' ? keys : 0);
+    // The target decides. Whatever a source says, that may have taken the slots.
+    if (ended.progress !== 'done' && this.#dialect.starter === 'target') evidence.endHandOver(started.id);
+    if (mayHaveLostWrites(ended.message)) {
+      evidence.setHandOver({ ...handOver, isInDoubt: true });
+      throw await this.#afterLateHandOver(ended);
+    }
     if (ended.progress !== 'done' && this.#obstacle !== undefined) {
       if (this.#obstacle instanceof AtomicMigrationFailed) await this.#untilCleanedUp(started);
       throw this.#obstacle;
@@ -247,7 +251,8 @@ export class AtomicMover {
   }
 
   async #cancel(migration: SlotMigration): Promise<void> {
-    if (!(this.#obstacle instanceof EndChanged)) await this.#dialect.cancel(this.#ends, migration);
+    if (!(this.#obstacle instanceof EndChanged))
+      await this.#dialect.cancel(this.#ends, migration, this.#context.clock);
     // A source that has failed would only hold this up.
     else if (await cancelTask(this.#ends.target, migration.id))
       this.#context.emit(note(`${this.#obstacle.message} trib has cancelled its atomic migration.`));
@@ -314,7 +319,6 @@ export class AtomicMover {
   async #failure(ended: SlotMigration): Promise<TribError> {
     const { source, target } = this.#ends;
     const said = ended.message === '' ? ended.state : ended.message;
-    if (mayHaveLostWrites(said)) return this.#afterLateHandOver(ended);
     // The target has ended the migration, but the source keeps its task.
     if (this.#dialect.starter === 'target') await cancelTask(source, ended.id);
     if (ended.progress === 'cancelled') {

@@ -97,7 +97,8 @@ export async function moveAtomically(
   };
 
   const takeUp = (migration: SlotMigration): Promise<unknown> => {
-    if (migration.targetId !== ends.step.target.id) return endMigrationElsewhere(ends, dialect, migration);
+    if (migration.targetId !== ends.step.target.id)
+      return endMigrationElsewhere(ends, dialect, migration, context);
     record([...left.within(migration.slots)], 0);
     return finish(migration);
   };
@@ -195,9 +196,10 @@ async function endMigrationElsewhere(
   ends: Ends,
   dialect: Dialect,
   migration: SlotMigration,
+  { clock }: MoveContext,
 ): Promise<unknown> {
   const line = (await fetchNodes(ends.source)).find(({ id }) => id === migration.targetId);
-  if (!isMaster(line) || isFailing(line)) return dialect.cancel(ends, migration);
+  if (!isMaster(line) || isFailing(line)) return dialect.cancel(ends, migration, clock);
   const from = formatAddress(ends.source.address);
   throw new TribError(
     'unsafe',

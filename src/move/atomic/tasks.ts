@@ -15,6 +15,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import { migrationLists, versionOf } from '../../protocol/text/server-replies.ts';
 import {
+  isHandingOver,
   isStuck,
   isUnderWay,
   keysToTrim,
@@ -82,7 +83,8 @@ export async function untilIdle({ source, target }: TaskEnds, context: StepConte
     for (const client of [target, source]) {
       const task = await taskOf(client);
       if (task === undefined || !isUnderWay(task)) continue;
-      if (!(await hasLostTarget(client, task))) return { node: formatAddress(client.address), task };
+      if (isHandingOver(task) || !(await hasLostTarget(client, task)))
+        return { node: formatAddress(client.address), task };
       await cancelTask(client, task.id);
     }
     return undefined;

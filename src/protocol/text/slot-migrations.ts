@@ -70,6 +70,21 @@ export function isUnderWay({ progress }: SlotMigration): boolean {
   return progress === 'running' || progress === 'retrying';
 }
 
+const handingOver: ReadonlySet<string> = new Set([
+  'failover-paused',
+  'failover-granted',
+  'handoff',
+  'stream-eof',
+]);
+
+/**
+ * True while a source pauses writes, because its target may have taken the slots. A cancel there would end the pause, and the
+ * writes after it would be lost. The source gives up by itself after 10 s.
+ */
+export function isHandingOver({ operation, state }: SlotMigration): boolean {
+  return operation === 'export' && handingOver.has(state);
+}
+
 /** Redis and Valkey have the same name for this state. */
 export function isConnecting({ state }: SlotMigration): boolean {
   return state === 'connecting';

@@ -2,19 +2,24 @@
 import { describe, expect, it } from 'vitest';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
+import type { Child } from '../world/world.ts';
 import { deny, whenArrives, world } from './faults.ts';
 import { keyOf, start } from './four-slots.ts';
 
 simulated();
+
+type Scene = Awaited<ReturnType<typeof start>>;
 
 interface Stall {
   readonly ms: number;
   readonly range?: string;
   readonly killsTrib?: boolean;
   readonly writes?: boolean;
+  /** Happens 0.3 s after the target has taken the slots. trib still reaches it then. */
+  readonly beside?: (trib: Child, scene: Scene) => unknown;
 }
 
-async function stall({ ms, range = '0-3', killsTrib = false, writes = true }: Stall) {
+async function stall({ ms, range = '0-3', killsTrib = false, writes = true, beside }: Stall) {
   const scene = await start({ version: 'valkey-9.1', nodeTimeoutMs: 200_000 });
   const { cluster, source, target, third } = scene;
   const words = [
@@ -33,7 +38,8 @@ async function stall({ ms, range = '0-3', killsTrib = false, writes = true }: St
     async () => {
       // It has taken the slots, but no node hears of that.
       const reconnect = cluster.isolate(target);
-      target.pause();
+      if (beside === undefined) target.pause();
+      else world().scheduler.after(300, () => void beside(child, scene));
       if (killsTrib) child.kill('SIGKILL');
       const writing = writes && source.call('SET', keyOf(0, 0), 'new').catch(() => 'redirected');
       await world().sleep(ms);
@@ -88,6 +94,29 @@ describe('A hand-over that has undone writes is reported', () => {
       text: expect.stringMatching(/writes were lost in slots 0-5460|Writes to slots 0-5460/),
     });
   });
+});
+
+it.each<[string, NonNullable<Stall['beside']>, number]>([
+  ['Ctrl-C', (trib) => trib.kill('SIGINT'), 130],
+  ['a replica that stops following', (_, { target }) => target.call('SET', keyOf(6000, 0), 'x'), 0],
+])('%s cancels no migration that is handing over', async (_, beside, code) => {
+  const { first, target } = await stall({ ms: 4000, beside });
+  // The write of the client has waited, and was redirected.
+  expect([first.code, first.text, await target.call('GET', keyOf(0, 0))]).toEqual([
+    code,
+    expect.not.stringMatching(/may be lost|0 slots moved|Using MIGRATE/),
+    '0',
+  ]);
+});
+
+it('A cancel by another client that ends the pause of the source is no success', async () => {
+  const beside: Stall['beside'] = (_, { source }) =>
+    source.send([
+      ['CLUSTER', 'CANCELSLOTMIGRATIONS'],
+      ['SET', keyOf(0, 0), 'new'],
+    ]);
+  const { first, run } = await stall({ ms: 4000, writes: false, beside });
+  expect([first.code, await run('resume', '--yes')]).toEqual([1, reportsLoss]);
 });
 
 it('A run that stops with only waits left advises resume if it has not checked everything', async () => {
