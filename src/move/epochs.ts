@@ -2,13 +2,20 @@
 
 import { ifFailed } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { peerOfLine } from '../client/peer.ts';
+import { isFailing } from '../cluster/merge.ts';
 import type { StepContext } from '../context/context.ts';
 import { within } from '../core/clock.ts';
 import { growing, poll } from '../core/poll.ts';
+import { nodesOfShard, shardsIn } from '../plan/shards.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
+import { idsOf } from '../plan/steps/step-kind.ts';
 import { parseInfo } from '../protocol/text/info.ts';
-import { fetchOwnNode } from '../survey/cluster-nodes.ts';
+import type { NodeLine } from '../protocol/text/nodes.ts';
+import { fetchOwnNode, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { introduce } from '../transfer/meets.ts';
 import type { Ends } from './ends.ts';
+import { learnsOwner } from './gossip.ts';
 
 const bumpEpoch = ['CLUSTER', 'BUMPEPOCH'];
 const timeoutMs = 1000;
@@ -53,6 +60,48 @@ export async function outrankFormerTarget(
     await bump(target);
     await introduce([[step.target, step.source]], { clock, pool });
     await poll(() => isOutranked(source), { clock, timeoutMs });
+  }
+}
+
+/**
+ * Another target of the plan may have given itself the same epoch as the former one. If that returned and heard of it first, it
+ * would resolve the collision with the highest epoch of all, and win its shard back. `lines`: the view of the successor before
+ * `outrankFormerTarget`. Sources are left alone, since they may still claim slots that they have given away.
+ */
+export async function raiseOtherTargets(
+  ends: Ends,
+  formers: readonly NodeLine[],
+  lines: readonly NodeLine[],
+  context: StepContext,
+): Promise<void> {
+  const [{ step, target }, { clock, plan, pool }] = [ends, context];
+  const moves = stepsOf(plan.steps, 'move-slots');
+  const membersOf = (end: 'source' | 'target'): string[] => {
+    const masters = idsOf(moves.map((move) => move[end]));
+    const shards = shardsIn(plan).map((shard) => idsOf(nodesOfShard(shard)));
+    return [...masters, ...shards.filter((ids) => ids.some((id) => masters.includes(id))).flat()];
+  };
+  const [sources, targets] = [membersOf('source'), membersOf('target')];
+  const mayCollide = ({ configEpoch }: NodeLine): boolean =>
+    formers.some((former) => former.configEpoch <= configEpoch) &&
+    configEpoch <= (ownLineOf(lines)?.configEpoch ?? 0);
+  const others = lines
+    .filter(({ id }) => id !== step.target.id && targets.includes(id) && !sources.includes(id))
+    .filter((line) => isMaster(line) && !isFailing(line) && !formers.includes(line) && mayCollide(line));
+  for (const other of others.map(peerOfLine)) {
+    // Otherwise it would take an epoch that the source or the successor has by now.
+    const configEpoch = (await fetchOwnNode(target))?.configEpoch ?? 0;
+    await introduce([[step.target, other]], context);
+    await within(clock, timeoutMs, learnsOwner(pool.at(other), ends, [], context, { configEpoch }));
+    const raising = pool.at(other).callOrFail(bumpEpoch, { waitMs: 0 }).catch(ifFailed(undefined));
+    await within(clock, timeoutMs, raising);
+    await introduce(
+      [
+        [other, step.target],
+        [other, step.source],
+      ],
+      { clock, pool },
+    );
   }
 }
 

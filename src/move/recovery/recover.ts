@@ -19,7 +19,7 @@ import { clearEarlierTasks } from '../atomic/tasks.ts';
 import type { MoveContext } from '../context.ts';
 import { Driver } from '../driver.ts';
 import type { Ends } from '../ends.ts';
-import { outrankFormerTarget } from '../epochs.ts';
+import { outrankFormerTarget, raiseOtherTargets } from '../epochs.ts';
 import { isHalfMoved, isTaken, type SlotState, setSlots, type Views } from '../protocol.ts';
 import { MoveStopped } from '../stop.ts';
 import { auditMoves, auditSlots, failedIn } from '../verdict/audit.ts';
@@ -75,6 +75,7 @@ export async function recover(
   const outrank = async (): Promise<void> => {
     await context.turn?.take('exclusive');
     await outrankFormerTarget(ends, context);
+    await raiseOtherTargets(ends, formerTargets(ends, views.target, context), views.target, context);
   };
   // On Valkey, each SETSLOT waits for a silent replica of the source, and the former target could return meanwhile.
   const isUrgent =

@@ -64,3 +64,16 @@ it('On Valkey 9, the source outranks a failed target before it opens slots again
   await move(['--engine=migrate'], 3, fail).finally(unwatch);
   expect([...new Set(sent)]).toEqual(['BUMPEPOCH', 'MIGRATING']);
 });
+
+it('No other target of a drain keeps an epoch that a failed target may have given itself', async () => {
+  const { source, target, third, disturb } = await start({ nodeTimeoutMs: 2000 });
+  const epochOf = (node: Server): number => node.core.state.myself.configEpoch;
+  await source.call('CLUSTER', 'BUMPEPOCH');
+  let shared = 0;
+  const { code, text } = await disturb(['drain', source.address], 1, async () => {
+    target.cutPower();
+    await third.call('CLUSTER', 'BUMPEPOCH');
+    shared = epochOf(third);
+  });
+  expect([code, epochOf(third) > shared], text).toEqual([0, true]);
+});
