@@ -131,13 +131,13 @@ export async function execute(
   }
 }
 
-/** Steps that can run concurrently: neighbours of one kind. */
+/** Steps that can run concurrently: neighbours of one kind, unless one restores what the other sets. */
 function groupAt(pieces: readonly Piece[], start: number): Piece[] {
   const { step } = pieces[start] as Piece;
   if (kindOf(step).runs === 'alone') return pieces.slice(start, start + 1);
-  let end = start;
-  while (end < pieces.length && pieces[end]?.step.kind === step.kind) end++;
-  return pieces.slice(start, end);
+  const wayOf = (one: Step): string => `${one.kind} ${'allow' in one && one.allow}`;
+  const end = pieces.findIndex((piece, at) => at > start && wayOf(piece.step) !== wayOf(step));
+  return pieces.slice(start, end < 0 ? undefined : end);
 }
 
 /** Returns the steps that an interruption left to do. */

@@ -1,7 +1,9 @@
 /** trib is killed in a move, and the target restarts before the next command. */
 import { expect, it, onTestFinished } from 'vitest';
+import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { currentWorld, type World } from '../world/world.ts';
+import { whenSent } from './faults.ts';
 import { keyOf, start } from './four-slots.ts';
 
 simulated();
@@ -81,4 +83,16 @@ it('Nor the whole last batch, if the snapshot of that restart has room for it', 
   await world().sleep(10_000);
   const { code, text } = await run('resume', '--yes');
   expect([code, await target.call('DBSIZE')], text).toEqual([1, 1]);
+});
+
+it('resume leaves a setting restored if the moves between its two steps are done', async () => {
+  const { source, third, run } = await start({ version: 'valkey-9.1' });
+  const child = startTrib(world(), ['drain', third.address, source.address, '--yes']);
+  await whenSent(source, /replica-migration\r\n\$3\r\nyes/, () => child.kill('SIGKILL'));
+  await child.exited;
+  await source.call('CONFIG', 'SET', 'cluster-allow-replica-migration', 'yes');
+  expect([
+    (await run('resume', '--yes')).code,
+    await source.call('CONFIG', 'GET', 'cluster-allow-replica-migration'),
+  ]).toEqual([0, ['cluster-allow-replica-migration', 'yes']]);
 });
