@@ -105,7 +105,7 @@ export class RunRecord {
 
   whatIsLeft(left: readonly Step[]): string {
     if (this.#texts?.repeat !== undefined) return this.#texts.repeat.whatIsLeft;
-    const slots = slotsLeft(left, this.#movedBefore);
+    const slots = slotsLeft(left, new SlotSet([...this.#movedBefore, ...this.#moved]));
     if (slots > 0) return `Stopped: ${counted(this.#moved.size, 'slot')} moved, ${slots} left.`;
     if (!this.#canResume(left)) return 'Stopped: all changes are made, so there is nothing to resume.';
     return `Stopped: ${counted(left.length, 'step')} left.`;

@@ -51,14 +51,15 @@ export function leaveHandOvers({ evidence, pool, emit }: MoveContext): void {
   for (const handOver of evidence.handOvers) {
     if (pool.directory.replaced.has(handOver.target.id)) continue;
     evidence.setHandOver({ ...handOver, isInDoubt: true });
-    emit(warning(describeUnseenEnd(handOver, evidence.legs.length > 0)));
+    emit(warning(describeUnseenEnd(handOver, evidence.allLegs.length > 0)));
   }
 }
 
 async function judge(handOver: HandOver, context: MoveContext): Promise<Ruling> {
   const { source, target, slots, isInDoubt } = handOver;
   const taker = await askSide(target, handOver, context);
-  if (taker === undefined || (taker.task !== undefined && isUnderWay(taker.task))) return 'open';
+  if (taker === undefined) return (await mayStillTake(handOver, context)) ? 'open' : 'harmless';
+  if (taker.task !== undefined && isUnderWay(taker.task)) return 'open';
   if (taker.task?.progress !== 'done') return 'harmless';
   if (isAfterElection(handOver, taker.lines, context)) return describeLateImport(handOver);
   const giver = await askSide(source, handOver, context);
@@ -73,6 +74,15 @@ async function judge(handOver: HandOver, context: MoveContext): Promise<Ruling> 
   if (info.get('run_id') !== source.runId) return 'harmless';
   const { hasWrites } = await askWrites(client, source.counters, info);
   return hasWrites ? describeLateHandOver(handOver, giver.task !== undefined) : 'harmless';
+}
+
+/** For a silent target. False once it has been removed, or the slots have gone to another master. */
+async function mayStillTake(handOver: HandOver, context: MoveContext): Promise<boolean> {
+  const { source, target, slots } = handOver;
+  const lines = (await askSide(source, handOver, context))?.lines;
+  if (lines === undefined) return true;
+  const ends = lines.filter(({ id }) => id === source.id || id === target.id);
+  return ends.length === 2 && SlotSet.fromRanges(ends.flatMap((line) => line.slots)).within(slots).size > 0;
 }
 
 /** Undefined if the node does not answer, or denies the list. */

@@ -175,7 +175,7 @@ export class AtomicMover {
   }
 
   /** Waits until the target has deleted the data of failed migrations: before that it refuses to open slots. */
-  async untilTargetIsClean(slots: SlotSet): Promise<void> {
+  async untilTargetIsClean(slots: SlotSet, context = this.#context): Promise<void> {
     if (this.#dialect.starter === 'target') return;
     const { source, target } = this.#ends;
     const known = new Set((await this.underWay()).map(({ id }) => id));
@@ -185,7 +185,7 @@ export class AtomicMover {
         `${formatAddress(target.address)} is still cleaning up an earlier migration from ${formatAddress(source.address)} (${state}).`,
         { hint: 'Run the command again in a minute.' },
       );
-    await waitFor(this.#context, giveUp, async () => {
+    await waitFor(context, giveUp, async () => {
       return parseMigrations(this.#dialect.brand, await this.#listAt(target)).find(
         (migration) =>
           migration.operation === 'import' &&
@@ -334,7 +334,8 @@ export class AtomicMover {
 
   /** Valkey's source has let the target take the slots, and has ended its pause before it saw that happen. */
   async #afterLateHandOver({ slots }: SlotMigration): Promise<TribError> {
-    await this.untilTargetIsClean(SlotSet.fromRanges(slots));
+    // Even after Ctrl-C, since the target may still take the slots.
+    await this.untilTargetIsClean(SlotSet.fromRanges(slots), uninterruptible(this.#context));
     const isOwned = await this.#isOwned(slots);
     if (isOwned) await this.#untilOwned(slots);
     await auditHandOvers(this.#context);

@@ -6,7 +6,7 @@
 import { ifFailed, isBarred } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { type SpotCheck, sampleSize } from '../../context/guards/spot-check.ts';
-import type { Clock, Timer } from '../../core/clock.ts';
+import { type Clock, type Timer, within } from '../../core/clock.ts';
 import { sumOf } from '../../core/collections.ts';
 import { infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
 import { askPresence, type SeenKey, unseen } from '../../survey/key-presence.ts';
@@ -31,7 +31,12 @@ export async function withSpotCheck(
   const { spotCheck } = guards.of(target);
   for (const end of [source, target]) pace?.throttle.noteOwn(end, ['PTTL']);
   const changes = await askChanges(source);
-  const sample = new FollowedSample(source, clock, changes, await draw(source, keys, spotCheck, clock));
+  const sample = new FollowedSample(
+    { source, target },
+    clock,
+    changes,
+    await draw(source, keys, spotCheck, clock),
+  );
   await migrate().finally(() => sample.stop());
   const { missing } = await spotCheck.check(sample.keys);
   if (missing.length === 0) return;
@@ -78,6 +83,7 @@ async function askChanges(source: NodeClient): Promise<string | undefined> {
 /** Keys that the source had when it last served them. */
 class FollowedSample {
   readonly #source: NodeClient;
+  readonly #target: NodeClient;
   readonly #clock: Clock;
   readonly #startMs: number;
   /** The result of `askChanges` from before the keys were last seen. */
@@ -86,8 +92,14 @@ class FollowedSample {
   keys: readonly SeenKey[];
   seenMs: number;
 
-  constructor(source: NodeClient, clock: Clock, changes: string | undefined, keys: readonly SeenKey[]) {
+  constructor(
+    { source, target }: Pick<Ends, 'source' | 'target'>,
+    clock: Clock,
+    changes: string | undefined,
+    keys: readonly SeenKey[],
+  ) {
     this.#source = source;
+    this.#target = target;
     this.#clock = clock;
     this.#changes = changes;
     this.keys = keys;
@@ -116,8 +128,14 @@ class FollowedSample {
       if (this.#timer !== undefined) this.keys = [...present, ...unknown];
       isServed = unknown.length === 0;
     }
-    if (this.#timer === undefined) return;
-    if (isServed) [this.seenMs, this.#changes] = [askedMs, changes];
+    // A source that is cut off does not hear of that, while clients delete keys on the target.
+    const onTarget = await within(
+      this.#clock,
+      pause.longestMs,
+      askPresence(this.#target, this.keys.slice(0, 1), this.#clock),
+    );
+    if (this.#timer === undefined || (this.keys.length > 0 && onTarget?.unknown.length === 0)) return;
+    if (isServed && onTarget !== undefined) [this.seenMs, this.#changes] = [askedMs, changes];
     this.#schedule();
   }
 }

@@ -306,7 +306,8 @@ export class Evidence {
     for (const store of [file, ...this.#stores.values()]) store?.close();
     // The run that finishes the move must not say that there is no sign of a loss.
     const hasNews = this.#reported.length + this.#damage.length > 0 && !(isReported && isPlanDone);
-    const isKept = this.legs.length > 0 || this.isNeeded || hasNews;
+    const hasDoubt = this.handOvers.some(({ isInDoubt }) => isInDoubt);
+    const isKept = this.legs.length > 0 || this.isNeeded || hasNews || hasDoubt;
     if (!isKept) folder.remove([...this.#leftPaths, ...(file === undefined ? [] : [file.path])]);
     else if (file !== undefined)
       unlessSystemError(() => renameFile(file.path, folder.pathAfterEnd(file.path)));

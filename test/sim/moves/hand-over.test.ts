@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import type { Child } from '../world/world.ts';
-import { deny, whenArrives, world } from './faults.ts';
+import { deny, nowMs, whenArrives, world } from './faults.ts';
 import { keyOf, start } from './four-slots.ts';
 
 simulated();
@@ -59,6 +59,32 @@ describe('A hand-over that has undone writes is reported', () => {
   it('by the run that sees it', async () => {
     const { first, target } = await stall({ ms: 12_000 });
     expect([first, await target.call('GET', keyOf(0, 0))]).toEqual([reportsLoss, '0']);
+  });
+
+  it('also after Ctrl-C', async () => {
+    const { source, target, third } = await start({ version: 'valkey-9.1', nodeTimeoutMs: 30_000 });
+    const trib = startTrib(world(), [
+      'reshard',
+      third.address,
+      '--range=0-3',
+      '--to',
+      target.address,
+      '--yes',
+    ]);
+    const writing = whenArrives(
+      (_, packet) => packet.includes('REQUEST-FAILOVER'),
+      async () => {
+        // The grant arrives after the pause has ended.
+        for (const socket of world().network.sockets)
+          if (socket.remotePort === target.port && socket.owner !== trib.owner)
+            socket.holdUntil(nowMs() + 13_000);
+        await world().sleep(1000);
+        trib.kill('SIGINT');
+        await source.call('SET', keyOf(0, 0), 'new');
+      },
+    );
+    const [{ code, stderr }] = await Promise.all([trib.exited, writing]);
+    expect({ code, text: stderr }).toEqual(reportsLoss);
   });
 
   it('by resume after a kill, once', async () => {
@@ -117,6 +143,22 @@ it('A cancel by another client that ends the pause of the source is no success',
     ]);
   const { first, run } = await stall({ ms: 4000, writes: false, beside });
   expect([first.code, await run('resume', '--yes')]).toEqual([1, reportsLoss]);
+});
+
+it('Keys that clients delete on the target during a stalled hand-over are no loss', async () => {
+  const keys = Array.from({ length: 1500 }, (_, index) => keyOf(index % 100, index));
+  const { cluster, source, target, run } = await start({ version: 'valkey-9.1', nodeTimeoutMs: 30_000 });
+  await source.send(keys.map((key) => ['SET', key, 1]));
+  const stalling = whenArrives(
+    () => cluster.ownersOf(0).includes(target),
+    () => {
+      world().scheduler.after(8000, cluster.isolate(source));
+      return world().scheduler.every(100, () => void target.call('DEL', keys.pop() ?? ''));
+    },
+  );
+  const { code, text } = await run('reshard', '--range=0-99', '--to', target.address, '--yes');
+  (await stalling).cancel();
+  expect(code, text).toBe(0);
 });
 
 it('A run that stops with only waits left advises resume if it has not checked everything', async () => {
