@@ -29,6 +29,7 @@ import type { Tally } from '../tally.ts';
 import { batchesAtRisk, doubtAbout, doubtAfterStop, findMissing } from './in-flight.ts';
 import { examineKeys } from './observe.ts';
 import { type Counts, Recount } from './recount.ts';
+import { warnOfRestartedSources } from './restarted-sources.ts';
 import type { StayingKeys } from './staying-keys.ts';
 import { doubtsAboutUnsaved } from './unsaved.ts';
 
@@ -68,6 +69,7 @@ export async function* accountForKeys(
   try {
     await Promise.all(guards.all.map(({ spotCheck }) => spotCheck.settle()));
     const counts = await recount.count(flows, tally);
+    if (tally.isComplete) yield* await warnOfRestartedSources(flows, recount);
     const evictions = await findEvictions(flows, facts, guards, recount);
     const evicted = sumOf(evictions, ({ keys }) => keys);
     const damage = [
