@@ -19,6 +19,8 @@ import { type Faults, nodeFaults, passingFaults, powerFailure, tribFaults } from
 import { startNodes, usedSlots } from './nodes.ts';
 
 const commandCount = 10;
+const advisesRepair =
+  /\breturn as (?:a|an empty) master\b.*trib fix|has restarted with old copies.*trib check/;
 const unease = /.*(?:cannot tell|--allow-).*/;
 
 /** A fault strikes at one of the first packets of trib that match one of these. */
@@ -138,6 +140,7 @@ class Life {
     if (exit.code !== 0) {
       this.#counts.stopped++;
       if (resumes) exits.push(...(await repair(this.#stage, ['resume', this.#seed])));
+      for (const resumed of exits.slice(1)) await this.#followAdvice(resumed);
       if (failure === undefined && exits[1]?.stdout.includes('[OK]') && exits[1].code === 0)
         this.#verify(command, exit, false);
       exits.push(...(await repair(this.#stage, ['fix', this.#seed])));
@@ -146,7 +149,7 @@ class Life {
       // A node that had failed learns of new members by gossip.
       if (failure !== undefined) await this.#cluster.untilAllKnowEachOther();
       // A source that restarts from an old snapshot opens slots by itself. The advised repair must keep the result.
-      if (wasWholeBefore || /\breturn as (?:a|an empty) master\b.*trib fix/.test(exit.stdout + exit.stderr))
+      if (wasWholeBefore || advisesRepair.test(exit.stdout + exit.stderr))
         exits.push(...(await followCheck(this.#stage, this.#seed)));
       this.#verify(command, exit, failure !== undefined);
     }
@@ -202,7 +205,8 @@ class Life {
   /** Does what trib has asked for if a removal could not reach them. */
   async #followAdvice({ stdout, stderr }: Exit): Promise<void> {
     const cluster = this.#cluster;
-    const [, notReset] = /(\S+) does not answer, so it was not reset/.exec(stdout + stderr) ?? [];
+    const [, notReset] =
+      /(\S+) (?:does not answer, so it|left the cluster but) was not reset/.exec(stdout + stderr) ?? [];
     const returned = cluster.members.find(({ address }) => address === notReset);
     if (returned?.role === 'master') await returned.call('FLUSHALL');
     await returned?.call('CLUSTER', 'RESET', 'SOFT');

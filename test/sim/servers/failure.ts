@@ -134,7 +134,9 @@ export class Failure {
     const slotCount = node.core.state.myself.slots.size;
     world.scheduler.after(inTransitMs, () => {
       const others = cluster.members.filter((other) => other !== node);
-      this.#survivingKeys = application.keysOn(others);
+      // A replica of another master has only not received their deletion yet.
+      const lags = (other: Server): boolean => ![other, node, ...replicas].includes(cluster.masterOf(other));
+      this.#survivingKeys = application.keysOn(others.filter((other) => !lags(other)));
       const states = others.map(({ core }) => core.state);
       this.hasUnannouncedSlots = states.every((state) => (state.node(this.id)?.slots.size ?? 0) < slotCount);
       const heirs = others.filter((other) => replicas.includes(other));
