@@ -84,8 +84,11 @@ export async function fetchViews(ends: Pick<Ends, 'source' | 'target'>): Promise
 }
 
 /** Clients connect again by themselves, but what the move knows of a master ends with its process. Costs no request. */
-export async function refuseRestarted(ends: Running): Promise<void> {
-  for (const end of ['source', 'target'] as const) {
+export async function refuseRestarted(
+  ends: Running,
+  which: readonly ('source' | 'target')[] = ['source', 'target'],
+): Promise<void> {
+  for (const end of which) {
     const runId = await ends[end].runId();
     if (!runId || runId === (ends[`${end}Info`].get('run_id') ?? runId)) continue;
     ends.lost.abort();

@@ -165,6 +165,7 @@ async function verifyReleased(
     notifyOthers(ends, slots, context),
     closeOnReplicas(ends, new SlotSet(slots), context),
   ]);
+  await refuseRestarted(ends, ['target']);
   if (lost.length > 0) await auditSlots(ends, new SlotSet(lost), context);
   const returned = slots.filter((slot) => stateOf(slot) !== 'foreign' && !isTaken(stateOf(slot)));
   if (returned.length > 0)

@@ -44,6 +44,10 @@ it.each([
     'a new target returns with keys that its successor lacks',
     'valkey-9.1, migrate, target, restarts late, 80, new target, lag, writes, aof, two databases',
   ],
+  [
+    'the target reboots before it has saved its last slots',
+    'redis-6.0, migrate, target, reboots, 210, new target, writes, aof, durable, slow loading',
+  ],
 ])('A move ends truthfully if %s', async (_, name) => {
   expect(await tryCase(caseNamed(name)), `npm run test:long -- moves '${name}'`).toEqual([]);
 });
