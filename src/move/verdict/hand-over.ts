@@ -4,7 +4,7 @@ import { ifFailed } from '../../client/command.ts';
 import { disklessLoad, keepsCopyOnDisk } from '../../cluster/persistence.ts';
 import { nodeById } from '../../cluster/topology.ts';
 import type { StepOf } from '../../plan/steps/kinds.ts';
-import { hasAppendOnlyFile, type InfoFields, infoKeyCount } from '../../protocol/text/info.ts';
+import { hasAppendOnlyFile, type InfoFields, infoKeyCount, infoNumber } from '../../protocol/text/info.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { infoOnceLoaded } from '../../survey/once-loaded.ts';
@@ -12,13 +12,14 @@ import type { MoveContext } from '../context.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { Holding } from '../journal/records.ts';
 import { hasRestarted, holdingInInfo, holdingOf, recordRestartInHandOver } from './restarts.ts';
+import { describeDivergence } from './words.ts';
 
 const answering = { timeoutMs: 1000 };
 
 /** `run` calls its argument right before the promotion: an earlier restart of the new node costs nothing. Throws a TribError. */
 export async function handingOver<Result>(
   { node, master }: StepOf<'take-over'>,
-  { evidence, pool }: MoveContext,
+  { evidence, pool, allowDataLoss }: MoveContext,
   run: (beforePromotion: () => Promise<void>) => Promise<Result>,
 ): Promise<Result> {
   const holdingById = (id: string) => evidence.holdings.find((holding) => holding.id === id);
@@ -37,6 +38,9 @@ export async function handingOver<Result>(
   if (copy !== undefined && hasRestarted(copy, now))
     recordRestartInHandOver({ ...copy, slots }, now, keys, evidence);
   else auditFormer(former, ofFormer, now, evidence);
+  // After a clean hand-over, the former master continues the stream of its successor.
+  if (result === 'already' && allowDataLoss !== true && (infoNumber(now, 'sync_partial_err') ?? 0) > 0)
+    evidence.add({ type: 'damage', damage: describeDivergence({ master, replica: node, slots }) });
   const replicas = [master, ...(former?.replicas ?? [])].filter(({ id }) => id !== node.id);
   evidence.setHoldings([
     ...(former === undefined ? [] : [{ ...former, keys: 0 }]),

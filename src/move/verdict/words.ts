@@ -137,6 +137,14 @@ export function describeLateElection({ master, replica, slots }: Election): Dama
   return damageOf('unknown', { missing: 0, slots, names: [] }, message, hint);
 }
 
+/** For a promotion that an earlier run has asked for. */
+export function describeDivergence({ master, replica, slots }: Election): Damage {
+  const [former, heir] = [nameOfRef(master), nameOfRef(replica)];
+  const message = `trib cannot tell whether writes were lost in ${nameSlots(SlotSet.fromRanges(slots))}: ${heir} has taken over while no run was watching, and a replica had to copy all its data again. That happens if ${former} went on accepting writes.`;
+  const hint = `The logs show when ${heir} was elected, and when ${former} heard of that. To go on, resume with --allow-data-loss.`;
+  return damageOf('unknown', { missing: 0, slots, names: [] }, message, hint);
+}
+
 /** For an import from a source that was replaced, which trib could not cancel. */
 export function describeLateImport({ source, target, slots }: HandOver): Damage {
   const [former, taker] = [nameOfRef(source), nameOfRef(target)];
