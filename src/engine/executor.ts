@@ -61,6 +61,7 @@ import { waitServing } from '../steps/waits/wait-serving.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { MasterTracker } from './master-tracker.ts';
 import { type Pair, runConcurrently } from './side-by-side.ts';
+import type { SeenFailovers } from './undone-failovers.ts';
 
 type Running = MoveContext & { readonly failovers: MasterTracker };
 
@@ -73,15 +74,17 @@ const afterMoves: readonly Step['kind'][] = ['replicate', 'release', 'forget', '
 /**
  * When a step fails, waits for the concurrent ones, then throws a TribError. Restores temporary settings where that is safe.
  * `volatileIds`: the targets without an append only file, which are protected before their turn too.
+ * `seen`: the failovers from before the run.
  */
 export async function execute(
   plan: Plan,
   base: Omit<MoveContext, 'failovers'>,
   volatileIds: readonly string[] = [],
+  seen?: SeenFailovers,
 ): Promise<void> {
   const pieces = inPieces(plan);
   const changed = new TemporarySettings();
-  const context = { ...base, failovers: new MasterTracker(plan, base) };
+  const context = { ...base, failovers: new MasterTracker(plan, base, seen) };
   for (const master of base.evidence.holdings.filter(({ id }) => volatileIds.includes(id)))
     context.failovers.protect({ master, replicas: master.replicas }, master.runId, new SlotSet());
   try {

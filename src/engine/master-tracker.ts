@@ -44,7 +44,7 @@ export class MasterTracker implements Failovers {
   readonly #pool: ClientPool;
   /** The former masters, by their ID and that of their successor. */
   readonly #reported = new Map<string, NodeRef>();
-  readonly #seen = new SeenFailovers();
+  readonly #seen: SeenFailovers;
   readonly #restarts: RestartWatch;
   readonly #timer: Timer;
   /** A replica has last reported its master as failing. */
@@ -52,7 +52,8 @@ export class MasterTracker implements Failovers {
   /** Nodes are barred from elections. */
   #hasBars = false;
 
-  constructor(plan: Plan, context: Omit<MoveContext, 'failovers'>) {
+  constructor(plan: Plan, context: Omit<MoveContext, 'failovers'>, seen = new SeenFailovers()) {
+    this.#seen = seen;
     this.#plan = plan;
     this.#pool = context.pool.withoutRetries();
     this.#restarts = new RestartWatch({ ...context, pool: this.#pool });
@@ -75,7 +76,7 @@ export class MasterTracker implements Failovers {
 
   /** The steps that reunite the shards which have split in the failovers of this run. Throws a TribError. */
   async reunions(): Promise<Step[]> {
-    if (this.#reported.size === 0) return [];
+    if (this.#reported.size === 0 && this.#seen.isEmpty) return [];
     const topology = await this.#survey();
     this.#seen.refuseUndone(topology);
     return splitShardsOf(this.#plan, topology).flatMap((pair) => reunionSteps(pair, topology));

@@ -52,6 +52,7 @@ import { slowdownNotes } from './preflight/slowdown.ts';
 import { requireRestartMeans, restartsOf } from './restarts.ts';
 import { surveyAgain } from './survey-again.ts';
 import { Tally } from './tally.ts';
+import type { SeenFailovers } from './undone-failovers.ts';
 
 interface RunContext extends Context {
   /** The operator wants slots repaired although another process moves them. */
@@ -64,6 +65,8 @@ interface RunContext extends Context {
   readonly left?: readonly LeftEvidence[];
   /** The masters to which an earlier run of the plan has moved slots. */
   readonly earlierTargets?: readonly NodeRef[];
+  /** Those since the plan was made. */
+  readonly seenFailovers?: SeenFailovers;
 }
 
 /**
@@ -207,7 +210,9 @@ async function* runApproved(
     );
     const volatileIds = volatile.map(({ target }) => target.id);
     // The keys are counted before an error is thrown.
-    await execute(plan, running, volatileIds).catch((error: unknown) => (tally.failure = error));
+    await execute(plan, running, volatileIds, context.seenFailovers).catch(
+      (error: unknown) => (tally.failure = error),
+    );
     refuseExpired(claim);
     yield* unsettledRules(rulesInTransit?.pending ?? [], plan).map(warning);
     if (!tally.isComplete) yield* leftoverWarnings(evidence);

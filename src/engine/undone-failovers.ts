@@ -27,6 +27,10 @@ interface Seen extends Succession {
 export class SeenFailovers {
   readonly #seen: Seen[] = [];
 
+  get isEmpty(): boolean {
+    return this.#seen.length === 0;
+  }
+
   /** For the first survey that shows it. */
   add(succession: Succession, topology: Topology): void {
     const { runId, replication } = nodeById(topology, succession.master.id)?.view ?? {};

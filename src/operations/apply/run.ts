@@ -21,6 +21,7 @@ import { surveyAfterElections } from '../../engine/elections.ts';
 import { successionNote } from '../../engine/master-tracker.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
+import { SeenFailovers } from '../../engine/undone-failovers.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { membersOf, withContext } from '../../engine/with-context.ts';
 import type { LeftEvidence } from '../../move/journal/folder.ts';
@@ -100,21 +101,25 @@ async function* runWithSuccessors(
   context: Context & ApplyOptions,
 ): AsyncGenerator<TribEvent, Finished> {
   const successions = given.operation === 'create' ? [] : successionsIn(given.steps, given, found);
-  for (const succession of successions) yield successionNote(succession);
+  const seenFailovers = new SeenFailovers();
+  for (const succession of successions) {
+    seenFailovers.add(succession, found);
+    yield successionNote(succession);
+  }
   const topology = withSuccessions(found, successions);
   const plan = followFailovers(given, topology);
   yield* describeDropped(given, plan, topology).map(warning);
   const left = leftEvidence(plan, topology, context).filter(
     (one) => context.recoversAll === true || isOfPlan(one, given),
   );
-  return yield* runRest(plan, topology, { ...context, left });
+  return yield* runRest(plan, topology, { ...context, left, seenFailovers });
 }
 
 /** Begins with the steps that the evidence of earlier runs calls for. */
 async function* runRest(
   plan: Plan,
   topology: Topology,
-  context: Context & { readonly left: readonly LeftEvidence[] },
+  context: Context & { readonly left: readonly LeftEvidence[]; readonly seenFailovers: SeenFailovers },
 ): AsyncGenerator<TribEvent, Finished> {
   refuseWhileReplicaIsAhead(context.left, topology);
   const { putBacks, deletions } = await recoverySteps(context.left, plan, topology, context);

@@ -229,6 +229,23 @@ it('A target that wins its shard back from its successor is no success', async (
   ]);
 });
 
+it('resume also notices that, if the failover came before it', async () => {
+  const { cluster, target, move, run } = await start();
+  const successor = cluster.replicasOf(target)[0] as Server;
+  await move([], 2, async (trib) => trib.kill('SIGKILL'));
+  const reconnect = cluster.isolate(target);
+  target.pause();
+  await world().sleep(3 * cluster.nodeTimeoutMs);
+  void whenSent(successor, /IMPORTING/, () => {
+    target.core.state.myself.configEpoch = 100;
+    reconnect();
+  });
+  expect(await run('resume', '--yes')).toEqual({
+    code: 1,
+    text: expect.stringContaining('has followed it again'),
+  });
+});
+
 it.each(['redis-7.0', 'valkey-8.1'] as const)(
   'On %s, a target that takes slots while it is cut off cannot win against its successor',
   async (version) => {
