@@ -28,7 +28,7 @@ import { targetForSource } from '../transfer/migrate/target-for-source.ts';
 import { readsFormatOf } from '../transfer/readable/format.ts';
 import type { MoveContext } from './context.ts';
 import { readStates, type SlotState, type Traits, traitsOf, type Views } from './protocol.ts';
-import { reclaimSlots } from './recovery/reclaim.ts';
+import { reclaimSlots, refuseBesideOnlyCopy } from './recovery/reclaim.ts';
 
 /**
  * Source and target. Their connections belong to this move alone, so that closing them aborts commands that wait for
@@ -174,6 +174,7 @@ async function surveyEnds({ step, source, target }: Connected, context: MoveCont
   const found = { views: { source: ofSource, target: ofTarget }, infos: { sourceInfo, targetInfo }, others };
   const unclaimed = unclaimedSlots(step, found.views);
   if (unclaimed.length > 0) {
+    await refuseBesideOnlyCopy({ step, target }, ofSource, unclaimed, context);
     await reclaimSlots({ step, target }, unclaimed, context);
     return {
       ...found,

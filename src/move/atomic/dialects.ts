@@ -4,6 +4,7 @@
  * https://redis.io/commands/cluster-migration.
  */
 import type { Command } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
 import type { Clock } from '../../core/clock.ts';
 import { poll } from '../../core/poll.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
@@ -61,14 +62,21 @@ const redis: Dialect = {
 
 export const dialects: readonly Dialect[] = [valkey, redis];
 
-/** Valkey cannot cancel a single migration, only all that the source exports. So this waits until none hands over. */
+/** Of Valkey's dialect. Empty on any other server. */
+export async function runningExports(source: NodeClient): Promise<SlotMigration[]> {
+  const [list] = await source.pipeline([migrationLists.valkey.command], { repeatable: true });
+  const all = parseMigrations('valkey', Array.isArray(list) ? list : []);
+  return all.filter((migration) => migration.operation === 'export' && isUnderWay(migration));
+}
+
+/** Returns the exports that run then. */
+export function untilNoneHandsOver(source: NodeClient, clock: Clock): Promise<SlotMigration[]> {
+  return poll(() => runningExports(source), { clock, until: (running) => !running.some(isHandingOver) });
+}
+
+/** Valkey cannot cancel a single migration, only all that the source exports. */
 async function cancelExports({ source }: TaskEnds, { id }: SlotMigration, clock: Clock): Promise<void> {
-  const listRunning = async (): Promise<SlotMigration[]> => {
-    const [list] = await source.pipeline([migrationLists.valkey.command], { repeatable: true });
-    return parseMigrations('valkey', Array.isArray(list) ? list : []).filter(isUnderWay);
-  };
-  const running = await poll(listRunning, { clock, until: (all) => !all.some(isHandingOver) });
-  if (running.some((migration) => migration.id === id))
+  if ((await untilNoneHandsOver(source, clock)).some((migration) => migration.id === id))
     await source.callUnless(['CLUSTER', 'CANCELSLOTMIGRATIONS'], hasNothingToCancel);
 }
 

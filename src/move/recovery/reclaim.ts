@@ -1,9 +1,22 @@
 /** Lets the target of a move claim slots that the source has let go, if it has missed or lost that claim. */
+import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
-import { rangesOf } from '../../protocol/slots/slot-set.ts';
+import { peerOfLine } from '../../client/peer.ts';
+import { advice } from '../../core/advice.ts';
+import { sumOf } from '../../core/collections.ts';
+import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
+import { type MoveSlots, nameOfRef } from '../../plan/plan.ts';
+import { nameSlots, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
+import { countKeys } from '../../survey/slot-keys.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
 import type { MoveContext } from '../context.ts';
 import { commandsOf, type Move } from '../protocol.ts';
+
+const answering = { timeoutMs: 1000, waitMs: 0 };
 
 /** Their keys may have gone with the claim, so the evidence notes them first. Throws a TribError. */
 export async function reclaimSlots(
@@ -15,4 +28,33 @@ export async function reclaimSlots(
   if (evidence.legs.length > 0)
     evidence.add({ type: 'unclaimed', slots: rangesOf(slots.toSorted((a, b) => a - b)) });
   await sendAll(target, commandsOf('reclaim', step, slots).commands);
+}
+
+/**
+ * A replica that is promoted during an atomic import drops its keys. If the source has let go of the slots after that, only the
+ * former target has them, and deletes them when it loses its claim. `lines`: the view of the source. Throws a TribError ("unsafe").
+ */
+export async function refuseBesideOnlyCopy(
+  { step, target }: { readonly step: MoveSlots; readonly target: NodeClient },
+  lines: readonly NodeLine[],
+  slots: readonly number[],
+  { pool }: Pick<MoveContext, 'pool'>,
+): Promise<void> {
+  for (const line of lines.filter(({ id }) => step.formerIds?.includes(id))) {
+    const former = pool.at(peerOfLine(line));
+    if (new SlotSet(slots).within(line.slots).size === 0) continue;
+    const own = await fetchOwnNode(former, answering).catch(ifFailed(undefined));
+    const claimed = [...new SlotSet(slots).within(own?.slots ?? [])];
+    if (claimed.length === 0 || sumOf(await countKeys(target, claimed)) > 0) continue;
+    const keys = sumOf(await countKeys(former, claimed));
+    if (keys === 0) continue;
+    const [name, heir] = [formatAddress(former.address), nameOfRef(step.target)];
+    throw new TribError(
+      'unsafe',
+      `${name} was replaced by ${heir}, but has taken ${nameSlots(claimed)}, and has the only copy of their ${counted(keys, 'key')}.`,
+      {
+        hint: `Do not stop that server. Once it reaches the other nodes, this moves the keys to ${heir}: ${advice`trib resume ${heir}`}`,
+      },
+    );
+  }
 }

@@ -13,13 +13,15 @@ import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { isHandingOver } from '../../protocol/text/slot-migrations.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
+import { runningExports, untilNoneHandsOver } from '../atomic/dialects.ts';
 import { clearEarlierTasks } from '../atomic/tasks.ts';
 import type { MoveContext } from '../context.ts';
 import { Driver } from '../driver.ts';
-import type { Ends } from '../ends.ts';
-import { outrankFormerTarget, raiseOtherTargets } from '../epochs.ts';
+import { EndChanged, type Ends } from '../ends.ts';
+import { liveReplicaIn, outrankFormerTarget, raiseOtherTargets } from '../epochs.ts';
 import { isHalfMoved, isTaken, type SlotState, setSlots, type Views } from '../protocol.ts';
 import { MoveStopped } from '../stop.ts';
 import { auditMoves, auditSlots, failedIn } from '../verdict/audit.ts';
@@ -72,24 +74,20 @@ export async function recover(
     halfMoved.filter((slot) => !migrating.has(slot)),
     context,
   );
-  const outrank = async (): Promise<void> => {
-    await context.turn?.take('exclusive');
-    await outrankFormerTarget(ends, context);
-    await raiseOtherTargets(ends, formerTargets(ends, views.target, context), views.target, context);
-  };
   // On Valkey, each SETSLOT waits for a silent replica of the source, and the former target could return meanwhile.
   const isUrgent =
     ends.traits.takesUnclaimed &&
     formerTargets(ends, views.target, context).length > 0 &&
     ![...states.values()].some((state) => isTaken(state) || state === 'refilled');
-  if (isUrgent) await outrank();
+  if (isUrgent) await outrank(ends, views, context);
   await drive('importing', 'taken', 'known');
   await disconnectFormerSources(ends, views.target, context);
   await warnOfHungSources(ends, halfMoved, context);
   await warnOfOldCopies(ends, halfMoved, context);
 
   const hasFormer = formerMasters(step, views.target).length > 0;
-  if (hasFormer && !isUrgent && ![...states.values()].includes('refilled')) await outrank();
+  if (hasFormer && !isUrgent && ![...states.values()].includes('refilled'))
+    await outrank(ends, views, context);
   // The failure may also have cost keys of earlier steps. So may one of another target, while no run was watching.
   const { evidence } = context;
   if (failedIn(ends, evidence.legs, context).length > 0 || evidence.legs.some((leg) => !evidence.isOwn(leg)))
@@ -105,6 +103,24 @@ export async function recover(
       : [];
   for (const [slot, state] of states) if (state === 'released' || held.includes(slot)) states.delete(slot);
   return held;
+}
+
+/**
+ * A Valkey source that is handing over yields to its former target whatever their epochs. With a higher one, that target would
+ * yield to the source too, and both would delete the keys. So a replica helps out then, and a new attempt follows the hand-over.
+ */
+async function outrank(ends: Ends, views: Views, context: MoveContext): Promise<void> {
+  const { step, source } = ends;
+  await context.turn?.take('exclusive');
+  const isPaused = (await runningExports(source)).some(isHandingOver);
+  const helper = isPaused
+    ? await liveReplicaIn(views.target, context)
+    : { node: step.source, client: source };
+  if (helper !== undefined) await outrankFormerTarget(ends, helper, context);
+  await raiseOtherTargets(ends, formerTargets(ends, views.target, context), views.target, context);
+  if (!isPaused) return;
+  await untilNoneHandsOver(source, context.clock);
+  throw new EndChanged(`${nameOfRef(step.source)} has ended a hand-over.`);
 }
 
 /** Opening their slots would show these keys to clients. */

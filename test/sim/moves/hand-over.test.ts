@@ -1,5 +1,7 @@
 /** The target of an atomic migration stalls at the hand-over for longer than its source pauses writes. */
 import { describe, expect, it } from 'vitest';
+import type { ClusterNode } from '../../../src/node/cluster/bus/cluster-node.ts';
+import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import type { Child } from '../world/world.ts';
@@ -175,4 +177,56 @@ it.each<[string, Stall]>([
 ])('resume reports nothing if %s', async (_, how) => {
   const { run } = await stall({ ...how, killsTrib: true });
   expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
+});
+
+describe('The target is replaced while its source still hands over', () => {
+  async function replaced() {
+    const scene = await start({ version: 'valkey-9.1', nodeTimeoutMs: 2000 });
+    const { cluster, target, third } = scene;
+    const heir = cluster.replicasOf(target)[0] as Server;
+    const trib = startTrib(world(), [
+      'reshard',
+      third.address,
+      '--range=0-3',
+      '--to',
+      target.address,
+      '--yes',
+    ]);
+    const reconnect = await whenArrives(
+      () => cluster.ownersOf(0).includes(target),
+      () => cluster.isolate(target),
+    );
+    const untilElected = async (): Promise<void> => {
+      while (heir.role !== 'master') await world().sleep(50);
+    };
+    return { ...scene, heir, trib, reconnect, untilElected };
+  }
+  const epochOf = (node: Server): number => node.core.state.myself.configEpoch;
+
+  it('trib raises the epoch of the successor, but not that of the source, which would cost both copies', async () => {
+    const { source, target, heir, trib, untilElected } = await replaced();
+    const before = epochOf(source);
+    await untilElected();
+    await world().sleep(2000);
+    expect([epochOf(source), epochOf(heir) > epochOf(target)]).toEqual([before, true]);
+    expect([(await trib.exited).code, await heir.call('DBSIZE')]).toEqual([0, 80]);
+  });
+
+  it('the successor does not claim slots whose only copy is on the former target', async () => {
+    const { source, target, heir, trib, untilElected } = await replaced();
+    await untilElected();
+    await world().sleep(1000);
+    // As if the claim of the former target had reached the source alone.
+    const { state } = source.core;
+    for (const slot of [0, 1, 2, 3]) {
+      state.deleteSlot(slot);
+      state.addSlot(state.node(target.id) as ClusterNode, slot);
+    }
+    const { code, stderr } = await trib.exited;
+    expect([code === 0, stderr]).toEqual([
+      false,
+      expect.stringContaining('has the only copy of their 80 keys'),
+    ]);
+    expect(heir.core.state.myself.slots.has(0)).toBe(false);
+  });
 });
