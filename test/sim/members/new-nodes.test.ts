@@ -1,7 +1,7 @@
 /** A machine fails while a plan adds a node. */
 import { describe, expect, it } from 'vitest';
 import { until } from '../../helpers/servers/servers.ts';
-import { stallAt, whenSent } from '../moves/faults.ts';
+import { stallAt, whenArrives, whenSent } from '../moves/faults.ts';
 import { keyOf, start } from '../moves/four-slots.ts';
 import { type Cluster, slotCount } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
@@ -92,6 +92,26 @@ describe('A plan that adds a node', () => {
     });
     return { spare, ...(await scene.run('replace-node', scene.source.address, spare.address, '--yes')) };
   }
+
+  it('doubts a promotion that no run has watched, if the old master has gone on alone', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, third, run } = await start({ spares: 1, nodeTimeoutMs: 30_000 });
+    const spare = cluster.spares[0] as Server;
+    const trib = startTrib(world, ['replace-node', third.address, source.address, spare.address, '--yes']);
+    const reconnect = await whenArrives(
+      () => cluster.ownersOf(0).includes(spare),
+      () => cluster.isolate(spare),
+    );
+    trib.kill('SIGKILL');
+    await source.call('SET', keyOf(0, 0), 'new');
+    reconnect();
+    await world.sleep(20_000);
+    expect(await run('resume', '--yes')).toEqual({
+      code: 1,
+      text: expect.stringMatching(/whether writes were lost.*--allow-data-loss/s),
+    });
+    expect(await run('resume', '--yes', '--allow-data-loss')).toMatchObject({ code: 0 });
+  });
 
   it('keeps the old master if the new one has become a replica, until resume has promoted it again', async () => {
     const world = currentWorld() as World;
