@@ -6,6 +6,7 @@ import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import { type MoveSlots, nameOfRef } from '../../plan/plan.ts';
 import { nameSlots, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -17,6 +18,8 @@ import type { MoveContext } from '../context.ts';
 import { commandsOf, type Move } from '../protocol.ts';
 
 const answering = { timeoutMs: 1000, waitMs: 0 };
+/** The source may have heard of the claim just now. trib asks a node that was silent again after 5 s. */
+const returnWithinMs = 7000;
 
 /** Their keys may have gone with the claim, so the evidence notes them first. Throws a TribError. */
 export async function reclaimSlots(
@@ -25,6 +28,15 @@ export async function reclaimSlots(
   { evidence }: Pick<MoveContext, 'evidence'>,
 ): Promise<void> {
   if (slots.length === 0) return;
+  // An atomic migration can end after a verdict that has found its keys on the source.
+  for (const leg of evidence.legs.filter(({ engine }) => engine === 'atomic')) {
+    const entries = slots.flatMap((slot) => evidence.get(slot) ?? []);
+    const unsent = entries.filter(({ legId, fromOffset }) => legId === leg.id && fromOffset === undefined);
+    evidence.record(
+      leg,
+      unsent.map((entry) => ({ ...entry, fromOffset: 0 })),
+    );
+  }
   if (evidence.legs.length > 0)
     evidence.add({ type: 'unclaimed', slots: rangesOf(slots.toSorted((a, b) => a - b)) });
   await sendAll(target, commandsOf('reclaim', step, slots).commands);
@@ -38,15 +50,19 @@ export async function refuseBesideOnlyCopy(
   { step, target }: { readonly step: MoveSlots; readonly target: NodeClient },
   lines: readonly NodeLine[],
   slots: readonly number[],
-  { pool }: Pick<MoveContext, 'pool'>,
+  { pool, clock, evidence }: Pick<MoveContext, 'pool' | 'clock' | 'evidence'>,
 ): Promise<void> {
   for (const line of lines.filter(({ id }) => step.formerIds?.includes(id))) {
     const former = pool.at(peerOfLine(line));
-    if (new SlotSet(slots).within(line.slots).size === 0) continue;
-    const own = await fetchOwnNode(former, answering).catch(ifFailed(undefined));
-    const claimed = [...new SlotSet(slots).within(own?.slots ?? [])];
-    if (claimed.length === 0 || sumOf(await countKeys(target, claimed)) > 0) continue;
-    const keys = sumOf(await countKeys(former, claimed));
+    const given = new SlotSet(slots).within(line.slots);
+    if (given.size === 0 || sumOf(await countKeys(target, [...given])) > 0) continue;
+    const mayReturn = evidence.handOvers.some((handOver) => handOver.target.id === line.id);
+    const own = await poll(() => fetchOwnNode(former, answering).catch(ifFailed(undefined)), {
+      clock,
+      timeoutMs: mayReturn ? returnWithinMs : 0,
+    });
+    const claimed = [...given.within(own?.slots ?? [])];
+    const keys = claimed.length === 0 ? 0 : sumOf(await countKeys(former, claimed));
     if (keys === 0) continue;
     const [name, heir] = [formatAddress(former.address), nameOfRef(step.target)];
     throw new TribError(

@@ -157,7 +157,7 @@ export function describeLateImport({ source, target, slots }: HandOver): Damage 
 export function describeLateHandOver({ source, target, slots }: HandOver, isSeen: boolean): Damage {
   const [giver, taker, which] = [nameOfRef(source), nameOfRef(target), nameSlots(SlotSet.fromRanges(slots))];
   const message = isSeen
-    ? `Writes to ${which} may be lost: ${taker} stalled at the hand-over, and took the slots after ${giver} had accepted writes again.`
+    ? `Writes to ${which} may be lost: the hand-over stalled, and ${taker} took the slots after ${giver} had accepted writes again.`
     : `trib cannot tell whether writes were lost in ${which}: ${taker} may have taken them after ${giver} had accepted writes again.`;
   const hint = `The log of ${giver} shows whether and when its pause ran out. Only its append only file, if it has one, has the writes from then until the hand-over.`;
   return damageOf('unknown', { missing: 0, slots, names: [] }, message, hint);

@@ -212,21 +212,41 @@ describe('The target is replaced while its source still hands over', () => {
     expect([(await trib.exited).code, await heir.call('DBSIZE')]).toEqual([0, 80]);
   });
 
-  it('the successor does not claim slots whose only copy is on the former target', async () => {
-    const { source, target, heir, trib, untilElected } = await replaced();
-    await untilElected();
+  /** As if the claim of the former target had reached the source alone, after the election. */
+  async function yielded(beforeThat: (target: Server) => void = () => {}) {
+    const scene = await replaced();
+    const { state } = scene.source.core;
+    await scene.untilElected();
     await world().sleep(1000);
-    // As if the claim of the former target had reached the source alone.
-    const { state } = source.core;
+    beforeThat(scene.target);
     for (const slot of [0, 1, 2, 3]) {
       state.deleteSlot(slot);
-      state.addSlot(state.node(target.id) as ClusterNode, slot);
+      state.addSlot(state.node(scene.target.id) as ClusterNode, slot);
     }
-    const { code, stderr } = await trib.exited;
-    expect([code === 0, stderr]).toEqual([
-      false,
-      expect.stringContaining('has the only copy of their 80 keys'),
-    ]);
-    expect(heir.core.state.myself.slots.has(0)).toBe(false);
+    const { code, stderr } = await scene.trib.exited;
+    return { code, stderr, isClaimed: scene.heir.core.state.myself.slots.has(0) };
+  }
+
+  it.each([0, 4000])(
+    'the successor does not claim slots whose only copy is on a former target that answers after %i ms',
+    async (ms) => {
+      const stallFor = (target: Server): void => {
+        target.pause();
+        world().scheduler.after(ms, () => target.resume());
+      };
+      expect(await yielded(stallFor)).toEqual({
+        code: 5,
+        stderr: expect.stringContaining('has the only copy of their 80 keys'),
+        isClaimed: false,
+      });
+    },
+  );
+
+  it('trib reports the keys if that target is dead', async () => {
+    expect(await yielded((target) => target.cutPower())).toEqual({
+      code: 1,
+      stderr: expect.stringContaining('80 keys'),
+      isClaimed: true,
+    });
   });
 });
