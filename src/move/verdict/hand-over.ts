@@ -1,13 +1,21 @@
 /** Lets the node that replaces a master answer for its keys: judges the restarts of both, and has it save if it has no file. */
 
 import { ifFailed } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
 import { disklessLoad, keepsCopyOnDisk } from '../../cluster/persistence.ts';
 import { nodeById } from '../../cluster/topology.ts';
 import type { StepOf } from '../../plan/steps/kinds.ts';
-import { hasAppendOnlyFile, type InfoFields, infoKeyCount, infoNumber } from '../../protocol/text/info.ts';
+import {
+  commandStats,
+  hasAppendOnlyFile,
+  type InfoFields,
+  infoKeyCount,
+  infoNumber,
+} from '../../protocol/text/info.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { infoOnceLoaded } from '../../survey/once-loaded.ts';
+import { askInfo } from '../../survey/removals.ts';
 import type { MoveContext } from '../context.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { Holding } from '../journal/records.ts';
@@ -38,8 +46,7 @@ export async function handingOver<Result>(
   if (copy !== undefined && hasRestarted(copy, now))
     recordRestartInHandOver({ ...copy, slots }, now, keys, evidence);
   else auditFormer(former, ofFormer, now, evidence);
-  // After a clean hand-over, the former master continues the stream of its successor.
-  if (result === 'already' && allowDataLoss !== true && (infoNumber(now, 'sync_partial_err') ?? 0) > 0)
+  if (result === 'already' && allowDataLoss !== true && (await hasRefusedFormerStream(successor)))
     evidence.add({ type: 'damage', damage: describeDivergence({ master, replica: node, slots }) });
   const replicas = [master, ...(former?.replicas ?? [])].filter(({ id }) => id !== node.id);
   evidence.setHoldings([
@@ -50,6 +57,12 @@ export async function handingOver<Result>(
   // The reset of the former master empties its files.
   if (keys > 0 && !hasAppendOnlyFile(now) && !keepsCopyOnDisk(settings)) evidence.earlierTargets.push(node);
   return result;
+}
+
+/** After a clean hand-over, the former master continues the stream of its successor. After a restart of that, no replica can. */
+async function hasRefusedFormerStream(successor: NodeClient): Promise<boolean> {
+  const info = (await askInfo(successor)) ?? new Map();
+  return commandStats(info).has('cluster|failover') && (infoNumber(info, 'sync_partial_err') ?? 0) > 0;
 }
 
 /** Call it right after the promotion. */

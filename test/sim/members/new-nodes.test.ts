@@ -113,6 +113,20 @@ describe('A plan that adds a node', () => {
     expect(await run('resume', '--yes', '--allow-data-loss')).toMatchObject({ code: 0 });
   });
 
+  it('has no such doubt if the new master has restarted, which the first run reports', async () => {
+    const scene = await start({ spares: 1, nodeTimeoutMs: 30_000 });
+    const { code } = await atPromotion(scene, async (node) => {
+      await whenSent(node, /\nNODES\r/, () => node.parts.cluster?.saveConfig());
+      await node.crash();
+      await node.boot();
+    });
+    await (currentWorld() as World).sleep(20_000);
+    expect([code, (await scene.run('resume', '--yes')).text]).toEqual([
+      1,
+      expect.not.stringContaining('no run was watching'),
+    ]);
+  });
+
   it('keeps the old master if the new one has become a replica, until resume has promoted it again', async () => {
     const world = currentWorld() as World;
     const { cluster, source, run } = await start({ spares: 1, nodeTimeoutMs: 2000 });
