@@ -4,7 +4,7 @@
  */
 
 import { ConnectionLost, ifExpected } from '../client/command.ts';
-import type { Outcome } from '../context/context.ts';
+import { type Outcome, uninterruptible } from '../context/context.ts';
 import type { TribEvent } from '../context/events.ts';
 import { KeysDropped } from '../context/guards/stops.ts';
 import { TribError } from '../core/errors.ts';
@@ -57,7 +57,12 @@ export async function moveSlots(given: MoveSlots, context: MoveContext): Promise
       return outcome === 'already' && (step.formerIds !== undefined || returns > 0) ? 'done' : outcome;
     } catch (thrown) {
       const error = await unlessFinal(thrown, step, context);
-      const next = await context.failovers.followFailure(step, context);
+      // A target that has failed at its hand-over can win its shard back, unless the next attempt outranks it.
+      const isHandingOver = context.evidence.handOvers.some(({ target }) => target.id === step.target.id);
+      const next = await context.failovers.followFailure(
+        step,
+        isHandingOver ? uninterruptible(context) : context,
+      );
       if (next === undefined) return 'done';
       if (next !== step) step = next;
       else if (error instanceof AtomicMigrationFailed) moving = fallBackToMigrate(error, moving);

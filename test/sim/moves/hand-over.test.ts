@@ -212,6 +212,15 @@ describe('The target is replaced while its source still hands over', () => {
     expect([(await trib.exited).code, await heir.call('DBSIZE')]).toEqual([0, 80]);
   });
 
+  it('trib also raises it after Ctrl-C', async () => {
+    const { target, heir, trib, untilElected } = await replaced();
+    target.pause();
+    await world().sleep(500);
+    trib.kill('SIGINT');
+    await Promise.all([trib.exited, untilElected()]);
+    expect(epochOf(heir)).toBeGreaterThan(epochOf(target));
+  });
+
   /** As if the claim of the former target had reached the source alone, after the election. */
   async function yielded(beforeThat: (target: Server) => void = () => {}) {
     const scene = await replaced();
