@@ -45,7 +45,7 @@ export interface Helper {
   readonly client: NodeClient;
 }
 
-/** One may have failed with the target, and have no mark yet. */
+/** The first that answers: a replica may have failed together with the target, and have no mark yet. */
 export async function liveReplicaIn(
   lines: readonly NodeLine[],
   { pool }: StepContext,
@@ -64,8 +64,8 @@ export async function liveReplicaIn(
 
 /**
  * A target that fails right after it has taken a slot can have an epoch that no other node knows of, and its successor is
- * elected with the same one. When it returns, it may then win all its slots back, with its old data. So both masters go beyond
- * that epoch. No slot may be "taken" meanwhile: the source would get it back.
+ * elected with the same one. When it returns, it may then win all its slots back, with its old data. So the successor and the
+ * helper go beyond that epoch. No slot may be "taken" meanwhile: the source would get it back.
  */
 export async function outrankFormerTarget(
   { step, target }: Ends,
@@ -75,7 +75,7 @@ export async function outrankFormerTarget(
   const bump = (one: NodeClient) => one.callOrFail(bumpEpoch).catch(ifFailed(undefined));
   const ownEpoch = async (): Promise<number> => (await fetchOwnNode(target))?.configEpoch ?? 0;
   const goal = (await ownEpoch()) + 2;
-  // If the source has the same epoch as the successor, the first round only resolves that collision.
+  // If the helper has the same epoch as the successor, the first round only resolves that collision.
   for (let round = 0; round < 2 && (await ownEpoch()) < goal; round++) {
     const before = await ownEpoch();
     if ((await bump(client)) === undefined) return;

@@ -58,10 +58,10 @@ export async function moveSlots(given: MoveSlots, context: MoveContext): Promise
     } catch (thrown) {
       const error = await unlessFinal(thrown, step, context);
       // A target that has failed at its hand-over can win its shard back, unless the next attempt outranks it.
-      const isHandingOver = context.evidence.handOvers.some(({ target }) => target.id === step.target.id);
+      const mayHaveTaken = context.evidence.handOvers.some(({ target }) => target.id === step.target.id);
       const next = await context.failovers.followFailure(
         step,
-        isHandingOver ? uninterruptible(context) : context,
+        mayHaveTaken ? uninterruptible(context) : context,
       );
       if (next === undefined) return 'done';
       if (next !== step) step = next;

@@ -1,5 +1,5 @@
 /**
- * Builds the commands for atomic slot migration in both dialects: Valkey 9 starts it on the source (CLUSTER
+ * Starts and cancels atomic slot migrations in both dialects: Valkey 9 starts it on the source (CLUSTER
  * MIGRATESLOTS), Redis 8.4 on the target (CLUSTER MIGRATION IMPORT). Source: valkey cluster_migrateslots.c,
  * https://redis.io/commands/cluster-migration.
  */

@@ -8,6 +8,15 @@ import { until } from '../../helpers/servers/servers.ts';
 import { infoOf } from '../../sync/scene.ts';
 
 const keyOf = (index: number): string => `{${slotTags()[0]}}${index}`;
+const moveOf = (seed: TestNode, target: TestNode): string[] => [
+  'reshard',
+  seed.address,
+  '--range=0',
+  '--to',
+  target.id,
+  '--engine=atomic',
+  '--yes',
+];
 
 describeOn(['redis-8.8'], (engine) => {
   it.each(['runs', 'is killed, and resumes'])(
@@ -24,7 +33,7 @@ describeOn(['redis-8.8'], (engine) => {
         String(await target.call('CLUSTER', 'MIGRATION', 'STATUS', 'ALL')).includes(
           ',state,accumulate-buffer,',
         );
-      const move = ['reshard', target.address, '--range=0', '--to', target.id, '--engine=atomic', '--yes'];
+      const move = moveOf(target, target);
       const moving = fate === 'runs' ? trib(move) : signalled(move, 'SIGKILL', isImporting);
       await (fate === 'runs' ? until(isImporting, 'the snapshot') : moving);
       const pid = Number(await infoOf(source, 'process_id'));
@@ -61,7 +70,7 @@ describeOn(['redis-8.8'], (engine) => {
     const heir = cluster.replicasOf(source)[0] as TestNode;
     await source.send(Array.from({ length: 5 }, (_, at) => ['SET', keyOf(at), at]));
     await source.call('CONFIG', 'SET', 'rdb-key-save-delay', 200_000);
-    const move = ['reshard', target.address, '--range=0', '--to', target.id, '--engine=atomic', '--yes'];
+    const move = moveOf(target, target);
     const has = (node: TestNode, state: string) => async () =>
       String(await node.call('CLUSTER', 'MIGRATION', 'STATUS', 'ALL')).includes(`,state,${state},`);
     await signalled(move, 'SIGKILL', has(target, 'accumulate-buffer'));
@@ -85,15 +94,7 @@ describeOn(['redis-8.8'], (engine) => {
     const [source, target] = cluster.masters as [TestNode, TestNode];
     await source.call('SET', keyOf(0), 'old');
     await target.call('DEBUG', 'ASM-FAILPOINT', 'import-main-channel', 'takeover');
-    const moving = trib([
-      'reshard',
-      source.address,
-      '--range=0',
-      '--to',
-      target.id,
-      '--engine=atomic',
-      '--yes',
-    ]);
+    const moving = trib(moveOf(source, target));
     const status = async () => String(await target.call('CLUSTER', 'MIGRATION', 'STATUS', 'ALL'));
     await until(async () => (await status()).includes(',state,canceled,'), 'the cancel');
     await target.call('DEBUG', 'ASM-FAILPOINT', '', '');
@@ -105,15 +106,7 @@ describeOn(['redis-8.8'], (engine) => {
     const [source, target] = cluster.masters as [TestNode, TestNode];
     await source.send(Array.from({ length: 50 }, (_, at) => ['SET', keyOf(at), at]));
     await source.call('CONFIG', 'SET', 'rdb-key-save-delay', 1_000_000);
-    const moving = trib([
-      'reshard',
-      source.address,
-      '--range=0',
-      '--to',
-      target.id,
-      '--engine=atomic',
-      '--yes',
-    ]);
+    const moving = trib(moveOf(source, target));
     const status = async () => String(await target.call('CLUSTER', 'MIGRATION', 'STATUS', 'ALL'));
     await until(async () => (await status()).includes(',state,accumulate-buffer,'), 'the snapshot');
     await target.call('ACL', 'SETUSER', 'default', '-cluster|migration');

@@ -55,6 +55,9 @@ async function stall({ ms, range = '0-3', killsTrib = false, writes = true, besi
   return { ...scene, first: { code, text: stdout + stderr } };
 }
 
+const startMove = (seed: Server, target: Server): Child =>
+  startTrib(world(), ['reshard', seed.address, '--range=0-3', '--to', target.address, '--yes']);
+
 const reportsLoss = { code: 1, text: expect.stringContaining('Writes to slots 0-3 may be lost') };
 
 describe('A hand-over that has undone writes is reported', () => {
@@ -65,14 +68,7 @@ describe('A hand-over that has undone writes is reported', () => {
 
   it('also after Ctrl-C', async () => {
     const { source, target, third } = await start({ version: 'valkey-9.1', nodeTimeoutMs: 30_000 });
-    const trib = startTrib(world(), [
-      'reshard',
-      third.address,
-      '--range=0-3',
-      '--to',
-      target.address,
-      '--yes',
-    ]);
+    const trib = startMove(third, target);
     const writing = whenArrives(
       (_, packet) => packet.includes('REQUEST-FAILOVER'),
       async () => {
@@ -184,14 +180,7 @@ describe('The target is replaced while its source still hands over', () => {
     const scene = await start({ version: 'valkey-9.1', nodeTimeoutMs: 2000 });
     const { cluster, target, third } = scene;
     const heir = cluster.replicasOf(target)[0] as Server;
-    const trib = startTrib(world(), [
-      'reshard',
-      third.address,
-      '--range=0-3',
-      '--to',
-      target.address,
-      '--yes',
-    ]);
+    const trib = startMove(third, target);
     const reconnect = await whenArrives(
       () => cluster.ownersOf(0).includes(target),
       () => cluster.isolate(target),
