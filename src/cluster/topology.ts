@@ -46,6 +46,7 @@ export interface NodeView {
   /** For a replica: true if the link to its master is up. */
   readonly masterLinkUp: boolean | undefined;
   readonly replication: Replication;
+  readonly statistics?: Statistics;
   readonly version: string;
   /** Brand of the server; Redis unless INFO names another. */
   readonly brand?: 'redis' | 'valkey' | undefined;
@@ -76,6 +77,14 @@ export interface MeasuredMigration extends SlotMigration {
   /** Keys in its slots. */
   readonly keys?: number | undefined;
   readonly keysSent?: number | undefined;
+}
+
+/** Counted since the start of a server, or its last CONFIG RESETSTAT. */
+export interface Statistics {
+  /** Those that it has received in elections. */
+  readonly votes: number;
+  /** The partial resynchronizations that it has refused. */
+  readonly refusedResyncs: number;
 }
 
 /** A CLIENT PAUSE. */

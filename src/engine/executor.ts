@@ -16,6 +16,7 @@ import { moveSlots } from '../move/run.ts';
 import { auditMoves, warnOfUnjudged } from '../move/verdict/audit.ts';
 import { auditFailover, handingOver } from '../move/verdict/hand-over.ts';
 import { auditRestarts } from '../move/verdict/restarts.ts';
+import { endElections } from '../move/verdict/undone-elections.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { kindOf, type StepOf, stepsOf } from '../plan/steps/kinds.ts';
@@ -61,7 +62,7 @@ import { waitServing } from '../steps/waits/wait-serving.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { MasterTracker } from './master-tracker.ts';
 import { type Pair, runConcurrently } from './side-by-side.ts';
-import type { SeenFailovers } from './undone-failovers.ts';
+import { FailoverUndone, type SeenFailovers } from './undone-failovers.ts';
 
 type Running = MoveContext & { readonly failovers: MasterTracker };
 
@@ -116,6 +117,7 @@ export async function execute(
     await secureMoves(context, false);
     await confirmNewMembers(uninterruptible(context));
   } catch (error) {
+    if (error instanceof FailoverUndone) endElections(context.evidence, error.winner.id);
     await changed.setBack(context);
     await auditHandOvers(context);
     leaveHandOvers(context);

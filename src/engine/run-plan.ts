@@ -26,6 +26,7 @@ import {
 } from '../move/recovery/earlier-runs.ts';
 import { unansweredWarnings } from '../move/recovery/unanswered.ts';
 import { holdingsOf, promotedIn } from '../move/verdict/restarts.ts';
+import { auditElections } from '../move/verdict/undone-elections.ts';
 import { describeBareRestart } from '../move/verdict/words.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
 import type { RuleResult } from '../plan/reports.ts';
@@ -174,6 +175,7 @@ async function* runApproved(
     );
     // These would take the keys that return for old copies.
     evidence.folder?.forget(superseded.filter((one) => !isOfPlan(one, plan)));
+    auditElections(evidence, present.topology);
     evidence.beginHoldings(holdingsOf(plan.steps, present.topology));
     evidence.addUnsaved(promotedIn(plan, present.topology));
 

@@ -9,12 +9,15 @@ import type { Succession } from '../plan/follow-failovers.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 
 export class FailoverUndone extends TribError {
+  readonly winner: NodeRef;
+
   constructor(successor: NodeRef, winner: NodeRef) {
     super(
       'failed',
       `${nameOfRef(successor)} had replaced ${nameOfRef(winner)}, but has followed it again. The writes that it had accepted meanwhile may be lost.`,
       { hint: 'Its log shows from when to when it was the master.' },
     );
+    this.winner = winner;
   }
 }
 

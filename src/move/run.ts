@@ -16,7 +16,7 @@ import { presenceOf } from '../survey/presence.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { KeysStay } from '../transfer/stuck-slot.ts';
 import { AtomicMigrationFailed } from './atomic/failure.ts';
-import { auditHandOvers } from './atomic/hand-overs.ts';
+import { auditHandOvers, endOvertakenHandOvers } from './atomic/hand-overs.ts';
 import { dialectFor, fallBackToMigrate, moveAtomically } from './atomic/run.ts';
 import { clearEarlierTasks } from './atomic/tasks.ts';
 import type { MoveContext } from './context.ts';
@@ -57,12 +57,8 @@ export async function moveSlots(given: MoveSlots, context: MoveContext): Promise
       return outcome === 'already' && (step.formerIds !== undefined || returns > 0) ? 'done' : outcome;
     } catch (thrown) {
       const error = await unlessFinal(thrown, step, context);
-      // A target that has failed at its hand-over can win its shard back, unless the next attempt outranks it.
-      const mayHaveTaken = context.evidence.handOvers.some(({ target }) => target.id === step.target.id);
-      const next = await context.failovers.followFailure(
-        step,
-        mayHaveTaken ? uninterruptible(context) : context,
-      );
+      // Even after Ctrl-C: a target that has failed as it took slots can win its shard back, unless the next attempt outranks it.
+      const next = await context.failovers.followFailure(step, uninterruptible(context));
       if (next === undefined) return 'done';
       if (next !== step) step = next;
       else if (error instanceof AtomicMigrationFailed) moving = fallBackToMigrate(error, moving);
@@ -99,7 +95,8 @@ async function moveBetween(
   requested: SlotSet,
   context: MoveContext,
 ): Promise<Outcome | MoveSlots | 'again'> {
-  const { ends, views, shards } = await prepareEnds(step, requested, context);
+  const recovering = step.formerIds === undefined ? context : uninterruptible(context);
+  const { ends, views, shards } = await prepareEnds(step, requested, recovering);
   // Closing the connections ends commands that wait for the former master.
   const stopWatching = context.failovers.watch(step, shards, () => {
     ends.lost.abort();
@@ -116,10 +113,11 @@ async function moveBetween(
     if (await context.failovers.deposes(step.target, runId))
       throw new EndChanged(`${nameOfRef(step.target)} has failed over.`);
     const outcome = states.size === 0 ? 'already' : 'done';
-    const held = await recover(ends, views, states, context);
+    const held = await recover(ends, views, states, recovering);
     await auditRestart(step.source.id, ends.sourceInfo, context);
     if (states.size > 0) refuseToEmptyAfterLoss(step, views, context);
     const left = states.size === 0 ? [] : await moveStates(ends, states, held.length > 0, context);
+    if (left.length === 0) endOvertakenHandOvers(step, new SlotSet(states.keys()), context);
     if (left.length + held.length === 0) return outcome;
     if (left.length === 0 && (await untilFormerTargetFollows(ends, held, context))) return 'again';
     return { ...step, slots: new SlotSet([...left, ...held]).ranges() };

@@ -16,7 +16,7 @@ import type { ClientPool } from '../client/pool.ts';
 import { isWaitedFor } from '../client/waiting.ts';
 import { isFailing } from '../cluster/merge.ts';
 import { syncingReplicas } from '../cluster/refused-writes.ts';
-import type { NodeView, Replication } from '../cluster/topology.ts';
+import type { NodeView, Replication, Statistics } from '../cluster/topology.ts';
 import { getOrAdd } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -188,6 +188,7 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
     }),
     masterLinkUp: linkStatus === undefined ? undefined : linkStatus === 'up',
     replication: replicationIn(info),
+    statistics: statisticsIn(clusterInfo, info),
     version: versionText(info),
     brand: versionOf(info).brand,
     runId: info.get('run_id'),
@@ -214,6 +215,15 @@ function withoutLink(line: NodeLine): NodeLine {
 async function refuseNonMember(client: NodeClient, { message }: ReplyError, info: InfoFields): Promise<void> {
   if (isSentinelInfo(info)) throw new IsSentinel(client.address);
   if (isClusterDisabledError(message)) throw await notClustered(client);
+}
+
+function statisticsIn(clusterInfo: InfoFields, info: InfoFields): Statistics {
+  return { votes: votesIn(clusterInfo), refusedResyncs: infoNumber(info, 'sync_partial_err') ?? 0 };
+}
+
+/** Takes CLUSTER INFO. */
+export function votesIn(info: InfoFields): number {
+  return infoNumber(info, 'cluster_stats_messages_auth-ack_received') ?? 0;
 }
 
 export function replicationIn(info: InfoFields): Replication {

@@ -12,7 +12,8 @@ import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } 
 import { commandLine } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
 import { formatRanges } from '../protocol/slots/slot-set.ts';
-import { infoCalls, infoNumber, parseInfo } from '../protocol/text/info.ts';
+import { infoCalls, parseInfo } from '../protocol/text/info.ts';
+import { votesIn } from './ask-node.ts';
 
 interface Suspect {
   readonly master: ClusterNode;
@@ -63,11 +64,7 @@ async function wasElected(pool: ClientPool, node: ClusterNode): Promise<boolean>
   const info = parseInfo(replies.join('\n'));
   const calls = infoCalls(info);
   // Before Redis 7.0, the statistics do not tell subcommands apart.
-  return (
-    (infoNumber(info, 'cluster_stats_messages_auth-ack_received') ?? 0) > 0 &&
-    calls.has('cluster|info') &&
-    !calls.has('cluster|reset')
-  );
+  return votesIn(info) > 0 && calls.has('cluster|info') && !calls.has('cluster|reset');
 }
 
 /** True if the other master can have that history from its time in this shard, which it has left by CLUSTER RESET. */

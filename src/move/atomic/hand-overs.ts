@@ -3,9 +3,10 @@
  * gone on serving them, or was replaced, and that undoes the writes in between. Both servers keep a list of their migrations.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { ifFailed } from '../../client/command.ts';
 import { warning } from '../../context/events.ts';
-import type { NodeRef } from '../../plan/plan.ts';
+import type { MoveSlots, NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type NodeLine, parseNodes } from '../../protocol/text/nodes.ts';
 import { migrationLists } from '../../protocol/text/server-replies.ts';
@@ -55,6 +56,12 @@ export function leaveHandOvers({ evidence, pool, emit }: MoveContext): void {
   }
 }
 
+/** For slots that the step has moved once more, to the successor of their target. */
+export function endOvertakenHandOvers(step: MoveSlots, moved: SlotSet, { evidence }: MoveContext): void {
+  for (const { id, target, slots } of evidence.handOvers)
+    if (step.formerIds?.includes(target.id) && moved.within(slots).size > 0) evidence.endHandOver(id);
+}
+
 async function judge(handOver: HandOver, context: MoveContext): Promise<Ruling> {
   const { source, target, slots, isInDoubt } = handOver;
   const taker = await askSide(target, handOver, context);
@@ -65,8 +72,10 @@ async function judge(handOver: HandOver, context: MoveContext): Promise<Ruling> 
   const giver = await askSide(source, handOver, context);
   if (giver === undefined) return 'source is silent';
   if (giver.task?.progress === 'done' || (giver.task === undefined && !isInDoubt)) return 'harmless';
-  // A target that is cut off has taken the slots only for itself.
-  if (!ownsAll(giver.lines, target.id, SlotSet.fromRanges(slots))) return 'open';
+  // A target that is cut off has taken the slots only for itself. One that has become a replica takes no more.
+  const heirId = ownLineOf(taker.lines)?.masterId;
+  if (!ownsAll(giver.lines, heirId ?? target.id, SlotSet.fromRanges(slots)))
+    return heirId === undefined ? 'open' : 'harmless';
   if (giver.task !== undefined && isUnderWay(giver.task)) return 'open';
   const client = context.pool.at(source);
   const info = await askInfo(client, answering.timeoutMs);
@@ -88,16 +97,16 @@ async function mayStillTake(handOver: HandOver, context: MoveContext): Promise<b
 /** Undefined if the node does not answer, or denies the list. */
 async function askSide(
   node: NodeRef,
-  { id, brand }: HandOver,
+  { id, brand, slots, source, isUnanswered }: HandOver,
   context: MoveContext,
 ): Promise<Side | undefined> {
   const asking = context.pool.at(node).pipeline([migrationLists[brand].command, clusterNodes], answering);
   const [list, nodes] = await asking.catch(ifFailed([]));
   if (!Array.isArray(list) || !Buffer.isBuffer(nodes)) return undefined;
-  return {
-    task: parseMigrations(brand, list).find((task) => task.id === id),
-    lines: parseNodes(String(nodes)),
-  };
+  // Servers list the latest first.
+  const isMeant = (task: SlotMigration): boolean =>
+    isUnanswered ? task.sourceId === source.id && isDeepStrictEqual(task.slots, slots) : task.id === id;
+  return { task: parseMigrations(brand, list).find(isMeant), lines: parseNodes(String(nodes)) };
 }
 
 /**

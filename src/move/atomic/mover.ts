@@ -105,13 +105,21 @@ export class AtomicMover {
     if (failure !== undefined) throw failure;
     // Not repeatable: the server would refuse the repetition because of the first command.
     const command = this.#dialect.start(this.#ends.step, slots);
+    const { evidence } = this.#context;
+    // A small migration can reach its hand-over before the reply arrives.
+    evidence.setHandOver({ ...this.#handOverOf({ id: this.#leg.id, slots }), slots, isUnanswered: true });
     const [before, started, after] = await this.#starter.pipeline([this.#list, command, this.#list]);
-    if (started instanceof ReplyError) throw migrationDenied(this.#ends, slots, started.message);
+    if (started instanceof ReplyError) {
+      evidence.endHandOver(this.#leg.id);
+      throw migrationDenied(this.#ends, slots, started.message);
+    }
     const known = new Set(this.#ownOf(before).map(({ id }) => id));
     const listed = isWaitedFor(after) ? await this.#listAt(this.#starter) : after;
     const migration = this.#ownOf(listed).find(
       ({ id, slots: its }) => !known.has(id) && its[0]?.first === slots[0]?.first,
     );
+    if (migration !== undefined) evidence.setHandOver(this.#handOverOf(migration));
+    evidence.endHandOver(this.#leg.id);
     if (migration === undefined)
       throw migrationFailure(this.#ends, slots, 'the server does not list the migration');
     return migration;
@@ -154,7 +162,7 @@ export class AtomicMover {
   }
 
   /** An earlier run may have recorded it. */
-  #handOverOf({ id, slots }: SlotMigration): HandOver {
+  #handOverOf({ id, slots }: Pick<SlotMigration, 'id' | 'slots'>): HandOver {
     const { source, sourceReplicas } = this.#leg;
     const earlier = this.#context.evidence.handOvers.find((one) => one.id === id);
     return (

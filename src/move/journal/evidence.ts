@@ -199,9 +199,13 @@ export class Evidence {
     });
   }
 
-  /** Keeps what an earlier run knew of a master that has restarted since. */
+  /** Keeps the statistics that an earlier run has recorded, and all that it knew of a master that has restarted since. */
   beginHoldings(holdings: readonly Holding[]): void {
-    this.setHoldings(holdings.filter(({ id, runId }) => (this.#holdings.get(id)?.runId ?? runId) === runId));
+    const begun = holdings.flatMap((holding) => {
+      const { runId, statistics = holding.statistics } = this.#holdings.get(holding.id) ?? holding;
+      return runId === holding.runId ? { ...holding, statistics } : [];
+    });
+    this.setHoldings(begun);
   }
 
   setHoldings(holdings: readonly Holding[]): void {

@@ -1,6 +1,7 @@
 /** Defines what a move records ahead of its work, so that it or a later run can tell what a failure has cost. Pure. */
 
 import * as v from 'valibot';
+import type { Statistics } from '../../cluster/topology.ts';
 import { fieldSchemas } from '../../plan/field-schemas.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
@@ -45,6 +46,8 @@ export interface Holding extends NodeRef, Reading {
   readonly keys: number;
   readonly slots: readonly SlotRange[];
   readonly replicas: readonly NodeRef[];
+  /** Its own, and those of its replicas that have answered. */
+  readonly statistics?: readonly (Statistics & Pick<Witness, 'id' | 'runId'>)[] | undefined;
   /** Of a roll-back: it imports the slots, and `keys` includes those of their owner. */
   readonly isReturn?: boolean | undefined;
 }
@@ -65,8 +68,10 @@ export interface SlotEvidence {
 
 /** An atomic migration whose end has not been judged yet. */
 export interface HandOver extends Pick<Leg, 'source' | 'sourceReplicas'> {
-  /** As both servers list it. */
+  /** As both servers list it. Until the reply that tells it has come, that of its leg. */
   readonly id: string;
+  /** Set until then. It stands for the latest migration of these slots. */
+  readonly isUnanswered?: boolean | undefined;
   readonly brand: ServerVersion['brand'];
   readonly slots: readonly SlotRange[];
   readonly target: NodeRef;
@@ -165,10 +170,14 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
     ),
     hint: text,
   });
-  const holding = v.object({ ...server, keys: count, slots, replicas: nodes, isReturn: v.optional(flag) });
+  const holding = v.object({
+    ...{ ...server, keys: count, slots, replicas: nodes, isReturn: v.optional(flag) },
+    statistics: v.optional(v.array(v.object({ id: text, runId: text, votes: count, refusedResyncs: count }))),
+  });
   const handOver = v.object({
     ...{ id: text, brand: v.picklist(['redis', 'valkey']), slots },
-    ...{ source: witness, sourceReplicas: nodes, target: node, isInDoubt: v.optional(flag) },
+    ...{ source: witness, sourceReplicas: nodes, target: node },
+    ...{ isInDoubt: v.optional(flag), isUnanswered: v.optional(flag) },
   });
   return v.variant('type', [
     v.object({ type: v.literal('leg'), leg }),
@@ -188,6 +197,12 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
 
 export function legsIn(records: readonly EvidenceRecord[]): Leg[] {
   return records.flatMap((record) => (record.type === 'leg' ? record.leg : []));
+}
+
+/** The latest of each master. */
+export function holdingsIn(records: readonly EvidenceRecord[]): Holding[] {
+  const all = records.flatMap((record) => (record.type === 'holdings' ? record.holdings : []));
+  return [...new Map(all.map((holding) => [holding.id, holding])).values()];
 }
 
 /** Those that have not ended. */

@@ -16,10 +16,18 @@ import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { Evidence } from '../journal/evidence.ts';
 import type { LeftEvidence } from '../journal/folder.ts';
 import { folderOf } from '../journal/open.ts';
-import { handOversIn, type Leftover, type Leg, legsIn, type Witness } from '../journal/records.ts';
+import {
+  handOversIn,
+  holdingsIn,
+  type Leftover,
+  type Leg,
+  legsIn,
+  type Witness,
+} from '../journal/records.ts';
 import { byShards, failedLegs, mastersOf } from '../verdict/audit.ts';
 import { examine } from '../verdict/examine.ts';
 import { Scene } from '../verdict/scene.ts';
+import { undoneElectionOf } from '../verdict/undone-elections.ts';
 import { findOldCopies, oldCopiesLeft } from './old-copies.ts';
 
 /** Those of all legs, or of one. */
@@ -86,6 +94,7 @@ export function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology)
     slotsOf(left).within(slotsOfPlan(plan).ranges()).size > 0 &&
     leftoversOf(left).every(([slot]) => slotsOfPlan(plan).has(slot)) &&
     left.records.every(({ type }) => type !== 'damage' && type !== 'unclaimed') &&
+    holdingsIn(left.records).every((holding) => undoneElectionOf(holding, topology) === undefined) &&
     legsIn(left.records).every(({ source, target }) => stands(source) && stands(target))
   );
 }

@@ -15,13 +15,15 @@ import { distinctNodes } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
 import { fetchNodes, fetchOwnNode, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { survey } from '../../survey/survey.ts';
 import { auditHandOvers } from '../atomic/hand-overs.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged } from '../ends.ts';
-import type { Holding, Leg } from '../journal/records.ts';
+import { type Holding, type Leg, membersOf } from '../journal/records.ts';
 import { auditMoves, failedLegs } from '../verdict/audit.ts';
 import { isIntact } from '../verdict/judge.ts';
 import { auditRestarts, holdingInInfo } from '../verdict/restarts.ts';
+import { auditElections } from '../verdict/undone-elections.ts';
 import { findOldCopies, oldCopiesLeft, recordTransfers } from './old-copies.ts';
 import { Disk, NotSaved, saveTarget } from './save-target.ts';
 
@@ -43,6 +45,7 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
   const { evidence } = context;
   let [unjudged, settled, unsaved]: [Leg[], Leg[], Holding[]] = [[], [], []];
   await auditHandOvers(context, { isLast: true });
+  await auditEarlierElections(context);
   for (let round = 1; evidence.legs.length + evidence.earlierTargets.length > 0; round++) {
     try {
       unjudged = await auditMoves(context);
@@ -64,6 +67,15 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
       'No further node is removed or reset, because its files may have keys that are missing now.',
     );
   if (oldCopies.length > 0) throw oldCopiesLeft(oldCopies);
+}
+
+/** A master that was replaced before this run may have returned since its start. */
+async function auditEarlierElections({ evidence, pool }: MoveContext): Promise<void> {
+  const inherited = evidence.allLegs.filter((leg) => !evidence.isOwn(leg));
+  if (inherited.length === 0) return;
+  const seeds = distinctNodes(inherited.flatMap(membersOf)).map(({ address }) => address);
+  const quickPool = pool.withoutRetries();
+  auditElections(evidence, await survey(quickPool, seeds, answering).finally(() => quickPool.close()));
 }
 
 /** A machine that fails in silence closes no connection. */

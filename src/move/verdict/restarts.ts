@@ -100,7 +100,12 @@ function recordHarm(
 export function holdingOf(node: ClusterNode | undefined, topology: Topology): Holding | undefined {
   // The count of a node includes the keys of slots that it imports. The run that opened those has recorded it.
   if (node?.role !== 'master' || node.importing.length > 0) return undefined;
-  return holdingInView(node, node.slots, replicasOf(topology, node.id).map(refTo));
+  const replicas = replicasOf(topology, node.id);
+  const holding = holdingInView(node, node.slots, replicas.map(refTo));
+  const statistics = [node, ...replicas].flatMap(({ id, view }) =>
+    view?.statistics === undefined ? [] : { id, runId: view.runId ?? '', ...view.statistics },
+  );
+  return holding && { ...holding, statistics };
 }
 
 function holdingInView(

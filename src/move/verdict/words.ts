@@ -137,6 +137,14 @@ export function describeLateElection({ master, replica, slots }: Election): Dama
   return damageOf('unknown', { missing: 0, slots, names: [] }, message, hint);
 }
 
+/** For a master that has won its shard back while no run was watching. */
+export function describeUndoneElection({ master, replica, slots }: Election): Damage {
+  const [winner, heir, all] = [nameOfRef(master), nameOfRef(replica), SlotSet.fromRanges(slots)];
+  const message = `Writes to ${nameSlots(all)} may be lost: ${heir} had replaced ${winner}, but has followed it again, which undoes the writes in between.`;
+  const hint = `The log of ${heir} shows from when to when it was the master.`;
+  return damageOf('unknown', { missing: 0, slots: all.ranges(), names: [] }, message, hint);
+}
+
 /** For a promotion that an earlier run has asked for. */
 export function describeDivergence({ master, replica, slots }: Election): Damage {
   const [former, heir] = [nameOfRef(master), nameOfRef(replica)];

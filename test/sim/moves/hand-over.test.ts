@@ -16,12 +16,14 @@ interface Stall {
   readonly ms: number;
   readonly range?: string;
   readonly killsTrib?: boolean;
+  /** trib dies before it has the reply to the command that starts the migration. */
+  readonly killsEarly?: boolean;
   readonly writes?: boolean;
   /** Happens 0.3 s after the target has taken the slots. trib still reaches it then. */
   readonly beside?: (trib: Child, scene: Scene) => unknown;
 }
 
-async function stall({ ms, range = '0-3', killsTrib = false, writes = true, beside }: Stall) {
+async function stall({ ms, range = '0-3', killsTrib = false, killsEarly, writes = true, beside }: Stall) {
   const scene = await start({ version: 'valkey-9.1', nodeTimeoutMs: 200_000 });
   const { cluster, source, target, third } = scene;
   const words = [
@@ -35,6 +37,11 @@ async function stall({ ms, range = '0-3', killsTrib = false, writes = true, besi
     '--yes',
   ];
   const child = startTrib(world(), words);
+  if (killsEarly)
+    void whenArrives(
+      (_, packet) => packet.includes('EXPORT'),
+      () => child.kill('SIGKILL'),
+    );
   const stalling = whenArrives(
     () => cluster.ownersOf(0).includes(target),
     async () => {
@@ -91,10 +98,22 @@ describe('A hand-over that has undone writes is reported', () => {
     expect((await run('resume', '--yes')).text).toContain('nothing to resume');
   });
 
+  it('by resume although trib had not learnt the ID of the migration', async () => {
+    const { run } = await stall({ ms: 12_000, killsEarly: true });
+    expect(await run('resume', '--yes')).toEqual(reportsLoss);
+  });
+
   it.each(['resume', 'fix'])('by %s after the first run has given up', async (command) => {
     const { first, run } = await stall({ ms: 150_000 });
     expect(first).toEqual({ code: 6, text: expect.stringMatching(/has not seen the end.*resume checks/) });
     expect(await run(command, '--yes')).toEqual(reportsLoss);
+  });
+
+  it('by resume although the target has become a replica since', async () => {
+    const { cluster, target, run } = await stall({ ms: 12_000, killsTrib: true });
+    await cluster.replicasOf(target)[0]?.failover();
+    await world().sleep(1000);
+    expect(await run('resume', '--yes')).toEqual(reportsLoss);
   });
 
   it('by a move that replaces the journal', async () => {
@@ -169,6 +188,7 @@ it('A run that stops with only waits left advises resume if it has not checked e
 it.each<[string, Stall]>([
   ['the pause has lasted', { ms: 3000 }],
   ['the pause has lasted, and the source has forgotten the migration', { ms: 3000, range: '0-5460' }],
+  ['the pause has lasted, and trib had not learnt the ID', { ms: 3000, killsEarly: true }],
   ['no client has written', { ms: 12_000, writes: false }],
 ])('resume reports nothing if %s', async (_, how) => {
   const { run } = await stall({ ...how, killsTrib: true });
@@ -208,6 +228,26 @@ describe('The target is replaced while its source still hands over', () => {
     trib.kill('SIGINT');
     await Promise.all([trib.exited, untilElected()]);
     expect(epochOf(heir)).toBeGreaterThan(epochOf(target));
+  });
+
+  it('slots that have moved to the successor are no late hand-over when the former target returns', async () => {
+    const { cluster, source, target, third, trib, reconnect, heir } = await replaced();
+    target.pause();
+    await source.call('SET', keyOf(0, 0), 'new');
+    await whenArrives(
+      () => cluster.ownersOf(0).includes(heir),
+      async () => {
+        // trib waits for this node meanwhile.
+        const lagging = cluster.replicasOf(third)[0] as Server;
+        lagging.pause();
+        await world().sleep(300);
+        reconnect();
+        await world().sleep(600);
+        lagging.resume();
+      },
+    );
+    const { code, stderr } = await trib.exited;
+    expect([code, target.role, await heir.call('GET', keyOf(0, 0))], stderr).toEqual([0, 'replica', 'new']);
   });
 
   /** As if the claim of the former target had reached the source alone, after the election. */

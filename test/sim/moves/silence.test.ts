@@ -214,38 +214,6 @@ it('Without a majority of masters, resume soon names the way out', async () => {
   expect(nowMs() - beginMs).toBeLessThan(60_000);
 });
 
-it('A target that wins its shard back from its successor is no success', async () => {
-  const { cluster, target, move } = await start();
-  const successor = cluster.replicasOf(target)[0] as Server;
-  const { code, text } = await move([], 2, async () => {
-    const reconnect = cluster.isolate(target);
-    await whenSent(successor, /IMPORTING/, () => {});
-    target.core.state.myself.configEpoch = 100;
-    reconnect();
-  });
-  expect([code, text]).toEqual([
-    1,
-    expect.stringMatching(/has followed it again. The writes .* may be lost/),
-  ]);
-});
-
-it('resume also notices that, if the failover came before it', async () => {
-  const { cluster, target, move, run } = await start();
-  const successor = cluster.replicasOf(target)[0] as Server;
-  await move([], 2, async (trib) => trib.kill('SIGKILL'));
-  const reconnect = cluster.isolate(target);
-  target.pause();
-  await world().sleep(3 * cluster.nodeTimeoutMs);
-  void whenSent(successor, /IMPORTING/, () => {
-    target.core.state.myself.configEpoch = 100;
-    reconnect();
-  });
-  expect(await run('resume', '--yes')).toEqual({
-    code: 1,
-    text: expect.stringContaining('has followed it again'),
-  });
-});
-
 it.each(['redis-7.0', 'valkey-8.1'] as const)(
   'On %s, a target that takes slots while it is cut off cannot win against its successor',
   async (version) => {

@@ -72,14 +72,15 @@ export class SimNetwork implements Route {
   watch(listener: (to: SimSocket, packet: Buffer) => void): () => void {
     const former = this.onPacket;
     let isOn = true;
-    this.onPacket = (to, packet) => {
+    const own = (to: SimSocket, packet: Buffer): void => {
       former?.(to, packet);
       if (isOn) listener(to, packet);
     };
+    this.onPacket = own;
     return () => {
-      // The end of a later watch can bring this one back.
+      // A later watch may still call this one.
       isOn = false;
-      this.onPacket = former;
+      if (this.onPacket === own) this.onPacket = former;
     };
   }
 

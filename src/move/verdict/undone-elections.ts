@@ -1,0 +1,52 @@
+/**
+ * Finds the elections that were undone while no run was watching: a replica has replaced its master, and that has won the shard
+ * back by an epoch which it had given itself. The roles are then as before, but the servers' statistics are not.
+ */
+
+import { type ClusterNode, nodeById, slotHolders, type Topology } from '../../cluster/topology.ts';
+import type { Evidence } from '../journal/evidence.ts';
+import type { Damage, Holding } from '../journal/records.ts';
+import { describeUndoneElection } from './words.ts';
+
+/** Records each of them once. */
+export function auditElections(evidence: Evidence, topology: Topology): void {
+  for (const holding of evidence.holdings) {
+    const damage = undoneElectionOf(holding, topology);
+    if (damage === undefined) continue;
+    evidence.add({ type: 'damage', damage });
+    endElections(evidence, holding.id);
+  }
+}
+
+/** For a master whose return has been reported. */
+export function endElections(evidence: Evidence, masterId: string): void {
+  const holdings = evidence.holdings.filter(({ id }) => id === masterId);
+  evidence.setHoldings(holdings.map(({ statistics: _, ...holding }) => holding));
+}
+
+/** Pure. */
+export function undoneElectionOf({ id, statistics = [] }: Holding, topology: Topology): Damage | undefined {
+  const since = ({ id, view }: ClusterNode, count: 'votes' | 'refusedResyncs'): number => {
+    const before = statistics.find((one) => one.id === id && one.runId === view?.runId);
+    const now = view?.statistics?.[count] ?? 0;
+    // A restart and CONFIG RESETSTAT begin the count anew.
+    return before === undefined || now < before[count] ? now : now - before[count];
+  };
+  const master = nodeById(topology, id);
+  // With votes of its own, it has had its shard back in a failover.
+  if (master?.view === undefined || since(master, 'votes') > 0) return undefined;
+  const majority = Math.floor(slotHolders(topology).length / 2) + 1;
+  const wasDeposed = (replica: ClusterNode): boolean => {
+    const follows = replica.masterId === id;
+    // Elections that fail bring votes too. Only one that was won begins a replication stream which the master cannot continue.
+    const hasDiverged =
+      since(master, 'refusedResyncs') > 0 ||
+      (follows && replica.view?.replication.former?.id === master.view?.replication.id);
+    const wins = Math.floor(since(replica, 'votes') / majority);
+    return hasDiverged && (follows ? wins >= 1 : master.masterId === replica.id && wins >= 2);
+  };
+  const replica = statistics
+    .flatMap((one) => (one.id === id ? [] : (nodeById(topology, one.id) ?? [])))
+    .find(wasDeposed);
+  return replica && describeUndoneElection({ master, replica, slots: [...master.slots, ...replica.slots] });
+}
