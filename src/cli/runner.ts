@@ -14,7 +14,7 @@ import { roughly } from '../core/duration.ts';
 import { exitCodes, messageOf } from '../core/errors.ts';
 import { outsiderWarnings } from '../engine/listed-outsiders.ts';
 import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Plan, Step } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { messageWithAccess, plainMessage } from './advised-access.ts';
 import { Asker } from './ask.ts';
@@ -77,7 +77,8 @@ export class Runner {
   #hasSurveyed = false;
   /** Shown last, where a success would be read. */
   #doubts: string[] = [];
-  #howToContinue: readonly string[] = [];
+  /** What an interruption has left. Whether its journal stays is known only at the end. */
+  #left: readonly Step[] | undefined;
 
   constructor(session: Session, setup: Setup) {
     const { output, flags = {}, question, asksOnlyFor, planOrigin } = setup;
@@ -161,8 +162,10 @@ export class Runner {
       keys?.stop();
       this.#interrupts.close();
     }
-    if (session.mode === 'human' && this.#howToContinue.length > 0)
-      session.writeError(`${this.#howToContinue.join('\n')}\n`);
+    if (session.mode === 'human' && this.#left !== undefined)
+      session.writeError(
+        `${[record.whatIsLeft(this.#left), ...record.howToContinue(this.#left)].join('\n')}\n`,
+      );
     const { finished } = record;
     process.exitCode = exitCodeAfter(finished, this.#interrupts.exitCode);
     if (finished?.outcome === 'done') this.#removePlan();
@@ -195,7 +198,7 @@ export class Runner {
   #toShow(event: TribEvent): TribEvent[] {
     if (event.type === 'planned') return [{ ...event, plan: this.#withProfiles(event.plan) }];
     if (event.type === 'interrupted') {
-      this.#howToContinue = [this.#record.whatIsLeft(event.left), ...this.#record.howToContinue(event.left)];
+      this.#left = event.left;
       const continueWith = this.#record.commandsToContinue(event.left);
       return [{ ...event, continueWith, goOn: continueWith }];
     }

@@ -185,6 +185,20 @@ it('A run that stops with only waits left advises resume if it has not checked e
   expect([code, text]).toEqual([1, expect.stringMatching(/1 step left\.\nTo continue.*\n +trib resume/)]);
 });
 
+it('After Ctrl-C, a run that has not seen the end of a hand-over advises resume', async () => {
+  const { cluster, source, target, third } = await start({ version: 'valkey-9.1', nodeTimeoutMs: 2000 });
+  const trib = startMove(third, target);
+  await whenArrives(
+    () => cluster.ownersOf(0).includes(target),
+    () => {
+      source.cutPower();
+      trib.kill('SIGINT');
+    },
+  );
+  const { stdout, stderr } = await trib.exited;
+  expect(stdout + stderr).toMatch(/resume checks that.*To continue:\n +trib resume/s);
+});
+
 it.each<[string, Stall]>([
   ['the pause has lasted', { ms: 3000 }],
   ['the pause has lasted, and the source has forgotten the migration', { ms: 3000, range: '0-5460' }],
