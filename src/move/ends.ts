@@ -170,6 +170,8 @@ async function surveyEnds({ step, source, target }: Connected, context: MoveCont
     infoOnceLoaded(source),
     infoOnceLoaded(target),
   ]);
+  if ([ofSource, ofTarget].some((lines) => step.formerIds?.includes(ownLineOf(lines)?.masterId ?? '')))
+    throw new EndChanged('A master of the move has followed its predecessor again.');
   const others = otherMasters(step, ofSource).map((node) => context.pool.at(node));
   const found = { views: { source: ofSource, target: ofTarget }, infos: { sourceInfo, targetInfo }, others };
   const unclaimed = unclaimedSlots(step, found.views);

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
-import { whenSent, world } from './faults.ts';
+import { nowMs, whenArrives, whenSent, world } from './faults.ts';
 import { keyOf, start } from './four-slots.ts';
 
 simulated();
@@ -27,6 +27,30 @@ it('The run that sees both changes fails, and resume does not repeat that', asyn
     expect.stringMatching(/has followed it again. The writes .* may be lost/),
   ]);
   expect((await run('resume', '--yes')).text).not.toContain('has followed it again');
+});
+
+it('trib does not wait for a successor that is a replica again', async () => {
+  const { cluster, target, third, move } = await start();
+  const successor = cluster.replicasOf(target)[0] as Server;
+  let returnedMs = 0;
+  const { code } = await move([], 2, async (trib) => {
+    const reconnect = cluster.isolate(target);
+    // The next attempt waits until this master knows the successor.
+    const reconnectThird = await whenArrives(
+      () => successor.role === 'master',
+      () => cluster.isolate(third),
+    );
+    await world().sleep(1500);
+    // trib sees only the result.
+    for (const socket of world().network.sockets)
+      if (socket.owner === trib.owner) socket.holdUntil(nowMs() + 4000);
+    target.core.state.myself.configEpoch = 100;
+    reconnect();
+    await until(() => successor.role !== 'master');
+    reconnectThird();
+    returnedMs = nowMs();
+  });
+  expect([code, nowMs() - returnedMs < 30_000]).toEqual([1, true]);
 });
 
 it('After Ctrl-C, trib still outranks a target that falls silent as it takes slots', async () => {
