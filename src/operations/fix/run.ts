@@ -317,8 +317,11 @@ class Repair {
   /** Reports what is left after the last round. */
   async *#end({ topology, findings, facts, moving }: Diagnosis, plan: Plan): AsyncGenerator<TribEvent, void> {
     const judged = this.#context.judge?.(findings, topology) ?? findings;
+    // A move that ends by itself is no fault, unless it was to be undone.
+    const endsByItself = (finding: Finding): boolean =>
+      this.#context.rollBack !== true && isOfMoves(finding, moving.slots);
     const healthy = !hasErrors(
-      judged.filter((finding) => !this.#isAccepted(finding) && !isOfMoves(finding, moving.slots)),
+      judged.filter((finding) => !this.#isAccepted(finding) && !endsByItself(finding)),
     );
     const searched = this.#context.searchOwners ?? false;
     const doubtful = slotsInDoubt(topology);
@@ -333,9 +336,10 @@ class Repair {
       yield strayNote(unsearched, areKept && this.#oldCopies.length === 0);
     if (this.#left.size > 0) yield* leftNotes(this.#left, this.#cautions, searched);
     yield* this.#oldCopies.map(oldCopiesNote);
+    const undo = this.#context.rollBack === true ? ['--roll-back'] : [];
     for (const reason of moving.reasons)
       yield note(
-        `${reason} They were skipped. To repair them anyway, add --fix-moving-slots: ${advice`trib fix ${seedsOf(topology)} --fix-moving-slots`}`,
+        `${reason} They were skipped. To repair them anyway, add --fix-moving-slots: ${advice`trib fix ${seedsOf(topology)} ${undo} --fix-moving-slots`}`,
       );
     yield* await refusalNotes(this.#context.pool, topology);
     const [fault] = addressMismatches(topology).flatMap((mismatch) => mismatch.fault ?? []);

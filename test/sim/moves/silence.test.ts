@@ -137,6 +137,10 @@ describe('The claim of a trib that has died with its machine', () => {
     for (const node of cluster.all) await deny(node, 'client|list');
     await world().sleep(10_000);
     expect((await run('fix', '--yes')).text).toMatch(/trib fix \S+ --fix-moving-slots/);
+    expect(await run('fix', '--roll-back', '--yes')).toEqual({
+      code: 1,
+      text: expect.stringMatching(/trib fix \S+ --roll-back --fix-moving-slots/),
+    });
     expect(cluster.whyNotWhole).toContain('open slots');
   });
 });
