@@ -63,7 +63,7 @@ export function endOvertakenHandOvers(step: MoveSlots, moved: SlotSet, { evidenc
 }
 
 async function judge(handOver: HandOver, context: MoveContext): Promise<Ruling> {
-  const { source, target, slots, isInDoubt } = handOver;
+  const { source, target, isInDoubt } = handOver;
   const taker = await askSide(target, handOver, context);
   if (taker === undefined) return (await mayStillTake(handOver, context)) ? 'open' : 'harmless';
   if (taker.task !== undefined && isUnderWay(taker.task)) return 'open';
@@ -72,11 +72,21 @@ async function judge(handOver: HandOver, context: MoveContext): Promise<Ruling> 
   const giver = await askSide(source, handOver, context);
   if (giver === undefined) return 'source is silent';
   if (giver.task?.progress === 'done' || (giver.task === undefined && !isInDoubt)) return 'harmless';
-  // A target that is cut off has taken the slots only for itself. One that has become a replica takes no more.
-  const heirId = ownLineOf(taker.lines)?.masterId;
-  if (!ownsAll(giver.lines, heirId ?? target.id, SlotSet.fromRanges(slots)))
-    return heirId === undefined ? 'open' : 'harmless';
   if (giver.task !== undefined && isUnderWay(giver.task)) return 'open';
+  return unlessTaken(handOver, taker, giver) ?? judgeWrites(handOver, giver, context);
+}
+
+/** Undefined if the source has yielded the slots to the shard of the target. */
+function unlessTaken({ source, target, slots }: HandOver, taker: Side, giver: Side): Ruling | undefined {
+  const sees = ({ lines }: Side, id: string): boolean => ownsAll(lines, id, SlotSet.fromRanges(slots));
+  const heirId = ownLineOf(taker.lines)?.masterId;
+  if (sees(giver, heirId ?? target.id)) return undefined;
+  // A target that is cut off has taken the slots only for itself. One that has become a replica or lost its claim takes no more.
+  return heirId === undefined && !sees(taker, source.id) ? 'open' : 'harmless';
+}
+
+async function judgeWrites(handOver: HandOver, giver: Side, context: MoveContext): Promise<Ruling> {
+  const { source } = handOver;
   const client = context.pool.at(source);
   const info = await askInfo(client, answering.timeoutMs);
   if (info === undefined) return 'source is silent';

@@ -162,6 +162,17 @@ it('A cancel by another client that ends the pause of the source is no success',
   expect([first.code, await run('resume', '--yes')]).toEqual([1, reportsLoss]);
 });
 
+it('A target that has lost its claim to the source has undone no write', async () => {
+  const beside: Stall['beside'] = (trib, { source }) => {
+    trib.kill('SIGKILL');
+    source.core.state.myself.configEpoch = 100;
+    source.core.state.currentEpoch = 100;
+  };
+  const { run, target } = await stall({ ms: 12_000, beside });
+  expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
+  expect(await target.call('GET', keyOf(0, 0))).toBe('new');
+});
+
 it('Keys that clients delete on the target during a stalled hand-over are no loss', async () => {
   const keys = Array.from({ length: 1500 }, (_, index) => keyOf(index % 100, index));
   const { cluster, source, target, run } = await start({ version: 'valkey-9.1', nodeTimeoutMs: 30_000 });
