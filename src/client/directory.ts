@@ -27,6 +27,8 @@ export class Directory {
   gate: Gate | undefined;
   /** By node ID. A run ID is cheaper to ask for, and a node tells it even while it loads its data. */
   readonly runIds = new Map<string, string>();
+  /** The IDs of the nodes whose run ID has changed. */
+  readonly restarted = new Set<string>();
   /** By node ID. */
   readonly detours = new Map<string, Detour>();
   /** The replication IDs of masters that were replaced while they were cut off from the cluster. */
@@ -42,6 +44,11 @@ export class Directory {
   readonly #emptyMasters = new Set<string>();
   readonly #marked = new Set<Liveness>();
   #ofSource: Directory | undefined;
+
+  noteRunId(id: string, runId: string): void {
+    if ((this.runIds.get(id) ?? runId) !== runId) this.restarted.add(id);
+    this.runIds.set(id, runId);
+  }
 
   /** The source of an import or a sync may be in another network, where the same addresses mean other servers. */
   get ofSource(): Directory {

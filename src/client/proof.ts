@@ -68,7 +68,7 @@ export class Proof {
       const who = nodeId === undefined ? describeServer(info) : `node ${shortId(nodeId)}`;
       throw new OtherServer(address, who, shortId(id));
     }
-    if (runId !== '') this.#directory.runIds.set(id, runId);
+    if (runId !== '') this.#directory.noteRunId(id, runId);
   }
 }
 

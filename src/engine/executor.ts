@@ -14,7 +14,7 @@ import { deleteOldCopies, recordTransfers } from '../move/recovery/old-copies.ts
 import { putBack, secureMoves } from '../move/recovery/secure.ts';
 import { moveSlots } from '../move/run.ts';
 import { auditMoves, warnOfUnjudged } from '../move/verdict/audit.ts';
-import { auditFailover, handingOver } from '../move/verdict/hand-over.ts';
+import { handingOver, promoting } from '../move/verdict/hand-over.ts';
 import { auditRestarts } from '../move/verdict/restarts.ts';
 import { endElections } from '../move/verdict/undone-elections.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
@@ -259,11 +259,7 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   'cancel-migration': cancelMigration,
   'copy-functions': copyFunctions,
   'copy-libraries': copyLibraries,
-  failover: async (step, context) => {
-    const outcome = await failover(step, context);
-    if (outcome === 'done') await auditFailover(step, context);
-    return outcome;
-  },
+  failover: (step, context) => promoting(step, context, () => failover(step, context)),
   'take-over': (step, context) =>
     handingOver(step, context, (beforePromotion) => takeOver(step, context, beforePromotion)),
   'sentinel-failover': sentinelFailover,

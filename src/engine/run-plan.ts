@@ -6,7 +6,7 @@
 
 import { answeringNodes, nodeById, type Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
-import { type Finished, note, type TribEvent, warning } from '../context/events.ts';
+import { type Finished, type TribEvent, warning } from '../context/events.ts';
 import { Guards } from '../context/guards/guards.ts';
 import { Claim } from '../context/jobs/claim.ts';
 import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
@@ -17,7 +17,6 @@ import { beginEvidence, leftEvidence, unfinishedMove } from '../move/journal/ope
 import { legsIn } from '../move/journal/records.ts';
 import { leftoverWarnings } from '../move/migrate/leftovers.ts';
 import {
-  hasSlotsLeft,
   inheritHandOvers,
   inheritLeftovers,
   isOfPlan,
@@ -25,9 +24,8 @@ import {
   refuseBesideFailure,
 } from '../move/recovery/earlier-runs.ts';
 import { unansweredWarnings } from '../move/recovery/unanswered.ts';
-import { holdingsOf, promotedIn } from '../move/verdict/restarts.ts';
+import { holdingsOf } from '../move/verdict/restarts.ts';
 import { auditElections } from '../move/verdict/undone-elections.ts';
-import { describeBareRestart } from '../move/verdict/words.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
 import type { RuleResult } from '../plan/reports.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
@@ -50,6 +48,7 @@ import { mayEvict } from './preflight/room.ts';
 import { preflight } from './preflight/rules.ts';
 import { mayCrashAtExpiry } from './preflight/server-bugs.ts';
 import { slowdownNotes } from './preflight/slowdown.ts';
+import { noteRestarts } from './restarted-masters.ts';
 import { requireRestartMeans, restartsOf } from './restarts.ts';
 import { surveyAgain } from './survey-again.ts';
 import { Tally } from './tally.ts';
@@ -175,9 +174,9 @@ async function* runApproved(
     );
     // These would take the keys that return for old copies.
     evidence.folder?.forget(superseded.filter((one) => !isOfPlan(one, plan)));
+    context.pool.directory.restarted.clear();
     auditElections(evidence, present.topology);
     evidence.beginHoldings(holdingsOf(plan.steps, present.topology));
-    evidence.addUnsaved(promotedIn(plan, present.topology));
 
     const staying = await sampleStayingKeys(present, context.pool);
     context.pace?.start(plan.options, countMovedSlots(plan) > 0);
@@ -224,7 +223,7 @@ async function* runApproved(
     const defers = context.hasSequel === true && left.length > 0 && tally.isComplete;
     const { damage, reported } = evidence;
     if (defers && damage.length + reported.length > 0) return tally.finished('done');
-    yield* evidence.restartedUnharmed.map(describeBareRestart).map(note);
+    yield* await noteRestarts(plan, present.topology, evidence, context.pool);
     const records = { tally, guards, staying, damage, reported, unsaved: evidence.unsaved };
     const failure = withLosses(tally.failure, yield* accountForKeys(present, records, context.pool));
     refuseExpired(claim);
@@ -233,9 +232,8 @@ async function* runApproved(
     for (const message of await askIndexesLeft(present, context.pool)) yield warning(message);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
-    // The run that moves the other slots has to repeat the verdict.
-    const hasRest = context.leavesRest === true && context.left?.some((one) => hasSlotsLeft(one, topology));
-    evidence.close(isReported, tally.isComplete && hasRest !== true);
+    // The run that does the rest of the plan has to repeat the verdict.
+    evidence.close(isReported, tally.isComplete && context.leavesRest !== true);
     guards.close();
     claim.release();
   }

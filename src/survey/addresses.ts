@@ -38,7 +38,7 @@ export class SharedAddress extends TribError {
 export async function noteAddress(pool: ClientPool, view: NodeView): Promise<boolean> {
   const { id, address, runId } = view;
   const { directory } = pool;
-  if (runId !== undefined) directory.runIds.set(id, runId);
+  if (runId !== undefined) directory.noteRunId(id, runId);
   if (directory.isShared(address)) throw new SharedAddress(view);
   const announced = announcedBy(view);
   const detour = directory.detours.get(id);

@@ -56,12 +56,6 @@ export function isOfPlan(left: LeftEvidence, { steps }: Plan): boolean {
   );
 }
 
-/** True if the source of the evidence, or its successor, still owns some of its slots. */
-export function hasSlotsLeft(left: LeftEvidence, topology: Topology): boolean {
-  const sources = legsIn(left.records).flatMap(({ source, sourceReplicas }) => [source, ...sourceReplicas]);
-  return slotsOf(left).within(sources.flatMap(({ id }) => nodeById(topology, id)?.slots ?? [])).size > 0;
-}
-
 /** The keys that broken MIGRATE commands may have left on both masters, by slot. */
 function leftoversOf({ records }: LeftEvidence): [number, readonly Leftover[]][] {
   const latest = new Map(

@@ -4,6 +4,7 @@ import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { disklessLoad, keepsCopyOnDisk } from '../../cluster/persistence.ts';
 import { nodeById } from '../../cluster/topology.ts';
+import type { Outcome } from '../../context/context.ts';
 import type { StepOf } from '../../plan/steps/kinds.ts';
 import {
   commandStats,
@@ -65,8 +66,24 @@ async function hasRefusedFormerStream(successor: NodeClient): Promise<boolean> {
   return commandStats(info).has('cluster|failover') && (infoNumber(info, 'sync_partial_err') ?? 0) > 0;
 }
 
-/** Call it right after the promotion. */
-export async function auditFailover(
+/** The snapshot of a replica can be much older than its promotion, so any restart after that is a doubt. Throws a TribError. */
+export async function promoting(
+  step: StepOf<'failover'>,
+  context: MoveContext,
+  run: () => Promise<Outcome>,
+): Promise<Outcome> {
+  const { pool, restarts, evidence } = context;
+  const info = await infoOnceLoaded(pool.at(step.replica));
+  const slots = nodeById(restarts.topology, step.master.id)?.slots ?? [];
+  // A move answers for its own masters.
+  if (info.get('role') === 'slave' && !evidence.holdings.some(({ id }) => id === step.replica.id))
+    evidence.addUnsaved([holdingInInfo(step.replica, info, slots, [])]);
+  const outcome = await run();
+  if (outcome === 'done') await auditFailover(step, context);
+  return outcome;
+}
+
+async function auditFailover(
   { replica, master, way }: StepOf<'failover'>,
   { plan, pool, restarts, evidence }: MoveContext,
 ): Promise<void> {

@@ -15,7 +15,6 @@ import {
   type Topology,
 } from '../../cluster/topology.ts';
 import { sumOf } from '../../core/collections.ts';
-import type { Plan } from '../../plan/plan.ts';
 import { kindOf, type Step, stepsOf } from '../../plan/steps/kinds.ts';
 import { idsOf, type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -48,15 +47,6 @@ export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[
     ...overwritten.flatMap((id) => nodeById(topology, id)?.masterId ?? []),
   ]);
   return [...ids].flatMap((id) => holdingOf(nodeById(topology, id), topology) ?? []);
-}
-
-/** What the replicas of `trib failover` have. Their snapshots can be much older than their promotion. */
-export function promotedIn({ operation, steps }: Plan, topology: Topology): Holding[] {
-  return (operation === 'failover' ? stepsOf(steps, 'failover') : []).flatMap(({ replica, master }) => {
-    const node = nodeById(topology, replica.id);
-    const slots = nodeById(topology, master.id)?.slots ?? [];
-    return (node?.role !== 'master' && holdingInView(node, slots, [])) || [];
-  });
 }
 
 export function hasRestarted(before: Holding | undefined, info: InfoFields | undefined): boolean {
@@ -99,24 +89,22 @@ function recordHarm(
 
 export function holdingOf(node: ClusterNode | undefined, topology: Topology): Holding | undefined {
   // The count of a node includes the keys of slots that it imports. The run that opened those has recorded it.
-  if (node?.role !== 'master' || node.importing.length > 0) return undefined;
+  if (node?.role !== 'master' || node.importing.length > 0 || node.view?.runId === undefined)
+    return undefined;
+  const { runId, keyCount, replication } = node.view;
+  const reading = { runId, replicationId: replication.id ?? '', offset: replication.offset ?? 0 };
   const replicas = replicasOf(topology, node.id);
-  const holding = holdingInView(node, node.slots, replicas.map(refTo));
   const statistics = [node, ...replicas].flatMap(({ id, view }) =>
     view?.statistics === undefined ? [] : { id, runId: view.runId ?? '', ...view.statistics },
   );
-  return holding && { ...holding, statistics };
-}
-
-function holdingInView(
-  node: ClusterNode | undefined,
-  slots: Holding['slots'],
-  replicas: Holding['replicas'],
-): Holding | undefined {
-  if (node?.view?.runId === undefined) return undefined;
-  const { runId, keyCount, replication } = node.view;
-  const reading = { runId, replicationId: replication.id ?? '', offset: replication.offset ?? 0 };
-  return { ...refTo(node), ...reading, keys: keyCount, slots, replicas };
+  return {
+    ...refTo(node),
+    ...reading,
+    keys: keyCount,
+    slots: node.slots,
+    replicas: replicas.map(refTo),
+    statistics,
+  };
 }
 
 export function holdingInInfo(

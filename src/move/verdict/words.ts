@@ -111,7 +111,7 @@ export function describeRestart(is: Damage['is'], missing: number, master: Holdi
 }
 
 /** No server shows whether it has saved before it stopped, and a count misses writes that came after it. */
-export function describeBareRestart(master: Holding): string {
+export function describeBareRestart(master: NodeRef): string {
   return `${nameOfRef(master)} has restarted meanwhile. Unless it was shut down cleanly, the latest writes of its clients may be lost. trib cannot check those.`;
 }
 

@@ -1,11 +1,13 @@
 /** A machine fails, or only seems to, during a planned failover. */
 import { describe, expect, it } from 'vitest';
-import { nowMs, stallAt, whenSent, world } from '../moves/faults.ts';
+import { nowMs, stallAt, whenArrives, whenSent, world } from '../moves/faults.ts';
 import { keyOf, start } from '../moves/four-slots.ts';
 import { slotCount } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
+import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { currentWorld, type World } from '../world/world.ts';
+import { writeTopology } from './jobs.ts';
 import { caseNamed, tryCase } from './promotion.ts';
 
 type Scene = Awaited<ReturnType<typeof start>> & { readonly replica: Server };
@@ -142,6 +144,24 @@ describe('failover', () => {
       unwatch,
     );
     expect([code, text]).toEqual([1, expect.stringMatching(/were lost in slots 0-5460.*has restarted/)]);
+  });
+
+  it('by a topology file has a doubt if the promoted replica restarts', async () => {
+    const { cluster, source } = await start({ nodeTimeoutMs: 15_000 });
+    const replica = cluster.replicasOf(source)[0] as Server;
+    const roles = cluster.members.map((node) => {
+      const master = cluster.masterOf(node);
+      return [node, master === source ? replica : master] as const;
+    });
+    const { owner } = world().scheduler;
+    const restart = () => replica.crash().then(() => replica.boot());
+    void whenArrives(
+      () => source.role !== 'master',
+      () => world().scheduler.after(0, restart, owner),
+    );
+    const { code, stderr } = await startTrib(world(), ['apply', writeTopology(world(), roles), '--yes'])
+      .exited;
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/cannot tell whether keys.*has restarted/)]);
   });
 
   it('fails if the promoted replica falls silent before the end', async () => {

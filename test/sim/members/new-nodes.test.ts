@@ -68,6 +68,25 @@ describe('A plan that adds a node', () => {
     },
   );
 
+  it('mentions a new master that restarts after it has saved its moved keys', async () => {
+    const { cluster, source } = await start({ spares: 1, nodeTimeoutMs: 15_000 });
+    const spare = cluster.spares[0] as Server;
+    const replica = cluster.replicasOf(source)[0] as Server;
+    const { scheduler } = currentWorld() as World;
+    const { owner } = scheduler;
+    const restart = () => spare.crash().then(() => spare.boot());
+    void whenSent(replica, /\nFORGET\r/, () => scheduler.after(0, restart, owner));
+    const staying = cluster.members.filter((node) => node !== source && node !== replica);
+    const file = writeTopology(currentWorld() as World, [
+      ...staying.map((node) => [node, cluster.masterOf(node)] as const),
+      [spare, spare],
+      [replica, spare],
+    ]);
+    const { stdout, stderr } = await startTrib(currentWorld() as World, ['apply', file, '--prune', '--yes'])
+      .exited;
+    expect(stdout + stderr).toContain(`${spare.address} has restarted meanwhile`);
+  });
+
   it('claims no result of a promotion if the node fails at once', async () => {
     const world = currentWorld() as World;
     const { cluster, source, run } = await start({ spares: 1 });

@@ -91,10 +91,13 @@ describe('Old copies', () => {
   );
 });
 
-it('After fix has reported a loss, resume repeats that', async () => {
-  const { barReplica, cluster, target, move, run, journal } = await start();
+it.each([
+  ['with slots left', '0-3', 4],
+  ['although fix has finished all slots', '0', 2],
+])('After fix has reported a loss, resume repeats that, %s', async (_, range, batch) => {
+  const { barReplica, cluster, target, move, run, journal } = await start({ range });
   await barReplica();
-  await move([], 4, (child) => kill(child).then(() => restart(target)));
+  await move([], batch, (child) => kill(child).then(() => restart(target)));
   await cluster.untilQuiet();
   expect(await run('fix', '--yes')).toMatchObject({ code: 1 });
   const { text } = await run('resume', '--yes');
