@@ -190,7 +190,7 @@ export class RestartWatch {
     const { master } = shard;
     const client = pool.at(replica);
     const onBegun = () =>
-      emit(note(`${nameOfRef(master)} ${what}. Promoting ${nameOfRef(replica)}, which has its keys.`));
+      emit(note(`${nameOfRef(master)} ${what}. Promoting ${nameOfRef(replica)} to save its keys.`));
     const electing = run({ master, replica, slots: seen?.slots ?? [], onBegun });
     this.#elections.push(electing);
     const lines = (await electing) ?? [];
