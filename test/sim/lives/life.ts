@@ -208,12 +208,23 @@ class Life {
     const [, notReset] =
       /(\S+) (?:does not answer, so it|left the cluster but) was not reset/.exec(stdout + stderr) ?? [];
     const returned = cluster.members.find(({ address }) => address === notReset);
-    if (returned?.role === 'master') await returned.call('FLUSHALL');
-    await returned?.call('CLUSTER', 'RESET', 'SOFT');
+    if (returned !== undefined) await this.#resetByHand(returned);
     const [, notTold, removed] =
       /(\S+) is unreachable. When it returns, it may add (\S+)/.exec(stdout + stderr) ?? [];
     // It exits with 2 if no node knows the removed one any more.
     if (notTold && removed) await this.#trib('del-node', notTold, removed, '--yes').exited;
+  }
+
+  /** A node that has just returned may still load its data, or be about to follow its successor. */
+  async #resetByHand(node: Server): Promise<void> {
+    try {
+      if (node.role === 'master') await node.call('FLUSHALL');
+      await node.call('CLUSTER', 'RESET', 'SOFT');
+    } catch (error) {
+      if (!/LOADING|READONLY/.test(String(error))) throw error;
+      await this.#world.sleep(10);
+      await this.#resetByHand(node);
+    }
   }
 
   #verify(command: Command, { stdout, stderr }: Exit, hadFailover: boolean): void {
