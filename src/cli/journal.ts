@@ -19,6 +19,7 @@ import { tryParseJson } from '../core/schema.ts';
 import { EvidenceFolder } from '../move/journal/folder.ts';
 import { leavesEvidence } from '../move/journal/open.ts';
 import { legsIn, membersOf } from '../move/journal/records.ts';
+import { UnsavedFolder } from '../move/journal/unsaved.ts';
 import { nodesInPlan } from '../plan/assess.ts';
 import type { Plan } from '../plan/plan.ts';
 import { plainPlan, type Step } from '../plan/plan.ts';
@@ -86,6 +87,7 @@ export class Journal {
     const folder = new EvidenceFolder(this.dir);
     const left = folder.leftFor(nodes);
     folder.forget(left);
+    new UnsavedFolder(this.dir).remove(nodes);
     return left.some(({ records }) => legsIn(records).some(({ engine }) => engine === 'durable'));
   }
 

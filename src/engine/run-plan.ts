@@ -17,6 +17,7 @@ import { beginEvidence, leftEvidence, unfinishedMove } from '../move/journal/ope
 import { legsIn } from '../move/journal/records.ts';
 import { leftoverWarnings } from '../move/migrate/leftovers.ts';
 import {
+  emptiesSource,
   inheritHandOvers,
   inheritLeftovers,
   isOfPlan,
@@ -24,6 +25,7 @@ import {
   refuseBesideFailure,
 } from '../move/recovery/earlier-runs.ts';
 import { unansweredWarnings } from '../move/recovery/unanswered.ts';
+import { UnsavedMasters } from '../move/recovery/unsaved-masters.ts';
 import { holdingsOf } from '../move/verdict/restarts.ts';
 import { auditElections } from '../move/verdict/undone-elections.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
@@ -137,6 +139,7 @@ async function* runApproved(
 ): AsyncGenerator<TribEvent, Finished> {
   const { plan } = facts;
   const evidence = beginEvidence(plan, context);
+  const unsavedMasters = new UnsavedMasters(plan, evidence, context);
   let isReported = false;
   const claim = new Claim(plan, topology, context);
   const guards = new Guards(context.pool, {
@@ -165,12 +168,16 @@ async function* runApproved(
     const found = context.left?.length === 0 ? [] : leftEvidence(plan, topology, context);
     const left = found.filter(({ path }) => context.left?.some((given) => given.path === path));
     const superseded = context.left ? [] : found.filter((one) => isSuperseded(one, plan, present.topology));
+    yield* unsavedMasters.inherit(present.topology, context.left !== undefined);
     inheritLeftovers(found, plan, evidence);
     inheritHandOvers(superseded, evidence);
     await evidence.takeOver(left);
     evidence.earlierTargets.push(
       ...(context.earlierTargets ?? []),
-      ...superseded.flatMap(({ records }) => legsIn(records).map(({ target }) => target)),
+      ...found
+        .filter((one) => superseded.includes(one) || (!left.includes(one) && emptiesSource(plan, one)))
+        .flatMap(({ records }) => legsIn(records).map(({ target }) => target))
+        .filter(({ id }) => nodeById(present.topology, id)?.role === 'master'),
     );
     // These would take the keys that return for old copies.
     evidence.folder?.forget(superseded.filter((one) => !isOfPlan(one, plan)));
@@ -187,6 +194,7 @@ async function* runApproved(
       // What a run concludes from its own silence says nothing about the cluster.
       if (claim.lease?.expiry !== undefined) return;
       tally.add(event);
+      if (event.type === 'step-finished') unsavedMasters.keep();
       context.emit(event);
     };
     const running = {
@@ -233,7 +241,9 @@ async function* runApproved(
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
     // The run that does the rest of the plan has to repeat the verdict.
-    evidence.close(isReported, tally.isComplete && context.leavesRest !== true);
+    const isPlanDone = tally.isComplete && context.leavesRest !== true;
+    unsavedMasters.close(isReported && isPlanDone && !context.signal.aborted, isReported);
+    evidence.close(isReported, isPlanDone);
     guards.close();
     claim.release();
   }

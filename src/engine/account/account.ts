@@ -53,7 +53,7 @@ export async function* accountForKeys(
   pool: ClientPool,
 ): AsyncGenerator<TribEvent, TribError[]> {
   const { tally, guards, reported } = records;
-  for (const { message } of reported)
+  for (const message of new Set(reported.map((one) => one.message)))
     yield warning(`An earlier run has reported this, and this one has not checked it again: ${message}`);
   // A master that was not replaced has sent nothing.
   const flows = facts.flows.filter(

@@ -123,9 +123,36 @@ export function readingSchema() {
   return v.object({ runId: text, replicationId: v.optional(text, ''), offset: v.optional(count, 0) });
 }
 
+export function damageSchema(): v.GenericSchema<unknown, Damage> {
+  const { text, texts, count, slots } = fieldSchemas();
+  return v.object({
+    is: v.pipe(
+      text,
+      v.transform((is): Damage['is'] => (is === 'lost' ? is : 'unknown')),
+    ),
+    keys: count,
+    slots,
+    names: v.optional(texts, []),
+    message: v.pipe(
+      text,
+      v.transform((message) => message.replace(/^\*+ /, '')),
+    ),
+    hint: text,
+  });
+}
+
+export function holdingSchema(): v.GenericSchema<unknown, Holding> {
+  const { text, flag, count, node, nodes, slots } = fieldSchemas();
+  const server = { ...node.entries, ...readingSchema().entries };
+  return v.object({
+    ...{ ...server, keys: count, slots, replicas: nodes, isReturn: v.optional(flag) },
+    statistics: v.optional(v.array(v.object({ id: text, runId: text, votes: count, refusedResyncs: count }))),
+  });
+}
+
 /** Also reads the records of trib 0.4. `begunMs`: when the file was begun. */
 export function recordSchema(begunMs: number): v.GenericSchema<unknown, EvidenceRecord> {
-  const { text, texts, flag, count, node, nodes, slots } = fieldSchemas();
+  const { text, flag, count, node, nodes, slots } = fieldSchemas();
   const server = { ...node.entries, ...readingSchema().entries };
   const witness = v.object({
     ...server,
@@ -156,24 +183,6 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
     fromOffset: v.optional(count),
     toOffset: v.optional(count),
   });
-  const damage = v.object({
-    is: v.pipe(
-      text,
-      v.transform((is): Damage['is'] => (is === 'lost' ? is : 'unknown')),
-    ),
-    keys: count,
-    slots,
-    names: v.optional(texts, []),
-    message: v.pipe(
-      text,
-      v.transform((message) => message.replace(/^\*+ /, '')),
-    ),
-    hint: text,
-  });
-  const holding = v.object({
-    ...{ ...server, keys: count, slots, replicas: nodes, isReturn: v.optional(flag) },
-    statistics: v.optional(v.array(v.object({ id: text, runId: text, votes: count, refusedResyncs: count }))),
-  });
   const handOver = v.object({
     ...{ id: text, brand: v.picklist(['redis', 'valkey']), slots },
     ...{ source: witness, sourceReplicas: nodes, target: node },
@@ -181,7 +190,7 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
   });
   return v.variant('type', [
     v.object({ type: v.literal('leg'), leg }),
-    v.object({ type: v.literal('holdings'), holdings: v.array(holding) }),
+    v.object({ type: v.literal('holdings'), holdings: v.array(holdingSchema()) }),
     v.object({ type: v.literal('slots'), legId: text, slots: v.array(slot) }),
     v.object({ type: v.literal('unclaimed'), slots }),
     v.object({ type: v.literal('leftovers'), slot: count, keys: v.array(v.tuple([count, v.string()])) }),
@@ -190,7 +199,7 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
     v.object({ type: v.literal('put-back'), legId: text, position: count }),
     v.object({ type: v.literal('ended'), legId: text }),
     v.object({ type: v.literal('settled'), slots }),
-    v.object({ type: v.literal('damage'), damage }),
+    v.object({ type: v.literal('damage'), damage: damageSchema() }),
     v.object({ type: v.literal('reported') }),
   ]);
 }

@@ -29,6 +29,7 @@ import { examine } from '../verdict/examine.ts';
 import { Scene } from '../verdict/scene.ts';
 import { undoneElectionOf } from '../verdict/undone-elections.ts';
 import { findOldCopies, oldCopiesLeft } from './old-copies.ts';
+import { giversIn } from './unsaved-masters.ts';
 
 /** Those of all legs, or of one. */
 export function slotsOf({ records }: LeftEvidence, legId?: string): SlotSet {
@@ -54,6 +55,12 @@ export function isOfPlan(left: LeftEvidence, { steps }: Plan): boolean {
           has([leg.target, ...leg.targetReplicas], step.target),
       ),
   );
+}
+
+/** True if the plan drains or removes a source of the evidence, whose files may have the only copy of keys that were not saved. */
+export function emptiesSource(plan: Plan, { records }: LeftEvidence): boolean {
+  const giverIds = ['drain', 'del-node', 'topology'].includes(plan.operation) ? giversIn(plan) : [];
+  return legsIn(records).some(({ source }) => giverIds.includes(source.id));
 }
 
 /** The keys that broken MIGRATE commands may have left on both masters, by slot. */
@@ -104,12 +111,15 @@ export async function refuseBesideFailure(
   context: Context,
 ): Promise<void> {
   const moves = stepsOf(plan.steps, 'move-slots');
-  const touched = left.filter((one) => moves.some(({ slots }) => slotsOf(one).within(slots).size > 0));
+  const isAtStake = (one: LeftEvidence): boolean => isOfPlan(one, plan) || emptiesSource(plan, one);
+  const touched = left.filter(
+    (one) => isAtStake(one) || moves.some(({ slots }) => slotsOf(one).within(slots).size > 0),
+  );
   const { deletions, lostKeys, missingKeys } = await recoverySteps(touched, plan, topology, context);
-  if (lostKeys > 0 || (missingKeys > 0 && touched.some((one) => isOfPlan(one, plan))))
+  if (lostKeys > 0 || (missingKeys > 0 && touched.some(isAtStake)))
     throw new TribError(
       'unsafe',
-      `The target of an unfinished move of these slots has failed since, and lacks ${counted(missingKeys, 'moved key')}.`,
+      `The target of an unfinished move has failed since, and lacks ${counted(missingKeys, 'moved key')}.`,
       {
         hint: `Nothing was changed. This says whether they are lost and where copies may be, and finishes the move: ${advice`trib resume ${seedsOf(topology)}`}`,
       },

@@ -76,8 +76,10 @@ export async function promoting(
   const info = await infoOnceLoaded(pool.at(step.replica));
   const slots = nodeById(restarts.topology, step.master.id)?.slots ?? [];
   // A move answers for its own masters.
-  if (info.get('role') === 'slave' && !evidence.holdings.some(({ id }) => id === step.replica.id))
-    evidence.addUnsaved([holdingInInfo(step.replica, info, slots, [])]);
+  if (info.get('role') === 'slave' && !evidence.holdings.some(({ id }) => id === step.replica.id)) {
+    evidence.setHoldings([holdingInInfo(step.replica, info, slots, [])]);
+    if (!hasAppendOnlyFile(info)) evidence.unsavedIds.add(step.replica.id);
+  }
   const outcome = await run();
   if (outcome === 'done') await auditFailover(step, context);
   return outcome;

@@ -194,6 +194,11 @@ export function copyFilesNow({ source, target }: Leg, isTargetCutOff: boolean): 
   return `Moved keys may be missing; the details follow at the end. ${what}`;
 }
 
+/** The same for a target that has restarted between two runs. */
+export function copyFilesOfGivers(givers: readonly NodeRef[]): string {
+  return `Moved keys may be missing; the details follow at the end. Copy the RDB file of ${givers.map(nameOfRef).join(' and ')} now: the next save overwrites it.`;
+}
+
 /** For missing keys that a replaced target may bring back. */
 export function describeStranded(damage: Damage, { leg, master }: Failure): Damage {
   if (damage.keys === 0) return damage;

@@ -1,82 +1,136 @@
-/** A master that has the keys of a plan only in memory fails after their verdict, in the last steps or during the account. */
-import { describe, expect, it, onTestFinished } from 'vitest';
+/** A run stops before its target has saved, and leaves no journal. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { Settings } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
+import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
-import { currentWorld, type World } from '../world/world.ts';
-import { start } from './four-slots.ts';
+import { whenArrives, whenSent, world } from './faults.ts';
+import { keyOf, start } from './four-slots.ts';
 
 simulated();
 
-const reboot = async (node: Server): Promise<void> => {
-  node.cutPower();
-  await (currentWorld() as World).sleep(1500);
-  await node.boot();
-};
+type Scene = Awaited<ReturnType<typeof start>>;
 
-/** Causes the fault at the first request with the last of these words, once the others were sent. Counts CLUSTER RESET. */
-function strikeAt(words: string[], fault: () => unknown): { resets: number; over?: unknown } {
-  const { network, scheduler } = currentWorld() as World;
-  const { owner } = scheduler;
-  const seen: { resets: number; over?: unknown } = { resets: 0 };
-  const unwatch = network.watch((_, packet) => {
-    if (packet.includes('\nRESET\r')) seen.resets++;
-    if (words.length === 0 || !packet.includes(`\n${words[0]}\r`)) return;
-    words.shift();
-    if (words.length === 0) scheduler.after(0, () => (seen.over = fault()), owner);
-  });
-  onTestFinished(unwatch);
-  return seen;
+async function reboot({ cluster }: Scene, node: Server): Promise<void> {
+  await node.crash();
+  await node.boot();
+  await cluster.untilQuiet();
 }
 
-describe('del-node --drain', () => {
-  /** `target` gets all keys. Its replica is not elected. */
-  async function drain(words: string[], fault: (target: Server) => unknown, ...flags: string[]) {
-    const { cluster, source, target, third, run, barReplica } = await start({ nodeTimeoutMs: 15_000 });
-    await barReplica();
-    await run('del-node', `${cluster.replicasOf(source)[0]?.address}`, '--yes');
-    await run('reshard', '--range=4-5460', '--to', third.address, '--yes');
-    const seen = strikeAt(words, () => fault(target));
-    const exit = await run('del-node', source.address, '--drain', ...flags, '--yes');
-    await seen.over;
-    return { ...exit, resets: seen.resets, keys: target.isUp && (await target.call('DBSIZE')) };
-  }
+async function stopped(settings: Partial<Settings> = {}) {
+  const scene = await start({ range: '0-499', ...settings });
+  await scene.source.send(Array.from({ length: 500 }, (_, slot) => ['SET', keyOf(slot, 0), 1]));
+  await scene.cluster.save();
+  expect(await scene.move([], 1, async (trib) => trib.kill('SIGINT'))).toMatchObject({ code: 130 });
+  const remove = () => scene.run('del-node', scene.source.address, '--drain', '--yes', '--redirect-time=0');
+  return { ...scene, remove };
+}
 
-  it.each([[['RESET']], [['RESET', 'COUNTKEYSINSLOT']]])(
-    'reports a restart of the target at %j',
-    async (words) => {
-      expect(await drain(words, reboot, '--no-save')).toMatchObject({
-        code: 1,
-        text: expect.stringMatching(/(were|will be) lost in slots 0-3,5461-10922/),
-        keys: 0,
-      });
-    },
-  );
+const doubt = {
+  code: 1,
+  text: expect.stringMatching(/Copy the RDB file.*has restarted. \d+ keys are missing/s),
+};
 
-  it('keeps the files of the source after such a restart at FORGET', async () => {
-    expect(await drain(['FORGET'], reboot, '--no-save')).toMatchObject({ code: 1, resets: 0 });
+describe.each(['redis-6.0', 'redis-7.0'] as const)('After Ctrl-C on %s', (version) => {
+  it('resume reports a reboot of the target', async () => {
+    const scene = await stopped({ version });
+    await reboot(scene, scene.target);
+    expect(await scene.run('resume', '--yes')).toEqual(doubt);
+    expect(existsSync(join(scene.journal, 'unsaved'))).toBe(false);
   });
 
-  it('claims nothing about a target that stays silent', async () => {
-    expect(await drain(['RESET', 'COUNTKEYSINSLOT'], (node) => node.cutPower(), '--no-save')).toMatchObject({
-      code: 1,
-      text: expect.stringContaining('no longer answers, and may not have saved its keys'),
+  it('resume only mentions it if the target had saved', async () => {
+    const scene = await stopped({ version });
+    await scene.target.call('SAVE');
+    await reboot(scene, scene.target);
+    expect(await scene.run('resume', '--yes')).toEqual({
+      code: 0,
+      text: expect.stringContaining('has restarted meanwhile'),
     });
-  });
-
-  it('has no doubt if the target has saved', async () => {
-    expect(await drain(['RESET'], reboot)).toMatchObject({ code: 0, keys: 80 });
   });
 });
 
-it('replace-node reports a restart of the new master at its last step', async () => {
-  const { cluster, source, run } = await start({
-    spares: 1,
-    nodeTimeoutMs: 15_000,
-    config: { 'repl-diskless-load': 'disabled' },
+it('del-node then stops before it empties the source, and its resume repeats the doubt', async () => {
+  const scene = await stopped();
+  await reboot(scene, scene.target);
+  expect([await scene.remove(), scene.source.role]).toEqual([doubt, 'master']);
+  expect(await scene.remove()).toEqual({
+    code: 0,
+    text: expect.stringContaining('An earlier run has reported this'),
   });
+});
+
+it('Another command that takes the slots of the source has the first target save too', async () => {
+  const scene = await stopped();
+  const keys = await scene.target.call('DBSIZE');
+  await scene.run('reshard', '--range=5001-5002', '--to', scene.third.address, '--yes');
+  await reboot(scene, scene.target);
+  expect([keys !== 0, await scene.target.call('DBSIZE')]).toEqual([true, keys]);
+});
+
+it('A fix that has ended the journal without a save leaves the reboot to resume', async () => {
+  const scene = await start({ version: 'valkey-9.1' });
+  const { source, third, run } = scene;
+  const trib = startTrib(world(), ['del-node', third.address, source.address, '--drain', '--yes']);
+  await whenSent(third, /\nSYNCSLOTS\r/, () => trib.kill('SIGKILL'));
+  await world().sleep(10_000);
+  expect(await run('fix', '--yes')).toMatchObject({ code: 0 });
+  await reboot(scene, third);
+  expect(await run('resume', '--yes')).toEqual(doubt);
+});
+
+describe('After trib was killed right before the save of a move of other slots', () => {
+  async function killed() {
+    const scene = await start();
+    const { source, target, third, run } = scene;
+    const trib = startTrib(world(), [
+      'reshard',
+      third.address,
+      '--range=0-3',
+      '--to',
+      target.address,
+      '--yes',
+    ]);
+    const isMoved = (): boolean =>
+      [0, 1, 2, 3].every((slot) => !scene.cluster.ownersOf(slot).includes(source));
+    await whenArrives(isMoved, () => trib.kill('SIGKILL'));
+    await scene.cluster.untilQuiet();
+    return { ...scene, drain: () => run('drain', source.address, '--yes') };
+  }
+
+  it('a drain of its source has its target save', async () => {
+    const scene = await killed();
+    expect(await scene.drain()).toMatchObject({ code: 0 });
+    await reboot(scene, scene.target);
+    expect(await scene.target.call('DBSIZE')).toBe(80);
+  });
+
+  it('that drain is refused if the target has lost the keys', async () => {
+    const scene = await killed();
+    await reboot(scene, scene.target);
+    expect(await scene.drain()).toEqual({ code: 5, text: expect.stringContaining('lacks 80 moved keys') });
+  });
+});
+
+it('resume of replace-node reports a reboot of the new master', async () => {
+  const scene = await start({ spares: 1, nodeTimeoutMs: 15_000 });
+  const { cluster, source, third, run } = scene;
   const spare = cluster.spares[0] as Server;
-  const seen = strikeAt(['RESET'], () => reboot(spare));
-  const { code, text } = await run('replace-node', source.address, spare.address, '--yes');
-  await seen.over;
-  expect([code, text]).toEqual([1, expect.stringContaining('trib cannot tell whether keys')]);
+  const trib = startTrib(world(), ['replace-node', third.address, source.address, spare.address, '--yes']);
+  await whenSent(third, /\nFORGET\r/, () => trib.kill('SIGKILL'));
+  await spare.call('SET', keyOf(0, 0), 'new');
+  await reboot(scene, spare);
+  expect((await run('resume', '--yes')).text).toMatch(new RegExp(`${spare.address}.* has restarted`));
+});
+
+it('resume --forget drops what is known of the target', async () => {
+  const { run, journal } = await stopped();
+  const folder = join(journal, 'unsaved');
+  expect([existsSync(folder), (await run('resume', '--forget')).code, existsSync(folder)]).toEqual([
+    true,
+    0,
+    false,
+  ]);
 });

@@ -1,0 +1,69 @@
+/**
+ * Remembers the masters that have keys of a stopped plan in none of their files, one file for each. Unlike a journal, it has no
+ * names of keys, and lets no run change any.
+ */
+import { readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as v from 'valibot';
+import { unlessSystemError } from '../../core/expected-errors.ts';
+import { makeFolder } from '../../core/make-folder.ts';
+import { tryParseJson } from '../../core/schema.ts';
+import { fieldSchemas } from '../../plan/field-schemas.ts';
+import { type Damage, damageSchema, type Holding, holdingSchema } from './records.ts';
+
+/** By then, a server with the default save points has saved many times. */
+const keptForMs = 24 * 3600 * 1000;
+
+export interface Unsaved {
+  readonly atMs: number;
+  readonly holding: Holding;
+  /** The nodes whose files may be the only ones with these keys. */
+  readonly giverIds: readonly string[];
+  /** It has received them in a move. */
+  readonly mustSave: boolean;
+  /** What a restart has cost, as the operator was told. */
+  readonly reported: readonly Damage[];
+}
+
+/** Without a folder that can be written, it remembers nothing. */
+export class UnsavedFolder {
+  readonly #dir: string;
+
+  constructor(journalDir: string) {
+    this.#dir = join(journalDir, 'unsaved');
+  }
+
+  /** Deletes those that are too old. */
+  read(nowMs: number): Unsaved[] {
+    const { texts, count, flag } = fieldSchemas();
+    const schema = v.object({
+      ...{ atMs: count, holding: holdingSchema(), giverIds: texts },
+      ...{ mustSave: flag, reported: v.array(damageSchema()) },
+    });
+    const all = (unlessSystemError(() => readdirSync(this.#dir)) ?? []).flatMap(
+      (name) =>
+        tryParseJson(unlessSystemError(() => readFileSync(join(this.#dir, name), 'utf8')) ?? '', schema) ??
+        [],
+    );
+    const old = all.filter(({ atMs }) => nowMs - atMs > keptForMs);
+    this.remove(old.map(({ holding }) => holding));
+    return all.filter((one) => !old.includes(one));
+  }
+
+  write(unsaved: Unsaved): void {
+    unlessSystemError(() => {
+      makeFolder(this.#dir);
+      writeFileSync(this.#pathOf(unsaved.holding), JSON.stringify(unsaved), { mode: 0o600 });
+    });
+  }
+
+  remove(masters: readonly { readonly id: string }[]): void {
+    for (const master of masters) unlessSystemError(() => rmSync(this.#pathOf(master), { force: true }));
+    // This fails unless it is empty.
+    if (masters.length > 0) unlessSystemError(() => rmdirSync(this.#dir));
+  }
+
+  #pathOf({ id }: { readonly id: string }): string {
+    return join(this.#dir, `${encodeURIComponent(id)}.json`);
+  }
+}
