@@ -27,6 +27,8 @@ export interface DrainEnds {
   readonly log?: BatchKeeper | undefined;
   /** Those of the journal, which include earlier attempts. */
   readonly leftovers?: Leftovers;
+  /** See `ClusterTiming`. */
+  readonly isElectionUrgent?: boolean;
   /** Slots of which the target had no key when the move began. */
   readonly isNewToTarget?: (slot: number) => boolean;
 }

@@ -8,8 +8,8 @@ import { minBy } from '../../core/collections.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { replicaLinks } from '../../protocol/text/info.ts';
-import { replicatesSetSlot } from '../../protocol/text/server-replies.ts';
+import { hasAppendOnlyFile, replicaLinks } from '../../protocol/text/info.ts';
+import { replicatesSetSlot, versionOf } from '../../protocol/text/server-replies.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import { databasesOf } from '../../survey/databases.ts';
 import { keysIn, listKeys } from '../../survey/slot-keys.ts';
@@ -76,7 +76,11 @@ export async function moveWithMigrate(
     log = new BatchLog(ends, leg, context);
     const isNewToTarget = (slot: number): boolean => !onTarget.has(slot);
     const verify = (): Promise<void> => refuseRestarted(ends);
-    const drainer = new SlotDrainer({ ...ends, verify, log, leftovers, isNewToTarget }, guard, context);
+    const drainer = new SlotDrainer(
+      { ...ends, verify, log, leftovers, isNewToTarget, isElectionUrgent: isElectionUrgent(ends) },
+      guard,
+      context,
+    );
     await moveInOrder(slots, { ends, drainer, ready }, context);
     await log.finish();
     return slots.flatMap(({ slot, state }) => (state === 'released' ? [] : slot));
@@ -179,4 +183,13 @@ async function dropLinksOfFailed(ends: Ends): Promise<void> {
     if (replicatesSetSlot(info) && replicaLinks(info).length > ends[`${end}Replicas`].length)
       await dropFailedReplicas(ends[end], new Map());
   }
+}
+
+/**
+ * Redis 6 does not show the offset of a snapshot, so no replica is promoted over a target that reboots before its election.
+ * With more than two other masters, that election does not need the source.
+ */
+function isElectionUrgent({ targetInfo, targetReplicas, others }: Ends): boolean {
+  const isBeyondRescue = !hasAppendOnlyFile(targetInfo) && versionOf(targetInfo).major < 7;
+  return isBeyondRescue && targetReplicas.length > 0 && others.length <= 2;
 }

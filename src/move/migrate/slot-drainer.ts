@@ -61,7 +61,10 @@ export class SlotDrainer {
     this.#guard = guard;
     this.#context = context;
     this.#leftovers = ends.leftovers ?? new Leftovers();
-    this.#sender = new Sender(guard, context, 1, guard.nodeTimeoutMs);
+    this.#sender = new Sender(guard, context, 1, {
+      nodeTimeoutMs: guard.nodeTimeoutMs,
+      isElectionUrgent: ends.isElectionUrgent,
+    });
   }
 
   /** Number of keys for the next MIGRATE. */

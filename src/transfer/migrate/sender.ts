@@ -22,7 +22,7 @@ import { BatchSize } from './batch-size.ts';
 import { isBroken, type MigrateEnds, type MigrateWay, migrateCommand, replyTimeoutMs } from './migrate.ts';
 import { refuseOversized } from './oversized.ts';
 import type { SizeGuard } from './size-guard.ts';
-import { MigrateTimeouts } from './timeouts.ts';
+import { type ClusterTiming, MigrateTimeouts } from './timeouts.ts';
 
 /** The longest request while trib gives way, without the network. Shorter ones would cost more time for each key. */
 const busyPauseMs = 3;
@@ -78,9 +78,9 @@ export class Sender {
   #isAlone = false;
   #turn: Turn | undefined;
 
-  /** `minKeys`: minimum number of keys per command, unless the operator chose a number. `nodeTimeoutMs`: for a source in the cluster. */
-  constructor(guard: SizeGuard, context: StepContext, minKeys: number, nodeTimeoutMs?: number) {
-    this.#timeouts = new MigrateTimeouts(context.moveOptions, nodeTimeoutMs);
+  /** `minKeys`: minimum number of keys per command, unless the operator chose a number. */
+  constructor(guard: SizeGuard, context: StepContext, minKeys: number, timing?: ClusterTiming) {
+    this.#timeouts = new MigrateTimeouts(context.moveOptions, timing);
     this.#guard = guard;
     this.#context = context;
     this.#minKeys = minKeys;

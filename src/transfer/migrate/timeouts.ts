@@ -17,6 +17,16 @@ const maxRequests = 3;
 /** With a timeout that the operator has chosen, each command of a request gets at least the default node timeout. */
 const shortestFixedMs = 15_000;
 
+/** For a source in the cluster. */
+export interface ClusterTiming {
+  readonly nodeTimeoutMs: number;
+  /** The source begins to time a silent target only after its MIGRATE, and a late election could cost keys. */
+  readonly isElectionUrgent?: boolean | undefined;
+}
+
+/** The longest delay of an urgent election. A shorter timeout would also end at the stalls of a busy machine. */
+const urgent = { share: 1 / 5, leastMs: 2000 };
+
 export class MigrateTimeouts {
   /** How many commands one request may have. */
   readonly maxCommands: number;
@@ -31,15 +41,16 @@ export class MigrateTimeouts {
   readonly #maxQueued: number;
   readonly #queue: Semaphore;
 
-  /** `nodeTimeoutMs`: undefined for a source outside the cluster. */
-  constructor({ timeoutMs, isTimeoutFixed }: MoveOptions, nodeTimeoutMs: number | undefined) {
+  constructor({ timeoutMs, isTimeoutFixed }: MoveOptions, timing: ClusterTiming | undefined) {
     const isFixed =
-      isTimeoutFixed === true || timeoutMs !== defaultMoveOptions.timeoutMs || nodeTimeoutMs === undefined;
+      isTimeoutFixed === true || timeoutMs !== defaultMoveOptions.timeoutMs || timing === undefined;
+    const { nodeTimeoutMs = 0, isElectionUrgent = false } = timing ?? {};
+    const mostMs = isElectionUrgent ? Math.max(urgent.leastMs, nodeTimeoutMs * urgent.share) : nodeTimeoutMs;
     this.#limitMs = timeoutMs;
-    this.#budgetMs = isFixed ? undefined : nodeTimeoutMs * shareOfNodeTimeout;
+    this.#budgetMs = isFixed ? undefined : Math.min(mostMs, nodeTimeoutMs * shareOfNodeTimeout);
     this.patientMs = isFixed
       ? timeoutMs
-      : nodeTimeoutMs - Math.max(margin.leastMs, nodeTimeoutMs * margin.share);
+      : Math.min(mostMs, nodeTimeoutMs - Math.max(margin.leastMs, nodeTimeoutMs * margin.share));
     this.#maxQueued = Math.max(
       1,
       Math.min(maxInRequest * maxRequests, Math.floor((this.#budgetMs ?? 0) / shortestMs)),

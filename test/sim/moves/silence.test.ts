@@ -205,6 +205,25 @@ describe('After a failover during a move, the former master', () => {
   });
 });
 
+it('On Redis 6, MIGRATE to a silent target does not hold its election up for long', async () => {
+  const { cluster, source, target, move } = await start({
+    version: 'redis-6.0',
+    nodeTimeoutMs: 15_000,
+    range: '0',
+  });
+  const reading = world().scheduler.every(20, () => void source.call('GET', keyOf(1, 1)).catch(() => null));
+  await world().sleep(1000);
+  const successor = cluster.replicasOf(target)[0] as Server;
+  let tookMs = 0;
+  await move([], 2, async () => {
+    const beginMs = nowMs();
+    target.cutPower();
+    while (successor.role !== 'master') await world().sleep(100);
+    tookMs = nowMs() - beginMs;
+  }).finally(() => reading.cancel());
+  expect(tookMs).toBeLessThan(1.5 * cluster.nodeTimeoutMs);
+});
+
 it('Without a majority of masters, resume soon names the way out', async () => {
   const { source, target, move, run } = await start();
   await move([], 2, async (child) => {
