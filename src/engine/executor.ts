@@ -15,7 +15,7 @@ import { putBack, secureMoves } from '../move/recovery/secure.ts';
 import { moveSlots } from '../move/run.ts';
 import { auditMoves, warnOfUnjudged } from '../move/verdict/audit.ts';
 import { handingOver, promoting } from '../move/verdict/hand-over.ts';
-import { auditRestarts } from '../move/verdict/restarts.ts';
+import { auditRestarts, markLeftAlone } from '../move/verdict/restarts.ts';
 import { endElections } from '../move/verdict/undone-elections.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
@@ -89,6 +89,7 @@ export async function execute(
   for (const master of base.evidence.holdings.filter(({ id }) => volatileIds.includes(id)))
     context.failovers.protect({ master, replicas: master.replicas }, master.runId, new SlotSet());
   try {
+    await markLeftAlone(context);
     // A step can make a source forget its migrations.
     await auditHandOvers(context);
     for (let index = 0; index < pieces.length; ) {

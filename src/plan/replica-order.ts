@@ -1,6 +1,7 @@
 /** Orders the steps that give replicas other masters, so that no shard is without a copy of its data meanwhile. Pure. */
 
-import { nameOfNode, replicasOf, slotHolders, type Topology } from '../cluster/topology.ts';
+import { type ClusterNode, replicasOf, slotHolders, type Topology } from '../cluster/topology.ts';
+import type { Plan } from './plan.ts';
 import { type Step, stepsOf } from './steps/kinds.ts';
 import type { Replicate } from './steps/replicate.ts';
 
@@ -31,9 +32,12 @@ export function inSafeOrder(steps: readonly Replicate[], topology: Topology): St
   return ordered;
 }
 
-/** A sentence for each master whose replicas all leave before a new one has its data. */
-export function gapsInCopies(steps: readonly Step[], topology: Topology): string[] {
-  return slotHolders(topology).flatMap((master) => {
+/** The masters whose replicas all leave before a new one has their data. */
+export function mastersLeftAlone(
+  { operation, steps }: Pick<Plan, 'operation' | 'steps'>,
+  topology: Topology,
+): ClusterNode[] {
+  return (operation === 'topology' ? slotHolders(topology) : []).filter((master) => {
     const leavings = replicasOf(topology, master.id).map(({ id }) =>
       steps.findIndex(
         (step) =>
@@ -45,8 +49,6 @@ export function gapsInCopies(steps: readonly Step[], topology: Topology): string
       (step) => step.master.id === master.id,
     );
     const getsAnother = stepsOf(steps, 'replicate').some((step) => step.master.id === master.id);
-    return leavings.length > 0 && !leavings.includes(-1) && getsAnother && !isAwaited
-      ? `${nameOfNode(master)} has no replica with its data until its new one has synchronized. If it fails meanwhile, its shard is down. To avoid that, first add a further replica.`
-      : [];
+    return leavings.length > 0 && !leavings.includes(-1) && getsAnother && !isAwaited;
   });
 }

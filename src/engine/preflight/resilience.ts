@@ -1,10 +1,10 @@
 /** Warns of a plan that leaves the cluster less able to survive a failure. */
 import type { ClientPool } from '../../client/pool.ts';
-import { nodeById, type Topology } from '../../cluster/topology.ts';
+import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { emptiedShards } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { predictRoles, rolesOf } from '../../plan/predict-roles.ts';
-import { gapsInCopies } from '../../plan/replica-order.ts';
+import { mastersLeftAlone } from '../../plan/replica-order.ts';
 import { demotions, losingReplicas, weakenings } from '../../plan/resilience.ts';
 import { askMigration } from '../../steps/replica-migration.ts';
 import { askReplicaQuota } from '../../survey/ask-settings.ts';
@@ -17,7 +17,10 @@ export const resilienceRule: Rule = {
     const before = rolesOf(topology);
     // A drain is meant to take the last slot, and reports the new roles itself.
     const demoted = plan.operation === 'drain' ? [] : demotions(before, roles);
-    const gaps = plan.operation === 'topology' ? gapsInCopies(plan.steps, topology) : [];
+    const gaps = mastersLeftAlone(plan, topology).map(
+      (master) =>
+        `${nameOfNode(master)} has no replica with its data until its new one has synchronized. If it fails meanwhile, its shard is down, and loses all that it has not saved. To avoid that, first add a further replica.`,
+    );
     const messages = [...demoted, ...weakenings(before, roles, minReplicas), ...gaps];
     return messages.map((message) => warning(message));
   },

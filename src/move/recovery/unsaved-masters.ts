@@ -36,7 +36,9 @@ export class UnsavedMasters {
     const all = (giverIds.length > 0 && this.#folder?.read(this.#clock.nowMs())) || [];
     for (const one of all.filter((unsaved) => unsaved.giverIds.some((id) => giverIds.includes(id))))
       this.#known.set(one.holding.id, one);
-    const reported = [...this.#known.values()].flatMap((one) => one.reported);
+    const reported = [...this.#known.values()].flatMap((one) =>
+      isResumed || one.mustSave ? one.reported : [],
+    );
     for (const damage of reported) evidence.add({ type: 'damage', damage });
     if (reported.length > 0) evidence.add({ type: 'reported' });
     // Deletions look like a loss, which must not stop an unrelated move.
@@ -104,11 +106,12 @@ function hasOlderSnapshot({ view }: ClusterNode, { replicationId, offset }: Hold
   return loaded?.id === replicationId ? loaded.offset < offset : undefined;
 }
 
-/** The IDs of the nodes from which the plan takes keys, or whose files it empties. */
+/** The IDs of the nodes from which the plan takes keys, replicas or files. */
 export function giversIn({ steps }: Plan): string[] {
   return [
     ...stepsOf(steps, 'move-slots').flatMap(({ source, formerIds = [] }) => [source.id, ...formerIds]),
     ...idsOf([...stepsOf(steps, 'take-over'), ...stepsOf(steps, 'failover')].map(({ master }) => master)),
+    ...stepsOf(steps, 'replicate').flatMap(({ formerMasterId }) => formerMasterId ?? []),
     ...idsOf([...stepsOf(steps, 'reset'), ...stepsOf(steps, 'release')].map(({ node }) => node)),
   ];
 }

@@ -15,6 +15,7 @@ import {
   type Topology,
 } from '../../cluster/topology.ts';
 import { sumOf } from '../../core/collections.ts';
+import { mastersLeftAlone } from '../../plan/replica-order.ts';
 import { kindOf, type Step, stepsOf } from '../../plan/steps/kinds.ts';
 import { idsOf, type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -47,6 +48,14 @@ export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[
     ...overwritten.flatMap((id) => nodeById(topology, id)?.masterId ?? []),
   ]);
   return [...ids].flatMap((id) => holdingOf(nodeById(topology, id), topology) ?? []);
+}
+
+/** The plan takes the replicas that would be elected, so it answers for any restart of these masters. */
+export async function markLeftAlone({ plan, restarts, pool, evidence }: MoveContext): Promise<void> {
+  for (const master of mastersLeftAlone(plan, restarts.topology)) {
+    const info = await pool.at(master).info('persistence', answering).catch(ifFailed(undefined));
+    if (info === undefined || !hasAppendOnlyFile(info)) evidence.unsavedIds.add(master.id);
+  }
 }
 
 export function hasRestarted(before: Holding | undefined, info: InfoFields | undefined): boolean {

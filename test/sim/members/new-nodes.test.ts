@@ -411,6 +411,24 @@ describe('A plan that adds a node', () => {
     expect(stdout + stderr).toMatch(/set cluster-replica-no-failover of.*has no replica with its data/s);
   });
 
+  it('has a doubt if a master restarts while its only replica is swapped', async () => {
+    const world = currentWorld() as World;
+    const { cluster, source, target } = await start({
+      nodeTimeoutMs: 15_000,
+      config: { 'repl-diskless-sync-delay': '5' },
+    });
+    const [first, second] = [source, target].map((node) => cluster.replicasOf(node)[0]) as [Server, Server];
+    const trib = startTrib(world, ['apply', fileWith(cluster, [first, target], [second, source]), '--yes']);
+    await until(
+      () => second.report?.masterId === source.id && first.report?.masterId === target.id,
+      'the swap',
+    );
+    await source.crash();
+    await source.boot();
+    const { code, stderr } = await trib.exited;
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/cannot tell whether keys.*has restarted/)]);
+  });
+
   it('prunes no replica in resume while its substitute from a drained shard is down', async () => {
     const world = currentWorld() as World;
     const { cluster, source, target, third, run } = await start({ nodeTimeoutMs: 2000 });
