@@ -112,8 +112,12 @@ export async function refuseBesideFailure(
 ): Promise<void> {
   const moves = stepsOf(plan.steps, 'move-slots');
   const isAtStake = (one: LeftEvidence): boolean => isOfPlan(one, plan) || emptiesSource(plan, one);
+  // A command that is repeated may find nothing left to do.
   const touched = left.filter(
-    (one) => isAtStake(one) || moves.some(({ slots }) => slotsOf(one).within(slots).size > 0),
+    (one) =>
+      plan.steps.length === 0 ||
+      isAtStake(one) ||
+      moves.some(({ slots }) => slotsOf(one).within(slots).size > 0),
   );
   const { deletions, lostKeys, missingKeys } = await recoverySteps(touched, plan, topology, context);
   if (lostKeys > 0 || (missingKeys > 0 && touched.some(isAtStake)))

@@ -13,7 +13,12 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { Holding } from '../journal/records.ts';
 import { type Unsaved, UnsavedFolder } from '../journal/unsaved.ts';
-import { copyFilesOfGivers, describeBareRestart, describeRestart } from '../verdict/words.ts';
+import {
+  copyFilesOfGivers,
+  describeBareRestart,
+  describeRestart,
+  describeShortfall,
+} from '../verdict/words.ts';
 
 export class UnsavedMasters {
   readonly #plan: Plan;
@@ -83,15 +88,26 @@ export class UnsavedMasters {
       .find((node) => node?.view !== undefined && node.slotCount > 0);
     if (master === undefined) return;
     if (mustSave) this.#evidence.earlierTargets.push(refTo(master));
-    if (master.id !== holding.id || master.view?.runId === holding.runId || reported.length > 0) return;
+    if (master.view?.runId === holding.runId || reported.length > 0) return;
     const missing = Math.max(0, holding.keys - (master.view?.keyCount ?? 0));
-    if (!(hasOlderSnapshot(master, holding) ?? (goesByCount && missing > 0)))
-      return yield note(describeBareRestart(holding));
+    const isOlder = lacksWrites(master, holding);
+    if (isOlder === undefined && missing > 0 && !goesByCount)
+      return yield warning(describeShortfall(missing, holding));
+    if (!(isOlder ?? missing > 0))
+      return yield* master.id === holding.id ? [note(describeBareRestart(holding))] : [];
     const givers = giverIds
       .flatMap((id) => nodeById(topology, id) ?? [])
       .filter(({ role }) => role === 'master');
     if (mustSave && givers.length > 0) yield warning(copyFilesOfGivers(givers.map(refTo)));
-    this.#evidence.add({ type: 'damage', damage: describeRestart('unknown', missing, holding) });
+    this.#evidence.add({
+      type: 'damage',
+      damage: describeRestart(
+        'unknown',
+        missing,
+        holding,
+        master.id === holding.id ? undefined : 'has been replaced',
+      ),
+    });
   }
 
   #write(unsaved: Unsaved): void {
@@ -100,8 +116,8 @@ export class UnsavedMasters {
   }
 }
 
-/** For a master that has restarted. Undefined if it does not show from when its snapshot is. */
-function hasOlderSnapshot({ view }: ClusterNode, { replicationId, offset }: Holding): boolean | undefined {
+/** For a master that has restarted, or its successor. Undefined if it does not show how much it has of the holding's stream. */
+function lacksWrites({ view }: ClusterNode, { replicationId, offset }: Holding): boolean | undefined {
   const loaded = view?.replication.former;
   return loaded?.id === replicationId ? loaded.offset < offset : undefined;
 }

@@ -101,13 +101,23 @@ function restoreAdvice(master: NodeRef, slots: readonly SlotRange[], isLost: boo
 }
 
 /** For the keys that a master had before the move. */
-export function describeRestart(is: Damage['is'], missing: number, master: Holding): Damage {
+export function describeRestart(
+  is: Damage['is'],
+  missing: number,
+  master: Holding,
+  what = 'has restarted',
+): Damage {
   const [name, share] = [nameOfRef(master), { missing, slots: master.slots, names: [] }];
-  const event = `${name}, which had ${counted(master.keys, 'key')} before, has restarted`;
+  const event = `${name}, which had ${counted(master.keys, 'key')} before, ${what}`;
   const message =
     is === 'lost' ? describeLoss(share, `${event} without data`, false) : describeDoubt(share, event);
   const hint = `A copy may still be in your backups, or on a replica of ${name} until it synchronizes again. ${restoreAdvice(master, master.slots, false)}`;
   return damageOf(is, share, message, hint);
+}
+
+/** For the shard of a master that had not saved when an earlier run stopped. */
+export function describeShortfall(missing: number, master: Holding): string {
+  return `The shard of ${nameOfRef(master)} has restarted or failed over since an earlier move stopped, and has ${counted(missing, 'key')} fewer. If it had not saved, the keys of that move are gone.`;
 }
 
 /** No server shows whether it has saved before it stopped, and a count misses writes that came after it. */

@@ -52,6 +52,41 @@ describe.each(['redis-6.0', 'redis-7.0'] as const)('After Ctrl-C on %s', (versio
   });
 });
 
+describe('After Ctrl-C and a planned failover of the target', () => {
+  async function failOver({ cluster, target }: Scene): Promise<Server> {
+    const successor = cluster.replicasOf(target)[0] as Server;
+    await successor.failover();
+    while (successor.role !== 'master') await world().sleep(100);
+    await cluster.untilQuiet();
+    return successor;
+  }
+
+  it('resume has no doubt', async () => {
+    const scene = await stopped();
+    await failOver(scene);
+    expect(await scene.run('resume', '--yes')).toMatchObject({ code: 0 });
+  });
+
+  it.each(['before', 'after'])('resume reports a reboot %s it', async (when) => {
+    const scene = await stopped();
+    if (when === 'before') await reboot(scene, scene.target);
+    const successor = await failOver(scene);
+    if (when === 'after') await reboot(scene, successor);
+    expect(await scene.run('resume', '--yes')).toEqual({
+      code: 1,
+      text: expect.stringMatching(/has been replaced. \d+ keys are missing/),
+    });
+  });
+});
+
+it('After two restarts, a new reshard warns that the target has fewer keys', async () => {
+  const scene = await stopped();
+  await reboot(scene, scene.target);
+  await scene.target.call('SAVE');
+  await reboot(scene, scene.target);
+  expect((await scene.move([])).text).toMatch(/since an earlier move stopped, and has \d+ keys fewer/);
+});
+
 it('del-node then stops before it empties the source, and its resume repeats the doubt', async () => {
   const scene = await stopped();
   await reboot(scene, scene.target);
@@ -112,6 +147,19 @@ describe('After trib was killed right before the save of a move of other slots',
     await reboot(scene, scene.target);
     expect(await scene.drain()).toEqual({ code: 5, text: expect.stringContaining('lacks 80 moved keys') });
   });
+});
+
+it('A reshard that is repeated after a kill is no success if the target has lost its keys', async () => {
+  const scene = await start({ nodeTimeoutMs: 15_000 });
+  const { target, move } = scene;
+  await move([], 1, (trib) =>
+    whenSent(target, /\nBGSAVE\r/, () => {
+      trib.kill('SIGKILL');
+      target.pause();
+    }),
+  );
+  await reboot(scene, target);
+  expect(await move([])).toEqual({ code: 5, text: expect.stringContaining('lacks 80 moved keys') });
 });
 
 it('resume of replace-node reports a reboot of the new master', async () => {
