@@ -91,23 +91,18 @@ export class UnsavedMasters {
     if (master.view?.runId === holding.runId || reported.length > 0) return;
     const missing = Math.max(0, holding.keys - (master.view?.keyCount ?? 0));
     const isOlder = lacksWrites(master, holding);
-    if (isOlder === undefined && missing > 0 && !goesByCount)
-      return yield warning(describeShortfall(missing, holding));
-    if (!(isOlder ?? missing > 0))
-      return yield* master.id === holding.id ? [note(describeBareRestart(holding))] : [];
+    const isSame = master.id === holding.id;
+    if (!(isOlder ?? (goesByCount && missing > 0))) {
+      if (isOlder === undefined && missing > 0) yield warning(describeShortfall(missing, holding));
+      else if (isSame) yield note(describeBareRestart(holding));
+      return;
+    }
     const givers = giverIds
       .flatMap((id) => nodeById(topology, id) ?? [])
       .filter(({ role }) => role === 'master');
     if (mustSave && givers.length > 0) yield warning(copyFilesOfGivers(givers.map(refTo)));
-    this.#evidence.add({
-      type: 'damage',
-      damage: describeRestart(
-        'unknown',
-        missing,
-        holding,
-        master.id === holding.id ? undefined : 'has been replaced',
-      ),
-    });
+    const damage = describeRestart('unknown', missing, holding, isSame ? undefined : 'has been replaced');
+    this.#evidence.add({ type: 'damage', damage });
   }
 
   #write(unsaved: Unsaved): void {
