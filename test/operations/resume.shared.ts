@@ -14,7 +14,10 @@ export let seed: string;
 export let dir: string;
 
 export const run = (...words: string[]): Promise<Ran> => trib(words, { env: { XDG_STATE_HOME: dir } });
-export const plans = (): string[] => readdirSync(join(dir, 'trib')).sort();
+export const plans = (): string[] =>
+  readdirSync(join(dir, 'trib'))
+    .filter((name) => name !== 'unsaved')
+    .sort();
 export const reshardWords = (from: number, to: number, slots: number): string[] => [
   ...['reshard', seed, '--from', live.idOf(from), '--to', live.idOf(to), '--slots', String(slots)],
   ...['--engine', 'migrate', '--yes'],
