@@ -61,7 +61,7 @@ interface RunContext extends Context {
   readonly includeMoving?: boolean;
   /** Another plan follows, which reports what earlier runs have lost. */
   readonly hasSequel?: boolean;
-  /** It finishes only the open slots of earlier moves. */
+  /** It finishes only the open slots of earlier moves, so their journals stay if they have a loss. */
   readonly leavesRest?: boolean;
   /** The evidence of earlier runs that this one continues. Without it, such evidence is only mentioned. */
   readonly left?: readonly LeftEvidence[];
