@@ -25,12 +25,13 @@ export async function confirmPromotions(context: StepContext): Promise<void> {
 
 async function whyNotServing(step: Failover, context: StepContext): Promise<string | undefined> {
   const { pool } = context;
+  const { forReplica, answers } = await askOpinions(step, pool);
+  // The replica is asked last: a node that has gone silent delays the opinions.
   const own = await fetchOwnNode(pool.at(step.replica)).catch(asFailure);
   if (own instanceof TribError) return `cannot be asked any more. ${own.message}`;
   if (!own?.slots.length) return 'has lost its slots again.';
   // In an outage, a takeover is meant to do without the majority.
   if (step.way === 'takeover' && !isBesideMaster(step, context)) return undefined;
-  const { forReplica, answers } = await askOpinions(step, pool);
   return 2 * forReplica > answers
     ? undefined
     : `only ${forReplica} of ${answers} nodes take it for a working master.`;

@@ -164,14 +164,14 @@ describe('failover', () => {
     expect([code, stderr]).toEqual([1, expect.stringMatching(/cannot tell whether keys.*has restarted/)]);
   });
 
-  it('fails if the promoted replica falls silent before the end', async () => {
+  it.each([2, 3, 4, 5])('fails if the promoted replica falls silent at look %i', async (look) => {
     const { cluster, source, run } = await start({ nodeTimeoutMs: 2000 });
     const replica = cluster.replicasOf(source)[0] as Server;
     const { network } = currentWorld() as World;
     let looks = 0;
     const unwatch = network.watch((to, packet) => {
       if (slotCount(replica) === 0 || to.localPort !== replica.port || !packet.includes('\nNODES\r')) return;
-      if (++looks === 2) replica.cutPower();
+      if (++looks === look) replica.cutPower();
     });
     await source.call('CONFIG', 'SET', 'cluster-replica-validity-factor', '0');
     const { code, text } = await run('failover', replica.address).finally(unwatch);
