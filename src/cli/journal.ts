@@ -7,7 +7,7 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as v from 'valibot';
-import type { Topology } from '../cluster/topology.ts';
+import { nodeById, type Topology } from '../cluster/topology.ts';
 import { systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { expectSystemError, unlessSystemError } from '../core/expected-errors.ts';
@@ -79,6 +79,16 @@ export class Journal {
   /** True if a move among these nodes has ended before its keys were accounted for. */
   hasEvidenceOf(nodes: readonly { readonly id: string }[]): boolean {
     return this.dir !== undefined && new EvidenceFolder(this.dir).leftFor(nodes).length > 0;
+  }
+
+  /** True if a master of the plan had not saved when its run stopped, and has restarted since. */
+  hasRestartIn(plan: Plan, topology: Topology): boolean {
+    const ids = idsOf(nodesInPlan(plan));
+    const all = this.dir === undefined ? [] : new UnsavedFolder(this.dir).read(systemClock.nowMs());
+    return all.some(({ holding: { id, runId } }) => {
+      const { role, view } = nodeById(topology, id) ?? {};
+      return ids.includes(id) && role === 'master' && (view?.runId ?? runId) !== runId;
+    });
   }
 
   /** Returns true if that has deleted copies of --durable. */

@@ -25,7 +25,7 @@ import {
   refuseBesideFailure,
 } from '../move/recovery/earlier-runs.ts';
 import { unansweredWarnings } from '../move/recovery/unanswered.ts';
-import { UnsavedMasters } from '../move/recovery/unsaved-masters.ts';
+import { earlierSaves, UnsavedMasters } from '../move/recovery/unsaved-masters.ts';
 import { holdingsOf } from '../move/verdict/restarts.ts';
 import { auditElections } from '../move/verdict/undone-elections.ts';
 import type { NodeRef, Plan } from '../plan/plan.ts';
@@ -120,6 +120,7 @@ async function* approveAndRun(
     return yield* runApproved(facts, [], { topology, inspector, tally }, { ...context, savePlan: undefined });
   }
   const approved = yield* preflight(facts);
+  yield* earlierSaves(plan, topology, context);
   yield* await slowdownNotes(facts, context);
   if (isDry) {
     yield* save(plan, context);
@@ -229,10 +230,11 @@ async function* runApproved(
     if (tally.isComplete) evidence.folder?.forget(superseded);
 
     const defers = context.hasSequel === true && left.length > 0 && tally.isComplete;
-    const { damage, reported } = evidence;
+    const { damage, reported, unsaved } = evidence;
     if (defers && damage.length + reported.length > 0) return tally.finished('done');
     yield* await noteRestarts(plan, present.topology, evidence, context.pool);
-    const records = { tally, guards, staying, damage, reported, unsaved: evidence.unsaved };
+    const { hasShortfall } = unsavedMasters;
+    const records = { tally, guards, staying, damage, reported, hasShortfall, unsaved };
     const failure = withLosses(tally.failure, yield* accountForKeys(present, records, context.pool));
     refuseExpired(claim);
     isReported = true;

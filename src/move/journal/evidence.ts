@@ -61,7 +61,9 @@ export class Evidence {
   /** Targets of earlier runs that may not have saved their keys. */
   readonly earlierTargets: NodeRef[] = [];
   /** The IDs of the masters that have keys of the plan in none of their files. Any restart of these is a doubt. It is not written. */
-  readonly unsavedIds = new Set<string>();
+  readonly unsavedIds: ReadonlySet<string>;
+  /** Called when a master is added to these. */
+  onUnsaved: (() => void) | undefined;
   /** The IDs of the masters that have restarted and serve again. It is not written. */
   readonly restartedIds = new Set<string>();
   /** The IDs of the targets that this run has seen return as masters. Their replicas may copy them, and still be elected. */
@@ -71,6 +73,7 @@ export class Evidence {
   readonly #storage: Storage | undefined;
   #file: RecordFile<EvidenceRecord> | undefined;
   readonly #legs = new Map<string, LegState>();
+  readonly #unsavedIds = new Set<string>();
   readonly #ownIds = new Set<string>();
   readonly #stores = new Map<string, RecordStore<BatchRecord>>();
   readonly #entries = new Map<number, Entry>();
@@ -85,6 +88,7 @@ export class Evidence {
 
   constructor(storage?: Storage) {
     this.#storage = storage;
+    this.unsavedIds = this.#unsavedIds;
     this.folder = storage?.folder;
     this.#file = storage?.path === undefined ? undefined : new RecordFile(storage.path);
   }
@@ -184,6 +188,13 @@ export class Evidence {
     this.#addBesideLegs({ type: 'hand-over-ended', id });
   }
 
+  /** The slots that have moved to this master, or were about to, in the order of their moves. */
+  sentTo(id: string): Entry[] {
+    return [...this.#entries.values()].filter(
+      ({ legId }) => this.stateOf({ id: legId }).leg.target.id === id,
+    );
+  }
+
   /** The slots with keys that the leg has sent without recording their names. */
   unnamedOf({ id }: Leg): Entry[] {
     return [...this.#entries.values()].filter(
@@ -214,7 +225,12 @@ export class Evidence {
 
   addUnsaved(holdings: readonly Holding[]): void {
     if (holdings.length > 0) this.setHoldings(holdings);
-    for (const { id } of holdings) this.unsavedIds.add(id);
+    for (const { id } of holdings) this.markUnsaved(id);
+  }
+
+  markUnsaved(id: string): void {
+    this.#unsavedIds.add(id);
+    this.onUnsaved?.();
   }
 
   /** Continues the evidence of runs that have ended. */

@@ -9,6 +9,7 @@ import { unlessSystemError } from '../../core/expected-errors.ts';
 import { makeFolder } from '../../core/make-folder.ts';
 import { tryParseJson } from '../../core/schema.ts';
 import { fieldSchemas } from '../../plan/field-schemas.ts';
+import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { type Damage, damageSchema, type Holding, holdingSchema } from './records.ts';
 
 /** By then, a server with the default save points has saved many times. */
@@ -21,6 +22,8 @@ export interface Unsaved {
   readonly giverIds: readonly string[];
   /** It has received them in a move. */
   readonly mustSave: boolean;
+  /** The last slots that it has received, with their number of keys. An older snapshot lacks these. */
+  readonly latest?: { readonly slots: readonly SlotRange[]; readonly keys: number } | undefined;
   /** What a restart has cost, as the operator was told. */
   readonly reported: readonly Damage[];
 }
@@ -35,10 +38,11 @@ export class UnsavedFolder {
 
   /** Deletes those that are too old. */
   read(nowMs: number): Unsaved[] {
-    const { texts, count, flag } = fieldSchemas();
+    const { texts, count, flag, slots } = fieldSchemas();
     const schema = v.object({
       ...{ atMs: count, holding: holdingSchema(), giverIds: texts },
       ...{ mustSave: flag, reported: v.array(damageSchema()) },
+      latest: v.optional(v.object({ slots, keys: count })),
     });
     const all = (unlessSystemError(() => readdirSync(this.#dir)) ?? []).flatMap(
       (name) =>

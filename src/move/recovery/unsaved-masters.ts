@@ -1,15 +1,17 @@
 /**
- * Carries the masters that have not saved from a run that stops to the next one that concerns their sources. That run has them
+ * Carries the masters that have not saved from a run that stops to the next one that concerns them or their sources. That run has them
  * save, or finds out that they have restarted, before it overwrites the files that may have the only copy of their keys.
  */
 
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { note, type TribEvent, warning } from '../../context/events.ts';
-import type { Plan } from '../../plan/plan.ts';
+import { sumOf } from '../../core/collections.ts';
+import { type Plan, skipsSave } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { idsOf, refTo } from '../../plan/steps/step-kind.ts';
-import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { idsOf, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
+import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { countKeys } from '../../survey/slot-keys.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { Holding } from '../journal/records.ts';
 import { type Unsaved, UnsavedFolder } from '../journal/unsaved.ts';
@@ -20,27 +22,45 @@ import {
   describeShortfall,
 } from '../verdict/words.ts';
 
+/** Clients are unlikely to delete half of so many keys, unless they delete most of all keys. */
+const latestKeys = 100;
+
+/** Names the masters that the plan has save although it gives them no keys. */
+export function earlierSaves(plan: Plan, topology: Topology, context: Context): TribEvent[] {
+  const targetIds = idsOf(stepsOf(plan.steps, 'move-slots').map(({ target }) => target));
+  return (skipsSave(plan.options) ? [] : unsavedFor(plan, context))
+    .flatMap(({ holding, mustSave }) => (mustSave && masterOf(holding, topology)) || [])
+    .filter(({ id }) => !targetIds.includes(id))
+    .map((master) =>
+      note(
+        `An earlier move has stopped before ${nameOfRef(master)} had saved its keys. If it has save points, trib runs BGSAVE there.`,
+      ),
+    );
+}
+
 export class UnsavedMasters {
+  /** Set if a master has fewer keys than an earlier run has left it, for a reason that no server shows. */
+  hasShortfall = false;
   readonly #plan: Plan;
   readonly #evidence: Evidence;
-  readonly #clock: Context['clock'];
+  readonly #context: Context;
   readonly #folder: UnsavedFolder | undefined;
   /** By the ID of each master: those of earlier runs, and those that this one has written. */
   readonly #known = new Map<string, Unsaved>();
 
-  constructor(plan: Plan, evidence: Evidence, { clock, journalDir }: Context) {
+  constructor(plan: Plan, evidence: Evidence, context: Context) {
     this.#plan = plan;
     this.#evidence = evidence;
-    this.#clock = clock;
-    this.#folder = journalDir === undefined ? undefined : new UnsavedFolder(journalDir);
+    this.#context = context;
+    this.#folder = folderOf(context);
+    // A kill in the next step must not lose it.
+    evidence.onUnsaved = () => this.keep();
   }
 
   /** Call it before the evidence has any other records. `isResumed`: the plan is that of an earlier run. */
-  *inherit(topology: Topology, isResumed: boolean): Generator<TribEvent, void> {
-    const [evidence, giverIds] = [this.#evidence, giversIn(this.#plan)];
-    const all = (giverIds.length > 0 && this.#folder?.read(this.#clock.nowMs())) || [];
-    for (const one of all.filter((unsaved) => unsaved.giverIds.some((id) => giverIds.includes(id))))
-      this.#known.set(one.holding.id, one);
+  async *inherit(topology: Topology, isResumed: boolean): AsyncGenerator<TribEvent, void> {
+    const evidence = this.#evidence;
+    for (const one of unsavedFor(this.#plan, this.#context)) this.#known.set(one.holding.id, one);
     const reported = [...this.#known.values()].flatMap((one) =>
       isResumed || one.mustSave ? one.reported : [],
     );
@@ -61,7 +81,8 @@ export class UnsavedMasters {
       const giverIds = new Set([...(earlier?.giverIds ?? []), ...giversIn(this.#plan), ...idsOf(sources)]);
       const mustSave = earlier?.mustSave ?? evidence.allLegs.some(({ target }) => target.id === holding.id);
       const reported = earlier?.reported ?? [];
-      this.#write({ atMs: this.#clock.nowMs(), holding, giverIds: [...giverIds], mustSave, reported });
+      const [atMs, latest] = [this.#context.clock.nowMs(), latestOf(holding, evidence) ?? earlier?.latest];
+      this.#write({ atMs, holding, giverIds: [...giverIds], mustSave, latest, reported });
     }
   }
 
@@ -81,19 +102,26 @@ export class UnsavedMasters {
     }
   }
 
-  *#takeUp(unsaved: Unsaved, topology: Topology, goesByCount: boolean): Generator<TribEvent, void> {
+  async *#takeUp(
+    unsaved: Unsaved,
+    topology: Topology,
+    goesByCount: boolean,
+  ): AsyncGenerator<TribEvent, void> {
     const { holding, giverIds, mustSave, reported } = unsaved;
-    const master = [holding, ...holding.replicas]
-      .map(({ id }) => nodeById(topology, id))
-      .find((node) => node?.view !== undefined && node.slotCount > 0);
+    const master = masterOf(holding, topology);
     if (master === undefined) return;
     if (mustSave) this.#evidence.earlierTargets.push(refTo(master));
     if (master.view?.runId === holding.runId || reported.length > 0) return;
-    const missing = Math.max(0, holding.keys - (master.view?.keyCount ?? 0));
+    const ofLatest = await this.#missingOfLatest(unsaved, master);
+    const ofAll = hasAll(master, holding.slots) ? holding.keys - (master.view?.keyCount ?? 0) : 0;
+    const missing = Math.max(ofLatest, ofAll);
+    const looksLost = ofLatest > 0 || (goesByCount && missing > 0);
     const isOlder = lacksWrites(master, holding);
     const isSame = master.id === holding.id;
-    if (!(isOlder ?? (goesByCount && missing > 0))) {
-      if (isOlder === undefined && missing > 0) yield warning(describeShortfall(missing, holding));
+    if (!(isOlder ?? looksLost)) {
+      const isShort = isOlder === undefined && missing > 0;
+      this.hasShortfall ||= isShort;
+      if (isShort) yield warning(describeShortfall(missing, holding));
       else if (isSame) yield note(describeBareRestart(holding));
       return;
     }
@@ -105,10 +133,58 @@ export class UnsavedMasters {
     this.#evidence.add({ type: 'damage', damage });
   }
 
+  /** 0 unless most of them are missing, which is how an older snapshot looks. */
+  async #missingOfLatest({ latest }: Unsaved, master: ClusterNode): Promise<number> {
+    if (latest === undefined || !hasAll(master, latest.slots)) return 0;
+    const counts = await countKeys(this.#context.pool.at(master), [...SlotSet.fromRanges(latest.slots)]);
+    const missing = latest.keys - sumOf(counts);
+    return 2 * missing > latest.keys ? missing : 0;
+  }
+
   #write(unsaved: Unsaved): void {
     this.#known.set(unsaved.holding.id, unsaved);
     this.#folder?.write(unsaved);
   }
+}
+
+function folderOf({ journalDir }: Context): UnsavedFolder | undefined {
+  return journalDir === undefined ? undefined : new UnsavedFolder(journalDir);
+}
+
+/** A move concerns a former target too if it takes slots from it, or has its source overwrite its file. */
+function unsavedFor(plan: Plan, context: Context): Unsaved[] {
+  const givers = giversIn(plan);
+  const ends = idsOf(stepsOf(plan.steps, 'move-slots').flatMap(({ source, target }) => [source, target]));
+  const all = (givers.length > 0 && folderOf(context)?.read(context.clock.nowMs())) || [];
+  return all.filter(
+    ({ holding, giverIds, mustSave }) =>
+      giverIds.some((id) => givers.includes(id)) ||
+      (mustSave && [holding.id, ...giverIds].some((id) => ends.includes(id))),
+  );
+}
+
+/** The one of its shard that answers. */
+function masterOf(holding: Holding, topology: Topology): ClusterNode | undefined {
+  return [holding, ...holding.replicas]
+    .map(({ id }) => nodeById(topology, id))
+    .find((node) => node?.view !== undefined && node.slotCount > 0);
+}
+
+function hasAll(master: ClusterNode, ranges: readonly SlotRange[]): boolean {
+  const slots = SlotSet.fromRanges(ranges);
+  return slots.within(master.slots).size === slots.size;
+}
+
+/** Undefined if this run has given it no slot with keys. */
+function latestOf(holding: Holding, evidence: Evidence): Unsaved['latest'] {
+  const [owned, slots] = [SlotSet.fromRanges(holding.slots), new SlotSet()];
+  let keys = 0;
+  for (const entry of evidence.sentTo(holding.id).reverse()) {
+    if (keys >= latestKeys || entry.keys === 0 || !owned.has(entry.slot)) continue;
+    slots.add(entry.slot);
+    keys += entry.keys;
+  }
+  return keys === 0 ? undefined : { slots: slots.ranges(), keys };
 }
 
 /** For a master that has restarted, or its successor. Undefined if it does not show how much it has of the holding's stream. */

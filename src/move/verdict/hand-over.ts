@@ -54,7 +54,7 @@ export async function handingOver<Result>(
     ...(former === undefined ? [] : [{ ...former, keys: 0 }]),
     holdingInInfo(node, now, slots, replicas),
   ]);
-  if (keys > 0 && !hasAppendOnlyFile(now)) evidence.unsavedIds.add(node.id);
+  if (keys > 0 && !hasAppendOnlyFile(now)) evidence.markUnsaved(node.id);
   // The reset of the former master empties its files.
   if (keys > 0 && !hasAppendOnlyFile(now) && !keepsCopyOnDisk(settings)) evidence.earlierTargets.push(node);
   return result;
@@ -78,7 +78,7 @@ export async function promoting(
   // A move answers for its own masters.
   if (info.get('role') === 'slave' && !evidence.holdings.some(({ id }) => id === step.replica.id)) {
     evidence.setHoldings([holdingInInfo(step.replica, info, slots, [])]);
-    if (!hasAppendOnlyFile(info)) evidence.unsavedIds.add(step.replica.id);
+    if (!hasAppendOnlyFile(info)) evidence.markUnsaved(step.replica.id);
   }
   const outcome = await run();
   if (outcome === 'done') await auditFailover(step, context);

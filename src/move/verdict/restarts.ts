@@ -54,7 +54,7 @@ export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[
 export async function markLeftAlone({ plan, restarts, pool, evidence }: MoveContext): Promise<void> {
   for (const master of mastersLeftAlone(plan, restarts.topology)) {
     const info = await pool.at(master).info('persistence', answering).catch(ifFailed(undefined));
-    if (info === undefined || !hasAppendOnlyFile(info)) evidence.unsavedIds.add(master.id);
+    if (info === undefined || !hasAppendOnlyFile(info)) evidence.markUnsaved(master.id);
   }
 }
 

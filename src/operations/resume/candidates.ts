@@ -25,6 +25,7 @@ import { changePace } from '../pace/run.ts';
 export interface Candidate extends Unfinished {
   /** Undefined if the cluster could not be asked. */
   readonly left: Left | undefined;
+  readonly topology?: Topology;
   /** Why not: a sentence. */
   readonly failure?: string;
   /** True if slots outside the plan have changed owners since it was started. */
@@ -57,7 +58,16 @@ function beside(entry: Unfinished, topology: Topology | undefined): Candidate {
   const left = leftOf(present, followed);
   const hasDropped = describeDropped(plan, present, topology).length > 0;
   const hasSplit = splitShardsOf(plan, topology).length > 0;
-  return { ...entry, plan, left, hasChanged, hasSplit, hasDropped, barred: describeBarred(plan, topology) };
+  return {
+    ...entry,
+    plan,
+    left,
+    topology,
+    hasChanged,
+    hasSplit,
+    hasDropped,
+    barred: describeBarred(plan, topology),
+  };
 }
 
 /** Plans for the cluster, matched by node ID, since addresses may be reused. */

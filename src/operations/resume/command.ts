@@ -102,8 +102,9 @@ export class Resume extends TribCommand {
       const jobs = await jobsBeside(found, seeds.length === 0 ? accessFor : async () => session);
       return forget(found, jobs, journal, session);
     }
-    const isUncounted = ({ plan }: Candidate): boolean =>
-      leavesEvidence(plan) && journal.hasEvidenceOf(nodesInPlan(plan));
+    const isUncounted = ({ plan, topology }: Candidate): boolean =>
+      (leavesEvidence(plan) && journal.hasEvidenceOf(nodesInPlan(plan))) ||
+      (topology !== undefined && journal.hasRestartIn(plan, topology));
     const done = found.filter((candidate) => isDone(candidate) && !isUncounted(candidate));
     for (const { file } of done) journal.remove(file);
     const left = found.filter((candidate) => !done.includes(candidate));

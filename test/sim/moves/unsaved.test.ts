@@ -79,12 +79,51 @@ describe('After Ctrl-C and a planned failover of the target', () => {
   });
 });
 
-it('After two restarts, a new reshard warns that the target has fewer keys', async () => {
+describe('After Ctrl-C and two restarts of the target, a new reshard', () => {
+  async function restartTwice(scene: Scene): Promise<void> {
+    await reboot(scene, scene.target);
+    await scene.target.call('SAVE');
+    await reboot(scene, scene.target);
+  }
+
+  it('reports that the last moved keys are gone, also if new keys make up for them', async () => {
+    const scene = await stopped();
+    await restartTwice(scene);
+    await scene.target.send(Array.from({ length: 600 }, (_, index) => ['SET', keyOf(6000, index), 1]));
+    expect(await scene.move([])).toEqual(doubt);
+  });
+
+  it('only warns after a few deletions, and does not deny a loss', async () => {
+    const scene = await stopped();
+    await scene.target.call('DEL', keyOf(0, 0));
+    await scene.target.call('SAVE');
+    await restartTwice(scene);
+    const { code, text } = await scene.move([]);
+    expect([code, text]).toEqual([0, expect.stringContaining('move stopped, and has 1 key fewer')]);
+    expect(text).not.toContain('No sign of a loss');
+  });
+});
+
+it('A rebalance that takes slots from the target reports its reboot', async () => {
   const scene = await stopped();
   await reboot(scene, scene.target);
-  await scene.target.call('SAVE');
-  await reboot(scene, scene.target);
-  expect((await scene.move([])).text).toMatch(/since an earlier move stopped, and has \d+ keys fewer/);
+  expect(await scene.run('rebalance', '--weight', `${scene.target.address}=0.9`, '--yes')).toEqual(doubt);
+});
+
+it('resume of a failover reports a reboot of the new master', async () => {
+  const scene = await start({ nodeTimeoutMs: 15_000 });
+  const { cluster, source, third, run } = scene;
+  const replica = cluster.replicasOf(source)[0] as Server;
+  await source.call('SET', keyOf(0, 100), 'unsaved');
+  const trib = startTrib(world(), ['failover', third.address, replica.address, '--yes']);
+  await whenSent(replica, /\nFAILOVER\r/, () => trib.kill('SIGKILL'));
+  while (replica.role !== 'master') await world().sleep(100);
+  await cluster.untilQuiet();
+  await reboot(scene, replica);
+  expect(await run('resume', '--yes')).toEqual({
+    code: 1,
+    text: expect.stringContaining('has restarted. 1 key is missing'),
+  });
 });
 
 it('del-node then stops before it empties the source, and its resume repeats the doubt', async () => {
@@ -100,7 +139,8 @@ it('del-node then stops before it empties the source, and its resume repeats the
 it('Another command that takes the slots of the source has the first target save too', async () => {
   const scene = await stopped();
   const keys = await scene.target.call('DBSIZE');
-  await scene.run('reshard', '--range=5001-5002', '--to', scene.third.address, '--yes');
+  const { text } = await scene.run('reshard', '--range=5001-5002', '--to', scene.third.address, '--yes');
+  expect(text).toContain(`before ${scene.target.address} had saved its keys`);
   await reboot(scene, scene.target);
   expect([keys !== 0, await scene.target.call('DBSIZE')]).toEqual([true, keys]);
 });
