@@ -11,7 +11,7 @@
  * returns the slot to the source and clears the bits, so the return of the slot proves success. Meanwhile a client
  * that asks the target for this slot is redirected to the third master, which redirects it to the source.
  *
- * In a cluster of two masters the target itself is the decoy, with the slot migrating to the source, and redirects
+ * Without a third master the target itself is the decoy, with the slot migrating to the source, and redirects
  * clients there with ASK; its epoch must be lower then. If trib is killed in between, the source's next packet
  * corrects the target.
  *
@@ -24,11 +24,12 @@ import { isFailing } from '../../cluster/merge.ts';
 import type { StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
+import { idsOf } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { hasBug } from '../../protocol/text/releases.ts';
-import { versionOf } from '../../protocol/text/server-replies.ts';
+import { hasBug, hasTrait } from '../../protocol/text/releases.ts';
+import { versionFrom, versionOf } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { introduce } from '../../transfer/meets.ts';
 import { sendAll, sendAtomically } from '../../transfer/slot-commands.ts';
@@ -56,17 +57,31 @@ const choiceTimeoutMs = 5000;
 /** Undefined if the target has no such bits, or if there is no suitable decoy. Throws a TribError. */
 export async function chooseDecoyOwner(
   ends: Ends,
-  { clock }: Pick<StepContext, 'clock'>,
+  { clock, restarts }: Pick<StepContext, 'clock' | 'restarts'>,
 ): Promise<DecoyOwner | undefined> {
+  const { source, target, targetInfo, step } = ends;
+  const version = versionOf(targetInfo);
+  if (!hasBug(version, 'doubts-slot-owners')) return undefined;
+  const older = restarts.topology.nodes.filter(
+    ({ view }) => hasTrait(version, 'shard-ids') && !(view && hasTrait(versionFrom(view), 'shard-ids')),
+  );
+  const choose = async () =>
+    decoyAmong(step, ...(await Promise.all([fetchNodes(target), fetchNodes(source)])), idsOf(older));
   const polling = { clock, timeoutMs: choiceTimeoutMs, pauseMs: askAgainMs };
-  const choice = await poll(() => chooseNow(ends), { ...polling, until: (now) => now !== 'not yet' });
+  const choice = await poll(choose, { ...polling, until: (now) => now !== 'not yet' });
   return choice === 'not yet' ? undefined : choice;
 }
 
-async function chooseNow(ends: Ends): Promise<DecoyOwner | undefined | 'not yet'> {
-  const { source, target, targetInfo, step } = ends;
-  if (!hasBug(versionOf(targetInfo), 'doubts-slot-owners')) return undefined;
-  const [ofTarget, ofSource] = await Promise.all([fetchNodes(target), fetchNodes(source)]);
+/**
+ * Redis 7.2.0 and 7.2.1 crash when they take a slot from a node whose shard ID they have not heard (redis#12603). So the decoy is
+ * no master without slots, which may have just joined, nor one of `olderIds`, which send no such ID. Pure.
+ */
+export function decoyAmong(
+  step: Ends['step'],
+  ofTarget: readonly NodeLine[],
+  ofSource: readonly NodeLine[],
+  olderIds: readonly string[],
+): DecoyOwner | undefined | 'not yet' {
   const [giver, taker] = [step.source, step.target].map((end) => ofTarget.find(({ id }) => id === end.id));
   if (giver === undefined || taker === undefined) return undefined;
   // Prefer a slot that does not move: an importing slot would not return.
@@ -80,7 +95,9 @@ async function chooseNow(ends: Ends): Promise<DecoyOwner | undefined | 'not yet'
   const slot = slots.find((candidate) => !moving.has(candidate)) ?? slots.at(-1);
   // The target informs the source about the decoy's epoch if the source does not know it yet.
   const known = new Map(ofSource.map(({ id, configEpoch }) => [id, configEpoch]));
-  const others = ofTarget.filter((line) => isMaster(line) && line.id !== giver.id && line.id !== taker.id);
+  const others = ofTarget.filter(
+    (line) => isMaster(line) && line.slots.length > 0 && ![giver.id, taker.id, ...olderIds].includes(line.id),
+  );
   const [third] = others
     .filter(
       (line) =>
