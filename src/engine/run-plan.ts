@@ -12,15 +12,11 @@ import { Claim } from '../context/jobs/claim.ts';
 import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
 import { RulesInTransit } from '../context/rules-in-transit.ts';
 import { anySignal } from '../core/any-signal.ts';
-import type { LeftEvidence } from '../move/journal/folder.ts';
 import { beginEvidence, leftEvidence, unfinishedMove } from '../move/journal/open.ts';
-import { legsIn } from '../move/journal/records.ts';
 import { leftoverWarnings } from '../move/migrate/leftovers.ts';
 import {
-  emptiesSource,
-  inheritHandOvers,
-  inheritLeftovers,
-  isOfPlan,
+  type EarlierRuns,
+  inheritEvidence,
   isSuperseded,
   refuseBesideFailure,
 } from '../move/recovery/earlier-runs.ts';
@@ -28,7 +24,7 @@ import { unansweredWarnings } from '../move/recovery/unanswered.ts';
 import { earlierSaves, UnsavedMasters } from '../move/recovery/unsaved-masters.ts';
 import { holdingsOf } from '../move/verdict/restarts.ts';
 import { auditElections } from '../move/verdict/undone-elections.ts';
-import type { NodeRef, Plan } from '../plan/plan.ts';
+import type { Plan } from '../plan/plan.ts';
 import type { RuleResult } from '../plan/reports.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
@@ -56,17 +52,13 @@ import { surveyAgain } from './survey-again.ts';
 import { Tally } from './tally.ts';
 import type { SeenFailovers } from './undone-failovers.ts';
 
-interface RunContext extends Context {
+interface RunContext extends Context, EarlierRuns {
   /** The operator wants slots repaired although another process moves them. */
   readonly includeMoving?: boolean;
   /** Another plan follows, which reports what earlier runs have lost. */
   readonly hasSequel?: boolean;
   /** It finishes only the open slots of earlier moves, so their journals stay if they have a loss. */
   readonly leavesRest?: boolean;
-  /** The evidence of earlier runs that this one continues. Without it, such evidence is only mentioned. */
-  readonly left?: readonly LeftEvidence[];
-  /** The masters to which an earlier run of the plan has moved slots. */
-  readonly earlierTargets?: readonly NodeRef[];
   /** Those since the plan was made. */
   readonly seenFailovers?: SeenFailovers;
 }
@@ -165,23 +157,8 @@ async function* runApproved(
       return tally.finished('interrupted');
     }
     yield* save(plan, context);
-    // Another run may have used the evidence while this one waited for its approval.
-    const found = context.left?.length === 0 ? [] : leftEvidence(plan, topology, context);
-    const left = found.filter(({ path }) => context.left?.some((given) => given.path === path));
-    const superseded = context.left ? [] : found.filter((one) => isSuperseded(one, plan, present.topology));
     yield* unsavedMasters.inherit(present.topology, context.left !== undefined);
-    inheritLeftovers(found, plan, evidence);
-    inheritHandOvers(superseded, evidence);
-    await evidence.takeOver(left);
-    evidence.earlierTargets.push(
-      ...(context.earlierTargets ?? []),
-      ...found
-        .filter((one) => superseded.includes(one) || (!left.includes(one) && emptiesSource(plan, one)))
-        .flatMap(({ records }) => legsIn(records).map(({ target }) => target))
-        .filter(({ id }) => nodeById(present.topology, id)?.role === 'master'),
-    );
-    // These would take the keys that return for old copies.
-    evidence.folder?.forget(superseded.filter((one) => !isOfPlan(one, plan)));
+    const { left, superseded } = await inheritEvidence(evidence, plan, present.topology, context);
     context.pool.directory.restarted.clear();
     auditElections(evidence, present.topology);
     evidence.beginHoldings(holdingsOf(plan.steps, present.topology));

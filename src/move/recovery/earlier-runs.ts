@@ -15,7 +15,7 @@ import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { Evidence } from '../journal/evidence.ts';
 import type { LeftEvidence } from '../journal/folder.ts';
-import { folderOf } from '../journal/open.ts';
+import { folderOf, leftEvidence } from '../journal/open.ts';
 import {
   handOversIn,
   holdingsIn,
@@ -30,6 +30,41 @@ import { Scene } from '../verdict/scene.ts';
 import { undoneElectionOf } from '../verdict/undone-elections.ts';
 import { findOldCopies, oldCopiesLeft } from './old-copies.ts';
 import { giversIn } from './unsaved-masters.ts';
+
+export interface EarlierRuns {
+  /** The evidence of earlier runs that this one continues. Without it, such evidence is only mentioned. */
+  readonly left?: readonly LeftEvidence[];
+  /** The masters to which an earlier run of the plan has moved slots. */
+  readonly earlierTargets?: readonly NodeRef[];
+}
+
+/** For a plan that is approved. Returns the journals that it continues, and those that it replaces. */
+export async function inheritEvidence(
+  evidence: Evidence,
+  plan: Plan,
+  topology: Topology,
+  context: Context & EarlierRuns,
+): Promise<{ readonly left: LeftEvidence[]; readonly superseded: LeftEvidence[] }> {
+  // Another run may have used the evidence while this one waited for its approval.
+  const found = context.left?.length === 0 ? [] : leftEvidence(plan, topology, context);
+  const left = asPlanned(found, context.left ?? []);
+  const others = found.filter((one) => left.every(({ path }) => path !== one.path));
+  const superseded = context.left ? [] : others.filter((one) => isSuperseded(one, plan, topology));
+  inheritLeftovers(found, plan, evidence);
+  for (const handOver of superseded.flatMap(({ records }) => handOversIn(records)))
+    evidence.setHandOver(handOver);
+  await evidence.takeOver(left);
+  evidence.earlierTargets.push(
+    ...(context.earlierTargets ?? []),
+    ...others
+      .filter((one) => superseded.includes(one) || emptiesSource(plan, one))
+      .flatMap(({ records }) => legsIn(records).map(({ target }) => target))
+      .filter(({ id }) => nodeById(topology, id)?.role === 'master'),
+  );
+  // These would take the keys that return for old copies.
+  evidence.folder?.forget(superseded.filter((one) => !isOfPlan(one, plan)));
+  return { left, superseded };
+}
 
 /** Those of all legs, or of one. */
 export function slotsOf({ records }: LeftEvidence, legId?: string): SlotSet {
@@ -57,8 +92,15 @@ export function isOfPlan(left: LeftEvidence, { steps }: Plan): boolean {
   );
 }
 
+/** Those for which the plan was made, with the keys that it has seen: clients can delete more of them until it is approved. */
+function asPlanned(found: readonly LeftEvidence[], planned: readonly LeftEvidence[]): LeftEvidence[] {
+  return found.flatMap((one) =>
+    planned.filter(({ path }) => path === one.path).map(({ seen }) => ({ ...one, seen })),
+  );
+}
+
 /** True if the plan drains or removes a source of the evidence, whose files may have the only copy of keys that were not saved. */
-export function emptiesSource(plan: Plan, { records }: LeftEvidence): boolean {
+function emptiesSource(plan: Plan, { records }: LeftEvidence): boolean {
   const giverIds = ['drain', 'del-node', 'topology'].includes(plan.operation) ? giversIn(plan) : [];
   return legsIn(records).some(({ source }) => giverIds.includes(source.id));
 }
@@ -72,16 +114,10 @@ function leftoversOf({ records }: LeftEvidence): [number, readonly Leftover[]][]
 }
 
 /** For runs whose journals the plan does not continue, although it finishes their slots. */
-export function inheritLeftovers(others: readonly LeftEvidence[], plan: Plan, evidence: Evidence): void {
+function inheritLeftovers(others: readonly LeftEvidence[], plan: Plan, evidence: Evidence): void {
   const planned = slotsOfPlan(plan);
   for (const [slot, keys] of others.flatMap(leftoversOf))
     if (planned.has(slot)) evidence.setLeftovers(slot, keys);
-}
-
-/** For runs whose journals the plan replaces. */
-export function inheritHandOvers(superseded: readonly LeftEvidence[], evidence: Evidence): void {
-  for (const handOver of superseded.flatMap(({ records }) => handOversIn(records)))
-    evidence.setHandOver(handOver);
 }
 
 /** True if the plan moves slots of the evidence again, and nothing has failed since: then no later run has a use for it. */

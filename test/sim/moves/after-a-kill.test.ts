@@ -1,5 +1,5 @@
 /** trib is killed in a move, and the target restarts before the next command. */
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { currentWorld, type World } from '../world/world.ts';
@@ -43,18 +43,29 @@ it('It does go on if the target has kept the keys', async () => {
   expect([(await move([])).code, await target.call('DBSIZE')]).toEqual([0, 80]);
 });
 
-it('resume does not put back the keys that clients delete after its plan was made', async () => {
-  const { target, run, restart } = await killed(['--durable'], true);
-  await restart();
-  // Its claim follows the approval.
-  let deleting: Promise<unknown> | undefined;
+it('resume puts back only the keys that its plan has shown, although clients delete more meanwhile', async () => {
+  const { target, move, run, barReplica } = await start();
+  await barReplica();
+  let [batches, saving]: [number, unknown] = [0, undefined];
   const unwatch = world().network.watch((_, packet) => {
-    if (packet.includes('\nSUBSCRIBE\r')) deleting ??= target.call('FLUSHALL');
+    if (packet.includes('\nMIGRATE\r') && ++batches === 4) saving = target.call('SAVE');
   });
-  onTestFinished(unwatch);
+  await move(['--durable'], 7, async (trib) => trib.kill('SIGKILL')).finally(unwatch);
+  await saving;
+  // After the second restart, no offset shows which batches it has kept.
+  for (let restarts = 0; restarts < 2; restarts++) {
+    await target.crash().then(() => target.boot());
+    await world().sleep(10_000);
+    await target.call('SAVE');
+  }
+  // Its claim follows the approval.
+  const deleting = whenSent(target, /\nSUBSCRIBE\r/, () => target.call('FLUSHALL'));
   const { text } = await run('resume', '--yes');
-  expect([await deleting, await target.call('DBSIZE')], text).toEqual(['OK', 20]);
-  expect(text).not.toContain('Put back');
+  await deleting;
+  const [planned, done] = [/put back (\d+) keys/, /Put back (\d+) keys that \S+ lacked/].map((words) =>
+    Number(words.exec(text)?.[1]),
+  );
+  expect([(planned ?? 0) > 0, done], text).toEqual([true, planned]);
 });
 
 it('resume puts back no scattered keys that clients have deleted before a clean restart', async () => {
