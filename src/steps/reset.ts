@@ -17,7 +17,7 @@ import { formatAddress } from '../protocol/text/addresses.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
-import { displacementOf, isAbsent } from '../survey/presence.ts';
+import { displacementOf, presenceOf } from '../survey/presence.ts';
 import { killCommands, noteConnectedClients } from './disconnect-clients.ts';
 import { emptyFiles } from './empty-files.ts';
 import { untilCopyIsSpare } from './spare-copy.ts';
@@ -74,6 +74,7 @@ async function keysThatStay(node: NodeRef, context: MoveContext): Promise<number
 
 /** Undefined if the node does not answer. Throws a TribError if it refuses. */
 async function viewOf(node: NodeRef, context: MoveContext): Promise<NodeView | undefined> {
-  if (await isAbsent(node, context)) return undefined;
+  // The cluster has forgotten the node, so it will not mark a silent one as failed.
+  if ((await presenceOf(node, context)) !== 'there') return undefined;
   return askNode(context.pool, node).catch(ifThrown(ConnectionLost, undefined));
 }
