@@ -16,6 +16,7 @@ import type { Failover } from '../../plan/steps/failover.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { ownLineOf } from '../../survey/cluster-nodes.ts';
 import { answering, linesOf } from './opinions.ts';
+import { hasWrittenSince } from './unheard.ts';
 
 /** As in the preflight, a replica that is behind by more than this does not merely lag. */
 const followsWithinMs = 2000;
@@ -28,12 +29,12 @@ export function isBesideMaster({ way, master }: Failover, { plan, restarts }: St
   return way !== 'manual' && plan.operation === 'failover' && node !== undefined && isUp(node);
 }
 
-/** Waits until the replica has what its master has written so far. Throws a TribError. */
-export async function refuseStalledReplica(step: Failover, context: StepContext): Promise<void> {
-  if (context.allowDataLoss === true) return;
+/** Waits until the replica has what its master has written so far, and returns the time of that. Throws a TribError. */
+export async function refuseStalledReplica(step: Failover, context: StepContext): Promise<number> {
   const { clock, signal } = context;
-  const ofMaster = await replicationOf(step.master, context);
-  if (ofMaster?.get('role') !== 'master') return;
+  const ofMaster = context.allowDataLoss === true ? undefined : await replicationOf(step.master, context);
+  const comparedMs = clock.monotonicMs();
+  if (ofMaster?.get('role') !== 'master') return comparedMs;
   const follows = async (): Promise<boolean> => {
     const ofReplica = await replicationOf(step.replica, context);
     if (ofReplica === undefined) return false;
@@ -41,7 +42,7 @@ export async function refuseStalledReplica(step: Failover, context: StepContext)
     const isOfStream = ofReplica.get('master_replid') === ofMaster.get('master_replid');
     return !isOfStream || offsetIn(ofReplica) >= offsetIn(ofMaster);
   };
-  if (await poll(follows, { clock, signal, timeoutMs: followsWithinMs })) return;
+  if (await poll(follows, { clock, signal, timeoutMs: followsWithinMs })) return comparedMs;
   if (signal.aborted) throw new Interrupted();
   const [replica, master] = [nameOfRef(step.replica), nameOfRef(step.master)];
   throw new TribError(
@@ -53,15 +54,23 @@ export async function refuseStalledReplica(step: Failover, context: StepContext)
   );
 }
 
-/** For a replica that has just been promoted. */
-export async function warnUnlessHeard(step: Failover, context: StepContext): Promise<void> {
+/** For a replica that has just been promoted. `comparedMs`: it has the writes until then. */
+export async function warnUnlessHeard(
+  step: Failover,
+  comparedMs: number,
+  context: StepContext,
+): Promise<void> {
   const { clock, pool, emit } = context;
   const isOut = async () => !ownLineOf(await linesOf(step.master, pool))?.slots.length;
-  if (await poll(isOut, { clock, timeoutMs: hearsWithinMs })) return;
+  const hasHeard = await poll(isOut, { clock, timeoutMs: hearsWithinMs });
+  const tookMs = clock.monotonicMs() - comparedMs;
+  if (hasHeard && (tookMs <= hearsWithinMs || !(await hasWrittenSince(step, context)))) return;
   const [replica, master] = [nameOfRef(step.replica), nameOfRef(step.master)];
   emit(
     warning(
-      `${master} has not heard that ${replica} has replaced it. The writes that it accepts until then will be lost. To keep clients from it, stop that server.`,
+      hasHeard
+        ? `${master} has heard only after ${(tookMs / 1000).toFixed(1)} s that ${replica} has replaced it. Writes that it has accepted meanwhile may be lost.`
+        : `${master} has not heard that ${replica} has replaced it. The writes that it accepts until then will be lost. To keep clients from it, stop that server.`,
     ),
   );
 }

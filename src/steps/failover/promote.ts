@@ -15,10 +15,10 @@ import {
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
-import { joinLimits, type StepContext, stillWaiting } from '../../context/context.ts';
+import { joinLimits, type StepContext, stillWaiting, uninterruptible } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
-import { TribError } from '../../core/errors.ts';
+import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { Failover, FailoverWay } from '../../plan/steps/failover.ts';
@@ -39,9 +39,8 @@ const pauseMs = 100;
 
 /** Throws a TribError. */
 export async function promote(step: Failover, context: StepContext): Promise<void> {
-  await sendFailover(step, context);
-  await untilPromoted(step, context);
-  if (isBesideMaster(step, context)) await warnUnlessHeard(step, context);
+  const sentMs = await untilPromoted(step, await sendFailover(step, context), context);
+  if (isBesideMaster(step, context)) await warnUnlessHeard(step, sentMs, context);
 }
 
 export function isServing(view: Pick<NodeView, 'id' | 'lines'>): boolean {
@@ -83,13 +82,15 @@ async function request(client: NodeClient, command: Command, isUrgent: boolean):
   }
 }
 
-async function sendFailover(step: Failover, context: StepContext): Promise<void> {
+/** Returns the time from which the master's writes may not reach the replica. */
+async function sendFailover(step: Failover, context: StepContext): Promise<number> {
   const { replica: node, way } = step;
   const { pool, clock } = context;
   const command = ['CLUSTER', 'FAILOVER', ...(way === 'manual' ? [] : [way.toUpperCase()])];
   const isUrgent = isBesideMaster(step, context);
+  let sentMs = 0;
   const send = async ({ count, renew }: Attempt) => {
-    if (isUrgent) await refuseStalledReplica(step, context);
+    sentMs = isUrgent ? await refuseStalledReplica(step, context) : clock.monotonicMs();
     const reply = await request(pool.at(node), command, isUrgent);
     if (count === 1) renew();
     // The reply was lost. A second command would abandon an election that the first has started.
@@ -107,7 +108,7 @@ async function sendFailover(step: Failover, context: StepContext): Promise<void>
     until: ({ isEarly }) => !isEarly,
   });
   // An earlier failover may have succeeded just now.
-  if (!(reply instanceof ReplyError) || isMasterAlready(reply.message)) return;
+  if (!(reply instanceof ReplyError) || isMasterAlready(reply.message)) return sentMs;
   if (isMasterAway(reply.message)) {
     throw new TribError(
       'unsafe',
@@ -127,8 +128,11 @@ const strongerWays: Readonly<Record<FailoverWay, string>> = {
   takeover: '',
 };
 
-async function untilPromoted(step: Failover, context: StepContext): Promise<void> {
+/** Returns that time for the last command. After Ctrl-C it sends none, but awaits the result of one that was sent. */
+async function untilPromoted(step: Failover, firstSentMs: number, context: StepContext): Promise<number> {
   const { replica, master, way } = step;
+  const { signal } = context;
+  let sentMs = firstSentMs;
   const name = formatAddress(replica.address);
   let [isMistaken, wasUnlinked, willPass, isSilent] = [false, false, false, false];
   let [attempts, maxAttempts, attemptAtMs] = [1, 2, 0];
@@ -137,19 +141,23 @@ async function untilPromoted(step: Failover, context: StepContext): Promise<void
       ? new TribError('timeout', `It is unknown whether ${name} was promoted: ${reason}.`, {
           hint: `See ${advice`trib check`}.`,
         })
-      : new TribError('timeout', `${name} was not promoted: ${reason}.`, {
-          hint: `The slots keep their owner. See ${advice`trib check`}.${strongerWays[way]}`,
-        });
+      : signal.aborted
+        ? new Interrupted()
+        : new TribError('timeout', `${name} was not promoted: ${reason}.`, {
+            hint: `The slots keep their owner. See ${advice`trib check`}.${strongerWays[way]}`,
+          });
   // A replica that has lost an election, as right after another one, stands again after four node timeouts.
   const retryMs = 4 * (await askNodeTimeoutMs(context.pool.at(replica))) + 1000;
   const standsAgain = retryMs - 1000 <= context.joinTimeoutMs;
   const secondMs = standsAgain ? Math.max(attemptMs, retryMs) : attemptMs;
   // Each attempt makes the clients of the master wait, so there are two, and a third if a lost link has spoilt one.
   const mayRepeat = (): boolean => attempts < maxAttempts;
-  const timeoutMs = (): number =>
-    willPass
+  const timeoutMs = (): number => {
+    if (signal.aborted) return attemptAtMs + attemptMs;
+    return willPass
       ? attemptAtMs + (mayRepeat() ? secondMs : 0) + attemptMs
       : Math.min(context.joinTimeoutMs, 2 * attemptMs);
+  };
   const whyNot = async (attempt: Attempt): Promise<string | undefined> => {
     willPass = false;
     const view = await askNode(context.pool, replica).catch(reasonToWait);
@@ -161,10 +169,10 @@ async function untilPromoted(step: Failover, context: StepContext): Promise<void
     const isUnlinked = way === 'manual' && view.masterLinkUp === false;
     if (isUnlinked) [wasUnlinked, maxAttempts] = [true, 3];
     const isOver = attempt.elapsedMs - attemptAtMs > (wasUnlinked ? attemptMs : secondMs) && !isUnlinked;
-    const isDue = isOver && mayRepeat();
+    const isDue = isOver && mayRepeat() && !signal.aborted;
     if (isDue) [attempts, attemptAtMs, wasUnlinked] = [attempts + 1, attempt.elapsedMs, false];
     // After the correction by other nodes, start the failover again.
-    if (isDue || (wasMistaken && !isMistaken)) await sendFailover(step, context);
+    if (isDue || (wasMistaken && !isMistaken && !signal.aborted)) sentMs = await sendFailover(step, context);
     const reason = whyNotYet(view, master);
     const hasMaster = view.lines.some((line) => line.id === master.id && line.linkState === 'connected');
     willPass = standsAgain && (reason === noVotes || (isUnlinked && hasMaster));
@@ -173,13 +181,14 @@ async function untilPromoted(step: Failover, context: StepContext): Promise<void
   };
   let isTold = false;
   await poll(whyNot, {
-    ...{ ...joinLimits(context), timeoutMs, giveUp },
+    ...{ ...joinLimits(uninterruptible(context)), timeoutMs, giveUp },
     until: (reason) => reason === undefined,
     onWait: (reason, { elapsedMs }) => {
       if (!isTold && elapsedMs > usualMs) context.emit(note(`Waiting until ${name} is a master: ${reason}.`));
       isTold = elapsedMs > usualMs;
     },
   });
+  return sentMs;
 }
 
 const noVotes = 'its master has not handed over, or the other masters have not voted for it';

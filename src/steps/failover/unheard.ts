@@ -73,7 +73,10 @@ async function isOver(step: Failover, { pool }: StepContext): Promise<boolean> {
 }
 
 /** True if the former master has written beyond the point at which the replica took over. False if that cannot be asked. */
-async function hasWrittenSince({ replica, master }: Failover, { pool }: StepContext): Promise<boolean> {
+export async function hasWrittenSince(
+  { replica, master }: Failover,
+  { pool }: StepContext,
+): Promise<boolean> {
   const [heir, former] = await Promise.all(
     [replica, master].map((node) => pool.at(node).info('replication', answering).catch(ifFailed(undefined))),
   );

@@ -179,6 +179,34 @@ describe('failover', () => {
   });
 });
 
+describe('After Ctrl-C in a planned failover, trib', () => {
+  simulated();
+
+  async function interrupt(fault: (scene: Scene) => unknown) {
+    const scene = await start({ nodeTimeoutMs: 15_000 });
+    const replica = scene.cluster.replicasOf(scene.source)[0] as Server;
+    const trib = startTrib(world(), ['failover', scene.third.address, replica.address, '--yes']);
+    await whenSent(replica, /\nFAILOVER\r/, () => scene.cluster.isolate(scene.source));
+    const beganMs = nowMs();
+    await world().sleep(200);
+    await fault({ ...scene, replica });
+    await world().sleep(1000);
+    trib.kill('SIGINT');
+    const { code, stdout, stderr } = await trib.exited;
+    return { code, text: stdout + stderr, tookMs: nowMs() - beganMs };
+  }
+
+  it('still says that a silent replica may have won', async () => {
+    const { code, text } = await interrupt(({ replica }) => replica.cutPower());
+    expect([code, text]).toEqual([6, expect.stringContaining('It may have won its election')]);
+  });
+
+  it('awaits its result, but makes no second attempt', async () => {
+    const { code, tookMs } = await interrupt(() => {});
+    expect([code, tookMs > 5000 && tookMs < 9000]).toEqual([130, true]);
+  });
+});
+
 describe.each(['--force', '--takeover'])('Beside a master that runs, failover %s', (flag) => {
   simulated();
 
@@ -221,6 +249,23 @@ describe.each(['--force', '--takeover'])('Beside a master that runs, failover %s
     const { cluster, source, replica, force } = await prepare();
     void whenSent(replica, /\nFAILOVER\r/, () => cluster.isolate(source));
     expect((await force()).text).toContain('The writes that it accepts until then will be lost');
+  });
+
+  it('warns if the command arrives so late that it undoes writes', async () => {
+    const { cluster, source, replica, force } = await prepare();
+    stallAt(replica, 'FAILOVER', 1500);
+    const { owner } = world().scheduler;
+    const write = async (): Promise<void> => {
+      source.stallReplication();
+      await source.call('SET', key, 'later');
+    };
+    void whenSent(replica, /\nFAILOVER\r/, () => world().scheduler.after(100, write, owner));
+    const { text } = await force();
+    await cluster.untilQuiet();
+    expect([await replica.call('GET', key), text]).toEqual([
+      null,
+      expect.stringContaining('heard only after 1.'),
+    ]);
   });
 
   it('fails if the replica is cut off from the cluster', async () => {
