@@ -5,7 +5,7 @@ import type { ClientPool } from '../../client/pool.ts';
 import { isPromotedOver, slotsTowards } from '../../cluster/broken-moves.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { warning } from '../../context/events.ts';
-import { groupBy, sumOf } from '../../core/collections.ts';
+import { filterAsync, groupBy, sumOf } from '../../core/collections.ts';
 import { masterNow, ownsSlots } from '../../plan/shards.ts';
 import { type NodeRef, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -23,7 +23,7 @@ import { examine } from './examine.ts';
 import { isIntact } from './judge.ts';
 import { Scene } from './scene.ts';
 import type { Verdict } from './verdict.ts';
-import { copyFilesNow, describeStranded, describeVerdict, type Failure } from './words.ts';
+import { copyFilesNow, describeSplit, describeStranded, describeVerdict, type Failure } from './words.ts';
 
 const answering = { timeoutMs: 1000 };
 
@@ -195,7 +195,10 @@ async function conclude(
       damage.map((one) => describeStranded(one, failure)),
       evidence,
     );
-  for (const one of damage) evidence.add({ type: 'damage', damage: one });
+  for (const one of damage) {
+    const holder = isMissing && one.keys > 0 ? await promotedHolderOf(one, scene, context) : undefined;
+    evidence.add({ type: 'damage', damage: holder ? describeSplit(one, failure, holder) : one });
+  }
   for (const one of scenes) await continueLeg(one, context);
 }
 
@@ -235,6 +238,22 @@ async function mayReturnWithKeys({ leg, shown }: Scene, context: MoveContext): P
   }
   const own = await fetchOwnNode(context.pool.at(leg.target), answering).catch(ifFailed(undefined));
   return isMaster(own) && own.slots.length === 0;
+}
+
+/** A replica that was elected before it knew all slots of the target stays a master beside it, and hides their keys. */
+async function promotedHolderOf(
+  { slots }: Damage,
+  { leg, masters, shown }: Scene,
+  { pool }: MoveContext,
+): Promise<NodeRef | undefined> {
+  const promoted = leg.targetReplicas.filter(
+    ({ id }) => id !== masters.step.target.id && isMaster(shown.views.target.find((line) => line.id === id)),
+  );
+  const [holder] = await filterAsync(promoted, async (node) => {
+    const counts = countKeysBySlot(pool.at(node), [...SlotSet.fromRanges(slots)]);
+    return ((await counts.catch(ifFailed(undefined)))?.size ?? 0) > 0;
+  });
+  return holder;
 }
 
 function failureOf({ leg, masters, shown }: Scene, oldCopies: number): Failure {

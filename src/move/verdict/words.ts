@@ -221,6 +221,17 @@ export function describeStranded(damage: Damage, { leg, master }: Failure): Dama
   };
 }
 
+/** For missing keys in whose slots a former replica of the target has keys, as a master. */
+export function describeSplit(damage: Damage, { master }: Failure, holder: NodeRef): Damage {
+  const [owner, other] = [nameOfRef(master), nameOfRef(holder)];
+  return {
+    ...damage,
+    is: 'unknown',
+    message: `${owner} lacks ${counted(damage.keys, 'moved key')} of ${nameSlots(SlotSet.fromRanges(damage.slots))}. They may be lost, or among the keys that its former replica ${other} has in these slots.`,
+    hint: `This gives those keys to their owner: ${advice`trib fix ${owner} --search-multiple-owners`}`,
+  };
+}
+
 function fileOf(node: Witness): string {
   return `the RDB file of ${nameOfRef(node)}${node.file === undefined ? '' : ` (${node.file})`}`;
 }

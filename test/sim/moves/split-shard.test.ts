@@ -77,3 +77,25 @@ it('No other target of a drain keeps an epoch that a failed target may have give
   });
   expect([code, epochOf(third) > shared], text).toEqual([0, true]);
 });
+
+it('The keys that a promoted replica hides are not reported as lost, and the advice brings them back', async () => {
+  const { cluster, target, third, move, run } = await start({ range: '0', nodeTimeoutMs: 2000 });
+  const heir = cluster.replicasOf(target)[0] as Server;
+  await move([], 2, async (trib) => trib.kill('SIGKILL'));
+  await until(async () => (await heir.call('CLUSTER', 'COUNTKEYSINSLOT', 0)) === 20, 'the last batch');
+  const reconnect = cluster.isolate(target);
+  const sleep = (ms: number) => (currentWorld() as World).sleep(ms);
+  await until(() => slotCount(heir) > 0, 'the election');
+  // The successor must not have the epoch that the target gives itself.
+  for (const node of [third, heir]) await node.call('CLUSTER', 'BUMPEPOCH').then(() => sleep(2000));
+  await target.call('CLUSTER', 'SETSLOT', 0, 'NODE', target.id);
+  await target.call('CLUSTER', 'SAVECONFIG');
+  await target.crash().then(reconnect);
+  await target.boot();
+  await sleep(10_000);
+  const { text } = await run('fix', '--yes');
+  expect(text).toContain(`or among the keys that its former replica ${heir.address} has`);
+  expect(text).not.toContain('keys were lost');
+  await run('fix', '--search-multiple-owners', '--yes');
+  expect(await cluster.ownersOf(0)[0]?.call('CLUSTER', 'COUNTKEYSINSLOT', 0)).toBe(20);
+});
