@@ -62,6 +62,8 @@ export const defaultClientOptions: ClientOptions = {
 export interface RequestOptions {
   /** The command has the same effect if it is executed twice, so it is repeated after a lost connection. */
   readonly repeatable?: boolean;
+  /** It is sent once more if its connection breaks, as an old one does after a reboot. Repeatable commands always are. */
+  readonly survivesReset?: boolean;
   readonly timeoutMs?: number | undefined;
   /** How long the node may load or be busy, within the deadline of the operation. Default: `timeoutMs`, if given. */
   readonly waitMs?: number | undefined;
@@ -224,7 +226,8 @@ export class NodeClient {
 
   /** Queries one section of INFO, or the default ones. Throws like `callOrFail`. */
   async info(section?: string, options: RequestOptions = { repeatable: true }): Promise<InfoFields> {
-    return parseInfo(String(await this.callOrFail(section ? ['INFO', section] : ['INFO'], options)));
+    const command = section ? ['INFO', section] : ['INFO'];
+    return parseInfo(String(await this.callOrFail(command, { ...options, survivesReset: true })));
   }
 
   /** Sends all commands in one write; error replies are values. Throws a TribError if there is no reply. */
@@ -233,9 +236,9 @@ export class NodeClient {
     const sendOnce = () => this.#pipeline(commands, timeoutMs ?? this.#options.replyTimeoutMs);
     const refusalIn = (replies: Reply[]) => reasonToResend(commands, replies, repeatable);
     const send = () => this.#options.waiting?.repeat(this.address, sendOnce, refusalIn, waitMs) ?? sendOnce();
-    if (!repeatable) return send();
     // One reset says nothing about the node, so even a client without retries connects once more.
     const ifReset = (error: unknown) => (error instanceof ConnectionBroke ? send() : Promise.reject(error));
+    if (!repeatable) return options.survivesReset === true ? send().catch(ifReset) : send();
     return retry(({ count }) => (count === 1 ? send().catch(ifReset) : send()), {
       clock: this.#clock,
       timeoutMs: () => this.#retryTimeoutMs,

@@ -13,7 +13,9 @@ export async function fetchNodes(
   client: NodeClient,
   options: RequestOptions = { repeatable: true },
 ): Promise<NodeLine[]> {
-  const lines = parseNodes(String(await client.callOrFail(clusterNodes, options)));
+  const lines = parseNodes(
+    String(await client.callOrFail(clusterNodes, { ...options, survivesReset: true })),
+  );
   client.directory.noteFailures(lines);
   return lines;
 }

@@ -99,6 +99,18 @@ describe('NodeClient', () => {
     expect(server.requests).toEqual(['INCR x', 'PING', 'PING']);
   });
 
+  it('sends INFO once more if its connection breaks, as after a reboot, also if it must not wait', async () => {
+    let refusals = 3;
+    const server = await serve((_, socket) => {
+      if (refusals-- <= 0) return '+run_id:new\r\n';
+      socket.destroy();
+      return undefined;
+    });
+    const ask = () => client(server.address).info('server', { timeoutMs: 1000 });
+    await expect(ask()).rejects.toBeInstanceOf(ConnectionLost);
+    expect([(await ask()).get('run_id'), server.requests.length]).toEqual(['new', 4]);
+  });
+
   it('stops repeating after retryTimeoutMs', async () => {
     const server = await serve((_, socket) => void socket.destroy());
     const one = client(server.address, { retryTimeoutMs: 150 });
