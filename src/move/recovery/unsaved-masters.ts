@@ -92,8 +92,11 @@ export class UnsavedMasters {
       this.#folder?.remove(Array.from(this.#known.values(), ({ holding }) => holding));
       return;
     }
-    this.keep();
     const told = [...this.#evidence.reported, ...this.#evidence.damage];
+    // Without a journal, nothing else lets the run that finishes the plan repeat the verdict.
+    const harmed = this.#evidence.allLegs.length === 0 && isReported && told.length > 0;
+    for (const id of harmed ? this.#evidence.restartedIds : []) this.#evidence.markUnsaved(id);
+    this.keep();
     for (const one of isReported ? this.#known.values() : []) {
       const reported = told.filter(
         ({ slots }) => SlotSet.fromRanges(slots).within(one.holding.slots).size > 0,

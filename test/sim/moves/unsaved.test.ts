@@ -213,6 +213,26 @@ it('resume of replace-node reports a reboot of the new master', async () => {
   expect((await run('resume', '--yes')).text).toMatch(new RegExp(`${spare.address}.* has restarted`));
 });
 
+it('resume of replace-node repeats that the old master has lost keys before Ctrl-C', async () => {
+  const scene = await start({
+    spares: 1,
+    nodeTimeoutMs: 15_000,
+    config: { 'repl-diskless-sync-delay': '20' },
+  });
+  const { cluster, source, third, run } = scene;
+  const spare = cluster.spares[0] as Server;
+  await source.call('SET', keyOf(0, 100), 'unsaved');
+  const trib = startTrib(world(), ['replace-node', third.address, source.address, spare.address, '--yes']);
+  await whenSent(spare, /\nREPLICATE\r/, () => world().sleep(0));
+  await source.crash().then(() => source.boot());
+  await world().sleep(3000);
+  trib.kill('SIGINT');
+  expect((await trib.exited).code).toBe(1);
+  const { text } = await run('resume', '--yes', '--allow-data-loss');
+  expect(text).toContain('An earlier run has reported this');
+  expect(text).not.toContain('No sign of a loss');
+});
+
 it('resume --forget drops what is known of the target', async () => {
   const { run, journal } = await stopped();
   const folder = join(journal, 'unsaved');
