@@ -149,6 +149,7 @@ async function* runApproved(
   try {
     await claim.announce();
     if (context.includeMoving !== true && !(await claim.refuseRivals())) yield rivalsUnknown;
+    await claim.closeEarlierRuns(context.includeMoving === true);
 
     const present = await inspector.inspect(plan, yield* surveyAgain(plan, topology, context.pool));
     yield* preflight(present, approved);

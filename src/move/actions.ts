@@ -23,7 +23,6 @@ import {
 import type { MoveContext } from './context.ts';
 import { EndChanged, type Ends, fetchViews, type Running, refuseRestarted } from './ends.ts';
 import { raiseCurrentEpoch } from './epochs.ts';
-import { nameTaker } from './late-takes.ts';
 import type { Obstacle } from './protocol.ts';
 import { commandsOf, takeCommands, type Views, whyNotTake } from './protocol.ts';
 
@@ -153,7 +152,6 @@ export async function giveToTarget(
   slots: readonly number[],
 ): Promise<void> {
   const { commands } = commandsOf('take', step, slots);
-  await nameTaker(target);
   if (traits.takesBy === 'SETSLOT')
     return refuseAny(target, commands, await sendSetSlots(target, targetInfo, commands));
   const together = takeCommands(step, slots, traits);

@@ -2,6 +2,7 @@
 
 import { ifFailed, ReplyError } from '../client/command.ts';
 import { ReplicasBehind } from '../context/guards/stops.ts';
+import { closeAbandoned } from '../context/jobs/late-commands.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveSlots } from '../plan/plan.ts';
@@ -14,7 +15,6 @@ import { countKeys } from '../survey/slot-keys.ts';
 import { SetSlotNotReplicated, sendAll } from '../transfer/slot-commands.ts';
 import type { MoveContext } from './context.ts';
 import { fetchViews } from './ends.ts';
-import { cutOffTakers } from './late-takes.ts';
 import { commandsOf, isHalfMoved, readStates, setStable, type Views } from './protocol.ts';
 
 /** Its hint says which slots are open. */
@@ -56,10 +56,10 @@ export async function stopMove(step: MoveSlots, error: TribError, context: MoveC
 async function closeUntouched(
   step: MoveSlots,
   error: TribError,
-  { pool }: MoveContext,
+  { pool, jobId }: MoveContext,
 ): Promise<number[] | undefined> {
   const [source, target] = [pool.at(step.source), pool.at(step.target)];
-  await cutOffTakers(target);
+  await closeAbandoned(target, jobId);
   const [views, info] = await Promise.all([fetchViews({ source, target }), target.info('server')]);
   if (![views.source, views.target].map(ownLineOf).every(isMaster)) return undefined;
   const stateOf = readStates(step, views);

@@ -3,7 +3,6 @@
 import { openSlotsOf } from '../cluster/replica-slots.ts';
 import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
-import { cutOffTakers } from '../move/late-takes.ts';
 import { setSlots, setStable } from '../move/protocol.ts';
 import { warnOfHiddenKeys } from '../move/recovery/hidden-keys.ts';
 import { type CloseOnReplica, type CloseSlots, nameOfRef, type OpenSlots } from '../plan/plan.ts';
@@ -39,7 +38,6 @@ export async function closeSlots(
   { pool }: StepContext,
 ): Promise<Outcome> {
   const client = pool.at(node);
-  if (state === 'importing') await cutOffTakers(client);
   const own = await fetchOwnNode(client);
   if (!isMaster(own)) return 'already';
   const wanted = SlotSet.fromRanges(slots);

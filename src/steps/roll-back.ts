@@ -19,7 +19,6 @@ import type { MoveContext } from '../move/context.ts';
 import { EndChanged, type Running, refuseRestarted } from '../move/ends.ts';
 import { BatchLog } from '../move/journal/batch-log.ts';
 import { beginLeg } from '../move/journal/leg.ts';
-import { cutOffTakers } from '../move/late-takes.ts';
 import type { DrainEnds } from '../move/migrate/drain-ends.ts';
 import { Leftovers } from '../move/migrate/leftovers.ts';
 import { SlotDrainer } from '../move/migrate/slot-drainer.ts';
@@ -62,7 +61,6 @@ const fullCoverage = 'cluster-require-full-coverage';
  */
 export async function rollBack(step: RollBack, context: MoveContext): Promise<Outcome | RollBack> {
   const [holder, owner] = [context.pool.at(step.source), context.pool.at(step.target)];
-  await cutOffTakers(holder);
   const [lines, ofOwner, sourceInfo, targetInfo] = await Promise.all([
     fetchNodes(holder),
     fetchOwnNode(owner),

@@ -18,6 +18,7 @@ import { kindOf, outsidersOf } from '../../plan/steps/kinds.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Context } from '../context.ts';
 import { Conflict } from './conflict.ts';
+import { closeEarlierRuns } from './late-commands.ts';
 import { Lease } from './lease.ts';
 import { jobsChannel } from './messages.ts';
 import { claimOf, expiryMs, NamedConnections } from './named-connections.ts';
@@ -27,6 +28,8 @@ import { jobsRunning, otherSlotJobs } from './refuse-beside-jobs.ts';
 const precedenceMs = 1000;
 /** A node lists the connection of a run that has ended until it receives its last packet. */
 const lingerMs = 500;
+/** A master that the plan does not change must not hold it up. */
+const bystanderMs = 1000;
 
 interface Rival {
   readonly jobId: string;
@@ -63,7 +66,7 @@ export class Claim {
     );
     this.#connections = new NamedConnections(nodes, context.pool);
     this.lease = leased.includes(plan.operation)
-      ? new Lease(answeringNodes(topology), context.pool)
+      ? new Lease(answeringNodes(topology), context.pool, context.jobId)
       : undefined;
   }
 
@@ -98,6 +101,21 @@ export class Claim {
     if (this.#isListed) return true;
     const listeners = await this.#connections.ask(first, ['PUBSUB', 'NUMSUB', jobsChannel]);
     return Array.isArray(listeners) && Number(listeners[1]) > 0;
+  }
+
+  /** Call it before the cluster is read again. Any master can have been the target of an earlier run. */
+  async closeEarlierRuns(ignoresClaims: boolean): Promise<void> {
+    const { pool, jobId } = this.#context;
+    if (this.lease === undefined || (this.#plan.operation !== 'fix' && slotsOfPlan(this.#plan).size === 0))
+      return;
+    const masters = answeringNodes(this.#topology).filter(({ role }) => role === 'master');
+    await Promise.all(
+      masters.map((node) => {
+        const isNeeded = this.#connections.nodes.some(({ id }) => id === node.id);
+        const options = isNeeded ? { repeatable: true } : { timeoutMs: bystanderMs };
+        return closeEarlierRuns(pool.at(node), { jobId, ignoresClaims }, options);
+      }),
+    );
   }
 
   release(): void {

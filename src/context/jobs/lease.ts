@@ -10,6 +10,7 @@ import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { Timer } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { SlotConnections } from './late-commands.ts';
 import { expiryMs } from './named-connections.ts';
 
 /** Servers count idle time in whole seconds. */
@@ -23,6 +24,7 @@ const replyTimeoutMs = 2000;
 export class Lease implements Gate {
   readonly #pool: ClientPool;
   readonly #witnesses: readonly Peer[];
+  readonly #slotConnections: SlotConnections;
   readonly #ended = new AbortController();
   readonly #timer: Timer;
   readonly #unanswered = new Set<{ readonly connection: Connection }>();
@@ -31,7 +33,8 @@ export class Lease implements Gate {
   #expiry: TribError | undefined;
   #isReleased = false;
 
-  constructor(witnesses: readonly Peer[], pool: ClientPool) {
+  constructor(witnesses: readonly Peer[], pool: ClientPool, jobId: string) {
+    this.#slotConnections = new SlotConnections(jobId);
     this.#pool = pool.withoutRetries();
     this.#witnesses = witnesses.slice(0, mostWitnesses);
     this.#renewed = this.#now();
@@ -59,8 +62,14 @@ export class Lease implements Gate {
     return this.#expiry;
   }
 
+  send(connection: Connection, commands: Commands, timeoutMs: number): Promise<Reply[]> {
+    const write = (some: Commands) => this.#write(connection, some, timeoutMs);
+    const naming = this.#slotConnections.before(connection, commands, write);
+    return naming === undefined ? write(commands) : naming.then(() => write(commands));
+  }
+
   /** No timer has run yet when a suspended process continues, so each request is checked right before it is written. */
-  async send(connection: Connection, commands: Commands, timeoutMs: number): Promise<Reply[]> {
+  async #write(connection: Connection, commands: Commands, timeoutMs: number): Promise<Reply[]> {
     if (this.expiry !== undefined) throw this.expiry;
     const [sent, request] = [this.#now(), { connection }];
     this.#unanswered.add(request);

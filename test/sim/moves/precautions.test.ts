@@ -341,17 +341,36 @@ describe('The probe of a port', () => {
 });
 
 describe('A command that takes slots and arrives a minute late', () => {
-  it.each(['lives', 'dies'])('takes none that were rolled back, if trib %s', async (fate) => {
-    const { source, target, cluster, move, run } = await start({ nodeTimeoutMs: 15_000 });
-    const arrivalMs = nowMs() + 60_000;
-    // Nothing that trib sends after the name of the connection arrives before then.
-    const unwatch = world().network.watch((to, packet) => {
-      if (packet.includes('trib-takes-slots') && to.localPort === target.port) to.peer?.holdUntil(arrivalMs);
+  /** The first take follows the question for the rights to it. */
+  const delayTake = (target: Server, arrivalMs: number) =>
+    world().network.watch((to, packet) => {
+      if (to.localPort === target.port && /\nMULTI\r\n\*1\r\n\$4\r\nEXEC\r/.test(String(packet)))
+        to.peer?.holdUntil(arrivalMs);
     });
-    const kill = async (child: Child): Promise<void> => {
-      await world().sleep(3000);
-      child.kill('SIGKILL');
-    };
+  const kill = async (child: Child): Promise<void> => {
+    await world().sleep(3000);
+    child.kill('SIGKILL');
+  };
+
+  it('takes none that a later move has given to a third master', async () => {
+    const { target, third, move, run } = await start({ version: 'valkey-8.1', nodeTimeoutMs: 15_000 });
+    const arrivalMs = nowMs() + 60_000;
+    await move([], 1, kill).finally(delayTake(target, arrivalMs));
+    const codes = [
+      (await run('resume', '--yes')).code,
+      (await run('reshard', '--range=0-3', '--to', third.address, '--yes')).code,
+    ];
+    await world().sleep(arrivalMs + 5000 - nowMs());
+    expect([codes, await third.call('DBSIZE')]).toEqual([[0, 0], 80]);
+  });
+
+  it.each(['lives', 'dies'])('takes none that were rolled back, if trib %s', async (fate) => {
+    const { source, target, cluster, move, run } = await start({
+      version: 'redis-6.0',
+      nodeTimeoutMs: 15_000,
+    });
+    const arrivalMs = nowMs() + 60_000;
+    const unwatch = delayTake(target, arrivalMs);
     await move([], 1, fate === 'dies' ? kill : undefined).finally(unwatch);
     const { code } = await run('fix', '--roll-back', '--yes');
     await world().sleep(arrivalMs + 5000 - nowMs());
@@ -383,7 +402,7 @@ describe('A command that takes slots and arrives a minute late', () => {
   it('is not needed by a move that runs, which goes on if its connection is closed', async () => {
     const { target, move } = await start();
     const taker = async () =>
-      /id=(\d+).* name=trib-takes-slots/.exec(String(await target.call('CLIENT', 'LIST')))?.[1];
+      /id=(\d+).* name=trib-changes-slots/.exec(String(await target.call('CLIENT', 'LIST')))?.[1];
     let killed: unknown;
     const { code } = await move([], 1, async () => {
       await until(async () => (await taker()) !== undefined, 'the first slot');
