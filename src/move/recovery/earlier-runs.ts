@@ -173,6 +173,26 @@ export async function refuseBesideFailure(
   if (revived.length > 0) throw oldCopiesLeft(revived, true);
 }
 
+/** Afterwards no server shows whether a missing key was lost, or has returned and was deleted. Throws a TribError ("unsafe"). */
+export async function refuseRollBackBeforePutBack(
+  left: readonly LeftEvidence[],
+  plan: Plan,
+  topology: Topology,
+  context: Context,
+): Promise<void> {
+  if (stepsOf(plan.steps, 'roll-back').length === 0 || context.allowDataLoss === true) return;
+  const { putBacks } = await recoverySteps(left, plan, topology, context);
+  if (putBacks.length === 0) return;
+  const keys = sumOf(putBacks, (step) => step.keys);
+  throw new TribError(
+    'unsafe',
+    `The target has failed since the move, and may lack ${counted(keys, 'key')} that --durable has copied. After a roll-back, trib could not put all of them back.`,
+    {
+      hint: `Nothing was changed. This puts them back and finishes the move, which you can undo afterwards: ${advice`trib resume ${seedsOf(topology)}`}\nTo roll back anyway, add --allow-data-loss.`,
+    },
+  );
+}
+
 /** The steps that the evidence calls for. `spared`: slots that others are moving. Throws a TribError. */
 export async function recoverySteps(
   left: readonly LeftEvidence[],

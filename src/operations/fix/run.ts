@@ -31,7 +31,7 @@ import { outageWaitMs } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { LeftEvidence } from '../../move/journal/folder.ts';
 import { leftEvidence } from '../../move/journal/open.ts';
-import { recoverySteps, slotsOf } from '../../move/recovery/earlier-runs.ts';
+import { recoverySteps, refuseRollBackBeforePutBack, slotsOf } from '../../move/recovery/earlier-runs.ts';
 import { defaultMoveOptions, type MoveOptions, type Plan, plainPlan, type Step } from '../../plan/plan.ts';
 import { withoutSlots } from '../../plan/slots-of-plan.ts';
 import type { DeleteOldCopies } from '../../plan/steps/recovery.ts';
@@ -138,7 +138,10 @@ class Repair {
       this.#oldCopies = copies.notGathered;
       yield { type: 'checked', topology, findings: findings.map((one) => this.#advised(one, diagnosis)) };
       const plan = this.#plan(diagnosis, copies);
-      if (round === 1) yield* copies.gathered.map(gatheringNote);
+      if (round === 1) {
+        await refuseRollBackBeforePutBack(left, plan, topology, this.#context);
+        yield* copies.gathered.map(gatheringNote);
+      }
       // A node that has followed its peers needs a second round. Addresses that routes cause return after each.
       const isReaddressing = plan.steps.every(({ kind }) => kind === 'readdress');
       const steps = isReaddressing && round > 1 ? 'readdress' : JSON.stringify(plan.steps);
