@@ -68,6 +68,8 @@ export class Evidence {
   readonly restartedIds = new Set<string>();
   /** The IDs of the targets that this run has seen return as masters. Their replicas may copy them, and still be elected. */
   readonly returnedIds = new Set<string>();
+  /** The IDs of the sources of an earlier run whose target lacks keys. It is not written. */
+  readonly formerSourceIds = new Set<string>();
   /** Set if a later run needs the evidence although all legs have ended. */
   isNeeded = false;
   readonly #storage: Storage | undefined;
@@ -148,6 +150,14 @@ export class Evidence {
 
   stateOf({ id }: Pick<Leg, 'id'>): Readonly<LegState> {
     return this.#legs.get(id) as LegState;
+  }
+
+  /** True if its files may have the only copy of missing keys, and the operator has had no time to copy them. */
+  mayHaveLastCopy({ id }: NodeRef): boolean {
+    const missing = this.damage.flatMap(({ keys, slots }) => (keys > 0 ? slots : []));
+    const gave = (leg: Leg): boolean =>
+      leg.source.id === id && leg.engine !== 'durable' && this.stateOf(leg).slots.within(missing).size > 0;
+    return this.formerSourceIds.has(id) || this.allLegs.some(gave);
   }
 
   isOwn({ id }: Leg): boolean {

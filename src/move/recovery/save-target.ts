@@ -27,6 +27,7 @@ const childFields = ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress'];
 const hints = {
   refused: 'It would lose them in a restart. If it is to keep its data, run BGSAVE there.',
   failed: 'It would lose them in a restart. See its log, and run BGSAVE there.',
+  spared: 'It would lose them in a restart. Copy that file, and then run BGSAVE there.',
   rewriting: 'It could lose them if it stops before that has ended.',
   unsynced: 'It could lose them in a power failure. See its log and its disk.',
 };
@@ -45,7 +46,7 @@ export class NotSaved extends TribError {
         hint: hints[kind],
       },
     );
-    this.isRefused = kind === 'refused';
+    this.isRefused = kind === 'refused' || kind === 'spared';
   }
 }
 
@@ -80,9 +81,14 @@ export class Disk {
 
 /**
  * Writes a snapshot if the target has save points and no append only file, or waits until that file is complete and synced.
- * Throws a NotSaved or another TribError.
+ * `keepsSnapshot`: the present one must not be overwritten. Throws a NotSaved or another TribError.
  */
-export function saveTarget(target: NodeClient, context: StepContext, disk = new Disk()): Promise<Saving> {
+export function saveTarget(
+  target: NodeClient,
+  context: StepContext,
+  disk = new Disk(),
+  keepsSnapshot = false,
+): Promise<Saving> {
   const write = async (command: 'BGSAVE' | 'BGREWRITEAOF'): Promise<Saving> =>
     (await disk.write(() => writeFile(target, command, context))) ? 'saved' : 'interrupted';
   return context.guards.of(target).saving.run(async (): Promise<Saving> => {
@@ -91,14 +97,8 @@ export function saveTarget(target: NodeClient, context: StepContext, disk = new 
       askSettings(target, saveSettings),
     ]);
     if (context.signal.aborted && infoNumber(info, 'rdb_changes_since_last_save') === 0) return 'saved';
-    // A server without save points would load that snapshot at any later restart.
-    if (!hasAppendOnlyFile(info) && settings === undefined)
-      throw new NotSaved(
-        target,
-        'it denies CONFIG GET, so trib cannot tell whether it keeps snapshots',
-        'refused',
-      );
-    if (!hasAppendOnlyFile(info)) return settings?.get('save') ? write('BGSAVE') : 'keeps no files';
+    if (!hasAppendOnlyFile(info))
+      return needsSnapshot(target, settings, keepsSnapshot) ? write('BGSAVE') : 'keeps no files';
     const isDurable = context.moveOptions.durable === true;
     const policy = fsyncPolicyOf(settings);
     if (isDurable && policy === 'no') return write('BGREWRITEAOF');
@@ -107,6 +107,24 @@ export function saveTarget(target: NodeClient, context: StepContext, disk = new 
     // After Ctrl-C, the server syncs by itself.
     return isDurable && context.signal.aborted ? 'interrupted' : 'saved';
   });
+}
+
+/** A server without save points would load that snapshot at any later restart. Throws a NotSaved. */
+function needsSnapshot(
+  target: NodeClient,
+  settings: ReadonlyMap<string, string> | undefined,
+  keepsSnapshot: boolean,
+): boolean {
+  if (settings === undefined)
+    throw new NotSaved(
+      target,
+      'it denies CONFIG GET, so trib cannot tell whether it keeps snapshots',
+      'refused',
+    );
+  if (!settings.get('save')) return false;
+  if (keepsSnapshot)
+    throw new NotSaved(target, 'its RDB file may have the only copy of keys that are missing', 'spared');
+  return true;
 }
 
 async function untilSynced(target: NodeClient, context: StepContext): Promise<void> {

@@ -197,6 +197,7 @@ async function save(
       pool.at(node),
       { ...context, signal: isUnapproved ? AbortSignal.abort() : signal },
       disk,
+      context.evidence.mayHaveLastCopy(node),
     );
     if (saving !== 'interrupted') return saving === 'saved';
     emit(

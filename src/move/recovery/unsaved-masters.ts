@@ -20,6 +20,7 @@ import {
   describeBareRestart,
   describeRestart,
   describeShortfall,
+  withFilesOfGivers,
 } from '../verdict/words.ts';
 
 /** Clients are unlikely to delete half of so many keys, unless they delete most of all keys. */
@@ -131,9 +132,11 @@ export class UnsavedMasters {
     const givers = giverIds
       .flatMap((id) => nodeById(topology, id) ?? [])
       .filter(({ role }) => role === 'master');
-    if (mustSave && givers.length > 0) yield warning(copyFilesOfGivers(givers.map(refTo)));
+    const sources = mustSave ? givers.map(refTo) : [];
+    for (const { id } of sources) this.#evidence.formerSourceIds.add(id);
+    if (sources.length > 0) yield warning(copyFilesOfGivers(sources));
     const damage = describeRestart('unknown', missing, holding, isSame ? undefined : 'has been replaced');
-    this.#evidence.add({ type: 'damage', damage });
+    this.#evidence.add({ type: 'damage', damage: withFilesOfGivers(damage, sources) });
   }
 
   /** 0 unless most of them are missing, which is how an older snapshot looks. */

@@ -209,6 +209,11 @@ export function copyFilesOfGivers(givers: readonly NodeRef[]): string {
   return `Moved keys may be missing; the details follow at the end. Copy the RDB file of ${givers.map(nameOfRef).join(' and ')} now: the next save overwrites it.`;
 }
 
+export function withFilesOfGivers(damage: Damage, givers: readonly NodeRef[]): Damage {
+  const files = `The RDB file of ${givers.map(nameOfRef).join(' and ')}, or that of a replica, may have the moved keys until its next save.`;
+  return givers.length === 0 ? damage : { ...damage, hint: `${files} ${damage.hint}` };
+}
+
 /** For missing keys that a replaced target may bring back. */
 export function describeStranded(damage: Damage, { leg, master }: Failure): Damage {
   if (damage.keys === 0) return damage;

@@ -110,6 +110,51 @@ it('A rebalance that takes slots from the target reports its reboot', async () =
   expect(await scene.run('rebalance', '--weight', `${scene.target.address}=0.9`, '--yes')).toEqual(doubt);
 });
 
+describe('The snapshot of the source keeps the lost keys', () => {
+  const warning = /has not saved the moved keys: its RDB file may have the only copy/;
+  async function expectSnapshot(scene: Scene, text: string, keys: number): Promise<void> {
+    await reboot(scene, scene.source);
+    expect([text, await scene.source.call('DBSIZE')]).toEqual([expect.stringMatching(warning), keys]);
+  }
+
+  it('when the next plan gives it keys', async () => {
+    const scene = await stopped();
+    await reboot(scene, scene.target);
+    await scene.third.call('SET', keyOf(16_000, 0), 'moves');
+    const { text } = await scene.run('reshard', '--range=16000', '--to', scene.source.address, '--yes');
+    await expectSnapshot(scene, text, 579);
+  });
+
+  it('when a killed move is rolled back', async () => {
+    const scene = await start();
+    await scene.move([], 2, async (trib) => trib.kill('SIGKILL'));
+    await world().sleep(100);
+    await reboot(scene, scene.target);
+    for (const slot of [0, 1, 2, 3]) {
+      await scene.target.call('CLUSTER', 'SETSLOT', slot, 'IMPORTING', scene.source.id);
+      await scene.target.send([['ASKING'], ['SET', keyOf(slot, 100), 'new']]);
+    }
+    await expectSnapshot(scene, (await scene.run('fix', '--roll-back', '--yes')).text, 80);
+  });
+});
+
+it('A roll-back needs --allow-data-loss while --durable has keys to put back', async () => {
+  const scene = await start({ range: '0' });
+  const { source, target, move, run } = scene;
+  await move(['--durable'], 1, async (trib) => trib.kill('SIGKILL'));
+  await world().sleep(100);
+  await reboot(scene, target);
+  await target.call('CLUSTER', 'SETSLOT', 0, 'IMPORTING', source.id);
+  await target.send([['ASKING'], ['SET', keyOf(0, 100), 'new']]);
+  expect(await run('fix', '--roll-back', '--yes')).toEqual({
+    code: 5,
+    text: expect.stringMatching(/may lack 10 keys that --durable has copied.*trib resume/s),
+  });
+  expect((await run('fix', '--roll-back', '--allow-data-loss', '--dry-run')).code).toBe(0);
+  await run('resume', '--yes');
+  expect(await target.call('DBSIZE')).toBe(21);
+});
+
 it('resume of a failover reports a reboot of the new master', async () => {
   const scene = await start({ nodeTimeoutMs: 15_000 });
   const { cluster, source, third, run } = scene;
