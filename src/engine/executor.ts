@@ -15,6 +15,7 @@ import { putBack, secureMoves } from '../move/recovery/secure.ts';
 import { moveSlots } from '../move/run.ts';
 import { auditMoves, warnOfUnjudged } from '../move/verdict/audit.ts';
 import { handingOver, promoting } from '../move/verdict/hand-over.ts';
+import { auditLostClaims } from '../move/verdict/lost-claims.ts';
 import { auditRestarts, markLeftAlone } from '../move/verdict/restarts.ts';
 import { endElections } from '../move/verdict/undone-elections.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
@@ -92,6 +93,7 @@ export async function execute(
     await markLeftAlone(context);
     // A step can make a source forget its migrations.
     await auditHandOvers(context);
+    await auditLostClaims(context, false);
     for (let index = 0; index < pieces.length; ) {
       const group = groupAt(pieces, index);
       const steps = group.map(({ step }) => step);
@@ -122,6 +124,7 @@ export async function execute(
     await changed.setBack(context);
     await auditHandOvers(context);
     leaveHandOvers(context);
+    await auditLostClaims(context, true);
     // What cannot be examined at once is left to the next run.
     const quickPool = context.pool.withoutRetries();
     await auditMoves({ ...context, joinTimeoutMs: 0 })

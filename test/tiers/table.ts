@@ -44,6 +44,7 @@ export const slow: readonly string[] = [
     'broken-batch',
     'later-changes',
     'leaving',
+    'lost-claims',
     'old-copies',
     'rare-cases',
     'recovery',

@@ -22,6 +22,7 @@ import { EndChanged } from '../ends.ts';
 import { type Holding, type Leg, membersOf } from '../journal/records.ts';
 import { auditMoves, failedLegs } from '../verdict/audit.ts';
 import { isIntact } from '../verdict/judge.ts';
+import { auditLostClaims } from '../verdict/lost-claims.ts';
 import { auditRestarts, holdingInInfo } from '../verdict/restarts.ts';
 import { auditElections } from '../verdict/undone-elections.ts';
 import { findOldCopies, oldCopiesLeft, recordTransfers } from './old-copies.ts';
@@ -46,6 +47,7 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
   let [unjudged, settled, unsaved]: [Leg[], Leg[], Holding[]] = [[], [], []];
   await auditHandOvers(context, { isLast: true });
   await auditEarlierElections(context);
+  await auditLostClaims(context, true);
   for (let round = 1; evidence.legs.length + evidence.earlierTargets.length > 0; round++) {
     try {
       unjudged = await auditMoves(context);

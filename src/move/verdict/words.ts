@@ -237,6 +237,26 @@ export function describeSplit(damage: Damage, { master }: Failure, holder: NodeR
   };
 }
 
+/** For slots without an owner, in which no master has keys. */
+export function describeLostClaim(leg: Leg, slots: readonly SlotRange[], missing: number): Damage {
+  const [share, target] = [{ missing, slots, names: [] }, nameOfRef(leg.target)];
+  const what = `${target} has lost its claim to ${nameSlots(SlotSet.fromRanges(slots))}, and no master that answers has their keys`;
+  const repair = `Then ${advice`trib fix ${target}`} gives the slots an owner, and names the missing keys.`;
+  return leg.engine === 'durable'
+    ? damageOf(
+        'unknown',
+        share,
+        `${what}.`,
+        `This machine has copies. Run ${advice`trib fix ${target}`}, and then ${advice`trib resume ${target}`}.`,
+      )
+    : damageOf(
+        'unknown',
+        share,
+        `About ${counted(missing, 'moved key')} may be lost: ${what}.`,
+        `Copy ${fileOf(leg.source)} now, and those of its replicas. ${repair}`,
+      );
+}
+
 function fileOf(node: Witness): string {
   return `the RDB file of ${nameOfRef(node)}${node.file === undefined ? '' : ` (${node.file})`}`;
 }

@@ -1,0 +1,46 @@
+/** A target loses a slot that it has taken, without a failure of its own. */
+import { expect, it } from 'vitest';
+import { until } from '../../helpers/servers/servers.ts';
+import { simulated } from '../world/vitest.ts';
+import type { Child } from '../world/world.ts';
+import { keyOf, start } from './four-slots.ts';
+
+simulated();
+
+/** As when a claim arrives whose sender then turns out to be a replica. */
+async function loseClaim(flags: string[], fault?: (trib: Child) => unknown) {
+  const scene = await start({ range: '0-499' });
+  const { cluster, source, target } = scene;
+  await source.send(Array.from({ length: 496 }, (_, at) => ['SET', keyOf(at + 4, 0), 1]));
+  const exit = await scene.move(flags, 1, async (trib) => {
+    const hasMoved = () => cluster.all.every(({ core }) => core.state.owner(0)?.id === target.id);
+    await until(hasMoved, 'the first slot');
+    fault?.(trib);
+    await target.call('DEL', ...((await target.call('CLUSTER', 'GETKEYSINSLOT', 0, 100)) as string[]));
+    for (const node of new Set([target, ...cluster.all])) await node.call('CLUSTER', 'DELSLOTS', 0);
+  });
+  return { ...scene, ...exit };
+}
+
+it('The move reports the keys of that slot', async () => {
+  const { code, text } = await loseClaim([]);
+  expect([code, text]).toEqual([
+    1,
+    expect.stringMatching(/About 20 moved keys may be lost: \S+ has lost its claim to slot 0,/),
+  ]);
+});
+
+it('After a kill, fix reports them', async () => {
+  const { run } = await loseClaim([], (trib) => trib.kill('SIGKILL'));
+  expect(await run('fix', '--yes')).toEqual({
+    code: 1,
+    text: expect.stringMatching(/lost in slot 0: the target \S+ had lost its claim/),
+  });
+});
+
+it('With --durable, the advised commands put them back', async () => {
+  const { cluster, text, run } = await loseClaim(['--durable']);
+  expect(text).toContain('This machine has copies');
+  const exits = [await run('fix', '--yes'), await run('resume', '--yes')];
+  expect(await cluster.ownersOf(0)[0]?.call('CLUSTER', 'COUNTKEYSINSLOT', 0), JSON.stringify(exits)).toBe(20);
+});
