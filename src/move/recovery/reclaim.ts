@@ -2,6 +2,8 @@
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
+import { isFailing } from '../../cluster/merge.ts';
+import { warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
@@ -11,10 +13,13 @@ import { type MoveSlots, nameOfRef } from '../../plan/plan.ts';
 import { nameSlots, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
+import { hasBug } from '../../protocol/text/releases.ts';
+import { versionOf } from '../../protocol/text/server-replies.ts';
+import { fetchNodes, fetchOwnNode, isMaster } from '../../survey/cluster-nodes.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
 import type { MoveContext } from '../context.ts';
+import type { Ends } from '../ends.ts';
 import { commandsOf, type Move } from '../protocol.ts';
 
 const answering = { timeoutMs: 1000, waitMs: 0 };
@@ -40,6 +45,28 @@ export async function reclaimSlots(
   if (evidence.legs.length > 0)
     evidence.add({ type: 'unclaimed', slots: rangesOf(slots.toSorted((a, b) => a - b)) });
   await sendAll(target, commandsOf('reclaim', step, slots).commands);
+}
+
+/**
+ * The successor of a target has seen the source give these slots up, so it can have the stale bits of migrate/stale-claims.ts for
+ * them. Nothing clears the bits of its own slots, and the former target claims these when it returns.
+ */
+export async function warnOfReturn(
+  { step, target, targetInfo }: Pick<Ends, 'step' | 'target' | 'targetInfo'>,
+  slots: readonly number[],
+  { emit }: MoveContext,
+): Promise<void> {
+  if (slots.length === 0 || !hasBug(versionOf(targetInfo), 'doubts-slot-owners')) return;
+  const formers = (await fetchNodes(target)).filter(
+    (line) => step.formerIds?.includes(line.id) && isMaster(line) && isFailing(line),
+  );
+  const heir = nameOfRef(step.target);
+  for (const name of formers.map((line) => formatAddress(peerOfLine(line).address)))
+    emit(
+      warning(
+        `Do not start ${name} again with its nodes.conf: on this release, ${heir} can then give up ${nameSlots(slots)}, and delete their keys. Remove it first: ${advice`trib del-node ${heir} ${name}`}`,
+      ),
+    );
 }
 
 /**
