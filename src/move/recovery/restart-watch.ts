@@ -7,7 +7,7 @@ import { asFailure, ifFailed, NotNow } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
-import { note } from '../../context/events.ts';
+import { note, warning } from '../../context/events.ts';
 import { getOrAdd, minBy } from '../../core/collections.ts';
 import { poll } from '../../core/poll.ts';
 import { type NodeRef, nameOfRef, type Shard } from '../../plan/plan.ts';
@@ -23,11 +23,14 @@ import type { MoveContext } from '../context.ts';
 import { historyOf } from '../verdict/judge.ts';
 import { type Election, elect, electAfterRestart } from './force-election.ts';
 import { reclaimSlots } from './reclaim.ts';
+import { whyNoVotes } from './refused-votes.ts';
 
 const pauseMs = 50;
 const answering = { timeoutMs: 500 };
 /** The system would repeat a lost SYN only after a second, in which the replica can have dropped its keys. */
 const redialMs = 250;
+/** After the mark of a failure, an election takes about a second. */
+const electedWithinMs = 5000;
 
 type WatchContext = Pick<MoveContext, 'pool' | 'clock' | 'emit' | 'evidence' | 'joinTimeoutMs' | 'signal'>;
 
@@ -40,6 +43,8 @@ interface Watched {
   /** It loads its data, or the cluster is about to mark it as failed. Then an election may follow. */
   isUndecided?: boolean;
   isDeposed?: boolean;
+  /** When to ask why no replica is elected. */
+  votesDueMs?: number | undefined;
   look?: Promise<void> | undefined;
 }
 
@@ -158,11 +163,24 @@ export class RestartWatch {
     if (followers.length > 0 && followers.every(({ own }) => own?.masterId !== id))
       this.#watched.delete(watched.runId);
     const best = bestOf(followers.filter(({ info }) => infoKeyCount(info) > 0));
+    await this.#warnOfRefusedVotes(watched, bestOf(followers));
     if (best?.master?.slots.length !== 0 || hasTrait(versionOf(best.info), 'elects-without-slots')) return;
     watched.isUndecided = true;
     if (!best.master.flags.includes('fail')) return;
     await this.#promote(watched, best, 'has failed', (election) => elect(election, this.#context, 'failed'));
     this.#watched.delete(watched.runId);
+  }
+
+  async #warnOfRefusedVotes(watched: Watched, best: Follower | undefined): Promise<void> {
+    const { clock, pool, emit } = this.#context;
+    if (best?.master?.flags.includes('fail') !== true) return;
+    watched.votesDueMs ??= clock.monotonicMs() + electedWithinMs;
+    if (clock.monotonicMs() < watched.votesDueMs) return;
+    watched.votesDueMs = clock.monotonicMs() + electedWithinMs;
+    const reason = await whyNoVotes(watched.shard.master, best.replica, pool);
+    if (reason === undefined) return;
+    watched.votesDueMs = Number.POSITIVE_INFINITY;
+    emit(warning(reason));
   }
 
   /** Those that answer. */
