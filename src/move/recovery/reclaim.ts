@@ -12,6 +12,7 @@ import { poll } from '../../core/poll.ts';
 import { type MoveSlots, nameOfRef } from '../../plan/plan.ts';
 import { nameSlots, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
@@ -19,7 +20,6 @@ import { fetchNodes, fetchOwnNode, isMaster } from '../../survey/cluster-nodes.t
 import { countKeys } from '../../survey/slot-keys.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
 import type { MoveContext } from '../context.ts';
-import type { Ends } from '../ends.ts';
 import { commandsOf, type Move } from '../protocol.ts';
 
 const answering = { timeoutMs: 1000, waitMs: 0 };
@@ -52,7 +52,11 @@ export async function reclaimSlots(
  * them. Nothing clears the bits of its own slots, and the former target claims these when it returns.
  */
 export async function warnOfReturn(
-  { step, target, targetInfo }: Pick<Ends, 'step' | 'target' | 'targetInfo'>,
+  {
+    step,
+    target,
+    targetInfo,
+  }: { readonly step: MoveSlots; readonly target: NodeClient; readonly targetInfo: InfoFields },
   slots: readonly number[],
   { emit }: MoveContext,
 ): Promise<void> {
