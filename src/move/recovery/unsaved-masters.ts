@@ -26,7 +26,7 @@ import {
 /** Clients are unlikely to delete half of so many keys, unless they delete most of all keys. */
 const latestKeys = 100;
 
-/** Names the masters that the plan has save although it gives them no keys. */
+/** Announces a BGSAVE on the targets of earlier moves. The preflight names only those of this plan. */
 export function earlierSaves(plan: Plan, topology: Topology, context: Context): TribEvent[] {
   const targetIds = idsOf(stepsOf(plan.steps, 'move-slots').map(({ target }) => target));
   return (skipsSave(plan.options) ? [] : unsavedFor(plan, context))
@@ -169,7 +169,7 @@ function unsavedFor(plan: Plan, context: Context): Unsaved[] {
   );
 }
 
-/** The one of its shard that answers. */
+/** The present master of its shard, if that answers. */
 function masterOf(holding: Holding, topology: Topology): ClusterNode | undefined {
   return [holding, ...holding.replicas]
     .map(({ id }) => nodeById(topology, id))
