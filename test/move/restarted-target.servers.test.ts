@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { TestNode } from '../../src/testing/index.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { until, untilShown } from '../helpers/servers/servers.ts';
 import { clusterOn } from '../sync/scene.ts';
 
 describeOn(['redis-6.2', 'redis-server'], (engine) => {
@@ -21,6 +21,8 @@ describeOn(['redis-6.2', 'redis-server'], (engine) => {
       const [source, target] = cluster.masters as [TestNode, TestNode];
       const replica = cluster.replicasOf(target)[0] as TestNode;
       await source.send(Array.from({ length: 300 }, (_, at) => ['SET', `{b}${at}`, at]));
+      // A master notices the end of the fork for its replica only with its next timer tick.
+      await untilShown(() => target.call('INFO', 'persistence'), 'rdb_bgsave_in_progress:0');
       if (save !== '') await target.call('SAVE');
       const args = ['--range=3300', '--to', target.address, '--pipeline=10', '--rate=200', '--yes'];
       const moving = trib(['reshard', source.address, ...args]);
