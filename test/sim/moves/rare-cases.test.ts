@@ -48,6 +48,10 @@ it.each([
     'the target reboots before it has saved its last slots',
     'redis-6.0, migrate, target, reboots, 210, new target, writes, aof, durable, slow loading',
   ],
+  [
+    'a target becomes a replica just before the hand-over',
+    'valkey-9.1, atomic, replica of target, is failed over, 110, new target, early, writes, aof, slow loading',
+  ],
 ])('A move ends truthfully if %s', async (_, name) => {
   expect(await tryCase(caseNamed(name)), `npm run test:long -- moves '${name}'`).toEqual([]);
 });

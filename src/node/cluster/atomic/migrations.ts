@@ -83,6 +83,11 @@ export class SlotMigrations {
     this.#saveImports();
     this.#parts.propagation.feed(0, establishCommand(job), REPLICA_TARGET);
     const events = {
+      // A replica that took the slots would lose their keys to its new master, and the source would delete its own.
+      mayGoOn: (running: Job) => {
+        this.#checkImport(running);
+        return !running.hasEnded && running.state !== 'occurring-on-primary';
+      },
       takeSlots: (taken: Job) => {
         claimSlots(this.#core, taken.slots);
         this.#end(taken, 'success', '');

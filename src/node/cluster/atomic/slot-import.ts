@@ -15,6 +15,8 @@ import type { Job, JobState } from './job.ts';
 const BUSY_RETRY_MS = 20;
 
 export interface ImportEvents {
+  /** False once the import has ended, or this node has become a replica. */
+  mayGoOn(job: Job): boolean;
   /** The source has granted the slots: this node must claim them. */
   takeSlots(job: Job): void;
   ended(job: Job, state: JobState, message: string): void;
@@ -76,6 +78,7 @@ export class SlotImport {
 
   #run(): void {
     const { clock, dispatch, scripts } = this.#parts;
+    if (!this.#events.mayGoOn(this.job)) return;
     while (!this.job.hasEnded) {
       if (scripts.busy !== undefined) {
         this.#retry?.cancel();
