@@ -129,7 +129,7 @@ export async function raiseOtherTargets(
   }
 }
 
-async function isOutranked(master: NodeClient): Promise<boolean> {
+export async function isOutranked(master: NodeClient): Promise<boolean> {
   const info = parseInfo(String(await master.callOrFail(['CLUSTER', 'INFO'], { repeatable: true })));
   return info.get('cluster_current_epoch') !== info.get('cluster_my_epoch');
 }

@@ -1,6 +1,6 @@
 /**
  * Voters refuse a replica that knows an older epoch of its master than they do. Redis then tells it the newer one, but Valkey 8
- * does not, and a Valkey target raises its epoch with each batch of slots. Only a takeover ends that, which the operator decides.
+ * does not, and a target raises its epoch when it takes slots. Only a takeover ends that, which the operator decides.
  */
 
 import { ifFailed } from '../../client/command.ts';

@@ -104,6 +104,11 @@ export type Bug =
    * (valkey#3283). Observed on Valkey 9.0.3.
    */
   | 'overflows-slot-ranges'
+  /**
+   * Voters refuse a replica that has missed the last epoch of its master, and do not tell it that epoch (valkey#2178). Observed on
+   * Valkey 8.1.1, and assumed for all of Valkey 8.
+   */
+  | 'refuses-outdated-replicas'
   /** CONFIG REWRITE removes the lines `include` and `rename-command` (redis#10761). Observed on Redis 7.0.0. */
   | 'rewrite-drops-lines';
 
@@ -196,6 +201,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       since: [8, 0],
       rdb: 11,
       adds: ['elects-without-slots', 'replicates-setslot', 'takes-unclaimed-imports'],
+      bugs: ['refuses-outdated-replicas'],
       fixes: { 'keeps-foreign-offset': 0 },
     },
     {
@@ -210,7 +216,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       rdb: 80,
       adds: ['atomic-migration'],
       bugs: ['overflows-slot-ranges'],
-      fixes: { 'overflows-slot-ranges': 5, 'keeps-shard-id': 0 },
+      fixes: { 'overflows-slot-ranges': 5, 'keeps-shard-id': 0, 'refuses-outdated-replicas': 0 },
     },
     { since: [9, 1], rdb: 80, tested: true },
   ],
