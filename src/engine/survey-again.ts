@@ -17,7 +17,9 @@ import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { holdingsOf } from '../move/verdict/restarts.ts';
 import { changesBetween, whyNotAsApproved } from '../plan/changes.ts';
+import { withMissedClaims } from '../plan/missed-claims.ts';
 import { nameOfRef, type Plan } from '../plan/plan.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
 import { findNodeAt } from '../survey/ask-node.ts';
@@ -40,7 +42,7 @@ export async function* surveyAgain(
   const now = await askEach(approved, quickPool)
     .then((found) => withCountedKeys(quickPool, found))
     .finally(() => quickPool.close());
-  const changes = changesBetween(approved, now);
+  const changes = changesBetween(approved, withMissedClaims(now, stepsOf(plan.steps, 'move-slots')));
   if (changes.length === 0) return now;
   const heading = 'The cluster has changed since the plan was made:';
   const reasons = [...whyNotAsApproved(plan, approved, now), ...emptiedMasters(plan, approved, now)];

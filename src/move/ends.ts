@@ -28,7 +28,7 @@ import { targetForSource } from '../transfer/migrate/target-for-source.ts';
 import { readsFormatOf } from '../transfer/readable/format.ts';
 import type { MoveContext } from './context.ts';
 import { readStates, type SlotState, type Traits, traitsOf, type Views } from './protocol.ts';
-import { reclaimSlots, refuseBesideOnlyCopy, warnOfReturn } from './recovery/reclaim.ts';
+import { reclaimSlots, refuseBesideOnlyCopy } from './recovery/reclaim.ts';
 
 /**
  * Source and target. Their connections belong to this move alone, so that closing them aborts commands that wait for
@@ -178,7 +178,6 @@ async function surveyEnds({ step, source, target }: Connected, context: MoveCont
   if (unclaimed.length > 0) {
     await refuseBesideOnlyCopy({ step, target }, ofSource, unclaimed, context);
     await reclaimSlots({ step, target }, unclaimed, context);
-    await warnOfReturn({ step, target, targetInfo }, unclaimed, context);
     return {
       ...found,
       obstacle: `${formatAddress(target.address)} did not serve all slots of its former master`,

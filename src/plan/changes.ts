@@ -6,7 +6,7 @@ import { describeState } from '../cluster/node-state.ts';
 import { type ClusterNode, nameOfId, nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import { whyStale } from './assess.ts';
-import { followFailovers, successionsIn, withSuccessions } from './follow-failovers.ts';
+import { followFailovers, withSuccessions } from './follow-failovers.ts';
 import type { Plan, Step } from './plan.ts';
 import { masterNow, shardsIn } from './shards.ts';
 import { slotsOfPlan } from './slots-of-plan.ts';
@@ -44,8 +44,7 @@ function changeOf(old: ClusterNode | undefined, node: ClusterNode, now: Topology
 
 /** Reasons why the plan would now fail, or do more than what was approved; a sentence each. */
 export function whyNotAsApproved(plan: Plan, before: Topology, found: Topology): string[] {
-  const successions = plan.operation === 'create' ? [] : successionsIn(plan.steps, plan, found);
-  const now = withSuccessions(found, successions);
+  const now = withSuccessions(found, plan);
   const known = new Set(whyStale(plan, before));
   return [
     ...whyStale(followFailovers(plan, now), now).filter((reason) => !known.has(reason)),

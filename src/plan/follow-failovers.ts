@@ -19,6 +19,7 @@ import { rangesOf, type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts
 import type { NodeLine, OpenSlot } from '../protocol/text/nodes.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
+import { withMissedClaims } from './missed-claims.ts';
 import type { Plan } from './plan.ts';
 import { masterNow, ownsSlots, replicasBeforeMoves, shardsIn } from './shards.ts';
 import { followStep, mastersIn, type Step, stepsOf } from './steps/kinds.ts';
@@ -106,7 +107,12 @@ export function successionsIn(steps: readonly Step[], plan: Plan, topology: Topo
  * The topology with the slots of replaced masters on their successors. Until a move resumes, a master that imports
  * slots still lists the former master as their owner, or none. A former master that is cut off counts as unreachable.
  */
-export function withSuccessions(topology: Topology, successions: readonly Succession[]): Topology {
+export function withSuccessions(found: Topology, plan: Plan): Topology {
+  if (plan.operation === 'create') return found;
+  const successions = [...successionsIn(plan.steps, plan, found), ...followedEarlier(plan, found)];
+  const now = mastersOfToday(plan, found);
+  const moves = stepsOf(plan.steps, 'move-slots').flatMap((step) => followStep(step, now) ?? []);
+  const topology = withMissedClaims(found, stepsOf(moves, 'move-slots'));
   if (successions.length === 0) return topology;
   const heirs = new Map(successions.map(({ former, master }) => [former.id, master.id]));
   const heirOf = ({ slot, nodeId }: OpenSlot): OpenSlot => ({ slot, nodeId: heirs.get(nodeId) ?? nodeId });
@@ -130,6 +136,19 @@ export function withSuccessions(topology: Topology, successions: readonly Succes
     }),
   }));
   return withViews(topology, views);
+}
+
+/** The plan names their successors already, but open slots still name these masters, which are down. */
+function followedEarlier({ steps }: Plan, topology: Topology): Succession[] {
+  return stepsOf(steps, 'move-slots').flatMap(({ source, target, formerIds = [] }) =>
+    formerIds.flatMap((id) => {
+      const former = nodeById(topology, id);
+      const isNamedIn = (open: readonly OpenSlot[] = []) => open.some(({ nodeId }) => nodeId === id);
+      if (former === undefined || former.view !== undefined) return [];
+      if (isNamedIn(nodeById(topology, source.id)?.migrating)) return { former, master: target };
+      return isNamedIn(nodeById(topology, target.id)?.importing) ? { former, master: source } : [];
+    }),
+  );
 }
 
 /** Redis 7.2.0 drops the owner of an importing slot when that becomes a replica. */

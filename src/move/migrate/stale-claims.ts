@@ -19,7 +19,7 @@
  * changes its owner.
  */
 
-import { peerOfLine } from '../../client/peer.ts';
+import { type Peer, peerOfLine } from '../../client/peer.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
@@ -30,8 +30,8 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasBug, hasTrait } from '../../protocol/text/releases.ts';
 import { versionFrom, versionOf } from '../../protocol/text/server-replies.ts';
-import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
-import { introduce } from '../../transfer/meets.ts';
+import { fetchNodes, isMaster, ownsAll } from '../../survey/cluster-nodes.ts';
+import { introduce, type Means } from '../../transfer/meets.ts';
 import { sendAll, sendAtomically } from '../../transfer/slot-commands.ts';
 import type { Ends } from '../ends.ts';
 import { setSlots, setStable } from '../protocol.ts';
@@ -127,7 +127,7 @@ function sameSlots(line: NodeLine, lines: readonly NodeLine[]): boolean {
 export async function clearStaleBits(
   { source, target, step }: Ends,
   { slot, owner, ownerHigher }: DecoyOwner,
-  { clock, pool }: StepContext,
+  context: StepContext,
 ): Promise<void> {
   const own = owner.id === step.target.id;
   // The target must not win the slot.
@@ -138,24 +138,39 @@ export async function clearStaleBits(
   ]);
   // If the third master has a higher epoch, the target must first learn from it that it does not own the slot.
   const senders = ownerHigher && !own ? [peerOfLine(owner), step.source] : [step.source];
+  const hasReturned = (lines: readonly NodeLine[]): boolean => ownsAll(lines, step.source.id, [slot]);
+  try {
+    await untilHeard(senders, step.target, hasReturned, context);
+  } catch (error) {
+    await sendAll(target, setSlots([slot], 'NODE', step.source.id));
+    throw error;
+  } finally {
+    if (own) await sendAll(target, setStable([slot]));
+  }
+}
+
+/** Has the senders send packets until the view of the receiver shows their effect. Throws a TribError ("unsafe") if none arrives. */
+export async function untilHeard(
+  senders: readonly Peer[],
+  receiver: Peer,
+  isHeard: (lines: readonly NodeLine[]) => boolean,
+  { clock, pool }: Means,
+): Promise<void> {
   let nextRequestMs = 0;
-  const hasReturned = async ({ elapsedMs }: Attempt): Promise<boolean> => {
+  const look = async ({ elapsedMs }: Attempt): Promise<boolean> => {
     if (elapsedMs >= nextRequestMs) {
       nextRequestMs = elapsedMs + askAgainMs;
       await introduce(
-        senders.map((sender) => [sender, step.target]),
+        senders.map((sender) => [sender, receiver]),
         { clock, pool },
       );
     }
-    const sourceSeen = (await fetchNodes(target)).find(({ id }) => id === step.source.id);
-    return SlotSet.fromRanges(sourceSeen?.slots ?? []).has(slot);
+    return isHeard(await fetchNodes(pool.at(receiver)));
   };
-  const returned = await poll(hasReturned, { clock, timeoutMs: packetTimeoutMs, pauseMs });
-  if (!returned) await sendAll(target, setSlots([slot], 'NODE', step.source.id));
-  if (own) await sendAll(target, setStable([slot]));
-  if (returned) return;
-  const [from, to] = [source, target].map(({ address }) => formatAddress(address));
-  throw new TribError('unsafe', `${to} receives nothing from ${from} on the cluster bus.`, {
-    hint: 'Slots cannot be moved safely. Open the bus ports between the two nodes.',
-  });
+  const [from, to] = [senders.at(-1) as Peer, receiver].map(({ address }) => formatAddress(address));
+  const giveUp = () =>
+    new TribError('unsafe', `${to} receives nothing from ${from} on the cluster bus.`, {
+      hint: 'Slots cannot be moved safely. Open the bus ports between the two nodes.',
+    });
+  await poll(look, { clock, timeoutMs: packetTimeoutMs, pauseMs, giveUp });
 }

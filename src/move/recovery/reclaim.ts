@@ -2,8 +2,6 @@
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
-import { isFailing } from '../../cluster/merge.ts';
-import { warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
@@ -12,15 +10,13 @@ import { poll } from '../../core/poll.ts';
 import { type MoveSlots, nameOfRef } from '../../plan/plan.ts';
 import { nameSlots, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { InfoFields } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { hasBug } from '../../protocol/text/releases.ts';
-import { versionOf } from '../../protocol/text/server-replies.ts';
-import { fetchNodes, fetchOwnNode, isMaster } from '../../survey/cluster-nodes.ts';
+import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
 import type { MoveContext } from '../context.ts';
-import { commandsOf, type Move } from '../protocol.ts';
+import { commandsOf } from '../protocol.ts';
+import { takeGivenUp } from './given-up-slots.ts';
 
 const answering = { timeoutMs: 1000, waitMs: 0 };
 /** The source may have heard of the claim just now. trib asks a node that was silent again after 5 s. */
@@ -28,11 +24,12 @@ const returnWithinMs = 7000;
 
 /** Their keys may have gone with the claim, so the evidence notes them first. Throws a TribError. */
 export async function reclaimSlots(
-  { step, target }: { readonly step: Move; readonly target: NodeClient },
+  { step, target }: { readonly step: Pick<MoveSlots, 'source' | 'target'>; readonly target: NodeClient },
   slots: readonly number[],
-  { evidence }: Pick<MoveContext, 'evidence'>,
+  context: Pick<MoveContext, 'evidence' | 'pool' | 'clock'>,
 ): Promise<void> {
   if (slots.length === 0) return;
+  const { evidence } = context;
   // An atomic migration can end after a verdict that has found its keys on the source.
   for (const leg of evidence.legs.filter(({ engine }) => engine === 'atomic')) {
     const entries = slots.flatMap((slot) => evidence.get(slot) ?? []);
@@ -44,33 +41,8 @@ export async function reclaimSlots(
   }
   if (evidence.legs.length > 0)
     evidence.add({ type: 'unclaimed', slots: rangesOf(slots.toSorted((a, b) => a - b)) });
-  await sendAll(target, commandsOf('reclaim', step, slots).commands);
-}
-
-/**
- * The successor of a target has seen the source give these slots up, so it can have the stale bits of migrate/stale-claims.ts for
- * them. Nothing clears the bits of its own slots, and the former target claims these when it returns.
- */
-export async function warnOfReturn(
-  {
-    step,
-    target,
-    targetInfo,
-  }: { readonly step: MoveSlots; readonly target: NodeClient; readonly targetInfo: InfoFields },
-  slots: readonly number[],
-  { emit }: MoveContext,
-): Promise<void> {
-  if (slots.length === 0 || !hasBug(versionOf(targetInfo), 'doubts-slot-owners')) return;
-  const formers = (await fetchNodes(target)).filter(
-    (line) => step.formerIds?.includes(line.id) && isMaster(line) && isFailing(line),
-  );
-  const heir = nameOfRef(step.target);
-  for (const name of formers.map((line) => formatAddress(peerOfLine(line).address)))
-    emit(
-      warning(
-        `Do not start ${name} again with its nodes.conf: on this release, ${heir} can then give up ${nameSlots(slots)}, and delete their keys. Remove it first: ${advice`trib del-node ${heir} ${name}`}`,
-      ),
-    );
+  const take = () => sendAll(target, commandsOf('reclaim', step, slots).commands);
+  await takeGivenUp(step.target, slots, take, context);
 }
 
 /**

@@ -106,7 +106,7 @@ async function* runWithSuccessors(
     seenFailovers.add(succession, found);
     yield successionNote(succession);
   }
-  const topology = withSuccessions(found, successions);
+  const topology = withSuccessions(found, given);
   const plan = followFailovers(given, topology);
   yield* describeDropped(given, plan, topology).map(warning);
   const left = leftEvidence(plan, topology, context).filter(

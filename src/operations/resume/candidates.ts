@@ -9,12 +9,7 @@ import type { RunningJob } from '../../context/jobs/messages.ts';
 import { TribError } from '../../core/errors.ts';
 import { splitShardsOf } from '../../move/recovery/plan-shards.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
-import {
-  describeDropped,
-  followFailovers,
-  successionsIn,
-  withSuccessions,
-} from '../../plan/follow-failovers.ts';
+import { describeDropped, followFailovers, withSuccessions } from '../../plan/follow-failovers.ts';
 import { describeBarred } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { type Address, type Endpoint, formatAddress } from '../../protocol/text/addresses.ts';
@@ -53,7 +48,7 @@ function beside(entry: Unfinished, topology: Topology | undefined): Candidate {
   const hasChanged = entry.otherSlots !== undefined && entry.otherSlots.join() !== now.join();
   // Restarted nodes may have left all addresses of the plan.
   const plan = entry.plan.operation === 'restart' ? { ...entry.plan, seed: topology.seed } : entry.plan;
-  const followed = withSuccessions(topology, successionsIn(plan.steps, plan, topology));
+  const followed = withSuccessions(topology, plan);
   const present = followFailovers(plan, topology);
   const left = leftOf(present, followed);
   const hasDropped = describeDropped(plan, present, topology).length > 0;

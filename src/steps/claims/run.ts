@@ -13,6 +13,7 @@ import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { setSlots } from '../../move/protocol.ts';
+import { takeGivenUp } from '../../move/recovery/given-up-slots.ts';
 import type { DropClaim, TakeSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -46,7 +47,7 @@ export async function takeSlots({ node, slots, target }: TakeSlots, context: Ste
   const other = lines.find((line) => isMaster(line) && line.id !== own.id);
   const last = missing[missing.length - 1] as number;
   const rest = other === undefined ? missing : missing.slice(0, -1);
-  await sendAll(client, [
+  const taking = [
     ['CLUSTER', 'BUMPEPOCH'],
     ...(toUnbind.length === 0 ? [] : [['CLUSTER', 'DELSLOTS', ...toUnbind]]),
     ...(rest.length === 0 ? [] : [['CLUSTER', 'ADDSLOTS', ...rest]]),
@@ -55,7 +56,8 @@ export async function takeSlots({ node, slots, target }: TakeSlots, context: Ste
       : [...setSlots([last], 'IMPORTING', other.id), ...setSlots([last], 'NODE', own.id)]),
     // Redirects clients that ask for a key of the target, even if it imports last: they would create the key anew.
     ...(target === undefined ? [] : setSlots(missing, 'MIGRATING', target.id)),
-  ]);
+  ];
+  await takeGivenUp(node, toUnbind, () => sendAll(client, taking), context);
   if (taker !== undefined && target !== undefined && importsLast) {
     const failure = `does not accept that slots belong to ${formatAddress(node.address)}`;
     await untilView(taker, failure, (view) => ownsAll(view, node.id, missing), context);

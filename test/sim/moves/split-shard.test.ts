@@ -99,24 +99,3 @@ it('The keys that a promoted replica hides are not reported as lost, and the adv
   await run('fix', '--search-multiple-owners', '--yes');
   expect(await cluster.ownersOf(0)[0]?.call('CLUSTER', 'COUNTKEYSINSLOT', 0)).toBe(20);
 });
-
-it.each([
-  ['redis-7.0', true],
-  ['redis-6.0', false],
-] as const)(
-  'Whether the successor of a target on %s is at risk when that returns',
-  async (version, isWarned) => {
-    const { cluster, source, target, third, move } = await start({
-      version,
-      nodeTimeoutMs: 2000,
-    });
-    const { text } = await move([], 2, async () => {
-      cluster.isolate(target);
-      target.cutPower();
-      // As if it had taken this slot, and only these two had heard of that.
-      await source.call('DEL', ...((await source.call('CLUSTER', 'GETKEYSINSLOT', 3, 20)) as string[]));
-      for (const node of [source, third]) await node.call('CLUSTER', 'SETSLOT', 3, 'NODE', target.id);
-    });
-    expect(text.includes(`Do not start ${target.address} again`), text).toBe(isWarned);
-  },
-);
