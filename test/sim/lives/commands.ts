@@ -44,7 +44,9 @@ function whyNotMember(cluster: Cluster, node: Server, output = ''): string | und
   const knowers = cluster.knowersOf(node.id);
   const knows = (member: Server) =>
     knowers.includes(member) || output.includes(`${member.address} is unreachable`);
-  const isKnown = knowers.includes(node) && cluster.members.every(knows);
+  // One that all others have forgotten keeps its own list until it is reset.
+  const members = cluster.members.filter(({ id }) => id === node.id || cluster.knowersOf(id).length > 1);
+  const isKnown = knowers.includes(node) && members.every(knows);
   return unless(isKnown, `not all nodes know ${node.address}`);
 }
 
