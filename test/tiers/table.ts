@@ -45,6 +45,7 @@ export const slow: readonly string[] = [
     'later-changes',
     'leaving',
     'lost-claims',
+    'missed-claims',
     'old-copies',
     'rare-cases',
     'recovery',

@@ -23,20 +23,7 @@ import {
   legsIn,
   type SlotEvidence,
 } from './records.ts';
-
-export interface Entry extends SlotEvidence {
-  readonly legId: string;
-}
-
-/** What the records say of one leg. */
-interface LegState {
-  leg: Leg;
-  readonly slots: SlotSet;
-  readonly unclaimed: SlotSet;
-  /** See the record "put-back". */
-  position: number;
-  isEnded: boolean;
-}
+import { JournalState } from './state.ts';
 
 interface Storage {
   /** Undefined: the evidence is only read. */
@@ -46,7 +33,7 @@ interface Storage {
   onFailure?(error: TribError): void;
 }
 
-export class Evidence {
+export class Evidence extends JournalState {
   readonly folder: EvidenceFolder | undefined;
   /** Lets one failure be examined at a time. */
   readonly auditing = new Semaphore();
@@ -74,21 +61,15 @@ export class Evidence {
   isNeeded = false;
   readonly #storage: Storage | undefined;
   #file: RecordFile<EvidenceRecord> | undefined;
-  readonly #legs = new Map<string, LegState>();
   readonly #unsavedIds = new Set<string>();
   readonly #ownIds = new Set<string>();
   readonly #stores = new Map<string, RecordStore<BatchRecord>>();
-  readonly #entries = new Map<number, Entry>();
-  readonly #holdings = new Map<string, Holding>();
-  readonly #handOvers = new Map<string, HandOver>();
-  readonly #leftovers = new Map<number, readonly Leftover[]>();
   readonly #seen = new Map<string, LeftEvidence['seen']>();
-  readonly #damage: Damage[] = [];
-  readonly #reported: Damage[] = [];
   /** The files that were taken over, until this one has their records. */
   #leftPaths: string[] = [];
 
   constructor(storage?: Storage) {
+    super();
     this.#storage = storage;
     this.unsavedIds = this.#unsavedIds;
     this.folder = storage?.folder;
@@ -97,29 +78,7 @@ export class Evidence {
 
   /** Not reported yet. */
   get damage(): readonly Damage[] {
-    return [...this.#damage, ...new Set([...this.unresolved.values()].flat())];
-  }
-
-  /** What earlier runs have reported before they stopped. */
-  get reported(): readonly Damage[] {
-    return this.#reported;
-  }
-
-  /** Those that have not ended, oldest first. */
-  get legs(): Leg[] {
-    return [...this.#legs.values()].flatMap(({ leg, isEnded }) => (isEnded ? [] : leg));
-  }
-
-  get allLegs(): Leg[] {
-    return Array.from(this.#legs.values(), ({ leg }) => leg);
-  }
-
-  get holdings(): Holding[] {
-    return [...this.#holdings.values()];
-  }
-
-  get handOvers(): HandOver[] {
-    return [...this.#handOvers.values()];
+    return [...this.recordedDamage, ...new Set([...this.unresolved.values()].flat())];
   }
 
   get unsaved(): Holding[] {
@@ -139,19 +98,6 @@ export class Evidence {
     return sumOf(this.#stores.values(), ({ bytes }) => bytes);
   }
 
-  /** Each leg with its slots. */
-  get journaled(): { readonly leg: Leg; readonly slots: SlotSet }[] {
-    return this.legs.map((leg) => ({ leg, slots: this.stateOf(leg).slots }));
-  }
-
-  legsOf(slots: SlotSet): Leg[] {
-    return this.legs.filter((leg) => this.stateOf(leg).slots.within(slots.ranges()).size > 0);
-  }
-
-  stateOf({ id }: Pick<Leg, 'id'>): Readonly<LegState> {
-    return this.#legs.get(id) as LegState;
-  }
-
   /** True if its files may have the only copy of missing keys, and the operator has had no time to copy them. */
   mayHaveLastCopy({ id }: NodeRef): boolean {
     const missing = this.damage.flatMap(({ keys, slots }) => (keys > 0 ? slots : []));
@@ -169,21 +115,9 @@ export class Evidence {
     return !this.isOwn(leg) || this.#stores.has(leg.id) || this.unnamedOf(leg).length > 0;
   }
 
-  get(slot: number): Entry | undefined {
-    return this.#entries.get(slot);
-  }
-
   /** Undefined for the legs of this run. */
   seenOf({ id }: Leg): LeftEvidence['seen'] | undefined {
     return this.#seen.get(id);
-  }
-
-  leftoversIn(slot: number): readonly Leftover[] {
-    return this.#leftovers.get(slot) ?? [];
-  }
-
-  get slotsWithLeftovers(): number[] {
-    return [...this.#leftovers].flatMap(([slot, keys]) => (keys.length > 0 ? slot : []));
   }
 
   setLeftovers(slot: number, keys: readonly Leftover[]): void {
@@ -198,23 +132,9 @@ export class Evidence {
     this.#addBesideLegs({ type: 'hand-over-ended', id });
   }
 
-  /** The slots that have moved to this master, or were about to, in the order of their moves. */
-  sentTo(id: string): Entry[] {
-    return [...this.#entries.values()].filter(
-      ({ legId }) => this.stateOf({ id: legId }).leg.target.id === id,
-    );
-  }
-
-  /** The slots with keys that the leg has sent without recording their names. */
-  unnamedOf({ id }: Leg): Entry[] {
-    return [...this.#entries.values()].filter(
-      ({ legId, fromOffset }) => legId === id && fromOffset !== undefined,
-    );
-  }
-
   batchesOf(leg: Leg): RecordStore<BatchRecord> {
     return getOrAdd(this.#stores, leg.id, () => {
-      if (!this.#legs.has(leg.id)) this.#begin(leg);
+      if (!this.hasLeg(leg.id)) this.#begin(leg);
       const path = this.#file && this.folder?.pathOfBatches(leg);
       return path === undefined ? new RecordsInMemory() : new RecordFile(path);
     });
@@ -223,7 +143,8 @@ export class Evidence {
   /** Keeps the statistics that an earlier run has recorded, and all that it knew of a master that has restarted since. */
   beginHoldings(holdings: readonly Holding[]): void {
     const begun = holdings.flatMap((holding) => {
-      const { runId, statistics = holding.statistics } = this.#holdings.get(holding.id) ?? holding;
+      const { runId, statistics = holding.statistics } =
+        this.holdings.find(({ id }) => id === holding.id) ?? holding;
       return runId === holding.runId ? { ...holding, statistics } : [];
     });
     this.setHoldings(begun);
@@ -257,14 +178,14 @@ export class Evidence {
 
   record(leg: Leg, slots: readonly SlotEvidence[]): void {
     if (slots.length === 0) return;
-    if (!this.#legs.has(leg.id)) this.#begin(leg);
+    if (!this.hasLeg(leg.id)) this.#begin(leg);
     const plain = slots.map(({ slot, keys, fromOffset, toOffset }) => ({ slot, keys, fromOffset, toOffset }));
     this.add({ type: 'slots', legId: leg.id, slots: plain });
   }
 
   /** Records that the target had all unnamed keys of these slots at the offset. */
   recordArrival(slots: readonly number[], toOffset: number): void {
-    const entries = slots.flatMap((slot) => this.#entries.get(slot) ?? []);
+    const entries = slots.flatMap((slot) => this.get(slot) ?? []);
     const open = entries.filter((entry) => entry.fromOffset !== undefined && entry.toOffset === undefined);
     for (const [id, some] of groupBy(open, ({ legId }) => legId))
       this.record(
@@ -276,7 +197,7 @@ export class Evidence {
   /** Deletes the batches of the leg. `unnamed`: the slots that are judged by their counts from now on, with their first offsets. */
   dropBatches(leg: Leg, unnamed: ReadonlyMap<number, number>, toOffset: number | undefined): void {
     const entries = Array.from(unnamed, ([slot, offset]) => {
-      const { keys = 0, fromOffset = offset } = this.#entries.get(slot) ?? {};
+      const { keys = 0, fromOffset = offset } = this.get(slot) ?? {};
       return { slot, keys, fromOffset, toOffset };
     });
     this.record(leg, entries);
@@ -290,7 +211,7 @@ export class Evidence {
   }
 
   add(record: EvidenceRecord): void {
-    this.#apply(record);
+    this.apply(record);
     try {
       this.#file?.append(record);
     } catch (error) {
@@ -331,11 +252,11 @@ export class Evidence {
   /** Deletes the files, unless a later run needs them. `isReported`: the operator is told of the damage. */
   close(isReported: boolean, isPlanDone: boolean): void {
     const [file, folder] = [this.#file, this.folder];
-    if (this.#legs.size === 0 || folder === undefined) return;
+    if (this.legCount === 0 || folder === undefined) return;
     if (isReported) unlessSystemError(() => file?.append({ type: 'reported' }));
     for (const store of [file, ...this.#stores.values()]) store?.close();
     // The run that finishes the move must not say that there is no sign of a loss.
-    const hasNews = this.#reported.length + this.#damage.length > 0 && !(isReported && isPlanDone);
+    const hasNews = this.reported.length + this.recordedDamage.length > 0 && !(isReported && isPlanDone);
     const hasDoubt = this.handOvers.some(({ isInDoubt }) => isInDoubt);
     const isKept = this.legs.length > 0 || this.isNeeded || hasNews || hasDoubt;
     if (!isKept) folder.remove([...this.#leftPaths, ...(file === undefined ? [] : [file.path])]);
@@ -347,70 +268,14 @@ export class Evidence {
     this.#ownIds.add(leg.id);
     this.restorable.add(leg.id);
     this.add({ type: 'leg', leg });
-    if (this.#legs.size > 1) return;
+    if (this.legCount > 1) return;
     this.setHoldings(this.holdings);
     for (const handOver of this.handOvers) this.setHandOver(handOver);
   }
 
   /** A run that has moved nothing leaves no file. */
   #addBesideLegs(record: EvidenceRecord): void {
-    if (this.#legs.size === 0) this.#apply(record);
+    if (this.legCount === 0) this.apply(record);
     else this.add(record);
-  }
-
-  #apply(record: EvidenceRecord): void {
-    switch (record.type) {
-      case 'leg': {
-        const slots = this.#legs.get(record.leg.id)?.slots ?? new SlotSet();
-        this.#legs.set(record.leg.id, {
-          leg: record.leg,
-          slots,
-          unclaimed: new SlotSet(),
-          position: 0,
-          isEnded: false,
-        });
-        break;
-      }
-      case 'holdings':
-        for (const holding of record.holdings) this.#holdings.set(holding.id, holding);
-        break;
-      case 'slots':
-        this.#applySlots(record.legId, record.slots);
-        break;
-      case 'unclaimed':
-        for (const { slots, unclaimed } of this.#legs.values()) unclaimed.addAll(slots.within(record.slots));
-        break;
-      case 'leftovers':
-        this.#leftovers.set(record.slot, record.keys);
-        break;
-      case 'hand-over':
-        this.#handOvers.set(record.handOver.id, record.handOver);
-        break;
-      case 'hand-over-ended':
-        this.#handOvers.delete(record.id);
-        break;
-      case 'put-back':
-        Object.assign(this.#legs.get(record.legId) ?? {}, { position: record.position });
-        break;
-      case 'ended':
-        Object.assign(this.#legs.get(record.legId) ?? {}, { isEnded: true });
-        break;
-      case 'settled':
-        for (const slot of SlotSet.fromRanges(record.slots)) this.#entries.delete(slot);
-        break;
-      case 'damage':
-        this.#damage.push(record.damage);
-        break;
-      case 'reported':
-        this.#reported.push(...this.#damage.splice(0));
-    }
-  }
-
-  #applySlots(legId: string, entries: readonly SlotEvidence[]): void {
-    const state = this.#legs.get(legId);
-    for (const entry of state === undefined ? [] : entries) {
-      state?.slots.add(entry.slot);
-      this.#entries.set(entry.slot, { ...entry, legId });
-    }
   }
 }

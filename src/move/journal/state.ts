@@ -1,0 +1,158 @@
+/** What the records of a journal say, when read in their order. Pure. */
+
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { Damage, EvidenceRecord, HandOver, Holding, Leftover, Leg, SlotEvidence } from './records.ts';
+
+export interface Entry extends SlotEvidence {
+  readonly legId: string;
+}
+
+/** What the records say of one leg. */
+interface LegState {
+  leg: Leg;
+  readonly slots: SlotSet;
+  readonly unclaimed: SlotSet;
+  /** See the record "put-back". */
+  position: number;
+  isEnded: boolean;
+}
+
+export class JournalState {
+  readonly #legs = new Map<string, LegState>();
+  readonly #entries = new Map<number, Entry>();
+  readonly #holdings = new Map<string, Holding>();
+  readonly #handOvers = new Map<string, HandOver>();
+  readonly #leftovers = new Map<number, readonly Leftover[]>();
+  readonly #damage: Damage[] = [];
+  readonly #reported: Damage[] = [];
+
+  /** Not reported yet. */
+  protected get recordedDamage(): readonly Damage[] {
+    return this.#damage;
+  }
+
+  /** What earlier runs have reported before they stopped. */
+  get reported(): readonly Damage[] {
+    return this.#reported;
+  }
+
+  /** Those that have not ended, oldest first. */
+  get legs(): Leg[] {
+    return [...this.#legs.values()].flatMap(({ leg, isEnded }) => (isEnded ? [] : leg));
+  }
+
+  get allLegs(): Leg[] {
+    return Array.from(this.#legs.values(), ({ leg }) => leg);
+  }
+
+  protected hasLeg(id: string): boolean {
+    return this.#legs.has(id);
+  }
+
+  protected get legCount(): number {
+    return this.#legs.size;
+  }
+
+  get holdings(): Holding[] {
+    return [...this.#holdings.values()];
+  }
+
+  get handOvers(): HandOver[] {
+    return [...this.#handOvers.values()];
+  }
+
+  /** Each leg with its slots. */
+  get journaled(): { readonly leg: Leg; readonly slots: SlotSet }[] {
+    return this.legs.map((leg) => ({ leg, slots: this.stateOf(leg).slots }));
+  }
+
+  legsOf(slots: SlotSet): Leg[] {
+    return this.legs.filter((leg) => this.stateOf(leg).slots.within(slots.ranges()).size > 0);
+  }
+
+  stateOf({ id }: Pick<Leg, 'id'>): Readonly<LegState> {
+    return this.#legs.get(id) as LegState;
+  }
+
+  get(slot: number): Entry | undefined {
+    return this.#entries.get(slot);
+  }
+
+  leftoversIn(slot: number): readonly Leftover[] {
+    return this.#leftovers.get(slot) ?? [];
+  }
+
+  get slotsWithLeftovers(): number[] {
+    return [...this.#leftovers].flatMap(([slot, keys]) => (keys.length > 0 ? slot : []));
+  }
+
+  /** The slots that have moved to this master, or were about to, in the order of their moves. */
+  sentTo(id: string): Entry[] {
+    return [...this.#entries.values()].filter(
+      ({ legId }) => this.stateOf({ id: legId }).leg.target.id === id,
+    );
+  }
+
+  /** The slots with keys that the leg has sent without recording their names. */
+  unnamedOf({ id }: Leg): Entry[] {
+    return [...this.#entries.values()].filter(
+      ({ legId, fromOffset }) => legId === id && fromOffset !== undefined,
+    );
+  }
+
+  protected apply(record: EvidenceRecord): void {
+    switch (record.type) {
+      case 'leg': {
+        const slots = this.#legs.get(record.leg.id)?.slots ?? new SlotSet();
+        this.#legs.set(record.leg.id, {
+          leg: record.leg,
+          slots,
+          unclaimed: new SlotSet(),
+          position: 0,
+          isEnded: false,
+        });
+        break;
+      }
+      case 'holdings':
+        for (const holding of record.holdings) this.#holdings.set(holding.id, holding);
+        break;
+      case 'slots':
+        this.#applySlots(record.legId, record.slots);
+        break;
+      case 'unclaimed':
+        for (const { slots, unclaimed } of this.#legs.values()) unclaimed.addAll(slots.within(record.slots));
+        break;
+      case 'leftovers':
+        this.#leftovers.set(record.slot, record.keys);
+        break;
+      case 'hand-over':
+        this.#handOvers.set(record.handOver.id, record.handOver);
+        break;
+      case 'hand-over-ended':
+        this.#handOvers.delete(record.id);
+        break;
+      case 'put-back':
+        Object.assign(this.#legs.get(record.legId) ?? {}, { position: record.position });
+        break;
+      case 'ended':
+        Object.assign(this.#legs.get(record.legId) ?? {}, { isEnded: true });
+        break;
+      case 'settled':
+        for (const slot of SlotSet.fromRanges(record.slots)) this.#entries.delete(slot);
+        break;
+      case 'damage':
+        this.#damage.push(record.damage);
+        break;
+      case 'reported':
+        this.#reported.push(...this.#damage.splice(0));
+    }
+  }
+
+  #applySlots(legId: string, entries: readonly SlotEvidence[]): void {
+    const state = this.#legs.get(legId);
+    for (const entry of state === undefined ? [] : entries) {
+      state?.slots.add(entry.slot);
+      this.#entries.set(entry.slot, { ...entry, legId });
+    }
+  }
+}
