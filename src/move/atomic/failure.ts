@@ -20,6 +20,7 @@ import {
   isOutOfMemory,
   isWrongPassword,
   lacksPermission,
+  lacksSlots,
 } from '../../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import { databasesOf } from '../../survey/databases.ts';
@@ -89,6 +90,8 @@ function judge(said: string, source = '', target = ''): Partial<Failure> {
   }
   if (hasOpenSlots(said))
     return { advice: `Use --engine migrate, or close the open slots first: ${advice`trib fix ${source}`}` };
+  if (lacksSlots(said))
+    return { outcome: `${source} does not own them any more. See ${advice`trib check ${source}`}.` };
   if (isLateHandOver(said)) return { passesWith: 'stall' };
   return disagreesAboutOwner(said) ? { passesWith: 'gossip' } : {};
 }

@@ -214,6 +214,11 @@ export const hidesCause = matching(/^Connection lost to (?:target|source)/);
 /** The target has not yet received the current owner of the slots over the cluster bus. */
 export const disagreesAboutOwner = matching(/does not agree about current slot ownership/);
 
+/** The source of an atomic migration has lost the slots. */
+export const lacksSlots = matching(
+  /Slots are not served by this node|no longer owned by (?:myself|source node)/,
+);
+
 /** An end of an atomic migration has open slots. */
 export const hasOpenSlots = matching(/Slots are being manually (?:imported|migrated)/);
 
