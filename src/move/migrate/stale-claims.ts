@@ -19,28 +19,20 @@
  * changes its owner.
  */
 
-import { type Peer, peerOfLine } from '../../client/peer.ts';
+import { peerOfLine } from '../../client/peer.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { StepContext } from '../../context/context.ts';
-import { TribError } from '../../core/errors.ts';
-import { type Attempt, poll } from '../../core/poll.ts';
+import { poll } from '../../core/poll.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasBug, hasTrait } from '../../protocol/text/releases.ts';
 import { versionFrom, versionOf } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, isMaster, ownsAll } from '../../survey/cluster-nodes.ts';
-import { introduce, type Means } from '../../transfer/meets.ts';
 import { sendAll, sendAtomically } from '../../transfer/slot-commands.ts';
+import { askAgainMs, untilHeard } from '../../transfer/until-heard.ts';
 import type { Ends } from '../ends.ts';
 import { setSlots, setStable } from '../protocol.ts';
-
-/** A packet follows within a tenth of a second after CLUSTER MEET; repeat the command in case one was lost. */
-const askAgainMs = 250;
-const pauseMs = 5;
-/** How long to wait for a packet from the source. */
-const packetTimeoutMs = 20_000;
 
 /** A slot of the source, and the master that the target is made to see as its owner. */
 export interface DecoyOwner {
@@ -147,30 +139,4 @@ export async function clearStaleBits(
   } finally {
     if (own) await sendAll(target, setStable([slot]));
   }
-}
-
-/** Has the senders send packets until the view of the receiver shows their effect. Throws a TribError ("unsafe") if none arrives. */
-export async function untilHeard(
-  senders: readonly Peer[],
-  receiver: Peer,
-  isHeard: (lines: readonly NodeLine[]) => boolean,
-  { clock, pool }: Means,
-): Promise<void> {
-  let nextRequestMs = 0;
-  const look = async ({ elapsedMs }: Attempt): Promise<boolean> => {
-    if (elapsedMs >= nextRequestMs) {
-      nextRequestMs = elapsedMs + askAgainMs;
-      await introduce(
-        senders.map((sender) => [sender, receiver]),
-        { clock, pool },
-      );
-    }
-    return isHeard(await fetchNodes(pool.at(receiver)));
-  };
-  const [from, to] = [senders.at(-1) as Peer, receiver].map(({ address }) => formatAddress(address));
-  const giveUp = () =>
-    new TribError('unsafe', `${to} receives nothing from ${from} on the cluster bus.`, {
-      hint: 'Slots cannot be moved safely. Open the bus ports between the two nodes.',
-    });
-  await poll(look, { clock, timeoutMs: packetTimeoutMs, pauseMs, giveUp });
 }

@@ -18,7 +18,7 @@ import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { Means } from '../../transfer/meets.ts';
 import { sendAll, sendAtomically } from '../../transfer/slot-commands.ts';
-import { untilHeard } from '../migrate/stale-claims.ts';
+import { untilHeard } from '../../transfer/until-heard.ts';
 import { setSlots, setStable } from '../protocol.ts';
 
 /** Lets `take` give slots to a master, which keeps no such mark for them. Throws a TribError. */
