@@ -9,19 +9,26 @@ import { warning } from '../../context/events.ts';
 import type { MoveSlots, NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type NodeLine, parseNodes } from '../../protocol/text/nodes.ts';
-import { migrationLists } from '../../protocol/text/server-replies.ts';
+import {
+  hasLostSlotsAfterFailure,
+  mayHaveLostWrites,
+  migrationLists,
+} from '../../protocol/text/server-replies.ts';
 import { isUnderWay, parseMigrations, type SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import { clusterNodes, isMaster, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
 import { askInfo, askWrites } from '../../survey/removals.ts';
 import type { MoveContext } from '../context.ts';
 import type { Damage, HandOver } from '../journal/records.ts';
 import { describeLateHandOver, describeLateImport, describeUnseenEnd } from '../verdict/words.ts';
+import { overlaps } from './tasks.ts';
 
 const answering = { timeoutMs: 1000, waitMs: 0, repeatable: true };
 
 /** What one end says. `task` is undefined if it has forgotten the migration: after a restart, or when Valkey has become a replica. */
 interface Side {
   readonly task: SlotMigration | undefined;
+  /** It lists a later migration of some of these slots. */
+  readonly isRepeated: boolean;
   readonly lines: readonly NodeLine[];
 }
 
@@ -67,13 +74,32 @@ async function judge(handOver: HandOver, context: MoveContext): Promise<Ruling> 
   const taker = await askSide(target, handOver, context);
   if (taker === undefined) return (await mayStillTake(handOver, context)) ? 'open' : 'harmless';
   if (taker.task !== undefined && isUnderWay(taker.task)) return 'open';
-  if (taker.task?.progress !== 'done') return 'harmless';
+  if (taker.task === undefined) return judgeForgotten(handOver, taker, context);
+  if (taker.task.progress !== 'done') return 'harmless';
   if (isAfterElection(handOver, taker.lines, context)) return describeLateImport(handOver);
   const giver = await askSide(source, handOver, context);
   if (giver === undefined) return 'source is silent';
   if (giver.task?.progress === 'done' || (giver.task === undefined && !isInDoubt)) return 'harmless';
   if (giver.task !== undefined && isUnderWay(giver.task)) return 'open';
   return unlessTaken(handOver, taker, giver) ?? judgeWrites(handOver, giver, context);
+}
+
+/** A target that restarts keeps the slots that it has taken, but perhaps not their keys, and no node may have heard of its claim before. */
+async function judgeForgotten(handOver: HandOver, taker: Side, context: MoveContext): Promise<Ruling> {
+  const { source, slots } = handOver;
+  const moved = SlotSet.fromRanges(slots);
+  if (ownsAll(taker.lines, source.id, moved)) return 'harmless';
+  const giver = await askSide(source, handOver, context);
+  if (giver?.task === undefined || giver.isRepeated) return 'harmless';
+  if (isUnderWay(giver.task)) return 'open';
+  const untaken = unlessTaken(handOver, taker, giver);
+  if (untaken !== undefined) return untaken;
+  const unjudged = context.evidence.markSent([...moved]);
+  if (unjudged.length > 0) context.evidence.add({ type: 'unclaimed', slots: new SlotSet(unjudged).ranges() });
+  const { message } = giver.task;
+  return mayHaveLostWrites(message) || hasLostSlotsAfterFailure(message)
+    ? judgeWrites(handOver, giver, context)
+    : 'harmless';
 }
 
 /** Undefined if the source has yielded the slots to the shard of the target. */
@@ -116,7 +142,12 @@ async function askSide(
   // Servers list the latest first.
   const isMeant = (task: SlotMigration): boolean =>
     isUnanswered ? task.sourceId === source.id && isDeepStrictEqual(task.slots, slots) : task.id === id;
-  return { task: parseMigrations(brand, list).find(isMeant), lines: parseNodes(String(nodes)) };
+  const tasks = parseMigrations(brand, list);
+  const at = tasks.findIndex(isMeant);
+  const isRepeated = tasks
+    .slice(0, Math.max(at, 0))
+    .some((later) => overlaps(later, SlotSet.fromRanges(slots)));
+  return { task: tasks[at], isRepeated, lines: parseNodes(String(nodes)) };
 }
 
 /**

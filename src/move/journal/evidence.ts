@@ -57,6 +57,8 @@ export class Evidence extends JournalState {
   readonly returnedIds = new Set<string>();
   /** The IDs of the sources of an earlier run whose target lacks keys. It is not written. */
   readonly formerSourceIds = new Set<string>();
+  /** The slots of which the target had no key when this run began to move them, by the run and replication ID of their source. It is not written. */
+  readonly newToTarget = new Map<string, SlotSet>();
   /** Set if a later run needs the evidence although all legs have ended. */
   isNeeded = false;
   readonly #storage: Storage | undefined;
@@ -192,6 +194,20 @@ export class Evidence extends JournalState {
         this.stateOf({ id }).leg,
         some.map((entry) => ({ ...entry, toOffset })),
       );
+  }
+
+  /** An atomic migration can take effect after a verdict that has found its keys on the source. Returns the slots of which that holds. */
+  markSent(slots: readonly number[]): number[] {
+    const entries = slots.flatMap((slot) => this.get(slot) ?? []);
+    return this.legs.flatMap((leg) => {
+      const own = leg.engine === 'atomic' ? entries.filter(({ legId }) => legId === leg.id) : [];
+      const unsent = own.filter(({ fromOffset }) => fromOffset === undefined);
+      this.record(
+        leg,
+        unsent.map((entry) => ({ ...entry, fromOffset: 0 })),
+      );
+      return unsent.map(({ slot }) => slot);
+    });
   }
 
   /** Deletes the batches of the leg. `unnamed`: the slots that are judged by their counts from now on, with their first offsets. */

@@ -4,7 +4,7 @@ import { ifThrown, NotNow } from '../../client/command.ts';
 import { mayHaveOldData } from '../../cluster/old-copies.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { delay } from '../../core/clock.ts';
-import { minBy } from '../../core/collections.ts';
+import { getOrAdd, minBy } from '../../core/collections.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -74,7 +74,11 @@ export async function moveWithMigrate(
           : hiddenKeysWarning(ends.source.address, revealed),
       );
     log = new BatchLog(ends, leg, context);
-    const isNewToTarget = (slot: number): boolean => !onTarget.has(slot);
+    // A source that has neither restarted nor failed over has served its own copies ever since.
+    const { runId, replicationId } = leg.source;
+    const fresh = getOrAdd(context.evidence.newToTarget, `${runId} ${replicationId}`, () => new SlotSet());
+    for (const slot of states.keys()) if (!onTarget.has(slot)) fresh.add(slot);
+    const isNewToTarget = (slot: number): boolean => fresh.has(slot);
     const verify = (): Promise<void> => refuseRestarted(ends);
     const drainer = new SlotDrainer(
       { ...ends, verify, log, leftovers, isNewToTarget, isElectionUrgent: isElectionUrgent(ends) },

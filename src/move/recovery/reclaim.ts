@@ -30,15 +30,7 @@ export async function reclaimSlots(
 ): Promise<void> {
   if (slots.length === 0) return;
   const { evidence } = context;
-  // An atomic migration can end after a verdict that has found its keys on the source.
-  for (const leg of evidence.legs.filter(({ engine }) => engine === 'atomic')) {
-    const entries = slots.flatMap((slot) => evidence.get(slot) ?? []);
-    const unsent = entries.filter(({ legId, fromOffset }) => legId === leg.id && fromOffset === undefined);
-    evidence.record(
-      leg,
-      unsent.map((entry) => ({ ...entry, fromOffset: 0 })),
-    );
-  }
+  evidence.markSent(slots);
   if (evidence.legs.length > 0)
     evidence.add({ type: 'unclaimed', slots: rangesOf(slots.toSorted((a, b) => a - b)) });
   const take = () => sendAll(target, commandsOf('reclaim', step, slots).commands);

@@ -240,6 +240,9 @@ export const isLateHandOver = matching(
 /** The target took ownership after the source had started to accept writes again. */
 export const mayHaveLostWrites = matching(/lost writes/);
 
+/** Redis's source has given up a migration, and has lost its slots afterwards. This replaces the earlier error. */
+export const hasLostSlotsAfterFailure = matching(/slots configuration updated \(state: failed/);
+
 /** Redis's source accepts writes again, because the target has not taken the slots in time. */
 export const hasEndedPause = matching(/Write pause timeout/);
 

@@ -16,10 +16,15 @@ interface Way {
   readonly hasArrived?: boolean;
   readonly killsTrib?: 'at once' | 'after the timeout';
   readonly deletes?: number;
+  /** Clients give the other keys of the batch an expiry. */
+  readonly expires?: boolean;
 }
 
 /** Slot 0 moves in two batches, and the second breaks off. */
-async function breakBatch(flags: string[], { hasArrived = false, killsTrib, deletes = 1 }: Way = {}) {
+async function breakBatch(
+  flags: string[],
+  { hasArrived = false, killsTrib, deletes = 1, expires }: Way = {},
+) {
   const scene = await start({ range: '0' });
   const { cluster, source, target, move } = scene;
   const successor = cluster.replicasOf(target)[0] as Server;
@@ -39,6 +44,8 @@ async function breakBatch(flags: string[], { hasArrived = false, killsTrib, dele
     await world().sleep(3500);
     deleted = (await source.call('CLUSTER', 'GETKEYSINSLOT', 0, deletes)) as string[];
     for (const key of deleted) expect(await source.call('DEL', key)).toBe(1);
+    for (const key of expires ? ((await source.call('CLUSTER', 'GETKEYSINSLOT', 0, 10)) as string[]) : [])
+      await source.call('EXPIRE', key, 1000);
     if (killsTrib === 'after the timeout') trib.kill('SIGKILL');
   });
   if (killsTrib !== undefined) await world().sleep(3 * cluster.nodeTimeoutMs);
@@ -134,6 +141,13 @@ describe('A key that the successor of the target has too', () => {
     expect((await run('fix', '--search-multiple-owners', '--yes')).text).toContain(
       'Both masters had some keys of slot 0',
     );
+  });
+
+  it('is no conflict for the run that has sent it, if the source has served it ever since', async () => {
+    const { code, text, successor } = await breakBatch([], { hasArrived: true, deletes: 0, expires: true });
+    const keys = (await successor.call('KEYS', '*')) as string[];
+    const times = await successor.send(keys.map((key) => ['TTL', key]));
+    expect([code, times.filter((time) => Number(time) > 0).length], text).toEqual([0, 10]);
   });
 
   it('is not named if nobody has deleted it', async () => {

@@ -73,6 +73,28 @@ describe('A hand-over that has undone writes is reported', () => {
     expect([first, await target.call('GET', keyOf(0, 0))]).toEqual([reportsLoss, '0']);
   });
 
+  it('although the target has restarted, and forgotten it', async () => {
+    const { cluster, source, target, third } = await start({
+      version: 'valkey-9.1',
+      nodeTimeoutMs: 30_000,
+      hasAof: true,
+    });
+    const trib = startMove(third, target);
+    const reconnect = await whenArrives(
+      () => cluster.ownersOf(0).includes(target),
+      () => cluster.isolate(target),
+    );
+    await world().sleep(2000);
+    target.cutPower();
+    await source.call('SET', keyOf(0, 0), 'new');
+    await world().sleep(1000);
+    await target.boot();
+    reconnect();
+    const { code, stderr } = await trib.exited;
+    await cluster.untilQuiet();
+    expect([{ code, text: stderr }, await target.call('GET', keyOf(0, 0))]).toEqual([reportsLoss, '0']);
+  });
+
   it('also after Ctrl-C', async () => {
     const { source, target, third } = await start({ version: 'valkey-9.1', nodeTimeoutMs: 30_000 });
     const trib = startMove(third, target);
@@ -237,13 +259,39 @@ describe('The target is replaced while its source still hands over', () => {
   }
   const epochOf = (node: Server): number => node.core.state.myself.configEpoch;
 
-  it('trib raises the epoch of the successor, but not that of the source, which would cost both copies', async () => {
-    const { source, target, heir, trib, untilElected } = await replaced();
+  it('trib ends the hand-over, so that the target cannot return and take the slots without their keys', async () => {
+    const { source, target, heir, trib, reconnect, untilElected } = await replaced();
+    target.cutPower();
+    await untilElected();
+    await world().sleep(3000);
+    expect(Math.min(epochOf(source), epochOf(heir))).toBeGreaterThan(epochOf(target));
+    await target.boot();
+    reconnect();
+    const { code, stderr } = await trib.exited;
+    expect([code, await heir.call('DBSIZE')], stderr).toEqual([0, 80]);
+  });
+
+  it('trib raises no epoch of a source that refuses to end it, which would cost both copies', async () => {
+    const { source, heir, trib, untilElected } = await replaced();
+    await deny(source, 'cluster|cancelslotmigrations');
     const before = epochOf(source);
     await untilElected();
-    await world().sleep(2000);
-    expect([epochOf(source), epochOf(heir) > epochOf(target)]).toEqual([before, true]);
+    await world().sleep(3000);
+    expect(epochOf(source)).toBe(before);
     expect([(await trib.exited).code, await heir.call('DBSIZE')]).toEqual([0, 80]);
+  });
+
+  it('trib reports the keys if the target does return before that', async () => {
+    const { source, target, trib, reconnect, untilElected } = await replaced();
+    await deny(source, 'cluster|cancelslotmigrations');
+    await target.call('CLUSTER', 'SAVECONFIG');
+    target.cutPower();
+    await untilElected();
+    await world().sleep(3000);
+    await target.boot();
+    reconnect();
+    const { code, stderr } = await trib.exited;
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/slots 0-3.*80 keys|80 keys.*slots 0-3/)]);
   });
 
   it('trib also raises it after Ctrl-C', async () => {
@@ -275,10 +323,11 @@ describe('The target is replaced while its source still hands over', () => {
     expect([code, target.role, await heir.call('GET', keyOf(0, 0))], stderr).toEqual([0, 'replica', 'new']);
   });
 
-  /** As if the claim of the former target had reached the source alone, after the election. */
+  /** As if the claim of the former target had reached the source alone, after the election and before trib has ended the hand-over. */
   async function yielded(beforeThat: (target: Server) => void = () => {}) {
     const scene = await replaced();
     const { state } = scene.source.core;
+    await deny(scene.source, 'cluster|cancelslotmigrations');
     await scene.untilElected();
     await world().sleep(1000);
     beforeThat(scene.target);
