@@ -19,6 +19,7 @@ import { AtomicMigrationFailed } from './atomic/failure.ts';
 import { auditHandOvers, endOvertakenHandOvers } from './atomic/hand-overs.ts';
 import { dialectFor, fallBackToMigrate, moveAtomically } from './atomic/run.ts';
 import { clearEarlierTasks } from './atomic/tasks.ts';
+import { endVainHandOverAtOnce } from './atomic/vain-hand-over.ts';
 import type { MoveContext } from './context.ts';
 import { closeEnds, EndChanged, type Ends, prepareEnds, refuseRestarted, unfinishedSlots } from './ends.ts';
 import { slotMoved } from './journal/count.ts';
@@ -122,6 +123,7 @@ async function moveBetween(
     if (left.length === 0 && (await untilFormerTargetFollows(ends, held, context))) return 'again';
     return { ...step, slots: new SlotSet([...left, ...held]).ranges() };
   } catch (error) {
+    await endVainHandOverAtOnce(ends, context);
     // Whatever a master has refused after its restart, the next attempt begins with its new state.
     if (error instanceof TribError && !(error instanceof KeysDropped))
       await refuseRestarted(ends).catch(ifExpected((cause) => !(cause instanceof EndChanged), undefined));

@@ -3,7 +3,7 @@
  * MIGRATESLOTS), Redis 8.4 on the target (CLUSTER MIGRATION IMPORT). Source: valkey cluster_migrateslots.c,
  * https://redis.io/commands/cluster-migration.
  */
-import { type Command, ReplyError } from '../../client/command.ts';
+import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Clock } from '../../core/clock.ts';
 import { poll } from '../../core/poll.ts';
@@ -35,7 +35,7 @@ export interface Dialect {
   cancel(ends: TaskEnds, migration: SlotMigration, clock: Clock): Promise<unknown>;
 }
 
-const cancelAll = ['CLUSTER', 'CANCELSLOTMIGRATIONS'];
+export const cancelAllExports = ['CLUSTER', 'CANCELSLOTMIGRATIONS'];
 
 const valkey: Dialect = {
   brand: 'valkey',
@@ -76,16 +76,10 @@ export function untilNoneHandsOver(source: NodeClient, clock: Clock): Promise<Sl
   return poll(() => runningExports(source), { clock, until: (running) => !running.some(isHandingOver) });
 }
 
-/** Ends all exports of a Valkey, and with them its pause of writes. False if it refuses. */
-export async function cancelHandOvers(source: NodeClient): Promise<boolean> {
-  const [reply] = await source.pipeline([cancelAll], { repeatable: true });
-  return !(reply instanceof ReplyError);
-}
-
 /** Valkey cannot cancel a single migration, only all that the source exports. */
 async function cancelExports({ source }: TaskEnds, { id }: SlotMigration, clock: Clock): Promise<void> {
   if ((await untilNoneHandsOver(source, clock)).some((migration) => migration.id === id))
-    await source.callUnless(cancelAll, hasNothingToCancel);
+    await source.callUnless(cancelAllExports, hasNothingToCancel);
 }
 
 function bounds(ranges: readonly SlotRange[]): number[] {

@@ -13,11 +13,11 @@ import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { isHandingOver, type SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
-import { cancelHandOvers, runningExports, untilNoneHandsOver } from '../atomic/dialects.ts';
+import { untilNoneHandsOver } from '../atomic/dialects.ts';
 import { clearEarlierTasks } from '../atomic/tasks.ts';
+import { endVainHandOver } from '../atomic/vain-hand-over.ts';
 import type { MoveContext } from '../context.ts';
 import { Driver } from '../driver.ts';
 import { EndChanged, type Ends } from '../ends.ts';
@@ -105,25 +105,16 @@ export async function recover(
   return held;
 }
 
-/**
- * A Valkey source that is handing over yields to its former target whatever their epochs, and deletes its keys. That target may
- * return without them, or yield to a source whose epoch was raised. So the hand-over must end first.
- */
+/** No epoch of a source is raised while it hands over: see atomic/vain-hand-over.ts. */
 async function outrank(ends: Ends, views: Views, context: MoveContext): Promise<void> {
   const { step, source } = ends;
   await context.turn?.take('exclusive');
-  const formers = formerTargets(ends, views.target, context);
-  const owned = SlotSet.fromRanges(ownLineOf(views.target)?.slots ?? []);
-  // Such a source has the only complete copy. It would keep the slots anyway when its pause ends.
-  const isInVain = ({ targetId, slots }: SlotMigration): boolean =>
-    formers.some((former) => former.id === targetId && isFailing(former)) && owned.within(slots).size === 0;
-  const handOvers = (await runningExports(source)).filter(isHandingOver);
-  if (handOvers.length > 0 && !(handOvers.every(isInVain) && (await cancelHandOvers(source)))) {
+  if (!(await endVainHandOver(source, [step.target.id]))) {
     await untilNoneHandsOver(source, context.clock);
     throw new EndChanged(`${nameOfRef(step.source)} has ended a hand-over.`);
   }
   await outrankFormerTarget(ends, context);
-  await raiseOtherTargets(ends, formers, views.target, context);
+  await raiseOtherTargets(ends, formerTargets(ends, views.target, context), views.target, context);
 }
 
 /** Opening their slots would show these keys to clients. */

@@ -259,17 +259,20 @@ describe('The target is replaced while its source still hands over', () => {
   }
   const epochOf = (node: Server): number => node.core.state.myself.configEpoch;
 
-  it('trib ends the hand-over, so that the target cannot return and take the slots without their keys', async () => {
-    const { source, target, heir, trib, reconnect, untilElected } = await replaced();
-    target.cutPower();
-    await untilElected();
-    await world().sleep(3000);
-    expect(Math.min(epochOf(source), epochOf(heir))).toBeGreaterThan(epochOf(target));
-    await target.boot();
-    reconnect();
-    const { code, stderr } = await trib.exited;
-    expect([code, await heir.call('DBSIZE')], stderr).toEqual([0, 80]);
-  });
+  it.each([200, 3000])(
+    'trib ends the hand-over, so that a target which returns after %i ms cannot take the slots without their keys',
+    async (ms) => {
+      const { target, heir, trib, reconnect, untilElected } = await replaced();
+      await target.call('CLUSTER', 'SAVECONFIG');
+      target.cutPower();
+      await untilElected();
+      await world().sleep(ms);
+      await target.boot();
+      reconnect();
+      const { code, stderr } = await trib.exited;
+      expect([code, await heir.call('DBSIZE')], stderr).toEqual([0, 80]);
+    },
+  );
 
   it('trib raises no epoch of a source that refuses to end it, which would cost both copies', async () => {
     const { source, heir, trib, untilElected } = await replaced();

@@ -1,0 +1,52 @@
+/**
+ * A Valkey source that is handing over yields to its target whatever their epochs, and deletes its keys. If that target has failed,
+ * and its successor lacks the slots, the source has the only complete copy: the target may return from a snapshot. The source would
+ * keep the slots anyway when its pause ends, so trib ends that at once.
+ */
+
+import { ifFailed, ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { isFailing } from '../../cluster/merge.ts';
+import { within } from '../../core/clock.ts';
+import { isHandingOver, type SlotMigration } from '../../protocol/text/slot-migrations.ts';
+import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
+import type { MoveContext } from '../context.ts';
+import type { Ends } from '../ends.ts';
+import { cancelAllExports, runningExports } from './dialects.ts';
+
+/** It may be the source that has failed. */
+const sourceWithinMs = 200;
+
+/** `heirIds`: the nodes that may have replaced the target. False if the source is still handing over. Throws a TribError. */
+export async function endVainHandOver(source: NodeClient, heirIds: readonly string[]): Promise<boolean> {
+  // The successor has announced all its slots with its promotion. If these were among them, the export has ended.
+  const lines = await fetchNodes(source);
+  const running = await runningExports(source);
+  if (!running.some(isHandingOver)) return true;
+  const isInVain = ({ targetId }: SlotMigration): boolean =>
+    lines.some((line) => line.id === targetId && isFailing(line) && line.slots.length === 0);
+  // Valkey can only cancel all exports.
+  if (!running.every(isInVain) || !lines.some((line) => heirIds.includes(line.id) && isMaster(line)))
+    return false;
+  const [reply] = await source.pipeline([cancelAllExports], { repeatable: true });
+  // With a higher epoch, a source that still hands over would make the target yield too, and both would delete the keys.
+  if (reply instanceof ReplyError) return false;
+  await source.pipeline([['CLUSTER', 'BUMPEPOCH']], { repeatable: true });
+  return true;
+}
+
+/** For an attempt that has failed. The next one comes only after a survey that waits for the failed target. */
+export async function endVainHandOverAtOnce(
+  { step, targetReplicas, lost }: Ends,
+  { pool, clock, atomic }: MoveContext,
+): Promise<void> {
+  if (!lost.signal.aborted || atomic?.dialect !== 'valkey') return;
+  const heirIds = targetReplicas.flatMap(({ id }) => id ?? []);
+  const quickPool = pool.withoutRetries();
+  await within(
+    clock,
+    sourceWithinMs,
+    endVainHandOver(quickPool.at(step.source), heirIds).catch(ifFailed(false)),
+  );
+  quickPool.close();
+}
