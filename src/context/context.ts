@@ -75,9 +75,9 @@ export interface Failovers {
   surveyFor(step: Step, context: StepContext): Promise<Topology>;
   /**
    * Until the plan ends, has a replica elected if the master restarts without keys that this replica has. It is to take
-   * `slots`.
+   * `slots`. With an append only file, only if the voters refuse that replica after a failure.
    */
-  protect(shard: Shard, runId: string, slots: SlotSet): void;
+  protect(shard: Shard, runId: string, slots: SlotSet, hasAppendOnlyFile?: boolean): void;
   /** Waits for that decision about this run of the master. Resolves with true if a replica was elected. */
   deposes(master: NodeRef, runId: string): Promise<boolean>;
   /**

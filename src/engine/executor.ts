@@ -114,7 +114,7 @@ export async function execute(
     }
     // After a failover, the last step has restored a setting on another node than the first had changed.
     await changed.setBack(context);
-    for (const step of await context.failovers.reunions())
+    for (const step of await context.failovers.reunions(context))
       await runStep(step, { ...context, atomic: undefined });
     await confirmPromotions(context);
     await secureMoves(context, false);

@@ -17,6 +17,7 @@ import { poll } from '../core/poll.ts';
 import type { MoveContext } from '../move/context.ts';
 import { reunionSteps, splitShardsOf } from '../move/recovery/plan-shards.ts';
 import { RestartWatch } from '../move/recovery/restart-watch.ts';
+import { auditElections } from '../move/verdict/undone-elections.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
 import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../plan/plan.ts';
 import { nodesOfShard, shardsIn } from '../plan/shards.ts';
@@ -49,6 +50,8 @@ export class MasterTracker implements Failovers {
   readonly #timer: Timer;
   /** A replica has last reported its master as failing. */
   #seesFailure = false;
+  /** An election can have come and gone between two looks. */
+  #hasSeenFailure = false;
   /** Nodes are barred from elections. */
   #hasBars = false;
 
@@ -61,8 +64,8 @@ export class MasterTracker implements Failovers {
     this.#timer = context.clock.every(answerTimeoutMs, () => void this.#unbarHeirs(context));
   }
 
-  protect(shard: Shard, runId: string, slots: SlotSet): void {
-    this.#restarts.add(shard, runId, slots);
+  protect(shard: Shard, runId: string, slots: SlotSet, hasAppendOnlyFile?: boolean): void {
+    this.#restarts.add(shard, runId, slots, hasAppendOnlyFile);
   }
 
   deposes(master: NodeRef, runId: string): Promise<boolean> {
@@ -75,10 +78,11 @@ export class MasterTracker implements Failovers {
   }
 
   /** The steps that reunite the shards which have split in the failovers of this run. Throws a TribError. */
-  async reunions(): Promise<Step[]> {
-    if (this.#reported.size === 0 && this.#seen.isEmpty) return [];
+  async reunions({ evidence }: MoveContext): Promise<Step[]> {
+    if (this.#reported.size === 0 && this.#seen.isEmpty && !this.#hasSeenFailure) return [];
     const topology = await this.#survey();
     this.#seen.refuseUndone(topology);
+    auditElections(evidence, topology);
     return splitShardsOf(this.#plan, topology).flatMap((pair) => reunionSteps(pair, topology));
   }
 
@@ -247,6 +251,7 @@ export class MasterTracker implements Failovers {
     );
     const isReplaced = (await Promise.all(answers)).includes(true);
     this.#seesFailure = seesFailure;
+    this.#hasSeenFailure ||= seesFailure;
     return isReplaced;
   }
 

@@ -22,7 +22,7 @@ import {
 } from '../transfer/slot-commands.ts';
 import type { MoveContext } from './context.ts';
 import { EndChanged, type Ends, fetchViews, type Running, refuseRestarted } from './ends.ts';
-import { isOutranked, raiseCurrentEpoch } from './epochs.ts';
+import { raiseCurrentEpoch } from './epochs.ts';
 import type { Obstacle } from './protocol.ts';
 import { commandsOf, takeCommands, type Views, whyNotTake } from './protocol.ts';
 
@@ -79,7 +79,7 @@ export function takeEmptySlots(
   context: MoveContext,
 ): Promise<readonly number[]> {
   const { source, target, traits } = ends;
-  const take = async (takesBy = traits.takesBy): Promise<readonly number[]> => {
+  const take = async (): Promise<readonly number[]> => {
     const askedMs = context.clock.nowMs();
     const [answers, targetLines] = await Promise.all([
       source.pipeline([...emptinessCommands(slots), clusterNodes], { repeatable: true }),
@@ -96,18 +96,12 @@ export function takeEmptySlots(
     if (context.clock.nowMs() - askedMs > expiryMs - 1000)
       throw new EndChanged(`What ${nameOfRef(ends.step.source)} has reported is no longer recent.`);
     context.pace?.throttle.noteOwn(target, ['PUBLISH']);
-    await giveToTarget({ ...ends, traits: { ...traits, takesBy } }, empty);
+    await giveToTarget(ends, empty);
     for (const slot of empty) ends.targetSlots.add(slot);
     return counts;
   };
   if (traits.takesBy !== 'ADDSLOTS in a transaction') return take();
-  return context.guards.of(target).taking.run(async () => {
-    // SETSLOT broadcasts without a new epoch. A replica that returns a first slot to the source would follow that too.
-    if (traits.sparesEpochs && ends.targetSlots.size > 0)
-      return take((await isOutranked(target)) ? traits.takesBy : 'SETSLOT');
-    await raiseCurrentEpoch(ends, context);
-    return take();
-  });
+  return context.guards.of(target).taking.run(() => raiseCurrentEpoch(ends, context).then(take));
 }
 
 async function verifyEnds(

@@ -2,7 +2,7 @@
 
 import { ifFailed } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { peerOfLine } from '../client/peer.ts';
+import { type Peer, peerOfLine } from '../client/peer.ts';
 import { isFailing } from '../cluster/merge.ts';
 import type { StepContext } from '../context/context.ts';
 import { within } from '../core/clock.ts';
@@ -39,27 +39,51 @@ export async function raiseCurrentEpoch(
   }
 }
 
+/** The node whose epoch makes room for a higher one of the target: the source, or any replica if the source must keep its epoch. */
+export interface Helper {
+  readonly node: Peer;
+  readonly client: NodeClient;
+}
+
+/** The first that answers: a replica may have failed together with the target, and have no mark yet. */
+export async function liveReplicaIn(
+  lines: readonly NodeLine[],
+  { pool }: StepContext,
+): Promise<Helper | undefined> {
+  for (const node of lines
+    .filter((line) => line.masterId !== undefined && !isFailing(line))
+    .map(peerOfLine)) {
+    const client = pool.at(node);
+    const own = await fetchOwnNode(client, { timeoutMs: timeoutMs / 2, waitMs: 0 }).catch(
+      ifFailed(undefined),
+    );
+    if (own?.masterId !== undefined) return { node, client };
+  }
+  return undefined;
+}
+
 /**
  * A target that fails right after it has taken a slot can have an epoch that no other node knows of, and its successor is
  * elected with the same one. When it returns, it may then win all its slots back, with its old data. So the successor and the
- * source go beyond that epoch. No slot may be "taken" meanwhile: the source would get it back.
+ * helper go beyond that epoch. No slot may be "taken" meanwhile: the source would get it back.
  */
 export async function outrankFormerTarget(
-  { step, source, target }: Ends,
+  { step, target }: Ends,
+  { node, client }: Helper,
   { clock, pool }: StepContext,
 ): Promise<void> {
   const bump = (one: NodeClient) => one.callOrFail(bumpEpoch).catch(ifFailed(undefined));
   const ownEpoch = async (): Promise<number> => (await fetchOwnNode(target))?.configEpoch ?? 0;
   const goal = (await ownEpoch()) + 2;
-  // If the source has the same epoch as the successor, the first round only resolves that collision.
+  // If the helper has the same epoch as the successor, the first round only resolves that collision.
   for (let round = 0; round < 2 && (await ownEpoch()) < goal; round++) {
     const before = await ownEpoch();
-    if ((await bump(source)) === undefined) return;
-    await introduce([[step.source, step.target]], { clock, pool });
+    if ((await bump(client)) === undefined) return;
+    await introduce([[node, step.target]], { clock, pool });
     await poll(async () => (await isOutranked(target)) || (await ownEpoch()) > before, { clock, timeoutMs });
     await bump(target);
-    await introduce([[step.target, step.source]], { clock, pool });
-    await poll(() => isOutranked(source), { clock, timeoutMs });
+    await introduce([[step.target, node]], { clock, pool });
+    await poll(() => isOutranked(client), { clock, timeoutMs });
   }
 }
 
@@ -105,7 +129,7 @@ export async function raiseOtherTargets(
   }
 }
 
-export async function isOutranked(master: NodeClient): Promise<boolean> {
+async function isOutranked(master: NodeClient): Promise<boolean> {
   const info = parseInfo(String(await master.callOrFail(['CLUSTER', 'INFO'], { repeatable: true })));
   return info.get('cluster_current_epoch') !== info.get('cluster_my_epoch');
 }

@@ -19,7 +19,7 @@ import { isFailing } from '../cluster/merge.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine, OpenSlot } from '../protocol/text/nodes.ts';
-import { hasBug, hasTrait } from '../protocol/text/releases.ts';
+import { hasTrait } from '../protocol/text/releases.ts';
 import { replicatesSetSlot, versionOf } from '../protocol/text/server-replies.ts';
 
 type Command = readonly (string | number)[];
@@ -158,8 +158,6 @@ export function whyNotTake(move: Move, views: Views, slots: readonly number[]): 
 export interface Traits {
   /** See `takeCommands`. */
   readonly takesBy: 'SETSLOT' | 'SETSLOT in a transaction' | 'ADDSLOTS in a transaction';
-  /** Each new epoch is a risk: if its replica misses that, and it fails, there is no election. */
-  readonly sparesEpochs: boolean;
   /** It broadcasts its claim when it takes a slot. Otherwise "announce" needs CLUSTER MEET. */
   readonly broadcasts: boolean;
   /**
@@ -177,7 +175,6 @@ export function traitsOf(info: InfoFields, hasReplicas: boolean): Traits {
   return {
     // A SETSLOT that waits for replicas crashes the server in a transaction.
     takesBy: replicatesSetSlot(info) ? ofValkey : 'SETSLOT in a transaction',
-    sparesEpochs: hasBug(version, 'refuses-outdated-replicas'),
     broadcasts: hasTrait(version, 'announces-taken-slots'),
     takesUnclaimed: hasTrait(version, 'takes-unclaimed-imports'),
   };

@@ -8,10 +8,13 @@ import { type Outcome, uninterruptible } from '../context/context.ts';
 import type { TribEvent } from '../context/events.ts';
 import { KeysDropped } from '../context/guards/stops.ts';
 import { TribError } from '../core/errors.ts';
+import type { Shard } from '../plan/plan.ts';
 import type { MoveSlots } from '../plan/steps/move-slots.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
+import { hasBug } from '../protocol/text/releases.ts';
+import { versionOf } from '../protocol/text/server-replies.ts';
 import { presenceOf } from '../survey/presence.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { KeysStay } from '../transfer/stuck-slot.ts';
@@ -109,8 +112,7 @@ async function moveBetween(
     const states = unfinishedSlots(step, views);
     for (const slot of states.keys()) unreported.set(slot, unreported.get(slot) ?? 0);
     const runId = ends.targetInfo.get('run_id') ?? '';
-    if (!hasAppendOnlyFile(ends.targetInfo))
-      context.failovers.protect(shards[1], runId, SlotSet.fromRanges(step.slots));
+    protectTarget(ends, shards[1], context);
     if (await context.failovers.deposes(step.target, runId))
       throw new EndChanged(`${nameOfRef(step.target)} has failed over.`);
     const outcome = states.size === 0 ? 'already' : 'done';
@@ -132,6 +134,12 @@ async function moveBetween(
     stopWatching();
     closeEnds(ends);
   }
+}
+
+function protectTarget({ step, targetInfo }: Ends, shard: Shard, { failovers }: MoveContext): void {
+  const hasFile = hasAppendOnlyFile(targetInfo);
+  if (!hasFile || hasBug(versionOf(targetInfo), 'refuses-outdated-replicas'))
+    failovers.protect(shard, targetInfo.get('run_id') ?? '', SlotSet.fromRanges(step.slots), hasFile);
 }
 
 /** Returns the slots that an interruption has left. `hasHeld`: further slots are open between these masters. */

@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ifFailed } from '../../client/command.ts';
 import { warning } from '../../context/events.ts';
+import { filterAsync } from '../../core/collections.ts';
 import type { MoveSlots, NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type NodeLine, parseNodes } from '../../protocol/text/nodes.ts';
@@ -67,6 +68,21 @@ export function leaveHandOvers({ evidence, pool, emit }: MoveContext): void {
 export function endOvertakenHandOvers(step: MoveSlots, moved: SlotSet, { evidence }: MoveContext): void {
   for (const { id, target, slots } of evidence.handOvers)
     if (step.formerIds?.includes(target.id) && moved.within(slots).size > 0) evidence.endHandOver(id);
+}
+
+/** The first of them whose target has taken the slots, and still answers as their master. Clients that find it there are served. */
+export async function findServed(
+  handOvers: readonly HandOver[],
+  context: MoveContext,
+): Promise<HandOver | undefined> {
+  const pool = context.pool.withoutRetries();
+  const isServed = async (handOver: HandOver): Promise<boolean> => {
+    const { target, slots } = handOver;
+    if (pool.directory.livenessAt(pool.at(target).address).isOverdue) return false;
+    const taker = await askSide(target, handOver, { ...context, pool });
+    return taker?.task?.progress === 'done' && ownsAll(taker.lines, target.id, SlotSet.fromRanges(slots));
+  };
+  return (await filterAsync(handOvers, isServed).finally(() => pool.close()))[0];
 }
 
 async function judge(handOver: HandOver, context: MoveContext): Promise<Ruling> {

@@ -13,6 +13,7 @@ import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
 import type { Ends } from '../ends.ts';
 import { cancelAllExports, runningExports } from './dialects.ts';
+import { findServed } from './hand-overs.ts';
 
 /** It may be the source that has failed. */
 const sourceWithinMs = 200;
@@ -38,9 +39,12 @@ export async function endVainHandOver(source: NodeClient, heirIds: readonly stri
 /** For an attempt that has failed. The next one comes only after a survey that waits for the failed target. */
 export async function endVainHandOverAtOnce(
   { step, targetReplicas, lost }: Ends,
-  { pool, clock, atomic }: MoveContext,
+  context: MoveContext,
 ): Promise<void> {
+  const { pool, clock, atomic, evidence } = context;
   if (!lost.signal.aborted || atomic?.dialect !== 'valkey') return;
+  const handOvers = evidence.handOvers.filter(({ target }) => target.id === step.target.id);
+  if (handOvers.length === 0 || (await findServed(handOvers, context)) !== undefined) return;
   const heirIds = targetReplicas.flatMap(({ id }) => id ?? []);
   const quickPool = pool.withoutRetries();
   await within(

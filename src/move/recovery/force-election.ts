@@ -30,6 +30,8 @@ export interface Election {
   readonly replica: NodeRef;
   /** Those of the master, in the view of the replica. */
   readonly slots: NodeLine['slots'];
+  /** The voters would refuse it; see refused-votes.ts. */
+  readonly isRefused?: boolean;
   /** Is called when the replica has accepted the command. */
   onBegun(): void;
 }
@@ -67,8 +69,8 @@ export async function elect(
   writes: 'paused' | 'open' | 'failed',
 ): Promise<NodeLine[] | undefined> {
   const [master, replica] = [pool.at(election.master), pool.at(election.replica)];
-  // No slot changes its owner by this takeover.
-  const way = election.slots.length === 0 ? 'TAKEOVER' : 'FORCE';
+  // Without slots, none changes its owner by a takeover.
+  const way = election.slots.length === 0 || election.isRefused === true ? 'TAKEOVER' : 'FORCE';
   const answer = await replica.pipeline([['CLUSTER', 'FAILOVER', way]], answering).catch(asFailure);
   const isAnswered = !(answer instanceof TribError);
   if (isAnswered && answer[0] instanceof ReplyError) return undefined;

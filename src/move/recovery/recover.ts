@@ -28,6 +28,7 @@ import { auditMoves, auditSlots, failedIn } from '../verdict/audit.ts';
 import { disconnectFormerSources, warnOfHungSources } from './former-source.ts';
 import { warnOfHiddenKeys, warnOfOldCopies } from './hidden-keys.ts';
 import { findPossibleCopies } from './possible-copies.ts';
+import { refuseWhileFormerServes } from './served-twice.ts';
 
 /** A supervisor starts a server again within this time. After that, the operator has to act. */
 const returnWithinMs = 15_000;
@@ -43,6 +44,7 @@ export async function recover(
   context: MoveContext,
 ): Promise<number[]> {
   const { step, source, target } = ends;
+  await refuseWhileFormerServes(ends, views, states, context);
   const doubtful = thoseInDoubt(await possibleCopiesOf(ends, views, states, context));
   for (const { slot } of doubtful) states.delete(slot);
   const drive = async (...from: SlotState[]): Promise<void> => {
@@ -113,7 +115,7 @@ async function outrank(ends: Ends, views: Views, context: MoveContext): Promise<
     await untilNoneHandsOver(source, context.clock);
     throw new EndChanged(`${nameOfRef(step.source)} has ended a hand-over.`);
   }
-  await outrankFormerTarget(ends, context);
+  await outrankFormerTarget(ends, { node: step.source, client: source }, context);
   await raiseOtherTargets(ends, formerTargets(ends, views.target, context), views.target, context);
 }
 

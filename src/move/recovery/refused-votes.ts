@@ -1,13 +1,12 @@
 /**
  * Voters refuse a replica that knows an older epoch of its master than they do. Redis then tells it the newer one, but Valkey 8
- * does not, and a target raises its epoch when it takes slots. Only a takeover ends that, which the operator decides.
+ * does not, and trib raises the epoch of a Valkey target with each batch of slots. Only a takeover ends that.
  */
 
 import { ifFailed } from '../../client/command.ts';
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
-import { advice } from '../../core/advice.ts';
-import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
+import type { NodeRef } from '../../plan/plan.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 
@@ -22,19 +21,22 @@ function votersIn(lines: readonly NodeLine[]): NodeLine[] {
   return lines.filter((line) => isMaster(line) && line.slots.length > 0);
 }
 
-/** For a master that has failed. Undefined if nothing of this kind keeps the replica from its election. Throws a TribError. */
-export async function whyNoVotes(
+/** True if most voters have marked the master as failed, and would elect the replica but for that epoch. Throws a TribError. */
+export async function isRefusedForEpoch(
   master: NodeRef,
   replica: NodeRef,
   pool: ClientPool,
-): Promise<string | undefined> {
+): Promise<boolean> {
   const linesOf = (node: Peer) => fetchNodes(pool.at(node), { timeoutMs: 500 });
   const lines = await linesOf(replica);
   const voters = votersIn(lines).filter(({ id }) => id !== master.id);
   const views = await Promise.all(voters.map((voter) => linesOf(peerOfLine(voter)).catch(ifFailed([]))));
-  const epochs = views.flat().flatMap(({ id, configEpoch }) => (id === master.id ? configEpoch : []));
-  const name = nameOfRef(replica);
-  return lacksVotes(lines, master.id, epochs)
-    ? `${name} gets no votes, because it has missed the last epoch of ${nameOfRef(master)}. If that master stays down, stop trib, and promote the replica without them: ${advice`trib failover ${name} ${name} --takeover`}. Then run ${advice`trib resume ${name}`}.`
-    : undefined;
+  const marks = views
+    .flat()
+    .filter(({ id, flags, slots }) => id === master.id && flags.includes('fail') && slots.length > 0);
+  return lacksVotes(
+    lines,
+    master.id,
+    marks.map(({ configEpoch }) => configEpoch),
+  );
 }

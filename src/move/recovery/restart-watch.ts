@@ -7,7 +7,7 @@ import { asFailure, ifFailed, NotNow } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
-import { note, warning } from '../../context/events.ts';
+import { note } from '../../context/events.ts';
 import { getOrAdd, minBy } from '../../core/collections.ts';
 import { poll } from '../../core/poll.ts';
 import { type NodeRef, nameOfRef, type Shard } from '../../plan/plan.ts';
@@ -15,7 +15,7 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type InfoFields, infoKeyCount } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { readingOf } from '../../protocol/text/reading.ts';
-import { hasTrait } from '../../protocol/text/releases.ts';
+import { hasBug, hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchNodes, ownLineOf } from '../../survey/cluster-nodes.ts';
@@ -23,7 +23,7 @@ import type { MoveContext } from '../context.ts';
 import { historyOf } from '../verdict/judge.ts';
 import { type Election, elect, electAfterRestart } from './force-election.ts';
 import { reclaimSlots } from './reclaim.ts';
-import { whyNoVotes } from './refused-votes.ts';
+import { isRefusedForEpoch } from './refused-votes.ts';
 
 const pauseMs = 50;
 const answering = { timeoutMs: 500 };
@@ -39,6 +39,8 @@ interface Watched {
   readonly runId: string;
   /** Those that it is to take. */
   readonly slots: SlotSet;
+  /** It keeps its keys through a restart, so only refused votes matter. */
+  readonly hasAppendOnlyFile: boolean;
   isAway?: boolean;
   /** It loads its data, or the cluster is about to mark it as failed. Then an election may follow. */
   isUndecided?: boolean;
@@ -71,9 +73,14 @@ export class RestartWatch {
     this.#redialing = context.pool.withoutRetries(redialMs);
   }
 
-  add(shard: Shard, runId: string, slots: SlotSet): void {
+  add(shard: Shard, runId: string, slots: SlotSet, hasAppendOnlyFile = false): void {
     if (shard.replicas.length === 0) return;
-    const watched = getOrAdd(this.#watched, runId, () => ({ shard, runId, slots: new SlotSet() }));
+    const watched = getOrAdd(this.#watched, runId, () => ({
+      shard,
+      runId,
+      hasAppendOnlyFile,
+      slots: new SlotSet(),
+    }));
     watched.shard = shard;
     watched.slots.addAll(slots);
     if (this.#timer === undefined) this.#schedule();
@@ -133,6 +140,7 @@ export class RestartWatch {
     watched.isAway = !Array.isArray(answer) && !(answer instanceof NotNow);
     if (watched.isAway) return this.#whileAway(watched);
     if (((await master.runId()) || watched.runId) === watched.runId) return;
+    if (watched.hasAppendOnlyFile) return void this.#watched.delete(watched.runId);
     const [info, followers] = await Promise.all([
       master.info('default', answering),
       this.#followers(watched),
@@ -163,24 +171,42 @@ export class RestartWatch {
     if (followers.length > 0 && followers.every(({ own }) => own?.masterId !== id))
       this.#watched.delete(watched.runId);
     const best = bestOf(followers.filter(({ info }) => infoKeyCount(info) > 0));
-    await this.#warnOfRefusedVotes(watched, bestOf(followers));
-    if (best?.master?.slots.length !== 0 || hasTrait(versionOf(best.info), 'elects-without-slots')) return;
+    const refused = (await this.#isDeadlocked(watched, followers)) ? bestOf(followers) : undefined;
+    if (refused !== undefined) {
+      const what = 'has failed, and the voters refuse its replicas, which have missed its last epoch';
+      await this.#promote(watched, refused, what, (election) =>
+        elect({ ...election, isRefused: true }, this.#context, 'failed'),
+      );
+      this.#watched.delete(watched.runId);
+      return;
+    }
+    if (
+      watched.hasAppendOnlyFile ||
+      best?.master?.slots.length !== 0 ||
+      hasTrait(versionOf(best.info), 'elects-without-slots')
+    )
+      return;
     watched.isUndecided = true;
     if (!best.master.flags.includes('fail')) return;
     await this.#promote(watched, best, 'has failed', (election) => elect(election, this.#context, 'failed'));
     this.#watched.delete(watched.runId);
   }
 
-  async #warnOfRefusedVotes(watched: Watched, best: Follower | undefined): Promise<void> {
-    const { clock, pool, emit } = this.#context;
-    if (best?.master?.flags.includes('fail') !== true) return;
+  /** A replica that does not answer would have been elected by now if it could. */
+  async #isDeadlocked(watched: Watched, followers: readonly Follower[]): Promise<boolean> {
+    const { clock, pool } = this.#context;
+    const isAtRisk = ({ master, info }: Follower): boolean =>
+      master?.flags.includes('fail') === true && hasBug(versionOf(info), 'refuses-outdated-replicas');
+    const candidates = followers.filter(isCandidate);
+    if (candidates.length === 0 || !candidates.every(isAtRisk)) {
+      watched.votesDueMs = undefined;
+      return false;
+    }
     watched.votesDueMs ??= clock.monotonicMs() + electedWithinMs;
-    if (clock.monotonicMs() < watched.votesDueMs) return;
+    if (clock.monotonicMs() < watched.votesDueMs) return false;
     watched.votesDueMs = clock.monotonicMs() + electedWithinMs;
-    const reason = await whyNoVotes(watched.shard.master, best.replica, pool);
-    if (reason === undefined) return;
-    watched.votesDueMs = Number.POSITIVE_INFINITY;
-    emit(warning(reason));
+    const refused = candidates.map(({ replica }) => isRefusedForEpoch(watched.shard.master, replica, pool));
+    return !(await Promise.all(refused)).includes(false);
   }
 
   /** Those that answer. */
@@ -244,14 +270,16 @@ async function hasStartedBlank(master: NodeClient, info: InfoFields): Promise<bo
   return (await askSettings(master, ['save']))?.get('save') === '';
 }
 
-/** Of those that still follow the master and may be elected. */
-function bestOf(followers: readonly Follower[]): Follower | undefined {
-  const candidates = followers.filter(
-    ({ info, own, master }) =>
-      own !== undefined &&
-      own.masterId === master?.id &&
-      !own.flags.includes('nofailover') &&
-      info.get('loading') !== '1',
+/** True if it still follows the master, and may be elected. */
+function isCandidate({ info, own, master }: Follower): boolean {
+  return (
+    own !== undefined &&
+    own.masterId === master?.id &&
+    !own.flags.includes('nofailover') &&
+    info.get('loading') !== '1'
   );
-  return minBy(candidates, ({ info }) => -readingOf(info).offset);
+}
+
+function bestOf(followers: readonly Follower[]): Follower | undefined {
+  return minBy(followers.filter(isCandidate), ({ info }) => -readingOf(info).offset);
 }

@@ -1,5 +1,5 @@
 /**
- * Finds the elections that were undone while no run was watching: a replica has replaced its master, and that has won the shard
+ * Finds the elections that were undone before a run could follow them: a replica has replaced its master, and that has won the shard
  * back by an epoch which it had given itself. The roles are then as before, but the servers' statistics are not.
  */
 

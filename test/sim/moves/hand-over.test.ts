@@ -275,8 +275,9 @@ describe('The target is replaced while its source still hands over', () => {
   );
 
   it('trib raises no epoch of a source that refuses to end it, which would cost both copies', async () => {
-    const { source, heir, trib, untilElected } = await replaced();
+    const { source, target, heir, trib, untilElected } = await replaced();
     await deny(source, 'cluster|cancelslotmigrations');
+    target.pause();
     const before = epochOf(source);
     await untilElected();
     await world().sleep(3000);
@@ -297,7 +298,41 @@ describe('The target is replaced while its source still hands over', () => {
     expect([code, stderr]).toEqual([1, expect.stringMatching(/slots 0-3.*80 keys|80 keys.*slots 0-3/)]);
   });
 
-  it('trib also raises it after Ctrl-C', async () => {
+  it.each([
+    ['the target', 'on the target'],
+    ['the source', '0'],
+  ])(
+    'trib stops while that target still serves the slots, and the operator can keep the writes on %s',
+    async (side, value) => {
+      const { cluster, source, target, heir, trib, reconnect, run } = await replaced();
+      const before = epochOf(source);
+      await target.call('SET', keyOf(0, 0), 'on the target');
+      const { code, stderr } = await trib.exited;
+      expect([code, stderr, epochOf(source)]).toEqual([
+        5,
+        expect.stringContaining('Each of the two'),
+        before,
+      ]);
+      expect(epochOf(heir)).toBeGreaterThan(epochOf(target));
+      if (side === 'the source') await target.crash();
+      else reconnect();
+      await world().sleep(2 * cluster.nodeTimeoutMs);
+      const { text } = await run('resume', '--yes');
+      expect([await heir.call('GET', keyOf(0, 0)), await heir.call('DBSIZE')], text).toEqual([value, 80]);
+    },
+  );
+
+  it('a shard that has split before trib saw the election is reunited', async () => {
+    const { cluster, target, heir, trib, reconnect } = await replaced();
+    target.pause();
+    await whenArrives(() => heir.role === 'master', reconnect);
+    const { code, stderr } = await trib.exited;
+    await cluster.untilQuiet();
+    expect([target.role, heir.role].sort(), stderr).toEqual(['master', 'replica']);
+    expect(code, stderr).toBe(heir.role === 'master' ? 0 : 1);
+  });
+
+  it('trib also raises the successor after Ctrl-C', async () => {
     const { target, heir, trib, untilElected } = await replaced();
     target.pause();
     await world().sleep(500);
@@ -331,6 +366,7 @@ describe('The target is replaced while its source still hands over', () => {
     const scene = await replaced();
     const { state } = scene.source.core;
     await deny(scene.source, 'cluster|cancelslotmigrations');
+    scene.target.pause();
     await scene.untilElected();
     await world().sleep(1000);
     beforeThat(scene.target);
@@ -345,10 +381,7 @@ describe('The target is replaced while its source still hands over', () => {
   it.each([0, 4000])(
     'the successor does not claim slots whose only copy is on a former target that answers after %i ms',
     async (ms) => {
-      const stallFor = (target: Server): void => {
-        target.pause();
-        world().scheduler.after(ms, () => target.resume());
-      };
+      const stallFor = (target: Server) => world().scheduler.after(ms, () => target.resume());
       expect(await yielded(stallFor)).toEqual({
         code: 5,
         stderr: expect.stringContaining('has the only copy of their 80 keys'),

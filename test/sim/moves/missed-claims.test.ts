@@ -1,12 +1,14 @@
 /** A target fails right after it has taken slots, and its replica has missed the packet that says so. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { until } from '../../helpers/servers/servers.ts';
 import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
-import { vanish, world } from './faults.ts';
+import { vanish } from './faults.ts';
 import { start } from './four-slots.ts';
 
 simulated();
+
+type Scene = Awaited<ReturnType<typeof start>>;
 
 /** From now on, the replica hears nothing on the cluster bus from this run of its master. Replication goes on. */
 function missPackets(replica: Server, master: Server): void {
@@ -61,16 +63,47 @@ it.each(['that run', 'resume', 'fix'])(
   },
 );
 
-it.each([
-  ['valkey-8.1', 1],
-  ['valkey-9.1', 4],
-] as const)(
-  'The epochs that a target on %s takes, each of which its replica can miss',
-  async (version, count) => {
-    const { target, move } = await start({ version });
-    const epochs = new Set<number>();
-    const unwatch = world().network.watch(() => epochs.add(target.core.state.myself.configEpoch));
-    const { code, text } = await move(['--engine=migrate']).finally(unwatch);
-    expect([code, epochs.size - 1], text).toEqual([0, count]);
-  },
-);
+/** Valkey 8 does not tell a replica of a newer epoch of its master. */
+function missUpdates(replica: Server): void {
+  const { machine } = replica.parts.cluster as NonNullable<Server['parts']['cluster']>;
+  const { received } = machine;
+  machine.received = (link, message) => {
+    if (message.body.type !== 'update') received.call(machine, link, message);
+  };
+}
+
+describe('A replica on Valkey 8 that has missed the last epoch of the target', () => {
+  async function missEpoch(hasAof: boolean, meanwhile: (scene: Scene, heir: Server) => unknown = () => {}) {
+    const scene = await start({ version: 'valkey-8.1', nodeTimeoutMs: 2000, hasAof });
+    const { cluster, target, third, move } = scene;
+    const heir = cluster.replicasOf(target)[0] as Server;
+    const epochOn = (node: Server) => node.core.state.node(target.id)?.configEpoch ?? 0;
+    const { text } = await move(['--join-timeout=20'], 1, async () => {
+      missPackets(heir, target);
+      missUpdates(heir);
+      await until(() => epochOn(third) > epochOn(heir), 'a new epoch');
+      target.cutPower();
+      await meanwhile(scene, heir);
+    });
+    return { ...scene, heir, text };
+  }
+
+  it.each([false, true])('takes over, since it gets no votes (append only file: %s)', async (hasAof) => {
+    const { source, heir, text } = await missEpoch(hasAof);
+    expect([heir.role, (await keysOf(heir)) + (await keysOf(source))], text).toEqual(['master', 80]);
+    expect(text).toContain('the voters refuse its replicas');
+  });
+
+  it('stays a replica if it is barred from elections', async () => {
+    const { heir } = await missEpoch(false, ({ barReplica }) => barReplica());
+    expect(heir.role).toBe('replica');
+  });
+
+  it('stays a replica if too few voters answer', async () => {
+    const { heir } = await missEpoch(false, async ({ third, target }, replica) => {
+      await until(() => replica.core.state.node(target.id)?.failed === true, 'the mark of the failure');
+      third.cutPower();
+    });
+    expect(heir.role).toBe('replica');
+  });
+});

@@ -1,0 +1,44 @@
+/**
+ * The target of an atomic migration can take the slots while only its cluster bus is cut, and be replaced without them. Both it and
+ * the source then have them, and may have writes that the other lacks. Moving them again would discard those on the target.
+ */
+
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { findServed } from '../atomic/hand-overs.ts';
+import type { MoveContext } from '../context.ts';
+import type { Ends } from '../ends.ts';
+import { liveReplicaIn, outrankFormerTarget } from '../epochs.ts';
+import type { SlotState, Views } from '../protocol.ts';
+import { MoveStopped } from '../stop.ts';
+
+/** Throws a TribError ("unsafe") while such a target answers. */
+export async function refuseWhileFormerServes(
+  ends: Ends,
+  views: Views,
+  states: ReadonlyMap<number, SlotState>,
+  context: MoveContext,
+): Promise<void> {
+  const { step } = ends;
+  const handOvers = context.evidence.handOvers.filter(
+    ({ target, slots }) =>
+      step.formerIds?.includes(target.id) &&
+      [...SlotSet.fromRanges(slots)].some((slot) => states.get(slot) === 'stable'),
+  );
+  const served = handOvers.length === 0 ? undefined : await findServed(handOvers, context);
+  if (served === undefined) return;
+  // Its other slots must stay with its successor in any case.
+  const helper = await liveReplicaIn(views.target, context);
+  if (helper !== undefined) await outrankFormerTarget(ends, helper, context);
+  const [former, source, heir] = [served.target, step.source, step.target].map(nameOfRef);
+  throw new MoveStopped(
+    'unsafe',
+    `${former} is cut off from the cluster, and was replaced by ${heir}. But it has taken ${nameSlots(SlotSet.fromRanges(served.slots))}, which the other nodes still list under ${source}. Each of the two may have writes there that the other lacks.`,
+    {
+      hint: [
+        `To keep those on ${former}, open its bus port soon. It then gets the slots, which undoes the writes on ${source} since the migration.`,
+        `To keep those on ${source}, run SAVE on ${former}, copy its RDB file, and stop it.`,
+      ].join('\n'),
+    },
+  );
+}
