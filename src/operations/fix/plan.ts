@@ -5,7 +5,7 @@
  * slot changes its owner only when that cannot lose keys.
  */
 
-import { splitShards } from '../../cluster/broken-moves.ts';
+import { type Replacement, splitShards } from '../../cluster/broken-moves.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
 import { slotsLeftOnReplicas } from '../../cluster/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
@@ -48,7 +48,12 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   if (recovering.length > 0) return { ...planOf(topology, [], request), steps: recovering };
   const picture = new Picture(topology, facts);
   const hasKeys = (node: ClusterNode, slot: number): boolean => picture.keysOn(slot, node) > 0;
-  const split = request.leave?.size ? [] : splitShards(topology, { hasKeys });
+  // The move of a reunion stops at such keys, so they are gathered first if the operator has asked for that.
+  const isGathered = ({ former, successor }: Replacement): boolean =>
+    request.searchOwners && [...SlotSet.fromRanges(former.slots)].some((slot) => hasKeys(successor, slot));
+  const split = request.leave?.size
+    ? []
+    : splitShards(topology, { hasKeys }).filter((pair) => !isGathered(pair));
   if (split.length > 0)
     return planOf(
       topology,

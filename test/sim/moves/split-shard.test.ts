@@ -1,6 +1,7 @@
 /** A target returns as a master of its last slots, beside its promoted replica. */
 import { expect, it, onTestFinished } from 'vitest';
 import { MasterTracker } from '../../../src/engine/master-tracker.ts';
+import type { ClusterNode } from '../../../src/node/cluster/bus/cluster-node.ts';
 import { plainPlan } from '../../../src/plan/plan.ts';
 import { withShards } from '../../../src/plan/shards.ts';
 import type { MoveSlots } from '../../../src/plan/steps/move-slots.ts';
@@ -78,8 +79,8 @@ it('No other target of a drain keeps an epoch that a failed target may have give
   expect([code, epochOf(third) > shared], text).toEqual([0, true]);
 });
 
-it('The keys that a promoted replica hides are not reported as lost, and the advice brings them back', async () => {
-  const { cluster, target, third, move, run } = await start({ range: '0', nodeTimeoutMs: 2000 });
+async function hideKeys() {
+  const { cluster, source, target, third, move, run } = await start({ range: '0', nodeTimeoutMs: 2000 });
   const heir = cluster.replicasOf(target)[0] as Server;
   await move([], 2, async (trib) => trib.kill('SIGKILL'));
   await until(async () => (await heir.call('CLUSTER', 'COUNTKEYSINSLOT', 0)) === 20, 'the last batch');
@@ -93,6 +94,19 @@ it('The keys that a promoted replica hides are not reported as lost, and the adv
   await target.crash().then(reconnect);
   await target.boot();
   await sleep(10_000);
+  return { cluster, source, target, heir, run };
+}
+
+it('fix gathers the keys that a promoted replica hides on request, also while their slot is still open on the source', async () => {
+  const { cluster, source, target, run } = await hideKeys();
+  // Redis leaves the mark when it loses the slot.
+  source.core.state.migrating.set(0, source.core.state.node(target.id) as ClusterNode);
+  const { text } = await run('fix', '--search-multiple-owners', '--yes');
+  expect(await cluster.ownersOf(0)[0]?.call('CLUSTER', 'COUNTKEYSINSLOT', 0), text).toBe(20);
+});
+
+it('The keys that a promoted replica hides are not reported as lost, and the advice brings them back', async () => {
+  const { cluster, heir, run } = await hideKeys();
   const { text } = await run('fix', '--yes');
   expect(text).toContain(`or among the keys that its former replica ${heir.address} has`);
   expect(text).not.toContain('keys were lost');
