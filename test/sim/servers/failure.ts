@@ -112,6 +112,8 @@ export class Failure {
   /** It can return as the master however late: it had no slots, or an epoch of which no other node has heard. */
   #outlastsElection = false;
   readonly #cluster: Cluster;
+  /** A write has the time of its reply, which can be late. */
+  readonly #replyWithinMs: number;
   readonly #replicationId: string;
   /** That of the master which it has replaced. */
   readonly #formerReplicationId: string;
@@ -125,6 +127,7 @@ export class Failure {
     this.way = way;
     this.timeMs = world.scheduler.timeMs;
     this.#cluster = cluster;
+    this.#replyWithinMs = Math.max(inTransitMs, world.network.longestLatencyMs);
     this.#replicationId = node.parts.replication.replicationId;
     this.#formerReplicationId = node.parts.replication.secondReplicationId;
     const replicas = cluster.replicasOf(node);
@@ -217,7 +220,7 @@ export class Failure {
           replicationId === this.#formerReplicationId ||
           this.#formerMasters.some((replica) => replica === node)) &&
         timeMs >= this.node.unsavedSinceMs &&
-        timeMs <= this.timeMs + inTransitMs
+        timeMs <= this.timeMs + this.#replyWithinMs
       );
     if (node !== this.node) return false;
     // A master that returns accepts writes until it learns of its successor.

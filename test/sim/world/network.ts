@@ -18,6 +18,7 @@ export const loopback: Quality = { latencyMs: 0.02, late: 0, split: 0 };
 /** The most that Node.js reads at a time. */
 const maxPacketBytes = 64 * 1024;
 const firstEphemeralPort = 32_768;
+const lateFactor = 200;
 
 interface Endpoint {
   readonly host?: string | undefined;
@@ -99,9 +100,14 @@ export class SimNetwork implements Route {
     return firstEphemeralPort + (this.#ports++ % firstEphemeralPort);
   }
 
+  get longestLatencyMs(): number {
+    const { latencyMs, late } = this.quality;
+    return latencyMs * (1 + (late > 0 ? lateFactor : 1));
+  }
+
   latencyMs(): number {
     const { latencyMs, late } = this.quality;
-    const factor = late > 0 && this.#random.below(1000) < late ? this.#random.below(200) : 0;
+    const factor = late > 0 && this.#random.below(1000) < late ? this.#random.below(lateFactor) : 0;
     return latencyMs * (1 + factor + this.#random.below(1000) / 1000);
   }
 
