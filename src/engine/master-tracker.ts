@@ -39,6 +39,12 @@ const pauseMs = 200;
 /** Clients miss the moved keys of open slots from the promotion of a source's replica until these are opened there. */
 const besideFailureMs = 20;
 
+/** A node of the plan's shard of a master. */
+interface Member {
+  readonly node: NodeRef;
+  readonly master: NodeRef;
+}
+
 export class MasterTracker implements Failovers {
   #plan: Plan;
   /** Pool whose requests fail at once if a node is unreachable. */
@@ -48,8 +54,6 @@ export class MasterTracker implements Failovers {
   readonly #seen: SeenFailovers;
   readonly #restarts: RestartWatch;
   readonly #timer: Timer;
-  /** A replica has last reported its master as failing. */
-  #seesFailure = false;
   /** An election can have come and gone between two looks. */
   #hasSeenFailure = false;
   /** Nodes are barred from elections. */
@@ -187,17 +191,26 @@ export class MasterTracker implements Failovers {
     this.#plan = { ...this.#plan, shards: [...known, ...added] };
     const { clock } = this.#pool;
     let isOver = false;
-    const check = async (): Promise<void> => {
-      const isReplaced = await this.#isReplaced(step);
+    // Each member has its own pace: a silent one must not delay the news of another.
+    const timers = new Map<Member, Timer>();
+    const check = async (member: Member): Promise<void> => {
+      const sign = await this.#askMember(member, step);
       if (isOver) return;
-      if (isReplaced) onReplaced();
-      else timer = clock.after(this.#seesFailure ? besideFailureMs : pauseMs, check);
+      if (sign !== 'replaced') return lookAgain(member, sign === 'failing' ? besideFailureMs : pauseMs);
+      stop();
+      onReplaced();
     };
-    let timer = clock.after(pauseMs, check);
-    return () => {
+    const lookAgain = (member: Member, ms: number): void =>
+      void timers.set(
+        member,
+        clock.after(ms, () => check(member)),
+      );
+    const stop = (): void => {
       isOver = true;
-      timer.cancel();
+      for (const timer of timers.values()) timer.cancel();
     };
+    for (const member of this.#membersBeside(step)) lookAgain(member, pauseMs);
+    return stop;
   }
 
   async close(): Promise<void> {
@@ -227,32 +240,36 @@ export class MasterTracker implements Failovers {
 
   /** True if another member of the shard of one of the step's masters says that it has that master's slots now. */
   async #isReplaced(step: Step): Promise<boolean> {
-    let seesFailure = false;
-    const formerIds = stepsOf([step], 'move-slots').flatMap((move) => move.formerIds ?? []);
-    const hasReplaced = async (member: NodeRef, master: NodeRef): Promise<boolean> => {
-      const lines = await this.#fetchNodes(member);
-      const [own, former] = [ownLineOf(lines), lines.find(({ id }) => id === master.id)];
-      seesFailure ||= former !== undefined && own?.masterId === former.id && isFailing(former);
-      return (
-        isMaster(own) &&
-        former?.slots.length === 0 &&
-        (own.slots.length > 0 || own.configEpoch > former.configEpoch || former.masterId === own.id) &&
-        !this.#reported.has(`${own.id} ${master.id}`) &&
-        // One that was replaced before this run, and is still cut off, takes its successor for its replica.
-        !(formerIds.includes(own.id) && former.masterId === own.id)
-      );
-    };
+    const signs = this.#membersBeside(step).map((member) => this.#askMember(member, step));
+    return (await Promise.all(signs)).includes('replaced');
+  }
+
+  #membersBeside(step: Step): Member[] {
     const shards = shardsIn(this.#plan).map(nodesOfShard);
-    const answers = mastersIn(step).flatMap((master) =>
+    return mastersIn(step).flatMap((master) =>
       shards
-        .filter((members) => members.some(({ id }) => id === master.id))
-        .flatMap((members) => members.filter(({ id }) => id !== master.id))
-        .map((member) => hasReplaced(member, master)),
+        .filter((nodes) => nodes.some(({ id }) => id === master.id))
+        .flatMap((nodes) => nodes.filter(({ id }) => id !== master.id))
+        .map((node) => ({ node, master })),
     );
-    const isReplaced = (await Promise.all(answers)).includes(true);
-    this.#seesFailure = seesFailure;
-    this.#hasSeenFailure ||= seesFailure;
-    return isReplaced;
+  }
+
+  async #askMember({ node, master }: Member, step: Step): Promise<'replaced' | 'failing' | undefined> {
+    const formerIds = stepsOf([step], 'move-slots').flatMap((move) => move.formerIds ?? []);
+    const lines = await this.#fetchNodes(node);
+    const [own, former] = [ownLineOf(lines), lines.find(({ id }) => id === master.id)];
+    if (former !== undefined && own?.masterId === former.id && isFailing(former)) {
+      this.#hasSeenFailure = true;
+      return 'failing';
+    }
+    const hasReplaced =
+      isMaster(own) &&
+      former?.slots.length === 0 &&
+      (own.slots.length > 0 || own.configEpoch > former.configEpoch || former.masterId === own.id) &&
+      !this.#reported.has(`${own.id} ${master.id}`) &&
+      // One that was replaced before this run, and is still cut off, takes its successor for its replica.
+      !(formerIds.includes(own.id) && former.masterId === own.id);
+    return hasReplaced ? 'replaced' : undefined;
   }
 
   /** Empty if the node does not answer. */
