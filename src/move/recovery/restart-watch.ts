@@ -1,6 +1,7 @@
 /**
  * Has a replica elected if a target returns within the node timeout, and lacks keys that this replica has. Otherwise the replica
- * would drop them to follow it. A master that does not answer proves nothing: it may be serving other clients.
+ * would drop them to follow it. A master that does not answer proves nothing: it may be serving other clients. So while it is away, a
+ * replica is promoted only where the cluster has marked it as failed, but cannot hold the election.
  */
 
 import { asFailure, ifFailed, NotNow } from '../../client/command.ts';
