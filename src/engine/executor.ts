@@ -142,10 +142,11 @@ export async function execute(
 
 /** Steps that can run concurrently: neighbours of one kind, unless one restores what the other sets. */
 function groupAt(pieces: readonly Piece[], start: number): Piece[] {
-  const { step } = pieces[start] as Piece;
-  if (kindOf(step).runs === 'alone') return pieces.slice(start, start + 1);
-  const wayOf = (one: Step): string => `${one.kind} ${'allow' in one && one.allow}`;
-  const end = pieces.findIndex((piece, at) => at > start && wayOf(piece.step) !== wayOf(step));
+  const first = pieces[start] as Piece;
+  if (kindOf(first.step).runs === 'alone') return pieces.slice(start, start + 1);
+  const wayOf = ({ step, isLate }: Piece): string =>
+    `${step.kind} ${'allow' in step && step.allow} ${isLate}`;
+  const end = pieces.findIndex((piece, at) => at > start && wayOf(piece) !== wayOf(first));
   return pieces.slice(start, end < 0 ? undefined : end);
 }
 

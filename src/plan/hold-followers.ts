@@ -134,18 +134,27 @@ export interface Piece {
   readonly step: Step;
   readonly begins: boolean;
   readonly ends: boolean;
+  /** It begins only when the moves before it have ended. */
+  readonly isLate?: boolean;
 }
 
 /**
  * Splits the plan for execution, so that nodes are barred from elections just before masters give up their last
  * slots. If they were barred earlier, no replica could replace a master that fails while it still has slots.
+ *
+ * A drained master also keeps its last slot, and so its vote, until its other moves have ended. The replica of a failed target that has
+ * missed the last claim of its master still counts on that vote.
  */
 export function inPieces({ steps, shards = [] }: Pick<Plan, 'steps' | 'shards'>): Piece[] {
   const whole = steps.map((step, index): Piece => ({ index, whole: step, step, begins: true, ends: true }));
   const hold = steps.findIndex((step) => step.kind === 'replica-failover' && !step.allow);
-  if (hold < 0) return whole;
+  const start = hold < 0 ? steps.findIndex(({ kind }) => kind === 'move-slots') : hold + 1;
+  if (start < 0 || (hold < 0 && !steps.some(({ kind }) => kind === 'replica-migration'))) return whole;
   const [early, late]: [Piece[], Piece[]] = [[], []];
-  const held = new Set(stepsOf(steps, 'replica-failover').flatMap(({ nodes }) => idsOf(nodes)));
+  const held = new Set([
+    ...stepsOf(steps, 'replica-failover').flatMap(({ nodes }) => idsOf(nodes)),
+    ...stepsOf(steps, 'replica-migration').map(({ node }) => node.id),
+  ]);
   // Sources whose moves stay whole: each part of an atomic migration costs a fork.
   const sources = new Set(
     shards
@@ -153,10 +162,10 @@ export function inPieces({ steps, shards = [] }: Pick<Plan, 'steps' | 'shards'>)
       .filter((ids) => !ids.some((id) => held.has(id)))
       .flat(),
   );
-  let end = hold + 1;
+  let end = start;
   while (steps[end]?.kind === 'move-slots') end++;
   // Backwards: the first move found for a source is its last.
-  for (const piece of whole.slice(hold + 1, end).reverse()) {
+  for (const piece of whole.slice(start, end).reverse()) {
     const { step } = piece;
     if (step.kind !== 'move-slots' || sources.has(step.source.id)) {
       early.unshift(piece);
@@ -167,7 +176,8 @@ export function inPieces({ steps, shards = [] }: Pick<Plan, 'steps' | 'shards'>)
     const last = slots.splice(-1);
     const isSplit = slots.length > 0;
     if (isSplit) early.unshift({ ...piece, step: { ...step, slots: rangesOf(slots) }, ends: false });
-    late.unshift({ ...piece, step: { ...step, slots: rangesOf(last) }, begins: !isSplit });
+    late.unshift({ ...piece, step: { ...step, slots: rangesOf(last) }, begins: !isSplit, isLate: true });
   }
-  return [...whole.slice(0, hold), ...early, ...whole.slice(hold, hold + 1), ...late, ...whole.slice(end)];
+  const bar = hold < 0 ? [] : whole.slice(hold, start);
+  return [...whole.slice(0, start - bar.length), ...early, ...bar, ...late, ...whole.slice(end)];
 }

@@ -52,10 +52,12 @@ describe('The members of an emptied shard', () => {
   });
 });
 
-it('A move is split, which costs a fork, only if a node of its shard is barred from elections', () => {
+it('A move is split, which costs a fork, only if its source is drained, or a node of its shard is barred from elections', () => {
   const countMoves = (plan: Plan): number =>
     inPieces(plan).filter(({ step }) => step.kind === 'move-slots').length;
   const others = stepsOf(pinned.steps, 'move-slots').map(({ target }) => target);
   expect(countMoves(withHeldFollowers(pinned, newFollowers(pinned, cluster)))).toBe(3);
-  expect(countMoves(withHeldFollowers(pinned, others))).toBe(2);
+  expect(countMoves(pinned)).toBe(3);
+  const unpinned = { ...pinned, steps: pinned.steps.filter(({ kind }) => kind !== 'replica-migration') };
+  expect(countMoves(withHeldFollowers(unpinned, others))).toBe(2);
 });
