@@ -27,6 +27,20 @@ export async function isRefusedForEpoch(
   replica: NodeRef,
   pool: ClientPool,
 ): Promise<boolean> {
+  const { lines, marks } = await marksOf(master, replica, pool);
+  return lacksVotes(
+    lines,
+    master.id,
+    marks.map(({ configEpoch }) => configEpoch),
+  );
+}
+
+/** The view of the replica, and the lines of those voters that list its master as failed and with slots. Throws a TribError. */
+export async function marksOf(
+  master: NodeRef,
+  replica: NodeRef,
+  pool: ClientPool,
+): Promise<{ readonly lines: readonly NodeLine[]; readonly marks: readonly NodeLine[] }> {
   const linesOf = (node: Peer) => fetchNodes(pool.at(node), { timeoutMs: 500 });
   const lines = await linesOf(replica);
   const voters = votersIn(lines).filter(({ id }) => id !== master.id);
@@ -34,9 +48,5 @@ export async function isRefusedForEpoch(
   const marks = views
     .flat()
     .filter(({ id, flags, slots }) => id === master.id && flags.includes('fail') && slots.length > 0);
-  return lacksVotes(
-    lines,
-    master.id,
-    marks.map(({ configEpoch }) => configEpoch),
-  );
+  return { lines, marks };
 }

@@ -24,7 +24,7 @@ import type { MoveContext } from '../context.ts';
 import { historyOf } from '../verdict/judge.ts';
 import { type Election, elect, electAfterRestart } from './force-election.ts';
 import { reclaimSlots } from './reclaim.ts';
-import { isRefusedForEpoch } from './refused-votes.ts';
+import { isRefusedForEpoch, marksOf } from './refused-votes.ts';
 
 const pauseMs = 50;
 const answering = { timeoutMs: 500 };
@@ -171,7 +171,6 @@ export class RestartWatch {
     const { id } = watched.shard.master;
     if (followers.length > 0 && followers.every(({ own }) => own?.masterId !== id))
       this.#watched.delete(watched.runId);
-    const best = bestOf(followers.filter(({ info }) => infoKeyCount(info) > 0));
     const refused = (await this.#isDeadlocked(watched, followers)) ? bestOf(followers) : undefined;
     if (refused !== undefined) {
       const what = 'has failed, and the voters refuse its replicas, which have missed its last epoch';
@@ -181,14 +180,18 @@ export class RestartWatch {
       this.#watched.delete(watched.runId);
       return;
     }
+    const best = bestOf(followers);
+    if (watched.hasAppendOnlyFile || best?.master?.slots.length !== 0) return;
+    if (hasTrait(versionOf(best.info), 'elects-without-slots')) return;
+    const hasKeys = infoKeyCount(best.info) > 0;
+    watched.isUndecided = hasKeys;
+    if (!best.master.flags.includes('fail')) return;
+    // The others may have heard of a first slot that this replica has missed.
     if (
-      watched.hasAppendOnlyFile ||
-      best?.master?.slots.length !== 0 ||
-      hasTrait(versionOf(best.info), 'elects-without-slots')
+      !hasKeys &&
+      (await marksOf(watched.shard.master, best.replica, this.#context.pool)).marks.length === 0
     )
       return;
-    watched.isUndecided = true;
-    if (!best.master.flags.includes('fail')) return;
     await this.#promote(watched, best, 'has failed', (election) => elect(election, this.#context, 'failed'));
     this.#watched.delete(watched.runId);
   }

@@ -1,9 +1,11 @@
 /** A target fails right after it has taken slots, and its replica has missed the packet that says so. */
 import { describe, expect, it } from 'vitest';
 import { until } from '../../helpers/servers/servers.ts';
+import { slotCount } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
+import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
-import { vanish } from './faults.ts';
+import { vanish, whenArrives, world } from './faults.ts';
 import { start } from './four-slots.ts';
 
 simulated();
@@ -106,4 +108,32 @@ describe('A replica on Valkey 8 that has missed the last epoch of the target', (
     });
     expect(heir.role).toBe('replica');
   });
+});
+
+it('A replica without keys takes over if it has missed the first slot of the target', async () => {
+  const { cluster, third, run } = await start({ nodeTimeoutMs: 2000, spares: 2 });
+  const [target, heir] = cluster.spares as [Server, Server];
+  const add = (node: Server, ...flags: string[]) =>
+    startTrib(world(), ['add-node', node.address, third.address, ...flags]).exited;
+  await add(target);
+  await add(heir, '--replica', '--master-id', target.id);
+  await cluster.untilQuiet();
+  missPackets(heir, target);
+  missUpdates(heir);
+  void whenArrives(
+    () => third.core.state.owner(4)?.id === target.id,
+    () => target.cutPower(),
+  );
+  const { code, text } = await run('reshard', '--range=0-4', '--to', target.address, '--yes');
+  expect([code, await keysOf(heir)], text).toEqual([0, 80]);
+});
+
+it('A drained master keeps a slot, and so its vote, until its other migrations have ended', async () => {
+  const { source, run } = await start({ version: 'valkey-9.1' });
+  const counts: number[] = [];
+  const unwatch = world().network.watch((to, packet) => {
+    if (to.localPort === source.port && packet.includes('\nMIGRATESLOTS\r')) counts.push(slotCount(source));
+  });
+  const { code, text } = await run('drain', source.address, '--yes').finally(unwatch);
+  expect([code, counts.length, counts.at(-1)], text).toEqual([0, 3, 1]);
 });
