@@ -7,6 +7,7 @@
  * once more, as migrating. That is a state of move/protocol.ts, from which any later run can go on.
  */
 
+import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import { isFailing } from '../../cluster/merge.ts';
@@ -35,10 +36,11 @@ export async function takeGivenUp(
     .filter(({ seen }) => seen.size > 0);
   if (givers.length === 0 || !hasBug(versionOf(await client.info('server')), 'doubts-slot-owners'))
     return take();
-  const claims: [NodeClient, number[]][] = [];
+  const claims: [NodeClient, readonly number[]][] = [];
   for (const { giver, seen } of givers) {
     const node = context.pool.at(giver);
-    const marked = await givenToOthers(node, taker, seen);
+    // One that is down has given up nothing.
+    const marked = await givenToOthers(node, taker, seen).catch(ifFailed([]));
     if (marked.length === 0) continue;
     await claimAgain(giver, taker, marked, context);
     claims.push([node, marked]);
@@ -49,7 +51,7 @@ export async function takeGivenUp(
 
 /** Without the slots of which it still has keys: clients would see these, and the loss of its claim would delete them. */
 async function givenToOthers(giver: NodeClient, taker: Peer, slots: SlotSet): Promise<number[]> {
-  const lines = await fetchNodes(giver);
+  const lines = await fetchNodes(giver, { timeoutMs: 1000, waitMs: 0 });
   const own = ownLineOf(lines);
   const others = lines.filter((line) => line !== own && line.id !== taker.id);
   const given = [...slots.within(others.flatMap((line) => line.slots))];
@@ -58,7 +60,7 @@ async function givenToOthers(giver: NodeClient, taker: Peer, slots: SlotSet): Pr
   return given.filter((slot) => !filled.has(slot));
 }
 
-async function claimAgain(giver: Peer, taker: Peer, slots: number[], context: Means): Promise<void> {
+async function claimAgain(giver: Peer, taker: Peer, slots: readonly number[], context: Means): Promise<void> {
   const [giving, taking] = [context.pool.at(giver), context.pool.at(taker)];
   // Otherwise it would refuse MIGRATING, and serve the slots without their keys.
   const knowsTaker = (lines: readonly NodeLine[]) => isMaster(lines.find(({ id }) => id === taker.id));
