@@ -13,8 +13,9 @@ import {
   refusal,
 } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import { peerOfLine } from '../../client/peer.ts';
 import { isFailing } from '../../cluster/merge.ts';
-import type { NodeView } from '../../cluster/topology.ts';
+import { lineIn, type NodeView, nodeById } from '../../cluster/topology.ts';
 import { joinLimits, type StepContext, stillWaiting, uninterruptible } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
@@ -121,6 +122,31 @@ async function sendFailover(step: Failover, context: StepContext): Promise<numbe
   throw refusal(node.address, command, reply);
 }
 
+function sendAgain(step: Failover, view: NodeView, context: StepContext): Promise<number> {
+  refuseOtherShard(step, view, context);
+  return sendFailover(step, context);
+}
+
+/** The cluster moves spare replicas to masters that have none. The command would then fail over that shard. Throws a TribError. */
+export function refuseOtherShard(
+  { replica, master }: Failover,
+  view: NodeView,
+  { restarts }: StepContext,
+): void {
+  const present = lineIn(view, lineIn(view, view.id)?.masterId ?? '');
+  const [planned, found] = [master.id, present?.id ?? ''].map((id) => nodeById(restarts.topology, id));
+  if (present === undefined || planned === undefined || found === undefined) return;
+  if ((planned.masterId ?? planned.id) === (found.masterId ?? found.id)) return;
+  const [name, other] = [replica, peerOfLine(present)].map(({ address }) => formatAddress(address));
+  throw new TribError(
+    'unsafe',
+    `${name} was not promoted, because it follows ${other} of another shard now.`,
+    {
+      hint: `The cluster moves spare replicas to masters that have none. See ${advice`trib check`}.`,
+    },
+  );
+}
+
 const afterElection = ` If its shard had a failover within the last four node timeouts, wait that long, then use ${advice`trib resume`}.`;
 const strongerWays: Readonly<Record<FailoverWay, string>> = {
   manual: `${afterElection} To promote the replica without its master, use trib failover with --force; to skip the vote of the other masters too, with --takeover.`,
@@ -172,7 +198,8 @@ async function untilPromoted(step: Failover, firstSentMs: number, context: StepC
     const isDue = isOver && mayRepeat() && !signal.aborted;
     if (isDue) [attempts, attemptAtMs, wasUnlinked] = [attempts + 1, attempt.elapsedMs, false];
     // After the correction by other nodes, start the failover again.
-    if (isDue || (wasMistaken && !isMistaken && !signal.aborted)) sentMs = await sendFailover(step, context);
+    if (isDue || (wasMistaken && !isMistaken && !signal.aborted))
+      sentMs = await sendAgain(step, view, context);
     const reason = whyNotYet(view, master);
     const hasMaster = view.lines.some((line) => line.id === master.id && line.linkState === 'connected');
     willPass = standsAgain && (reason === noVotes || (isUnlinked && hasMaster));

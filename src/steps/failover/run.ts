@@ -13,7 +13,7 @@ import { hasBug } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';
-import { isServing, promote } from './promote.ts';
+import { isServing, promote, refuseOtherShard } from './promote.ts';
 import { untilHeard } from './unheard.ts';
 
 /** A new replica is known everywhere within half a node timeout; MEET speeds this up. */
@@ -23,6 +23,7 @@ export async function failover(step: Failover, context: StepContext): Promise<Ou
   const { replica, way } = step;
   const view = await askNode(context.pool, replica);
   if (isServing(view)) return 'already';
+  refuseOtherShard(step, view, context);
   if (way !== 'takeover') await untilKnownAsReplica(replica, view, context);
   if (way === 'manual' && hasBug(versionFrom(view), 'hands-over-only-writes'))
     await untilWritten(replica, context);

@@ -291,3 +291,21 @@ describe.each(['--force', '--takeover'])('Beside a master that runs, failover %s
     expect([(await force()).code, replica.role]).toEqual([0, 'master']);
   });
 });
+
+describe('A replica that has moved to another shard', () => {
+  simulated();
+
+  it('does not get the second command of its failover', async () => {
+    const { cluster, source, third, run } = await start({ nodeTimeoutMs: 2000 });
+    const replica = cluster.replicasOf(source)[0] as Server;
+    void whenSent(replica, /\nFAILOVER\r/, async () => {
+      // The first attempt times out.
+      const reconnect = cluster.isolate(replica);
+      await world().sleep(5500);
+      await replica.call('CLUSTER', 'REPLICATE', third.id);
+      reconnect();
+    });
+    const { code, text } = await run('failover', replica.address, '--yes');
+    expect([code, third.role, text]).toEqual([5, 'master', expect.stringContaining('of another shard now')]);
+  });
+});
