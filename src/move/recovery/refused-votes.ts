@@ -7,6 +7,8 @@ import { ifFailed } from '../../client/command.ts';
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { NodeRef } from '../../plan/plan.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 
@@ -35,8 +37,18 @@ export async function isRefusedForEpoch(
   );
 }
 
+/** For a replica that knows of no slot of its master. If the voters know of several, it has missed their keys too. Throws a TribError. */
+export async function hasMissedFirstSlot(
+  master: NodeRef,
+  replica: NodeRef,
+  pool: ClientPool,
+): Promise<boolean> {
+  const { marks } = await marksOf(master, replica, pool);
+  return marks.length > 0 && marks.every(({ slots }) => SlotSet.fromRanges(slots).size === 1);
+}
+
 /** The view of the replica, and the lines of those voters that list its master as failed and with slots. Throws a TribError. */
-export async function marksOf(
+async function marksOf(
   master: NodeRef,
   replica: NodeRef,
   pool: ClientPool,
@@ -49,4 +61,10 @@ export async function marksOf(
     .flat()
     .filter(({ id, flags, slots }) => id === master.id && flags.includes('fail') && slots.length > 0);
   return { lines, marks };
+}
+
+/** How often the replica has asked for votes. One whose data is too old never does. Throws a TribError. */
+export async function countVoteRequests(replica: NodeRef, pool: ClientPool): Promise<number> {
+  const info = await pool.at(replica).callOrFail(['CLUSTER', 'INFO'], { timeoutMs: 500 });
+  return infoNumber(parseInfo(String(info)), 'cluster_stats_messages_auth-req_sent') ?? 0;
 }

@@ -24,7 +24,7 @@ import type { MoveContext } from '../context.ts';
 import { historyOf } from '../verdict/judge.ts';
 import { type Election, elect, electAfterRestart } from './force-election.ts';
 import { reclaimSlots } from './reclaim.ts';
-import { isRefusedForEpoch, marksOf } from './refused-votes.ts';
+import { countVoteRequests, hasMissedFirstSlot, isRefusedForEpoch } from './refused-votes.ts';
 
 const pauseMs = 50;
 const answering = { timeoutMs: 500 };
@@ -46,6 +46,8 @@ interface Watched {
   /** It loads its data, or the cluster is about to mark it as failed. Then an election may follow. */
   isUndecided?: boolean;
   isDeposed?: boolean;
+  /** Those of each replica when the master went away. */
+  readonly voteRequests: Map<string, number>;
   /** When to ask why no replica is elected. */
   votesDueMs?: number | undefined;
   look?: Promise<void> | undefined;
@@ -81,6 +83,7 @@ export class RestartWatch {
       runId,
       hasAppendOnlyFile,
       slots: new SlotSet(),
+      voteRequests: new Map(),
     }));
     watched.shard = shard;
     watched.slots.addAll(slots);
@@ -140,6 +143,7 @@ export class RestartWatch {
     watched.isUndecided = false;
     watched.isAway = !Array.isArray(answer) && !(answer instanceof NotNow);
     if (watched.isAway) return this.#whileAway(watched);
+    watched.voteRequests.clear();
     if (((await master.runId()) || watched.runId) === watched.runId) return;
     if (watched.hasAppendOnlyFile) return void this.#watched.delete(watched.runId);
     const [info, followers] = await Promise.all([
@@ -186,11 +190,7 @@ export class RestartWatch {
     const hasKeys = infoKeyCount(best.info) > 0;
     watched.isUndecided = hasKeys;
     if (!best.master.flags.includes('fail')) return;
-    // The others may have heard of a first slot that this replica has missed.
-    if (
-      !hasKeys &&
-      (await marksOf(watched.shard.master, best.replica, this.#context.pool)).marks.length === 0
-    )
+    if (!hasKeys && !(await hasMissedFirstSlot(watched.shard.master, best.replica, this.#context.pool)))
       return;
     await this.#promote(watched, best, 'has failed', (election) => elect(election, this.#context, 'failed'));
     this.#watched.delete(watched.runId);
@@ -199,10 +199,14 @@ export class RestartWatch {
   /** A replica that does not answer would have been elected by now if it could. */
   async #isDeadlocked(watched: Watched, followers: readonly Follower[]): Promise<boolean> {
     const { clock, pool } = this.#context;
-    const isAtRisk = ({ master, info }: Follower): boolean =>
-      master?.flags.includes('fail') === true && hasBug(versionOf(info), 'refuses-outdated-replicas');
     const candidates = followers.filter(isCandidate);
-    if (candidates.length === 0 || !candidates.every(isAtRisk)) {
+    if (!candidates.every(({ info }) => hasBug(versionOf(info), 'refuses-outdated-replicas'))) return false;
+    const hasStood = async ({ replica, master }: Follower): Promise<boolean> => {
+      const count = await countVoteRequests(replica, pool);
+      const before = getOrAdd(watched.voteRequests, replica.id, () => count);
+      return count > before && master?.flags.includes('fail') === true;
+    };
+    if (candidates.length === 0 || (await Promise.all(candidates.map(hasStood))).includes(false)) {
       watched.votesDueMs = undefined;
       return false;
     }

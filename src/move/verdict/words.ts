@@ -147,7 +147,7 @@ export function describeLateElection({ master, replica, slots }: Election): Dama
   return damageOf('unknown', { missing: 0, slots, names: [] }, message, hint);
 }
 
-/** For a master that has won its shard back while no run was watching. */
+/** For a master that has won its shard back before a run could follow its election. */
 export function describeUndoneElection({ master, replica, slots }: Election): Damage {
   const [winner, heir, all] = [nameOfRef(master), nameOfRef(replica), SlotSet.fromRanges(slots)];
   const message = `Writes to ${nameSlots(all)} may be lost: ${heir} had replaced ${winner}, but has followed it again, which undoes the writes in between.`;

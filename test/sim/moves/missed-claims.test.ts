@@ -101,6 +101,13 @@ describe('A replica on Valkey 8 that has missed the last epoch of the target', (
     expect(heir.role).toBe('replica');
   });
 
+  it('stays a replica if it does not stand for election, as when its data is too old', async () => {
+    const { heir } = await missEpoch(true, (_, replica) =>
+      Object.defineProperty(replica.core.host, 'lacksData', { value: true }),
+    );
+    expect(heir.role).toBe('replica');
+  });
+
   it('stays a replica if too few voters answer', async () => {
     const { heir } = await missEpoch(false, async ({ third, target }, replica) => {
       await until(() => replica.core.state.node(target.id)?.failed === true, 'the mark of the failure');
@@ -110,7 +117,7 @@ describe('A replica on Valkey 8 that has missed the last epoch of the target', (
   });
 });
 
-it('A replica without keys takes over if it has missed the first slot of the target', async () => {
+async function missFirstSlot() {
   const { cluster, third, run } = await start({ nodeTimeoutMs: 2000, spares: 2 });
   const [target, heir] = cluster.spares as [Server, Server];
   const add = (node: Server, ...flags: string[]) =>
@@ -120,6 +127,29 @@ it('A replica without keys takes over if it has missed the first slot of the tar
   await cluster.untilQuiet();
   missPackets(heir, target);
   missUpdates(heir);
+  return { target, heir, third, run };
+}
+
+it('A replica without keys does not take over if it has missed several slots of the target', async () => {
+  const { target, heir, third, run } = await missFirstSlot();
+  const failing = whenArrives(
+    () => (third.core.state.node(target.id)?.slots.size ?? 0) > 1,
+    () => target.cutPower(),
+  );
+  const { text } = await run(
+    'reshard',
+    '--range=4-9',
+    '--to',
+    target.address,
+    '--ignore-lagging-replicas',
+    '--yes',
+  );
+  await failing;
+  expect(heir.role, text).toBe('replica');
+});
+
+it('A replica without keys takes over if it has missed the first slot of the target', async () => {
+  const { target, heir, third, run } = await missFirstSlot();
   void whenArrives(
     () => third.core.state.owner(4)?.id === target.id,
     () => target.cutPower(),
