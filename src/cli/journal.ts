@@ -28,6 +28,7 @@ import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { idsOf } from '../plan/steps/step-kind.ts';
 import { sameAddress } from '../protocol/text/addresses.ts';
+import { hasRestarted } from '../protocol/text/history.ts';
 import { unmovedSlots } from './left-of-plan.ts';
 import { removeParts, writeWhole } from './plan-store.ts';
 
@@ -87,7 +88,7 @@ export class Journal {
     const all = this.dir === undefined ? [] : new UnsavedFolder(this.dir).read(systemClock.nowMs());
     return all.some(({ holding: { id, runId } }) => {
       const { role, view } = nodeById(topology, id) ?? {};
-      return ids.includes(id) && role === 'master' && (view?.runId ?? runId) !== runId;
+      return ids.includes(id) && role === 'master' && hasRestarted({ runId }, view);
     });
   }
 

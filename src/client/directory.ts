@@ -3,6 +3,7 @@
 import { getOrAdd, groupBy } from '../core/collections.ts';
 import type { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { replicationIdOf } from '../protocol/text/history.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import type { Commands, Reply } from './command.ts';
@@ -67,7 +68,7 @@ export class Directory {
 
   /** Undefined for a master that does not know yet that it has been replaced: what it has no longer counts. */
   unlessCutOff(info: InfoFields | undefined): InfoFields | undefined {
-    return this.cutOff.has(info?.get('master_replid') ?? '') ? undefined : info;
+    return this.cutOff.has(replicationIdOf(info) ?? '') ? undefined : info;
   }
 
   get hasOverdueRequest(): boolean {

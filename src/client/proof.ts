@@ -3,6 +3,7 @@
 import { TribError } from '../core/errors.ts';
 import { shortId } from '../core/short-id.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { replicationIdOf, runIdOf } from '../protocol/text/history.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
 import { isSentinelInfo } from '../protocol/text/server-replies.ts';
 import { ConnectionLost, ReplyError, refusal } from './command.ts';
@@ -21,7 +22,7 @@ export class OtherServer extends ConnectionLost {
 }
 
 export function describeServer(info: InfoFields): string {
-  return `a ${isSentinelInfo(info) ? 'Sentinel' : 'server'} with run ID ${shortId(info.get('run_id') ?? '')}`;
+  return `a ${isSentinelInfo(info) ? 'Sentinel' : 'server'} with run ID ${shortId(runIdOf(info) ?? '')}`;
 }
 
 export class Proof {
@@ -56,11 +57,11 @@ export class Proof {
     const refused = replies.find((reply) => reply instanceof ReplyError);
     if (refused !== undefined) throw unproven(address, refused);
     const info = parseInfo(replies.join('\n'));
-    const runId = info.get('run_id') ?? '';
+    const runId = runIdOf(info) ?? '';
     connection.runId = runId;
     if (this.accepts(connection)) return;
     if (streams !== undefined) {
-      if (info.get('role') !== 'master' && streams.includes(info.get('master_replid') ?? '')) return;
+      if (info.get('role') !== 'master' && streams.includes(replicationIdOf(info) ?? '')) return;
       throw new OtherServer(address, describeServer(info), 'a replica in sync with this master');
     }
     const nodeId = await askNodeId(connection, timeoutMs);

@@ -3,12 +3,14 @@
  * of an unfinished move, and the only copies, or old copies from a snapshot or a replica that was behind, of which clients may have
  * deleted some since. Only a journal proves which. Without one, trib uses them only if nothing speaks for old copies. Pure.
  */
+
 import { advice } from '../core/advice.ts';
 import { sumOf } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { nameSlots, SlotSet } from '../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { cutOf } from '../protocol/text/history.ts';
 import { hasAppendOnlyFile, type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import { emptyStreamBytes } from './broken-moves.ts';
 
@@ -28,7 +30,7 @@ export function mayHaveLoadedKeys(info: InfoFields): boolean {
 
 /** True if its INFO shows that it was promoted, or has started with keys. */
 export function mayHaveOldData(info: InfoFields): boolean {
-  const isPromoted = (infoNumber(info, 'second_repl_offset') ?? 0) > emptyStreamBytes;
+  const isPromoted = (cutOf(info)?.offset ?? -1) >= emptyStreamBytes;
   return isPromoted || Boolean(infoNumber(info, 'rdb_last_load_keys_loaded'));
 }
 

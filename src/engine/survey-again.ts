@@ -21,6 +21,7 @@ import { withMissedClaims } from '../plan/missed-claims.ts';
 import { nameOfRef, type Plan } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
+import { hasRestarted } from '../protocol/text/history.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
 import { findNodeAt } from '../survey/ask-node.ts';
 import { silenceOf, withCountedKeys } from '../survey/outage.ts';
@@ -61,7 +62,7 @@ function emptiedMasters({ operation, steps }: Plan, approved: Topology, now: Top
     const { role, view } = nodeById(now, before.id) ?? {};
     return role === 'master' &&
       view !== undefined &&
-      view.runId !== before.runId &&
+      hasRestarted(before, view) &&
       view.keyCount < before.keys
       ? `${nameOfRef(before)} has ${counted(view.keyCount, 'key')}, and had ${before.keys} before. Its replicas may still have the others: see ${advice`trib check ${nameOfRef(before)}`}.`
       : [];

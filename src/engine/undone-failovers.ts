@@ -7,6 +7,7 @@ import { nodeById, type Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import type { Succession } from '../plan/follow-failovers.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
+import { isSameRun } from '../protocol/text/history.ts';
 
 export class FailoverUndone extends TribError {
   readonly winner: NodeRef;
@@ -47,7 +48,7 @@ export class SeenFailovers {
       const [loser, winner] = [master, former].map(({ id }) => nodeById(topology, id));
       const { id, former: before } = loser?.view?.replication ?? {};
       const follows = loser?.masterId === former.id && winner?.view?.replication.id === oldStream;
-      const hasFollowed = loser?.view?.runId === runId && id !== newStream && before?.id === oldStream;
+      const hasFollowed = isSameRun({ runId }, loser?.view) && id !== newStream && before?.id === oldStream;
       if (follows || hasFollowed) throw new FailoverUndone(master, former);
     }
   }

@@ -18,6 +18,7 @@ import type { MoveSlots, Shard } from '../plan/plan.ts';
 import type { NodeRef } from '../plan/steps/step-kind.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { hasRestarted } from '../protocol/text/history.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
@@ -90,7 +91,7 @@ export async function refuseRestarted(
 ): Promise<void> {
   for (const end of which) {
     const runId = await ends[end].runId();
-    if (!runId || runId === (ends[`${end}Info`].get('run_id') ?? runId)) continue;
+    if (!hasRestarted(ends[`${end}Info`], { runId })) continue;
     ends.lost.abort();
     throw new EndChanged(`${formatAddress(ends[end].address)} has restarted.`);
   }

@@ -12,6 +12,7 @@ import type { Shard } from '../plan/plan.ts';
 import type { MoveSlots } from '../plan/steps/move-slots.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { runIdOf } from '../protocol/text/history.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import { hasBug } from '../protocol/text/releases.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
@@ -111,7 +112,7 @@ async function moveBetween(
     await auditHandOvers(context, { handOvers });
     const states = unfinishedSlots(step, views);
     for (const slot of states.keys()) unreported.set(slot, unreported.get(slot) ?? 0);
-    const runId = ends.targetInfo.get('run_id') ?? '';
+    const runId = runIdOf(ends.targetInfo) ?? '';
     protectTarget(ends, shards[1], context);
     if (await context.failovers.deposes(step.target, runId))
       throw new EndChanged(`${nameOfRef(step.target)} has failed over.`);
@@ -139,7 +140,7 @@ async function moveBetween(
 function protectTarget({ step, targetInfo }: Ends, shard: Shard, { failovers }: MoveContext): void {
   const hasFile = hasAppendOnlyFile(targetInfo);
   if (!hasFile || hasBug(versionOf(targetInfo), 'refuses-outdated-replicas'))
-    failovers.protect(shard, targetInfo.get('run_id') ?? '', SlotSet.fromRanges(step.slots), hasFile);
+    failovers.protect(shard, runIdOf(targetInfo) ?? '', SlotSet.fromRanges(step.slots), hasFile);
 }
 
 /** Returns the slots that an interruption has left. `hasHeld`: further slots are open between these masters. */

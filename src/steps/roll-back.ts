@@ -30,9 +30,9 @@ import type { NodeRef, Shard } from '../plan/plan.ts';
 import type { RollBack } from '../plan/steps/roll-back.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { readingOf, runIdOf } from '../protocol/text/history.ts';
 import { hasAppendOnlyFile, type InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
-import { readingOf } from '../protocol/text/reading.ts';
 import { replicatesSetSlot } from '../protocol/text/server-replies.ts';
 import { askSettings } from '../survey/ask-settings.ts';
 import {
@@ -143,10 +143,7 @@ async function protect(
   slots: readonly number[],
   { failovers }: MoveContext,
 ): Promise<void> {
-  if (
-    !hasAppendOnlyFile(info) &&
-    (await failovers.protect(shard, info.get('run_id') ?? '', new SlotSet(slots)))
-  )
+  if (!hasAppendOnlyFile(info) && (await failovers.protect(shard, runIdOf(info) ?? '', new SlotSet(slots))))
     throw new EndChanged(`${nameOfRef(shard.master)} has failed over.`);
 }
 

@@ -15,6 +15,7 @@ import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { ifSystemError } from '../core/expected-errors.ts';
 import { type Address, formatAddress, isLoopback, sameAddress } from '../protocol/text/addresses.ts';
+import { runIdOf } from '../protocol/text/history.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
 
 /** A balancer that picks one of three nodes at random stays unnoticed once in 729 times. The proof then still holds. */
@@ -78,7 +79,7 @@ async function leadsElsewhereToo(pool: ClientPool, { address, runId }: NodeView)
   const answers = Array.from({ length: trials }, async (_, trial) => {
     const client = own.whoeverIsAt({ ...address, host: hosts[trial % hosts.length] ?? '' }).lane(trial + 1);
     const reply = await client.call(['INFO', 'server'], { timeoutMs: trialTimeoutMs }).catch(ifFailed(''));
-    return parseInfo(String(reply)).get('run_id') ?? runId;
+    return runIdOf(parseInfo(String(reply))) ?? runId;
   });
   return (await Promise.all(answers).finally(() => own.close())).some((other) => other !== runId);
 }
@@ -136,7 +137,7 @@ export async function findServer(
   const address = { host, port };
   const client = pool.whoeverIsAt(address);
   const info = await client.info(undefined, options);
-  const id = info.get('run_id') ?? '';
+  const id = runIdOf(info) ?? '';
   client.noteRunId(id);
   return { id, address, info };
 }

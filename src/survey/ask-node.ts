@@ -20,6 +20,7 @@ import type { NodeView, Replication, Statistics } from '../cluster/topology.ts';
 import { getOrAdd } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { cutOf, replicationIdOf, runIdOf } from '../protocol/text/history.ts';
 import {
   type InfoFields,
   infoExpiredKeys,
@@ -158,7 +159,7 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
   const asked = [...basics, ...forMigrations, ...(settings ? [...forSettings, usersQuestion] : [])];
   const answers = await askWaiting(client, asked, options);
   const info = parseInfo(answers.slice(2, basics.length).filter(Buffer.isBuffer).join('\n'));
-  client.noteRunId(info.get('run_id'));
+  client.noteRunId(runIdOf(info));
   if (answers[0] instanceof ReplyError) await refuseNonMember(client, answers[0], info);
   const [nodes = noBytes, cluster] = basics.map((command, index) =>
     onlyMembers && index === 1 ? noBytes : bytesOf(address, command, answers[index], info),
@@ -191,7 +192,7 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
     statistics: statisticsIn(clusterInfo, info),
     version: versionText(info),
     brand: versionOf(info).brand,
-    runId: info.get('run_id'),
+    runId: runIdOf(info),
     ...(isBundledNode(info) && { isBundled: true as const }),
     zone: info.get('availability_zone') ?? '',
     settings: settings
@@ -228,16 +229,14 @@ export function votesIn(info: InfoFields): number {
 
 export function replicationIn(info: InfoFields): Replication {
   const [host, port] = [info.get('master_host'), infoNumber(info, 'master_port')];
-  const formerId = info.get('master_replid2');
-  // The first byte that is not part of the former history, or -1.
-  const fork = infoNumber(info, 'second_repl_offset') ?? -1;
+  const cut = cutOf(info);
   return {
     offset: infoNumber(info, info.has('master_link_status') ? 'slave_repl_offset' : 'master_repl_offset'),
     syncing: info.get('master_sync_in_progress') === '1',
     ...(syncingReplicas(info) > 0 && { isCopying: true, copies: syncingReplicas(info) }),
     silentSeconds: infoNumber(info, 'master_last_io_seconds_ago'),
-    id: info.get('master_replid'),
-    former: formerId === undefined || fork < 0 ? undefined : { id: formerId, offset: fork - 1 },
+    id: replicationIdOf(info),
+    former: cut && { id: cut.replicationId, offset: cut.offset },
     source: host === undefined || port === undefined ? undefined : { host, port },
     downSeconds: linkDownSeconds(info),
   };

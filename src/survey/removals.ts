@@ -3,6 +3,7 @@
 import { ifFailed } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { sumOf } from '../core/collections.ts';
+import { isSameRun } from '../protocol/text/history.ts';
 import { commandStats, type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
 
 export interface Removals {
@@ -141,7 +142,7 @@ export function areContinuous(before: InfoFields, after: InfoFields): boolean {
   const calls = callsBetween(before, after);
   const resetsIn = (info: InfoFields): number => commandStats(info).get('config|resetstat')?.calls ?? 0;
   return (
-    before.get('run_id') === after.get('run_id') &&
+    isSameRun(before, after) &&
     (calls.get('info') ?? 0) > 0 &&
     // CONFIG RESETSTAT counts its own call after it has cleared the statistics.
     resetsIn(after) === resetsIn(before) &&

@@ -10,6 +10,7 @@ import { groupBy } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { shortId } from '../core/short-id.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
+import { runIdOf } from '../protocol/text/history.ts';
 import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../protocol/text/info.ts';
 import {
   type InstanceFields,
@@ -184,7 +185,7 @@ async function askSentinel(pool: ClientPool, address: Address, timeoutMs: number
   const serverInfo = parseInfo(textOf(address, ['INFO'], server));
   if (!isSentinelInfo(serverInfo))
     throw new TribError('failed', `${formatAddress(address)} is not a Sentinel.`);
-  client.noteRunId(serverInfo.get('run_id'));
+  client.noteRunId(runIdOf(serverInfo));
   const listed = parseInstances(masters);
   const lists = await client.pipeline(
     listed.flatMap((fields) => {
@@ -204,7 +205,7 @@ async function askSentinel(pool: ClientPool, address: Address, timeoutMs: number
     silence: undefined,
     view: {
       version: versionText(serverInfo),
-      runId: serverInfo.get('run_id') ?? '',
+      runId: runIdOf(serverInfo) ?? '',
       tilt: parseInfo(String(sentinel)).get('sentinel_tilt') === '1',
       masters: listed.map((fields, index) =>
         asAnnounced(masterView(fields, lists[2 * index], lists[2 * index + 1]), fields.get('failover-state')),
@@ -260,7 +261,7 @@ function refuseUnlisted(
   clock: Clock,
 ): void {
   const seen = lastSeen(sentinels, address);
-  if (seen === undefined || seen.runId === info.get('run_id')) return;
+  if (seen === undefined || seen.runId === runIdOf(info)) return;
   // The uptime is the difference of two whole seconds.
   const uptimeMs = ((infoNumber(info, 'uptime_in_seconds') ?? 0) - 1) * 1000;
   if (uptimeMs > seen.agoMs + clock.monotonicMs() - startMs)
@@ -316,12 +317,12 @@ async function askView(
   const ping = replies[serverQuestions.length];
   const sections = serverQuestions.map((question, at) => textOf(address, question, replies[at] ?? null));
   const info = parseInfo(sections.join('\n'));
-  client.noteRunId(info.get('run_id'));
+  client.noteRunId(runIdOf(info));
   check?.(info);
   const isMaster = info.get('role') === 'master';
   const { source, downSeconds, syncing, offset, id, former } = replicationIn(info);
   return {
-    runId: info.get('run_id') ?? '',
+    runId: runIdOf(info) ?? '',
     role: isMaster ? 'master' : 'replica',
     master: source,
     linkUp: isMaster ? undefined : info.get('master_link_status') === 'up',

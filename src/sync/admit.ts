@@ -3,6 +3,7 @@
 import { isLocked, lockSettings } from '../cluster/write-lock.ts';
 import { TribError } from '../core/errors.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
+import { runIdOf } from '../protocol/text/history.ts';
 import { askSettings } from '../survey/ask-settings.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
 import { KeyLister } from '../transfer/live/list-keys.ts';
@@ -111,7 +112,7 @@ async function isInForce(
   if (relation === 'other' || isReleased) return false;
   if (!(await wasUnpausedSince(writes, source))) return true;
   for (const shard of source.shards) {
-    if (!writes.some(({ master }) => master.startsWith(`${shard.info.get('run_id')} `))) continue;
+    if (!writes.some(({ master }) => master.startsWith(`${runIdOf(shard.info)} `))) continue;
     const settings = await askSettings(source.pool.at(shard), lockSettings);
     if (settings !== undefined && !isLocked(settings)) return false;
   }

@@ -3,6 +3,7 @@
 import type { Context } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { runIdOf } from '../protocol/text/history.ts';
 import { lackingDatabases } from '../survey/databases.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
 import { noSuchDatabase } from '../transfer/live/from-db.ts';
@@ -75,8 +76,10 @@ export async function withEnds<T>(
 }
 
 function refuseSame(source: DataSet, target: DataSet): void {
-  const runIds = source.shards.map(({ info }) => info.get('run_id'));
-  const shared = target.shards.find(({ info }) => info.has('run_id') && runIds.includes(info.get('run_id')));
+  const runIds = source.shards.map(({ info }) => runIdOf(info));
+  const shared = target.shards.find(
+    ({ info }) => runIdOf(info) !== undefined && runIds.includes(runIdOf(info)),
+  );
   if (shared === undefined) return;
   throw new TribError(
     'unsafe',

@@ -9,6 +9,7 @@ import { readStream } from '../client/replication-link.ts';
 import { within } from '../core/clock.ts';
 import { type Attempt, growing, poll } from '../core/poll.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
+import { runIdOf } from '../protocol/text/history.ts';
 import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import { type KeyPositions, keyPositionsIn } from '../survey/command-keys.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
@@ -144,7 +145,7 @@ export class Feed {
   }
 
   async #keyPositions(shard: Shard): Promise<KeyPositions> {
-    const runId = shard.info.get('run_id');
+    const runId = runIdOf(shard.info);
     if (this.#commands === undefined || this.#commands.runId !== runId) {
       const [reply] = await this.#source.pool.at(shard).pipeline([['COMMAND']]);
       this.#commands = { runId, positions: keyPositionsIn(reply) };

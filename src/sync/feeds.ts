@@ -6,6 +6,7 @@ import { createBacklog } from '../client/replication-link.ts';
 import { type Attempt, growing, poll } from '../core/poll.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
+import { cutOf } from '../protocol/text/history.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
 import { closedSlots, hasBacklog, type Position, type Shard, slotsInDoubt } from '../transfer/live/shard.ts';
 import { UNKNOWN_DB } from './changes.ts';
@@ -153,7 +154,7 @@ function reasonOf(ended: readonly Feed[], shards: readonly Shard[]): string {
   const idle = shards.find((one) =>
     ended.some((feed) => !feed.shard && hasWrites(one, markOfFeed(feed.state))),
   );
-  if (idle?.info.get('second_repl_offset') === '-1')
+  if (idle !== undefined && cutOf(idle.info) === undefined)
     return `${formatAddress(idle.address)} has freed its unused backlog (repl-backlog-ttl)`;
   const shard = ended.find(({ isLost }) => isLost)?.shard;
   if (shard === undefined)

@@ -1,8 +1,10 @@
 /** Watches the target of a sync: what its masters can hold, and whether they still have what was copied. */
+
 import { NotNow } from '../client/command.ts';
 import type { StepContext } from '../context/context.ts';
 import { readsRdbVersion } from '../protocol/rdb/version.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
+import { cutOf, isSameRun, replicationIdOf, runIdOf } from '../protocol/text/history.ts';
 import { infoKeyCount, infoVolatileKeys } from '../protocol/text/info.ts';
 import { maxPayloadBytes, requestLimitSettings } from '../protocol/text/request-limit.ts';
 import { askSettings } from '../survey/ask-settings.ts';
@@ -130,7 +132,7 @@ export function lossesSince(marks: readonly TargetMark[], shards: readonly Shard
   for (const mark of marks) {
     const slots = SlotSet.fromRanges(mark.slots);
     if (shards.some((shard) => hasWrites(shard, mark))) for (const slot of slots) older.delete(slot);
-    else if (mark.offset > 0 && shards.some(({ info }) => info.get('master_replid2') === mark.id))
+    else if (mark.offset > 0 && shards.some(({ info }) => cutOf(info)?.replicationId === mark.id))
       gone.addAll(slots);
   }
   for (const { info, slots } of shards) if (infoKeyCount(info) === 0) gone.addAll(older.within(slots));
@@ -146,13 +148,13 @@ function slotsOf(marks: readonly TargetMark[]): string {
 }
 
 function markOf(shard: Shard): TargetMark {
-  return { ...shard.position, runId: shard.info.get('run_id') ?? '', slots: closedSlots(shard) };
+  return { ...shard.position, runId: runIdOf(shard.info) ?? '', slots: closedSlots(shard) };
 }
 
 export function hasWrites({ info }: Shard, mark: TargetMark): boolean {
   // A master takes a new replication ID for its first replica.
-  const wasAlwaysMaster = info.get('run_id') === mark.runId && info.get('second_repl_offset') === '-1';
+  const wasAlwaysMaster = isSameRun(mark, info) && cutOf(info) === undefined;
   // Without a backlog the offset stays 0, so an RDB file with that offset can be of any age.
-  const hasCounted = mark.hadBacklog || Number(info.get('second_repl_offset')) > 1;
-  return wasAlwaysMaster || info.get('master_replid') === mark.id || (hasCounted && continues(info, mark));
+  const hasCounted = mark.hadBacklog || (cutOf(info)?.offset ?? 0) > 0;
+  return wasAlwaysMaster || replicationIdOf(info) === mark.id || (hasCounted && continues(info, mark));
 }

@@ -56,6 +56,20 @@ describe('source files', () => {
     ).toEqual([]);
   });
 
+  it('leave run IDs and replication history to protocol/text/history.ts', () => {
+    const fields = /'(?:run_id|master_replid2?|second_repl_offset)'/;
+    const reading = sources.filter(({ name, text }) => !name.startsWith('src/node/') && fields.test(text));
+    expect(reading.map(({ name }) => name)).toEqual(['src/protocol/text/history.ts']);
+    const comparison = /\brunId(?:Of\([^)]*\))? [!=]== (?!undefined)/;
+    const comparing = sources.filter(
+      ({ name, text }) => /^src.(?:move|engine|context|cli)\b/.test(name) && comparison.test(text),
+    );
+    expect(
+      comparing.map(({ name }) => name),
+      'Use isSameRun or hasRestarted',
+    ).toEqual([]);
+  });
+
   it('have at most 450 lines', () => {
     const long = sources.filter(({ text }) => text.split('\n').length > 450);
     expect(long.map(({ name }) => name)).toEqual([]);

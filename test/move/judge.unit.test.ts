@@ -3,14 +3,13 @@ import {
   type Activity,
   type Batch,
   type Found,
-  type History,
-  historyOf,
-  judgeBatch,
   judgeCount,
   judgeKeys,
   type Sighting,
   Survivors,
 } from '../../src/move/verdict/judge.ts';
+import type { ShardChange } from '../../src/protocol/text/history.ts';
+import { changeOf, fateOfWrites } from '../../src/protocol/text/history.ts';
 
 const at = (offset: number, replicationId = 'old') => ({ runId: 'run', replicationId, offset });
 const info = (fields: Record<string, string>) => new Map(Object.entries(fields));
@@ -29,32 +28,45 @@ const restarted = (keys: string, aof = '0') =>
     rdb_last_load_keys_expired: '0',
     aof_enabled: aof,
   });
-const cut: History = { has: 'cut', replicationId: 'old', offset: 100 };
+const cut: ShardChange = { is: 'promoted', cut: { replicationId: 'old', offset: 100 } };
+const silent = { former: undefined };
 
 it.each([
-  ['the same master', former('master', '500'), undefined, { has: 'all' }],
+  ['the same master', former('master', '500'), undefined, { is: 'unchanged' }],
   [
     'one that has got its first replica',
     info({ run_id: 'run', master_replid: 'new' }),
     undefined,
-    { has: 'all' },
+    { is: 'unchanged' },
   ],
-  ['a promoted replica', promoted, undefined, cut],
-  ['one whose master has handed over', promoted, former('slave', '100'), { has: 'all' }],
-  ['one whose master has written more', promoted, former('slave', '150'), cut],
-  ['one whose master can still write', promoted, former('master', '100'), cut],
-  ['the same master after a failback', new Map([...promoted, ['run_id', 'run']]), undefined, cut],
-  ['a master that has loaded a snapshot', restarted('5'), undefined, { has: 'unknown' }],
-  ['one that has started without data', restarted('0'), undefined, { has: 'empty' }],
+  ['a promoted replica', promoted, silent, cut],
   [
-    'one that is still loading',
-    new Map([...restarted('0'), ['loading', '1']]),
-    undefined,
-    { has: 'unknown' },
+    'one whose master has handed over',
+    promoted,
+    { former: former('slave', '100') },
+    { is: 'failed over as planned' },
   ],
-  ['one that has loaded an append only file', restarted('0', '1'), undefined, { has: 'unknown' }],
-])('knows how much %s has kept', (_, master, before, history) => {
-  expect(historyOf(at(0), master, before)).toEqual(history);
+  ['one whose master has written more', promoted, { former: former('slave', '150') }, cut],
+  ['one whose master can still write', promoted, { former: former('master', '100') }, cut],
+  ['one that has restarted since', restarted('5'), silent, { is: 'changed more than once' }],
+  [
+    'the same master after a failback',
+    new Map([...promoted, ['run_id', 'run']]),
+    undefined,
+    { ...cut, is: 'changed more than once' },
+  ],
+  ['a master that has loaded a snapshot', promoted, undefined, { ...cut, is: 'restarted' }],
+  ['one whose snapshot has no offset', restarted('5'), undefined, { is: 'restarted without history' }],
+  ['one that has started without data', restarted('0'), undefined, { is: 'restarted empty' }],
+  ['one that is still loading', new Map([...restarted('0'), ['loading', '1']]), undefined, { is: 'gone' }],
+  [
+    'one that has loaded an append only file',
+    restarted('0', '1'),
+    undefined,
+    { is: 'restarted without history' },
+  ],
+])('knows how much %s has kept', (_, master, replaced, change) => {
+  expect(changeOf(at(0), master, replaced)).toEqual(change);
 });
 
 it.each([
@@ -66,7 +78,7 @@ it.each([
   ['is of another stream, before the cut', at(10, 'other'), at(20, 'other'), 'unknown'],
   ['is of another stream, beyond the cut', at(110, 'other'), at(120, 'other'), 'unknown'],
 ])('judges a batch that %s', (_, from, to, fate) => {
-  expect(judgeBatch({ from, to }, cut)).toBe(fate);
+  expect(fateOfWrites({ from, to }, cut)).toBe(fate);
 });
 
 const idle: Activity = { mayHaveRemoved: false, hasWrites: false, sinceFailure: 'nothing' };

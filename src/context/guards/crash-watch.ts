@@ -2,6 +2,7 @@
  * Stops an operation whose commands may crash servers. If a master dies while it serves trib and its successor does too,
  * a third attempt could take the last copy of the shard with it.
  */
+
 import { ifFailed, ReplyError } from '../../client/command.ts';
 import { isRefused } from '../../client/dial.ts';
 import type { NodeClient } from '../../client/node-client.ts';
@@ -10,6 +11,7 @@ import type { Clock } from '../../core/clock.ts';
 import { getOrAdd } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { cutOf, isSameRun, replicationIdOf } from '../../protocol/text/history.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
 
@@ -83,7 +85,7 @@ export class CrashWatch {
 
 /** True for a promoted replica of the former master, and for that master after a restart. */
 function succeeds(client: NodeClient, info: InfoFields, former: Process): boolean {
-  if (info.get('master_replid2') === (former.info.get('master_replid') ?? '')) return true;
+  if (cutOf(info)?.replicationId === (replicationIdOf(former.info) ?? '')) return true;
   // Outside a cluster, the ID of a server is its run ID.
   const isSingle = former.client.id === former.runId;
   return isSingle ? sameAddress(client.address, former.client.address) : client.id === former.client.id;
@@ -93,7 +95,7 @@ function succeeds(client: NodeClient, info: InfoFields, former: Process): boolea
 async function stateOf({ client, runId }: Process): Promise<'runs' | 'ended' | 'silent'> {
   try {
     const [reply] = await client.pipeline([['INFO', 'server']], probe);
-    return reply instanceof ReplyError || parseInfo(String(reply)).get('run_id') === runId ? 'runs' : 'ended';
+    return reply instanceof ReplyError || isSameRun({ runId }, parseInfo(String(reply))) ? 'runs' : 'ended';
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
     return error instanceof OtherServer || isRefused(error) ? 'ended' : 'silent';

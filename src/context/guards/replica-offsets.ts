@@ -2,11 +2,13 @@
  * Finds out how much of a master's writes its replicas have. Asks the replicas themselves: they acknowledge to their
  * master only once a second, and WAIT covers only the writes of its own connection.
  */
+
 import { ifFailed } from '../../client/command.ts';
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { within } from '../../core/clock.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import { replicationIdOf, replicationIdsOf } from '../../protocol/text/history.ts';
 import { type InfoFields, infoNumber, replicaLinks } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 
@@ -74,9 +76,9 @@ export class ReplicaOffsets {
 }
 
 function appliedBy(replica: InfoFields, master: InfoFields): number | undefined {
-  const history = replica.get('master_replid');
-  if (history === master.get('master_replid')) return infoNumber(replica, 'slave_repl_offset');
-  return history === master.get('master_replid2') ? -1 : undefined;
+  const history = replicationIdOf(replica);
+  if (history === replicationIdOf(master)) return infoNumber(replica, 'slave_repl_offset');
+  return replicationIdsOf(master).includes(history ?? '') ? -1 : undefined;
 }
 
 /** For replicas that trib cannot reach. The master may list one under another of its IP addresses. */

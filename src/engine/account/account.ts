@@ -21,6 +21,7 @@ import type { Damage, Holding } from '../../move/journal/records.ts';
 import type { Account } from '../../plan/reports.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { isSameRun } from '../../protocol/text/history.ts';
 import { areContinuous, callsBetween } from '../../survey/removals.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { type Facts, type Flow, isWritten } from '../preflight/facts.ts';
@@ -287,7 +288,7 @@ async function findFailures({ flows, guards, recount }: Ended): Promise<Failure[
     const name = formatAddress(guard.address);
     const now = await recount.infoAt(guard);
     const before = flows.find(({ target }) => target.name === name)?.target.info ?? now;
-    const isSameProcess = now?.get('run_id') === before?.get('run_id');
+    const isSameProcess = isSameRun(before, now);
     if (now?.get('role') === 'master')
       return isSameProcess ? [] : [{ name, batches: [{ database: 0, keys: undefined }], isGone: false }];
     const topology = await recount.topology();

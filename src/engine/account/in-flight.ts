@@ -1,4 +1,5 @@
 /** Looks for the keys that no replica was known to have when their master failed. Only reads. */
+
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
@@ -8,7 +9,8 @@ import { counted } from '../../core/counted.ts';
 import { poll } from '../../core/poll.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
+import { cutOf, hasNothingBeyond } from '../../protocol/text/history.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
 import { keyName } from '../../steps/import-keys/migrator.ts';
 import { routerOf } from '../../survey/key-router.ts';
 
@@ -24,16 +26,14 @@ export function batchesAtRisk(
   former: InfoFields | undefined,
   masters: readonly InfoFields[],
 ): KeyBatch[] {
-  const { batches, replicationId } = guard.inFlight;
-  const continues = (info: InfoFields | undefined): boolean => info?.get('master_replid2') === replicationId;
-  // The replication offset at which the successor was promoted.
-  const end = infoNumber(masters.find(continues) ?? new Map(), 'second_repl_offset') ?? 0;
-  // After a manual failover the former master has nothing beyond that, or it continues the same stream.
-  const isSameStream = former?.get('master_replid') === replicationId;
-  const formerEnd = (isSameStream ? former && infoNumber(former, 'master_repl_offset') : undefined) ?? end;
-  if (continues(former) || formerEnd < end) return [];
+  const { batches, replicationId = '' } = guard.inFlight;
+  const cut = masters.map(cutOf).find((one) => one?.replicationId === replicationId) ?? {
+    replicationId,
+    offset: -1,
+  };
+  if (former !== undefined && hasNothingBeyond(cut, former)) return [];
   const unnamed = guard.wasUnreplicated ? [{ database: 0, keys: undefined }] : [];
-  return [...unnamed, ...batches.filter(({ offset = end }) => offset >= end)];
+  return [...unnamed, ...batches.filter(({ offset }) => offset === undefined || offset > cut.offset)];
 }
 
 /** Names the keys that the cluster does not have. Leaves out those whose masters do not answer. */

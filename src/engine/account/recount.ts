@@ -12,6 +12,7 @@ import { masterNow, shardsIn } from '../../plan/shards.ts';
 import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { hasRestarted } from '../../protocol/text/history.ts';
 import { type InfoFields, infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
 import { askInfo } from '../../survey/removals.ts';
@@ -180,9 +181,8 @@ export class Recount {
     const info = await this.infoAt(server);
     const self = info?.get('role') === 'master' ? server : undefined;
     // A master without slots returns as a master, also beside its successor.
-    const runId = nodeById(topology, id)?.view?.runId;
-    const isSameRun = runId === undefined || runId === info?.get('run_id');
-    if (self !== undefined && isSameRun && !this.pool.directory.replaced.has(id)) return self;
+    const isRestarted = hasRestarted(nodeById(topology, id)?.view, info);
+    if (self !== undefined && !isRestarted && !this.pool.directory.replaced.has(id)) return self;
     const replicas = topology.nodes.filter(({ masterId }) => masterId === id);
     const master = { id, address, busPort: 0 };
     const successor = masterNow(master, await this.topology(), [...shardsIn(plan), { master, replicas }]);

@@ -2,8 +2,8 @@
 
 import { nodeById } from '../../cluster/topology.ts';
 import type { Damage, Holding } from '../../move/journal/records.ts';
-import { hasRestarted } from '../../move/verdict/restarts.ts';
 import { describeRestart, describeSilence } from '../../move/verdict/words.ts';
+import { hasRestarted } from '../../protocol/text/history.ts';
 import { infoKeyCount } from '../../protocol/text/info.ts';
 import { askInfo } from '../../survey/removals.ts';
 import type { Recount } from './recount.ts';

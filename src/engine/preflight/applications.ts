@@ -1,9 +1,11 @@
 /** Checks that applications find their functions and ACL users where their keys go. Pure. */
+
 import { compareUsers, losesAllChannels, refusesLogins } from '../../cluster/acl-users.ts';
 import { nodeById } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
 import { type Plan, refTo, type Step } from '../../plan/plan.ts';
+import { runIdOf } from '../../protocol/text/history.ts';
 import { canRewrite } from '../../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
 import { type Facts, type Flow, hasSource, type Server, type WithSource } from './facts.ts';
@@ -30,7 +32,7 @@ export function withLibraries(facts: Facts): Plan {
     for (const name of libraries) planned.add(target.id + name);
     if (libraries.length === 0) return [];
     const isExternal = way === 'import';
-    const sourceId = source.id || source.info.get('run_id');
+    const sourceId = source.id || runIdOf(source.info);
     return [
       {
         kind: 'copy-libraries',

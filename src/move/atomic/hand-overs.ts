@@ -9,6 +9,7 @@ import { warning } from '../../context/events.ts';
 import { filterAsync } from '../../core/collections.ts';
 import type { MoveSlots, NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { isSameRun } from '../../protocol/text/history.ts';
 import { type NodeLine, parseNodes } from '../../protocol/text/nodes.ts';
 import {
   hasLostSlotsAfterFailure,
@@ -132,7 +133,7 @@ async function judgeWrites(handOver: HandOver, giver: Side, context: MoveContext
   const client = context.pool.at(source);
   const info = await askInfo(client, answering.timeoutMs);
   if (info === undefined) return 'source is silent';
-  if (info.get('run_id') !== source.runId) return 'harmless';
+  if (!isSameRun(source, info)) return 'harmless';
   const { hasWrites } = await askWrites(client, source.counters, info);
   return hasWrites ? describeLateHandOver(handOver, giver.task !== undefined) : 'harmless';
 }

@@ -8,6 +8,7 @@ import { ifFailed } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { TribError } from '../../core/errors.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { hasRestarted } from '../../protocol/text/history.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import { hasEndedPause, migrationLists } from '../../protocol/text/server-replies.ts';
 import { isStuck, parseMigrations, type SlotMigration } from '../../protocol/text/slot-migrations.ts';
@@ -46,9 +47,9 @@ export function watchSource(
       .at(step.source, 'restart')
       .pipeline(questions, answering)
       .catch(ifFailed([]));
-    const runId = parseInfo(String(info)).get('run_id');
+
     const task = parseMigrations('redis', Array.isArray(list) ? list : []).find((one) => one.id === id);
-    if (runId !== undefined && runId !== sourceInfo.get('run_id'))
+    if (hasRestarted(sourceInfo, parseInfo(String(info))))
       obstacle = new EndChanged(`${nameOfRef(step.source)} has restarted.`);
     else if (task !== undefined && isStuck(task) && hasEndedPause(task.message))
       obstacle = stalledHandOver(ends, slots);

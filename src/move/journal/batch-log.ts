@@ -7,6 +7,7 @@ import { type Command, type Reply, ReplyError } from '../../client/command.ts';
 import type { BatchWatcher } from '../../context/guards/target-guard.ts';
 import { Semaphore } from '../../core/semaphore.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { isIntact } from '../../protocol/text/history.ts';
 import { isRedirection } from '../../protocol/text/server-replies.ts';
 import { transferToleranceMs } from '../../transfer/copy-difference.ts';
 import type { SlotKeys } from '../../transfer/keys-differ.ts';
@@ -17,7 +18,6 @@ import type { MoveContext } from '../context.ts';
 import { EndChanged, type Running } from '../ends.ts';
 import type { BatchKeeper, SendBatches, SentBatches } from '../migrate/drain-ends.ts';
 import { saveTarget } from '../recovery/save-target.ts';
-import { isIntact } from '../verdict/judge.ts';
 import type { BatchRecord, Begun, Contents, KeyCopy } from './batches.ts';
 import type { Leg } from './records.ts';
 

@@ -1,7 +1,7 @@
 /** Defines the records of the batches that a leg sends with MIGRATE, and reads them. */
 import * as v from 'valibot';
 import { tryParseJson } from '../../core/schema.ts';
-import type { Reading } from '../../protocol/text/reading.ts';
+import type { Reading } from '../../protocol/text/history.ts';
 import type { Batch, JournalKey } from '../verdict/judge.ts';
 import type { RecordStore } from './record-file.ts';
 import { type Leg, readingSchema } from './records.ts';

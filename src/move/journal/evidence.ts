@@ -8,8 +8,9 @@ import { renameFile } from '../../core/platform/files.ts';
 import { Semaphore } from '../../core/semaphore.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { ShardChange } from '../../protocol/text/history.ts';
+import { isSameRun } from '../../protocol/text/history.ts';
 import type { Evident } from '../verdict/doubts.ts';
-import type { History } from '../verdict/judge.ts';
 import type { BatchRecord } from './batches.ts';
 import type { EvidenceFolder, LeftEvidence } from './folder.ts';
 import { RecordFile, type RecordStore, RecordsInMemory } from './record-file.ts';
@@ -40,7 +41,7 @@ export class Evidence extends JournalState {
   /** For each failure. They must be found before any key is put back. */
   readonly survivors = new Map<string, Evident>();
   /** What targets had after a restart, by their new replication ID. A replica that copies one and is promoted no longer shows that. */
-  readonly restarts = new Map<string, History>();
+  readonly restarts = new Map<string, ShardChange>();
   /** The IDs of the legs whose lost keys this run may put back: its own, and those of the steps that say so. */
   readonly restorable = new Set<string>();
   /** What this run has found, but has left to `trib resume`, by the ID of each leg. It is not written. */
@@ -147,7 +148,7 @@ export class Evidence extends JournalState {
     const begun = holdings.flatMap((holding) => {
       const { runId, statistics = holding.statistics } =
         this.holdings.find(({ id }) => id === holding.id) ?? holding;
-      return runId === holding.runId ? { ...holding, statistics } : [];
+      return isSameRun({ runId }, holding) ? { ...holding, statistics } : [];
     });
     this.setHoldings(begun);
   }

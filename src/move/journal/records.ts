@@ -5,7 +5,7 @@ import type { Statistics } from '../../cluster/topology.ts';
 import { fieldSchemas } from '../../plan/field-schemas.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import type { Reading } from '../../protocol/text/reading.ts';
+import type { Reading } from '../../protocol/text/history.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
 
 /** One run of a server. */

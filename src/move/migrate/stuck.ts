@@ -5,7 +5,7 @@ import { inMessage } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { infoNumber } from '../../protocol/text/info.ts';
+import { cutOf, hasRestarted } from '../../protocol/text/history.ts';
 import {
   differOnTwoNodes,
   type KeysDiffer,
@@ -50,15 +50,11 @@ function keysDiffer(
   stuck: readonly SlotKeys[],
   legs: readonly Leg[],
 ): KeysDiffer {
-  const hasRestarted = legs.some(
-    (leg) =>
-      leg.source.id === source.id && leg.source.runId !== (sourceInfo.get('run_id') ?? leg.source.runId),
-  );
+  const isRestarted = legs.some((leg) => leg.source.id === source.id && hasRestarted(leg.source, sourceInfo));
   // Without a journal, only its replication history shows that the source has replaced another master.
-  const isSuccessor =
-    step.formerIds !== undefined || (infoNumber(sourceInfo, 'second_repl_offset') ?? -1) >= 0;
+  const isSuccessor = step.formerIds !== undefined || cutOf(sourceInfo) !== undefined;
   const hasFailedInReturn = legs.some((leg) => leg.isReturn === true && leg.isContinued === true);
-  const mayReplace = !isSuccessor && !hasRestarted && !hasFailedInReturn;
+  const mayReplace = !isSuccessor && !isRestarted && !hasFailedInReturn;
   const database = String(stuck[0]?.database ?? 0);
   const onSource = (...words: string[]): string =>
     inMessage(redisCli(source, ...(database === '0' ? [] : ['-n', database]), ...words));

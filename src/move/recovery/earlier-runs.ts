@@ -13,6 +13,7 @@ import { stepsOf } from '../../plan/steps/kinds.ts';
 import type { DeleteOldCopies, PutBack } from '../../plan/steps/recovery.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { isSameRun } from '../../protocol/text/history.ts';
 import { Evidence } from '../journal/evidence.ts';
 import type { LeftEvidence } from '../journal/folder.ts';
 import { folderOf, leftEvidence } from '../journal/open.ts';
@@ -125,7 +126,7 @@ export function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology)
   const stands = ({ id, runId, replicationId }: Witness): boolean => {
     const { role, view } = nodeById(topology, id) ?? {};
     const isSameStream = view?.replication.id === replicationId || view?.replication.former === undefined;
-    return role === 'master' && view?.runId === runId && isSameStream;
+    return role === 'master' && isSameRun({ runId }, view) && isSameStream;
   };
   return (
     slotsOf(left).within(slotsOfPlan(plan).ranges()).size > 0 &&

@@ -6,10 +6,11 @@ import { type TribEvent, warning } from '../../context/events.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { keepsAllWrites } from '../../protocol/text/history.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
 import type { Running } from '../ends.ts';
-import { askHistory } from '../verdict/scene.ts';
+import { askChange } from '../verdict/scene.ts';
 
 /** `reopened`: slots that were not migrating on the owner, as after its failover on Redis. Throws a TribError. */
 export async function warnOfHiddenKeys(
@@ -36,7 +37,7 @@ export async function warnOfOldCopies(
   const leg = context.evidence
     .legsOf(new SlotSet(open))
     .findLast((one) => idsOf([one.source, ...one.sourceReplicas]).includes(source.id));
-  if (leg === undefined || (await askHistory(leg.source, source, sourceInfo, context)).has === 'all') return;
+  if (leg === undefined || keepsAllWrites(await askChange(leg.source, source, sourceInfo, context))) return;
   context.emit(oldCopiesWarning(source.address, open));
 }
 

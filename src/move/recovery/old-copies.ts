@@ -16,6 +16,7 @@ import { retry } from '../../core/poll.ts';
 import type { DeleteOldCopies } from '../../plan/steps/recovery.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { isIntact, isSameRun } from '../../protocol/text/history.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { fetchOwnNode, isMaster } from '../../survey/cluster-nodes.ts';
@@ -30,7 +31,6 @@ import type { Leg } from '../journal/records.ts';
 import { deleteImported } from '../migrate/settle-copies.ts';
 import { setSlots, setStable } from '../protocol.ts';
 import { byShards, mastersOf } from '../verdict/audit.ts';
-import { isIntact } from '../verdict/judge.ts';
 import { SetAside } from './set-aside.ts';
 
 const keysAtOnce = 500;
@@ -88,7 +88,7 @@ export async function findOldCopies(
       owner?.view === undefined
     )
       continue;
-    const ofEarlierSource = legs.filter((leg) => leg.source.runId !== holder.view?.runId);
+    const ofEarlierSource = legs.filter((leg) => !isSameRun(leg.source, holder.view));
     const info = ofEarlierSource.length > 0 ? await askInfo(pool.at(target)) : undefined;
     const earlier = ofEarlierSource.filter((leg) => hasKeptAll(leg, info, evidence));
     const moved = free.within(earlier.flatMap((leg) => evidence.stateOf(leg).slots.ranges()));

@@ -4,6 +4,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { type HiddenKeys, mayHaveLoadedKeys, mayHaveOldData } from '../../cluster/old-copies.ts';
 import { inChunks, sumOf } from '../../core/collections.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { cutOf, isSameRun, replicationIdOf } from '../../protocol/text/history.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { commandStats } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
@@ -55,8 +56,8 @@ export async function findPossibleCopies(
 
 /** A target that is replaced before it has a slot returns as a master, with the keys that it had then. */
 function hasReplaced(owner: Master, holder: Master): boolean {
-  const stream = holder.info.get('master_replid');
-  return stream !== undefined && stream === owner.info.get('master_replid2');
+  const stream = replicationIdOf(holder.info);
+  return stream !== undefined && stream === cutOf(owner.info)?.replicationId;
 }
 
 /** The commands since the start of a server that can have put a key into a slot of another master. 0 if it does not tell. */
@@ -73,7 +74,7 @@ function isWatched({ own, info }: Master, leg: Leg): boolean {
       : leg.isContinued === true
         ? []
         : [leg.target, ...leg.targetReplicas];
-  return witnesses.some(({ id, runId }) => id === own.id && runId === info.get('run_id'));
+  return witnesses.some((node) => node.id === own.id && isSameRun(node, info));
 }
 
 /** Then the shard of the target has split, and the holder has replicated its keys from their owner. */

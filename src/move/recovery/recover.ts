@@ -11,7 +11,7 @@ import type { MoveSlots } from '../../plan/steps/move-slots.ts';
 import { idsOf, nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { infoNumber } from '../../protocol/text/info.ts';
+import { cutOf } from '../../protocol/text/history.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
@@ -150,7 +150,7 @@ function formerTargets(
     .map((shard) => idsOf(nodesOfShard(shard)))
     .filter((ids) => ids.includes(step.source.id))
     .flat();
-  const isPromoted = (infoNumber(targetInfo, 'second_repl_offset') ?? -1) >= 0;
+  const isPromoted = cutOf(targetInfo) !== undefined;
   const isOfTarget = (line: NodeLine): boolean =>
     !ofSource.includes(line.id) && (isPromoted || !isOfOtherShard(line, step.target.id, plan));
   return formerMasters(step, lines).filter(isOfTarget);

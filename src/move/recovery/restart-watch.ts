@@ -13,15 +13,20 @@ import { getOrAdd, minBy } from '../../core/collections.ts';
 import { poll } from '../../core/poll.ts';
 import { type NodeRef, nameOfRef, type Shard } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import {
+  changeOf,
+  hasRestarted,
+  hasStartedEmpty,
+  isSameRun,
+  readingOf,
+} from '../../protocol/text/history.ts';
 import { type InfoFields, infoKeyCount } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { readingOf } from '../../protocol/text/reading.ts';
 import { hasBug, hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchNodes, ownLineOf } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
-import { historyOf } from '../verdict/judge.ts';
 import { type Election, elect, electAfterRestart } from './force-election.ts';
 import { reclaimSlots } from './reclaim.ts';
 import { countVoteRequests, hasMissedFirstSlot, isRefusedForEpoch } from './refused-votes.ts';
@@ -93,7 +98,7 @@ export class RestartWatch {
   /** Resolves with true if a replica has just been elected, because this is a later run of the master. */
   async deposes(master: NodeRef, runId: string): Promise<boolean> {
     const earlier = [...this.#watched.values()].filter(
-      (watched) => watched.shard.master.id === master.id && watched.runId !== runId,
+      (watched) => watched.shard.master.id === master.id && !isSameRun(watched, { runId }),
     );
     // A look that is under way may have begun before the master was back.
     await Promise.all(earlier.map(({ look }) => look));
@@ -144,7 +149,7 @@ export class RestartWatch {
     watched.isAway = !Array.isArray(answer) && !(answer instanceof NotNow);
     if (watched.isAway) return this.#whileAway(watched);
     watched.voteRequests.clear();
-    if (((await master.runId()) || watched.runId) === watched.runId) return;
+    if (!hasRestarted(watched, { runId: await master.runId() })) return;
     if (watched.hasAppendOnlyFile) return void this.#watched.delete(watched.runId);
     const [info, followers] = await Promise.all([
       master.info('default', answering),
@@ -156,7 +161,7 @@ export class RestartWatch {
     this.#context.evidence.returnedIds.add(watched.shard.master.id);
     this.#context.evidence.restarts.set(
       reading.replicationId,
-      historyOf({ ...reading, runId: watched.runId }, info),
+      changeOf({ ...reading, runId: watched.runId }, info),
     );
     const isBlank = await hasStartedBlank(master, info);
     const best = bestOf(
@@ -262,19 +267,18 @@ export class RestartWatch {
 /** After a clean restart, a master can be ahead of its replica. Only the offset of its snapshot tells, and Redis 6 does not show that. */
 function isAhead({ info }: Follower, master: InfoFields): boolean {
   const reading = readingOf(info);
-  const history = historyOf(reading, master);
+  const change = changeOf(reading, master);
   return (
-    history.has === 'cut' &&
-    history.replicationId === reading.replicationId &&
-    history.offset < reading.offset
+    change.cut !== undefined &&
+    change.cut.replicationId === reading.replicationId &&
+    change.cut.offset < reading.offset
   );
 }
 
 /** True if it has loaded no snapshot. An empty one can be newer than the replica, so Redis 6 must keep none. */
 async function hasStartedBlank(master: NodeClient, info: InfoFields): Promise<boolean> {
   if (info.get('role') !== 'master' || infoKeyCount(info) > 0) return false;
-  if (info.has('rdb_last_load_keys_loaded'))
-    return historyOf({ ...readingOf(info), runId: '' }, info).has === 'empty';
+  if (info.has('rdb_last_load_keys_loaded')) return hasStartedEmpty(info);
   return (await askSettings(master, ['save']))?.get('save') === '';
 }
 

@@ -13,6 +13,7 @@ import { type NodeRef, nameOfRef, skipsSave } from '../../plan/plan.ts';
 import type { DeleteOldCopies, PutBack } from '../../plan/steps/recovery.ts';
 import { distinctNodes } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { isIntact, isSameRun } from '../../protocol/text/history.ts';
 import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
 import { fetchNodes, fetchOwnNode, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { survey } from '../../survey/survey.ts';
@@ -21,7 +22,6 @@ import type { MoveContext } from '../context.ts';
 import { EndChanged } from '../ends.ts';
 import { type Holding, type Leg, membersOf } from '../journal/records.ts';
 import { auditMoves, failedLegs } from '../verdict/audit.ts';
-import { isIntact } from '../verdict/judge.ts';
 import { auditLostClaims } from '../verdict/lost-claims.ts';
 import { auditRestarts, holdingInInfo } from '../verdict/restarts.ts';
 import { auditElections } from '../verdict/undone-elections.ts';
@@ -219,10 +219,10 @@ async function oldCopiesOf(context: MoveContext, unjudged: readonly Leg[]): Prom
   const { evidence, pool, failovers } = context;
   const legs = evidence.allLegs;
   const hasFailed = async (source: NodeRef): Promise<boolean> => {
-    const runId = (await pool.at(source).info('server', answering).catch(ifFailed(undefined)))?.get('run_id');
+    const info = await pool.at(source).info('server', answering).catch(ifFailed(undefined));
     return legs.some(
       (leg) =>
-        (leg.source.id === source.id && leg.source.runId !== (runId ?? '')) ||
+        (leg.source.id === source.id && !isSameRun(leg.source, info)) ||
         leg.sourceReplicas.some(({ id }) => id === source.id),
     );
   };

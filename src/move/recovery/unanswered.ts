@@ -6,6 +6,7 @@ import type { Context } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { isSameRun } from '../../protocol/text/history.ts';
 import { isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
 import { askInfo, askWrites, transfersOf } from '../../survey/removals.ts';
 import { readBatches } from '../journal/batches.ts';
@@ -48,7 +49,7 @@ async function unansweredSlots(leg: Leg, evidence: Evidence): Promise<number[]> 
 /** False if the statistics of the source show no failed MIGRATE, or no removal of a key, since the leg began. */
 async function mayHaveRevived({ source }: Leg, topology: Topology, { pool }: Context): Promise<boolean> {
   const node = nodeById(topology, source.id);
-  if (node?.view?.runId !== source.runId) return true;
+  if (node === undefined || !isSameRun(source, node.view)) return true;
   const info = await askInfo(pool.at(node));
   if (info === undefined) return true;
   // Redis 6 and the bundled node do not count an IOERR as a failed call.

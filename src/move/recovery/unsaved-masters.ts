@@ -11,6 +11,7 @@ import { type Plan, skipsSave } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { idsOf, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { isSameRun } from '../../protocol/text/history.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { Holding } from '../journal/records.ts';
@@ -115,7 +116,7 @@ export class UnsavedMasters {
     const master = masterOf(holding, topology);
     if (master === undefined) return;
     if (mustSave) this.#evidence.earlierTargets.push(refTo(master));
-    if (master.view?.runId === holding.runId || reported.length > 0) return;
+    if (isSameRun(holding, master.view) || reported.length > 0) return;
     const ofLatest = await this.#missingOfLatest(unsaved, master);
     const ofAll = hasAll(master, holding.slots) ? holding.keys - (master.view?.keyCount ?? 0) : 0;
     const missing = Math.max(ofLatest, ofAll);

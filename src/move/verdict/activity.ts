@@ -2,11 +2,13 @@
 
 import type { Context } from '../../context/context.ts';
 import { within } from '../../core/clock.ts';
+import type { ShardChange } from '../../protocol/text/history.ts';
+import { isIntact, isSameRun, replicationIdsOf } from '../../protocol/text/history.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { askInfo, askWrites } from '../../survey/removals.ts';
 import type { Masters } from '../journal/leg.ts';
 import type { Leg, Witness } from '../journal/records.ts';
-import { type Activity, type History, isIntact } from './judge.ts';
+import type { Activity } from './judge.ts';
 
 /** An atomic migration arrives as ordinary commands. These would count as removals. */
 const ofAtomicImports = ['pexpireat', 'hpexpireat', 'hsetex', 'xgroup', 'xsetid', 'xclaim'];
@@ -20,7 +22,7 @@ type Asking = Pick<Context, 'pool' | 'clock'>;
 interface Failure {
   readonly leg: Leg;
   readonly masters: Masters;
-  readonly shown: { readonly history: History; readonly isCopyOfRestarted: boolean };
+  readonly shown: { readonly change: ShardChange; readonly isCopyOfRestarted: boolean };
 }
 
 /** The statistics of a replica include the writes of its master. Those of a server that has restarted begin at 0. */
@@ -28,22 +30,19 @@ export async function askActivity(failure: Failure, context: Asking): Promise<Ac
   const { leg, masters, shown } = failure;
   const { source, target, isGone } = masters;
   const [sourceInfo, info] = await Promise.all([askInfo(source), isGone ? undefined : askInfo(target)]);
-  const before = [leg.target, ...leg.targetReplicas].find(
-    ({ runId }) => runId === (info?.get('run_id') ?? ''),
-  );
+  const before = [leg.target, ...leg.targetReplicas].find((node) => isSameRun(node, info));
   const isImporter = leg.engine === 'atomic' && before !== undefined;
   const [here, there] = await Promise.all([
-    sourceInfo &&
-      askWrites(source, sourceInfo.get('run_id') === leg.source.runId ? leg.source.counters : {}, sourceInfo),
+    sourceInfo && askWrites(source, isSameRun(leg.source, sourceInfo) ? leg.source.counters : {}, sourceInfo),
     info && askWrites(target, before?.counters ?? {}, info, isImporter ? ofAtomicImports : []),
   ]);
-  const isUnwritten = before !== undefined && endsAtCut(shown.history, leg, info);
+  const isUnwritten = before !== undefined && endsAtCut(shown.change, leg, info);
   const { hasWrites, mayHaveCreated, mayHaveRemoved } = anyOf(
     there,
     await askBetweenFailures(failure, before, context),
   );
   const deletions = hasWrites && !isUnwritten ? 'deletions' : 'nothing';
-  const isContinuous = before !== undefined && (sourceInfo?.get('run_id') ?? '') === leg.source.runId;
+  const isContinuous = before !== undefined && isSameRun(leg.source, sourceInfo);
   return {
     mayHaveRemoved: !isContinuous || mayHaveRemoved || here?.mayHaveRemoved !== false,
     hasWrites: here?.hasWrites !== false || (hasWrites && !(isImporter && isUnwritten)),
@@ -58,26 +57,24 @@ async function askBetweenFailures(
   master: Witness | undefined,
   context: Asking,
 ): Promise<Writes | undefined> {
-  const { history, isCopyOfRestarted } = shown;
-  if (history.has !== 'cut' || !isOfOtherStream(history, leg)) return noWrites;
+  const { change, isCopyOfRestarted } = shown;
+  if (!isOfOtherStream(change, leg)) return noWrites;
   if (!isCopyOfRestarted) return master === undefined ? undefined : noWrites;
   // The statistics of the restarted target show it, if that is still the process which the master has followed.
   const info = await askFormer(leg.target, context);
-  const isSame = ['master_replid', 'master_replid2'].some(
-    (field) => info?.get(field) === history.replicationId,
-  );
+  const isSame = replicationIdsOf(info).includes(change.cut?.replicationId ?? '');
   return info && isSame ? askWrites(context.pool.at(leg.target), {}, info) : undefined;
 }
 
 /** True if the last failure that the master shows is not that of the leg's target, so that there may have been two. */
-export function isOfOtherStream(history: History, { target }: Leg): boolean {
-  return history.has === 'cut' && history.replicationId !== target.replicationId;
+export function isOfOtherStream(change: ShardChange, { target }: Leg): boolean {
+  return change.cut !== undefined && change.cut.replicationId !== target.replicationId;
 }
 
 /** True if a promoted replica with this INFO has had no write since the failure of the leg's target. */
-function endsAtCut(history: History, leg: Leg, info: InfoFields | undefined): boolean {
-  if (history.has !== 'cut' || isOfOtherStream(history, leg) || info === undefined) return false;
-  return bytesWithoutWrite.includes((infoNumber(info, 'master_repl_offset') ?? -1) - history.offset);
+function endsAtCut(change: ShardChange, leg: Leg, info: InfoFields | undefined): boolean {
+  if (change.cut === undefined || isOfOtherStream(change, leg) || info === undefined) return false;
+  return bytesWithoutWrite.includes((infoNumber(info, 'master_repl_offset') ?? -1) - change.cut.offset);
 }
 
 type Writes = Awaited<ReturnType<typeof askWrites>>;

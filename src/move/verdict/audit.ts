@@ -9,6 +9,7 @@ import { filterAsync, groupBy, sumOf } from '../../core/collections.ts';
 import { masterNow, ownsSlots } from '../../plan/shards.ts';
 import { type NodeRef, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { hasRestarted, isIntact, isSameRun, keepsAllWrites, runIdOf } from '../../protocol/text/history.ts';
 import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
 import { fetchOwnNode, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
@@ -20,7 +21,6 @@ import type { Damage, Leg, Witness } from '../journal/records.ts';
 import { isTaken, type SlotState } from '../protocol.ts';
 import { Restorer } from '../recovery/put-back.ts';
 import { examine } from './examine.ts';
-import { isIntact } from './judge.ts';
 import { Scene } from './scene.ts';
 import type { Verdict } from './verdict.ts';
 import { copyFilesNow, describeSplit, describeStranded, describeVerdict, type Failure } from './words.ts';
@@ -157,10 +157,10 @@ function audit(
     const scenes = (await Promise.all(legs.map((leg) => Scene.of(leg, masters, context)))).filter(
       ({ leg, stateOf }) => [...evidence.stateOf(leg).slots].every((slot) => isReady(stateOf(slot))),
     );
-    const scene = scenes.find(({ shown }) => shown.history.has !== 'all') ?? scenes[0];
+    const scene = scenes.find(({ shown }) => !keepsAllWrites(shown.change)) ?? scenes[0];
     if (scene === undefined) return;
     // A master that has just restarted may be about to give way to a replica that has the keys.
-    const runId = scene.shown.targetInfo?.get('run_id');
+    const runId = runIdOf(scene.shown.targetInfo);
     if (runId !== undefined && (await context.failovers.deposes(masters.step.target, runId)))
       throw new EndChanged(`${nameOfRef(masters.step.target)} has failed over.`);
     const restorer = new Restorer(context);
@@ -262,13 +262,13 @@ function failureOf({ leg, masters, shown }: Scene, oldCopies: number): Failure {
   if (isGone === true) return { ...failure, event: 'gone' };
   if (step.target.id !== leg.target.id) return { ...failure, event: 'replaced' };
   if (isIntact(leg.target, shown.targetInfo)) return { ...failure, event: 'unclaimed' };
-  if (shown.targetInfo?.get('run_id') === leg.target.runId) return { ...failure, event: 'elected again' };
-  return { ...failure, event: shown.history.has === 'empty' ? 'restarted empty' : 'restarted' };
+  if (isSameRun(leg.target, shown.targetInfo)) return { ...failure, event: 'elected again' };
+  return { ...failure, event: shown.change.is === 'restarted empty' ? 'restarted empty' : 'restarted' };
 }
 
 /** Of missing keys, on a source that has restarted too. */
 async function countOldCopies(verdict: Verdict, { leg, masters, shown, stateOf }: Scene): Promise<number> {
-  if ((shown.sourceInfo?.get('run_id') ?? leg.source.runId) === leg.source.runId) return 0;
+  if (!hasRestarted(leg.source, shown.sourceInfo)) return 0;
   const slots = SlotSet.fromRanges(
     [verdict.of('lost'), verdict.of('unknown')].flatMap((share) => share?.slots ?? []),
   );

@@ -1,5 +1,14 @@
 /** Takes the batches and counts of legs from the journal, and has judge.ts compare them with the present masters. */
 
+import type { Fate } from '../../protocol/text/history.ts';
+import {
+  fateOfWrites,
+  isIntact,
+  isSameRun,
+  keepsAllWrites,
+  replicationIdOf,
+  runIdOf,
+} from '../../protocol/text/history.ts';
 import { transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
@@ -10,11 +19,8 @@ import type { Leg } from '../journal/records.ts';
 import { type Evident, Gaps, withDoubts } from './doubts.ts';
 import {
   type Batch,
-  type Fate,
   type Found,
-  isIntact,
   isKeyAbsent,
-  judgeBatch,
   judgeCount,
   judgeKeys,
   mayBeWhole,
@@ -42,7 +48,7 @@ export async function examine(
 ): Promise<Verdict> {
   const verdict = new Verdict();
   const failed = scenes.filter(
-    ({ leg, shown }) => shown.history.has !== 'all' || evidence.stateOf(leg).unclaimed.size > 0,
+    ({ leg, shown }) => !keepsAllWrites(shown.change) || evidence.stateOf(leg).unclaimed.size > 0,
   );
   for (const scene of failed) await addOldCopies(verdict, scene, evidence);
   const survivors: Evident[] = [];
@@ -67,7 +73,7 @@ export async function examine(
 /** Keys that were never sent can be back too, in the slots that the target serves. */
 async function addOldCopies(verdict: Verdict, scene: Scene, evidence: Evidence): Promise<void> {
   const { leg, masters, shown } = scene;
-  if (!scene.mayHaveOldCopies(leg) || judgeBatch({ to: leg.target }, shown.history) === 'kept') return;
+  if (!scene.mayHaveOldCopies(leg) || fateOfWrites({ to: leg.target }, shown.change) === 'kept') return;
   const served = [...evidence.stateOf(leg).slots].filter(
     (slot) => scene.isServed(slot) && !scene.isAway(slot),
   );
@@ -80,13 +86,14 @@ async function addOldCopies(verdict: Verdict, scene: Scene, evidence: Evidence):
 /** Of all legs that went to the same run of the target. */
 async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Evident> {
   const { runId } = scene.leg.target;
-  const failure = `${runId} ${scene.shown.targetInfo?.get('master_replid')}`;
+  const failure = `${runId} ${replicationIdOf(scene.shown.targetInfo)}`;
   const known = evidence.survivors.get(failure);
   if (known !== undefined) return known;
   const survivors = { proven: new Survivors(), apparent: new Survivors(), gaps: new Gaps() };
   // A lost claim takes whole slots, whenever their keys have arrived.
-  const legs =
-    scene.shown.history.has === 'all' ? [] : evidence.legs.filter(({ target }) => target.runId === runId);
+  const legs = keepsAllWrites(scene.shown.change)
+    ? []
+    : evidence.legs.filter(({ target }) => isSameRun(target, scene.leg.target));
   for (const leg of legs)
     for await (const sighting of sightings(leg, scene, evidence, (_, fate) => fate === 'lost')) {
       if (scene.isAway(sighting.batch.slot)) continue;
@@ -118,12 +125,10 @@ async function* sightings(
       ...{ batch, fate, activity, isReloaded, mayHaveOldCopies, mayBeRefilled, found: found[index] ?? [] },
       isServed: scene.isServed(batch.slot),
       isElectedAgain:
-        isReloaded &&
-        scene.shown.history.has === 'cut' &&
-        scene.shown.targetInfo?.get('run_id') === leg.target.runId,
-      mayBeWhole: (isReloaded || !evidence.isOwn(leg)) && mayBeWhole(batch, scene.shown.history),
-      mayHaveSavedEmpty: scene.shown.history.has === 'empty' && !evidence.isOwn(leg),
-      isOfFailedRun: !isReloaded || batch.to?.runId === leg.target.runId,
+        isReloaded && scene.shown.change.cut !== undefined && isSameRun(leg.target, scene.shown.targetInfo),
+      mayBeWhole: (isReloaded || !evidence.isOwn(leg)) && mayBeWhole(batch, scene.shown.change),
+      mayHaveSavedEmpty: scene.shown.change.is === 'restarted empty' && !evidence.isOwn(leg),
+      isOfFailedRun: !isReloaded || isSameRun(leg.target, batch.to),
     }));
   };
   for await (const batch of readBatches(leg, evidence.batchesOf(leg))) {
@@ -146,12 +151,7 @@ async function find(
   seen: LeftEvidence['seen'] | undefined,
 ): Promise<readonly Found[]> {
   const { targetInfo } = scene.shown;
-  const id = [
-    targetInfo?.get('run_id'),
-    targetInfo?.get('master_replid'),
-    batch.legId,
-    batch.position,
-  ].join();
+  const id = [runIdOf(targetInfo), replicationIdOf(targetInfo), batch.legId, batch.position].join();
   const [now, before] = [await scene.find(batch), seen?.get(id)];
   if (before === undefined) seen?.set(id, now);
   return now.map((place, index) => {
@@ -167,10 +167,10 @@ function fateOf(
   scene: Scene,
   evidence: Evidence,
 ): Fate {
-  const { history, targetInfo } = scene.shown;
-  const restart = history.has === 'cut' ? evidence.restarts.get(history.replicationId) : undefined;
-  const isBeyondRestart = restart?.has === 'cut' && judgeBatch(batch, restart) === 'lost';
-  const fate = isBeyondRestart ? 'lost' : judgeBatch(batch, history);
+  const { change, targetInfo } = scene.shown;
+  const restart = change.cut !== undefined ? evidence.restarts.get(change.cut.replicationId) : undefined;
+  const isBeyondRestart = restart?.cut !== undefined && fateOfWrites(batch, restart) === 'lost';
+  const fate = isBeyondRestart ? 'lost' : fateOfWrites(batch, change);
   if (fate === 'lost' && scene.isAway(batch.slot)) return 'unknown';
   // A master deletes the keys of a slot that it loses, and so can a replica that has missed the end of an atomic migration.
   const deletes = leg.engine === 'atomic' || isIntact(leg.target, targetInfo);

@@ -6,6 +6,7 @@ import { disklessLoad, keepsCopyOnDisk } from '../../cluster/persistence.ts';
 import { nodeById } from '../../cluster/topology.ts';
 import type { Outcome } from '../../context/context.ts';
 import type { StepOf } from '../../plan/steps/kinds.ts';
+import { cutOf, hasRestarted } from '../../protocol/text/history.ts';
 import {
   commandStats,
   hasAppendOnlyFile,
@@ -20,7 +21,7 @@ import { askInfo } from '../../survey/removals.ts';
 import type { MoveContext } from '../context.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { Holding } from '../journal/records.ts';
-import { hasRestarted, holdingInInfo, holdingOf, recordRestartInHandOver } from './restarts.ts';
+import { holdingInInfo, holdingOf, recordRestartInHandOver } from './restarts.ts';
 import { describeDivergence } from './words.ts';
 
 const answering = { timeoutMs: 1000 };
@@ -106,6 +107,6 @@ function auditFormer(
   evidence: Evidence,
 ): void {
   if (before === undefined || former === undefined || !hasRestarted(before, former)) return;
-  if (successor.get('master_replid2') !== before.replicationId)
+  if (cutOf(successor)?.replicationId !== before.replicationId)
     recordRestartInHandOver(before, former, infoKeyCount(successor), evidence);
 }

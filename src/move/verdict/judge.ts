@@ -1,21 +1,13 @@
 /**
  * Decides what a failure of its target has done to each batch of a move: kept, lost or unknown. Pure.
  *
- * A failure loses only the end of a master's writes. A promoted replica, and since Redis 7.0 a master that has loaded a
- * snapshot, report where that end begins: the stream that they continue is master_replid2, and the first byte that they lack is
- * second_repl_offset. The readings around a batch place it before or beyond that cut. Where they do not, its keys are looked up.
+ * The readings around a batch place it before or beyond the cut (protocol/text/history.ts). Where they do not, its keys are looked up.
  */
+
 import { getOrAdd, sumOf } from '../../core/collections.ts';
-import { hasAppendOnlyFile, type InfoFields, infoNumber } from '../../protocol/text/info.ts';
-import type { Reading } from '../../protocol/text/reading.ts';
+import type { Fate, Reading, ShardChange } from '../../protocol/text/history.ts';
+import { isSameRun } from '../../protocol/text/history.ts';
 import type { SlotEvidence } from '../journal/records.ts';
-
-export type Fate = 'kept' | 'lost' | 'unknown';
-
-/** What the present master of a shard has of the writes of an earlier one. "empty": it has started without data. */
-export type History =
-  | { readonly has: 'all' | 'empty' | 'unknown' }
-  | { readonly has: 'cut'; readonly replicationId: string; readonly offset: number };
 
 export interface Dump {
   readonly payload: Buffer;
@@ -45,65 +37,11 @@ export interface Batch {
   readonly to?: Reading | undefined;
 }
 
-/** True if the server has been a master ever since the reading. Takes its INFO. */
-export function isIntact({ runId, replicationId }: Reading, info: InfoFields | undefined): boolean {
-  if (info === undefined || (info.get('run_id') ?? '') !== runId || info.get('role') === 'slave')
-    return false;
-  // A master takes a new ID for its first replica, without a fork.
-  return (info.get('master_replid') ?? '') === replicationId || forkOf(info) < 0;
-}
-
-/** Takes the INFO of the present master, and of the server of the reading if that is another one and answers. */
-export function historyOf(before: Reading, master: InfoFields | undefined, former?: InfoFields): History {
-  if (isIntact(before, master)) return { has: 'all' };
-  if (master === undefined || master.get('role') === 'slave' || master.get('loading') === '1')
-    return { has: 'unknown' };
-  if (forkOf(master) < 0) {
-    const loaded = ['rdb_last_load_keys_loaded', 'rdb_last_load_keys_expired'].map((field) =>
-      infoNumber(master, field),
-    );
-    return { has: loaded.every((keys) => keys === 0) && !hasAppendOnlyFile(master) ? 'empty' : 'unknown' };
-  }
-  const cut = {
-    has: 'cut',
-    replicationId: master.get('master_replid2') ?? '',
-    offset: forkOf(master) - 1,
-  } as const;
-  // One that still takes itself for the master may yet acknowledge a MIGRATE.
-  if (
-    cut.replicationId !== before.replicationId ||
-    former?.get('run_id') !== before.runId ||
-    former.get('role') === 'master'
-  )
-    return cut;
-  // After a manual failover, the former master follows without a new copy, or has written nothing beyond the cut.
-  const hasNoMore =
-    former.get('master_replid2') === cut.replicationId ||
-    (former.get('master_replid') === cut.replicationId &&
-      (infoNumber(former, 'master_repl_offset') ?? 0) <= cut.offset);
-  return hasNoMore ? { has: 'all' } : cut;
-}
-
-function forkOf(info: InfoFields): number {
-  return infoNumber(info, 'second_repl_offset') ?? -1;
-}
-
-/** What has become of the writes between the readings of a batch. */
-export function judgeBatch({ from, to }: Pick<Batch, 'from' | 'to'>, history: History): Fate {
-  if (history.has !== 'cut')
-    return ({ all: 'kept', empty: 'lost', unknown: 'unknown' } as const)[history.has];
-  // A closing reading from after a restart says nothing about a batch that has arrived before it.
-  const isOneRun = from === undefined || from.runId === to?.runId;
-  if (isOneRun && to?.replicationId === history.replicationId && to.offset <= history.offset) return 'kept';
-  return from?.replicationId === history.replicationId && from.offset >= history.offset ? 'lost' : 'unknown';
-}
-
 /** True for a batch without a closing reading whose copies fit between its opening reading and the cut. */
-export function mayBeWhole({ from, to, keys }: Batch, history: History): boolean {
-  if (history.has !== 'cut' || from?.replicationId !== history.replicationId || to?.runId === from.runId)
-    return false;
+export function mayBeWhole({ from, to, keys }: Batch, { cut }: ShardChange): boolean {
+  if (cut === undefined || from?.replicationId !== cut.replicationId || isSameRun(from, to)) return false;
   return (
-    history.offset - from.offset >= sumOf(keys, ({ name, copy }) => name.length + (copy?.payload.length ?? 0))
+    cut.offset - from.offset >= sumOf(keys, ({ name, copy }) => name.length + (copy?.payload.length ?? 0))
   );
 }
 

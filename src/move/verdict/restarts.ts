@@ -19,15 +19,23 @@ import { mastersLeftAlone } from '../../plan/replica-order.ts';
 import { kindOf, type Step, stepsOf } from '../../plan/steps/kinds.ts';
 import { idsOf, type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { Fate } from '../../protocol/text/history.ts';
+import {
+  changeOf,
+  fateOfWrites,
+  hasRestarted,
+  isSameRun,
+  readingOf,
+  runIdOf,
+} from '../../protocol/text/history.ts';
 import { hasAppendOnlyFile, type InfoFields, infoKeyCount } from '../../protocol/text/info.ts';
-import { readingOf } from '../../protocol/text/reading.ts';
 import { infoOnceLoaded } from '../../survey/once-loaded.ts';
 import { countKeys, countKeysBySlot } from '../../survey/slot-keys.ts';
 import { survey } from '../../survey/survey.ts';
 import type { MoveContext } from '../context.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { Holding } from '../journal/records.ts';
-import { type Fate, historyOf, judgeBatch, judgeCount } from './judge.ts';
+import { judgeCount } from './judge.ts';
 import { describeRestart } from './words.ts';
 
 const answering = { timeoutMs: 1000 };
@@ -58,10 +66,6 @@ export async function markLeftAlone({ plan, restarts, pool, evidence }: MoveCont
   }
 }
 
-export function hasRestarted(before: Holding | undefined, info: InfoFields | undefined): boolean {
-  return before !== undefined && (info?.get('run_id') ?? before.runId) !== before.runId;
-}
-
 /**
  * For a master that is being replaced, its successor, and a target that has not saved. Their snapshots lack what came later, and new
  * keys of clients would hide that. So only an append only file acquits them. `info`: of the one that has restarted.
@@ -72,7 +76,7 @@ export function recordRestartInHandOver(
   found: number,
   evidence: Evidence,
 ): void {
-  const fate = found === 0 && historyOf(before, info).has === 'empty' ? 'lost' : 'unknown';
+  const fate = found === 0 && changeOf(before, info).is === 'restarted empty' ? 'lost' : 'unknown';
   recordHarm(
     before,
     judgeCount(before, fate, found, { mayHaveRemoved: true, hasWrites: true }),
@@ -145,7 +149,7 @@ export async function auditRestart(
   const { evidence, pool } = context;
   const before = evidence.holdings.find((holding) => holding.id === id);
   if (before === undefined || info === undefined || !hasRestarted(before, info)) return;
-  const ofReadings = judgeBatch({ to: before }, historyOf(before, info));
+  const ofReadings = fateOfWrites({ to: before }, changeOf(before, info));
   const isUnsaved = evidence.unsavedIds.has(id);
   const isHandOver = isUnsaved || stepsOf(context.plan.steps, 'take-over').length > 0;
   // A replica has the keys of its master. That may have copied it first, if it has returned as the master.
@@ -155,7 +159,7 @@ export async function auditRestart(
     if (isFinal) evidence.setHoldings([{ ...before, ...readingOf(info) }]);
     return;
   }
-  if (isUnsaved) await context.failovers.deposes(before, info.get('run_id') ?? '');
+  if (isUnsaved) await context.failovers.deposes(before, runIdOf(info) ?? '');
   const quickPool = pool.withoutRetries();
   const topology = await survey(quickPool, [before.address]).finally(() => quickPool.close());
   const heirs = before.replicas
@@ -221,7 +225,7 @@ function slotsAtRestart(
   const legs = evidence.allLegs.filter(({ source }) => source.id === id);
   const hadMoved = (slot: number): boolean =>
     owners[slot]?.id !== id &&
-    legs.findLast((leg) => evidence.stateOf(leg).slots.has(slot))?.source.runId === runId;
+    isSameRun({ runId }, legs.findLast((leg) => evidence.stateOf(leg).slots.has(slot))?.source);
   const kept = [...SlotSet.fromRanges(slots)].filter((slot) => !hadMoved(slot));
   return kept.length === 0 ? [...slots] : rangesOf(kept);
 }

@@ -9,8 +9,9 @@ import { poll } from '../../core/poll.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { ShardChange } from '../../protocol/text/history.ts';
+import { changeOf, fateOfWrites, isIntact, isSameRun, readingOf } from '../../protocol/text/history.ts';
 import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
-import { readingOf } from '../../protocol/text/reading.ts';
 import { crashesAtExpiry } from '../../protocol/text/server-bugs.ts';
 import { isRedirection } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
@@ -23,16 +24,7 @@ import type { Masters } from '../journal/leg.ts';
 import { type Leg, membersOf, type Witness } from '../journal/records.ts';
 import { isHalfMoved, type Move, readStates, type SlotState, type Views } from '../protocol.ts';
 import { askActivity, askFormer, formerWithinMs, isOfOtherStream } from './activity.ts';
-import {
-  type Activity,
-  type Batch,
-  type Found,
-  type History,
-  historyOf,
-  isIntact,
-  type JournalKey,
-  judgeBatch,
-} from './judge.ts';
+import type { Activity, Batch, Found, JournalKey } from './judge.ts';
 
 export interface Looking extends Pick<Context, 'pool' | 'clock' | 'joinTimeoutMs'> {
   /** For a plan: a cluster that is down hides its keys, and is not waited for. */
@@ -44,25 +36,25 @@ interface Shown {
   readonly sourceInfo: InfoFields | undefined;
   /** Undefined if the target's shard is gone. */
   readonly targetInfo: InfoFields | undefined;
-  readonly history: History;
+  readonly change: ShardChange;
   /** The present master may have copied the target after that had restarted from its files. */
   readonly isCopyOfRestarted: boolean;
 }
 
 /** `info`: of the present master of the witness's shard. */
-export async function askHistory(
+export async function askChange(
   witness: Witness,
   master: Pick<NodeClient, 'id'>,
   info: InfoFields | undefined,
   context: Looking,
-): Promise<History> {
-  if (witness.id === master.id) return historyOf(witness, info);
+): Promise<ShardChange> {
+  if (witness.id === master.id) return changeOf(witness, info);
   const former = await poll(() => askFormer(witness, context), {
     clock: context.clock,
     timeoutMs: formerWithinMs,
-    until: (answer) => answer?.get('role') !== 'master' || answer.get('run_id') !== witness.runId,
+    until: (answer) => answer?.get('role') !== 'master' || !isSameRun(witness, answer),
   });
-  return historyOf(witness, info, former);
+  return changeOf(witness, info, { former });
 }
 
 export class Scene {
@@ -92,13 +84,13 @@ export class Scene {
       fetchNodes(source, { repeatable: true, waitMs: 0 }).catch(ifFailed([])),
       isGone ? [] : fetchNodes(target),
     ]);
-    const history = await askHistory(leg.target, target, targetInfo, context);
+    const change = await askChange(leg.target, target, targetInfo, context);
     const views = { source: ofSource, target: ofTarget };
     const isCopyOfRestarted =
       target.id !== leg.target.id &&
-      isOfOtherStream(history, leg) &&
-      (await askFormer(leg.target, context))?.get('run_id') !== leg.target.runId;
-    return new Scene(leg, masters, { views, sourceInfo, targetInfo, history, isCopyOfRestarted }, context);
+      isOfOtherStream(change, leg) &&
+      !isSameRun(leg.target, await askFormer(leg.target, context));
+    return new Scene(leg, masters, { views, sourceInfo, targetInfo, change, isCopyOfRestarted }, context);
   }
 
   /** What a master shows while it fails too proves nothing. Throws an EndChanged then, or another TribError. */
@@ -111,9 +103,10 @@ export class Scene {
 
   /** True if the target has restarted from a snapshot, which may be from a time when it had the slots of the leg before. */
   mayHaveOldCopies({ target, isReturn }: Leg): boolean {
-    const { targetInfo, history, isCopyOfRestarted } = this.shown;
-    if (targetInfo === undefined || hasAppendOnlyFile(targetInfo) || history.has === 'empty') return false;
-    const isReloaded = this.masters.target.id === target.id && targetInfo.get('run_id') !== target.runId;
+    const { targetInfo, change, isCopyOfRestarted } = this.shown;
+    if (targetInfo === undefined || hasAppendOnlyFile(targetInfo) || change.is === 'restarted empty')
+      return false;
+    const isReloaded = this.masters.target.id === target.id && !isSameRun(target, targetInfo);
     const { sent = 0, atomic = 0 } = target.transfers ?? {};
     return (isReloaded || isCopyOfRestarted) && (isReturn === true || sent + atomic > 0);
   }
@@ -126,20 +119,20 @@ export class Scene {
   /** True if the keys of the batch may have left the target before it failed. Then clients may have deleted them elsewhere. */
   mayHaveLeft(batch: Batch): boolean {
     const { source } = this.leg;
-    const { sourceInfo, history } = this.shown;
+    const { sourceInfo, change } = this.shown;
     if (!this.isAway(batch.slot) || this.masters.isGone === true) return false;
-    if (this.stateOf(batch.slot) === 'foreign') return judgeBatch(batch, history) !== 'lost';
+    if (this.stateOf(batch.slot) === 'foreign') return fateOfWrites(batch, change) !== 'lost';
     // A repair closes the slots of which the target has lost all keys.
     if (sourceInfo === undefined || !isIntact(source, sourceInfo))
-      return judgeBatch(batch, history) !== 'lost';
+      return fateOfWrites(batch, change) !== 'lost';
     return transfersOf(sourceInfo).received !== (source.transfers?.received ?? 0);
   }
 
   /** False only if no client can have reached the slot there since the failure. After two failures, one may have in between. */
   isServed(slot: number): boolean {
-    const { history, sourceInfo } = this.shown;
+    const { change, sourceInfo } = this.shown;
     const isOnlyFailure =
-      history.has === 'cut' && !isOfOtherStream(history, this.leg) && isIntact(this.leg.source, sourceInfo);
+      change.cut !== undefined && !isOfOtherStream(change, this.leg) && isIntact(this.leg.source, sourceInfo);
     return !(isOnlyFailure && ['importing', 'half-open'].includes(this.stateOf(slot)));
   }
 

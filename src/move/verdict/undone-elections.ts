@@ -4,6 +4,7 @@
  */
 
 import { type ClusterNode, nodeById, slotHolders, type Topology } from '../../cluster/topology.ts';
+import { isSameRun } from '../../protocol/text/history.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { Damage, Holding } from '../journal/records.ts';
 import { describeUndoneElection } from './words.ts';
@@ -27,7 +28,7 @@ export function endElections(evidence: Evidence, masterId: string): void {
 /** Pure. */
 export function undoneElectionOf({ id, statistics = [] }: Holding, topology: Topology): Damage | undefined {
   const since = ({ id, view }: ClusterNode, count: 'votes' | 'refusedResyncs'): number => {
-    const before = statistics.find((one) => one.id === id && one.runId === view?.runId);
+    const before = statistics.find((one) => one.id === id && isSameRun(one, view));
     const now = view?.statistics?.[count] ?? 0;
     // A restart and CONFIG RESETSTAT begin the count anew.
     return before === undefined || now < before[count] ? now : now - before[count];

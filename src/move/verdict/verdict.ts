@@ -1,7 +1,7 @@
 /** Sums up the fates of keys: the verdict of one failure, as data. */
 import { getOrAdd, sumOf } from '../../core/collections.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Fate } from './judge.ts';
+import type { Fate } from '../../protocol/text/history.ts';
 
 const maxNames = 10_000;
 

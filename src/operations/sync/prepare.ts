@@ -8,6 +8,7 @@ import { TribError } from '../../core/errors.ts';
 import { type Selection, savedSelection } from '../../core/selection.ts';
 import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { replicationIdOf } from '../../protocol/text/history.ts';
 import { canLockWrites } from '../../protocol/text/server-bugs.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
@@ -99,7 +100,7 @@ async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<bo
     const name = formatAddress(address);
     const { major, minor } = versionOf(info);
     // Redis 4.0 has introduced replication IDs.
-    const isTooOld = major < 4 && !info.has('master_replid');
+    const isTooOld = major < 4 && replicationIdOf(info) === undefined;
     if (isTooOld && until === 'caught-up') return false;
     if (isTooOld)
       throw new TribError(

@@ -6,6 +6,7 @@ import type { ClientPool } from '../../client/pool.ts';
 import type { Context } from '../../context/context.ts';
 import type { TribError } from '../../core/errors.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import { replicationIdOf } from '../../protocol/text/history.ts';
 import { isSentinelInfo } from '../../protocol/text/server-replies.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { serversOf } from '../../sentinel/group.ts';
@@ -93,7 +94,7 @@ async function findEach(
   const failed = await Promise.all(
     addresses.map((address) => failureOf(address, async () => nodes.push(await find(address)), pool.clock)),
   );
-  const names = nodes.flatMap(({ id, info }) => [id, info.get('master_replid') ?? id]);
+  const names = nodes.flatMap(({ id, info }) => [id, replicationIdOf(info) ?? id]);
   return { pool, nodes, names, failures: reasonsOf(failed) };
 }
 

@@ -13,6 +13,7 @@ import { Interrupted, TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
+import { replicationIdOf } from '../../protocol/text/history.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { ownLineOf } from '../../survey/cluster-nodes.ts';
 import { answering, linesOf } from './opinions.ts';
@@ -39,7 +40,7 @@ export async function refuseStalledReplica(step: Failover, context: StepContext)
     const ofReplica = await replicationOf(step.replica, context);
     if (ofReplica === undefined) return false;
     // The preflight has judged a master that has restarted, whose offsets are of another stream.
-    const isOfStream = ofReplica.get('master_replid') === ofMaster.get('master_replid');
+    const isOfStream = replicationIdOf(ofReplica) === replicationIdOf(ofMaster);
     return !isOfStream || offsetIn(ofReplica) >= offsetIn(ofMaster);
   };
   if (await poll(follows, { clock, signal, timeoutMs: followsWithinMs })) return comparedMs;

@@ -11,7 +11,7 @@ import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
-import { infoNumber } from '../../protocol/text/info.ts';
+import { cutOf, hasNothingBeyond } from '../../protocol/text/history.ts';
 import { ownLineOf } from '../../survey/cluster-nodes.ts';
 import { presenceOf } from '../../survey/presence.ts';
 import { answering, askOpinions, linesOf } from './opinions.ts';
@@ -81,10 +81,6 @@ export async function hasWrittenSince(
     [replica, master].map((node) => pool.at(node).info('replication', answering).catch(ifFailed(undefined))),
   );
   if (heir === undefined || former === undefined) return false;
-  const stream = heir.get('master_replid2');
-  // It has continued with a partial resynchronization.
-  if (former.get('master_replid2') === stream) return false;
-  const isBehind =
-    (infoNumber(former, 'master_repl_offset') ?? 0) < (infoNumber(heir, 'second_repl_offset') ?? 0);
-  return former.get('master_replid') !== stream || !isBehind;
+  const cut = cutOf(heir);
+  return cut === undefined ? cutOf(former) !== undefined : !hasNothingBeyond(cut, former);
 }

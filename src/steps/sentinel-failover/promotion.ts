@@ -11,7 +11,7 @@ import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { infoNumber } from '../../protocol/text/info.ts';
+import { cutOf } from '../../protocol/text/history.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
@@ -108,7 +108,7 @@ async function demote(master: Server, successor: Server, force: boolean, context
 /** For a replica that trib did not wait for. */
 async function refuseGap(successor: Server, lastOffset: number, { pool }: Context): Promise<void> {
   const info = await pool.at(successor).info('replication');
-  const lacking = lastOffset + 1 - (infoNumber(info, 'second_repl_offset') ?? 0);
+  const lacking = lastOffset - (cutOf(info)?.offset ?? -1);
   if (lacking > 0)
     throw new TribError(
       'failed',

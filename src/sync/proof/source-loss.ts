@@ -2,12 +2,14 @@
  * Keeps a sync from passing on what its source has lost in a restart, since the target may have the only copy. Where the
  * replication history does not show that a master has kept its data, its keys have to.
  */
+
 import { namesOf } from '../../cluster/topology.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { cutOf, runIdOf } from '../../protocol/text/history.ts';
 import { infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import type { Shard } from '../../transfer/live/shard.ts';
@@ -33,7 +35,7 @@ export function markOfFeed({ read, runId = '', slots }: FeedState): TargetMark {
 
 /** Outside a cluster, the ID is the run ID, and only the address outlasts a restart. */
 export function identityOf({ id, address, info }: Shard): Pick<FeedState, 'master' | 'runId'> {
-  const runId = info.get('run_id');
+  const runId = runIdOf(info);
   return { master: id === runId ? formatAddress(address) : id, runId };
 }
 
@@ -111,7 +113,7 @@ export async function movedMarks(
   const { shards, pool } = ends.source;
   const moved: TargetMark[] = [];
   for (const shard of shards) {
-    const isKnown = (mark: TargetMark) => mark.runId === shard.info.get('run_id') || hasWrites(shard, mark);
+    const isKnown = (mark: TargetMark) => mark.runId === runIdOf(shard.info) || hasWrites(shard, mark);
     if (marks.some(isKnown) && !restarted.includes(shard)) continue;
     const intact = marks.filter((mark) => shards.some((other) => other !== shard && hasWrites(other, mark)));
     const slots = SlotSet.fromRanges(shard.slots).within(intact.flatMap((mark) => mark.slots));
@@ -141,7 +143,7 @@ export async function findSourceLoss(mark: TargetMark, search: Search): Promise<
   const heirs = doubtedHeirs(mark, ends.source.shards);
   if (heirs.length === 0) return undefined;
   const { losses, keys } = await compare(mark, search);
-  const isOlder = mark.offset > 0 && heirs.some(({ info }) => info.get('master_replid2') === mark.id);
+  const isOlder = mark.offset > 0 && heirs.some(({ info }) => cutOf(info)?.replicationId === mark.id);
   const isKnown = isOlder || checkpoint.hasLoss(mark);
   if (losses.isEmpty || (!isKnown && (await doWritesExplain(keys, mark, heirs, ends.source))))
     return undefined;
@@ -180,7 +182,7 @@ async function doWritesExplain(
   const differing = keys.delete + keys.overwrite;
   if (writes === 0 || differing > keys.none || (keys.delete > 0 && removals === 0)) return false;
   // The same process has only failed over and back.
-  if (heirs.some(({ info }) => info.get('run_id') === mark.runId)) return true;
+  if (heirs.some(({ info }) => runIdOf(info) === mark.runId)) return true;
   // An append only file is up to date unless somebody has replaced it. A snapshot can be of any age.
   return heirs.every(({ info }) => info.get('aof_enabled') === '1') || writes === differing + keys.return;
 }

@@ -8,6 +8,7 @@ import type { Peer } from '../../client/peer.ts';
 import { within } from '../../core/clock.ts';
 import { sumOf } from '../../core/collections.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
+import { runIdOf } from '../../protocol/text/history.ts';
 import { infoCalls, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 
@@ -79,11 +80,11 @@ export async function wasWrittenSince(earlier: readonly WriteCount[], data: Data
 
 /** True also if the statistics do not tell. */
 export async function wasUnpausedSince(earlier: readonly WriteCount[], data: DataSet): Promise<boolean> {
-  const runIdOf = ({ master }: WriteCount): string | undefined => master.split(' ')[0];
+  const runOfCount = ({ master }: WriteCount): string | undefined => master.split(' ')[0];
   return (await countWrites(data)).some((count) =>
     earlier.some(
       (before) =>
-        runIdOf(before) === runIdOf(count) &&
+        runOfCount(before) === runOfCount(count) &&
         (before.unpauses === undefined || before.unpauses !== count.unpauses),
     ),
   );
@@ -131,7 +132,7 @@ export async function mayHaveMigrated(
 ): Promise<boolean> {
   const all = await Promise.all(shards.map((shard) => pool.at(shard).pipeline([['INFO', 'commandstats']])));
   return (
-    shards.some(({ info }) => !runIds.includes(info.get('run_id') ?? '')) ||
+    shards.some(({ info }) => !runIds.includes(runIdOf(info) ?? '')) ||
     all.some(([reply]) => /cmdstat_(restore-asking|config\|resetstat):/.test(String(reply)))
   );
 }
@@ -171,7 +172,7 @@ export function callsOn({ pool }: DataSet, node: Peer): Promise<Calls | undefine
     const flushes = callsOf(writes, /^flush(all|db)$/);
     const removals = callsOf(writes, /del|unlink|pop|rem|trim|expire|move|rename/);
     const unpauses = infoCalls(info).get('client|unpause');
-    const runId = info.get('run_id');
+    const runId = runIdOf(info);
     return runId === undefined || calls.length === 0
       ? undefined
       : { runId, writes: all, edits, flushes, removals, unpauses };

@@ -2,12 +2,14 @@
  * Finds the present master of a data set outside a cluster. Servers belong together if they share a replication
  * history; their addresses prove nothing.
  */
+
 import { ConnectionLost, ifFailed, NotNow } from '../../client/command.ts';
 import { type Peer, replicaAt } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { describeServer, OtherServer } from '../../client/proof.ts';
 import type { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { replicationIdsOf } from '../../protocol/text/history.ts';
 import { type InfoFields, infoKeyCount, infoNumber } from '../../protocol/text/info.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { type FoundServer, findServer, notTogether } from '../../survey/addresses.ts';
@@ -73,7 +75,7 @@ export function sentinelFinder(
     // Sentinels list a replication link of trib as a replica with port 0.
     const replicas = watched.replicas
       .filter(({ address }) => address.port !== 0)
-      .map(({ address }) => replicaAt(address, historyOf(master.info)));
+      .map(({ address }) => replicaAt(address, replicationIdsOf(master.info)));
     const layout = layoutOf(master, replicasOf(master.info, []), replicas, names);
     if (earlier !== undefined && !layout.names.some((each) => earlier.names.includes(each)))
       throw otherDataSet(master);
@@ -82,20 +84,12 @@ export function sentinelFinder(
   };
 }
 
-/** The replication IDs of a server: its present one, and the one that it continues. */
-function historyOf(info: InfoFields): string[] {
-  return ['master_replid', 'master_replid2'].flatMap((field) => {
-    const id = info.get(field) ?? '';
-    return /[^0]/.test(id) ? [id] : [];
-  });
-}
-
 function sharesHistory(one: InfoFields, other: InfoFields): boolean {
-  return historyOf(one).some((id) => historyOf(other).includes(id));
+  return replicationIdsOf(one).some((id) => replicationIdsOf(other).includes(id));
 }
 
 function sharesName({ names }: Layout, { id, info }: FoundServer): boolean {
-  return [id, ...historyOf(info)].some((name) => names.includes(name));
+  return [id, ...replicationIdsOf(info)].some((name) => names.includes(name));
 }
 
 /** A master loses its history in most restarts. `sinceMs`: how long ago it last answered. */
@@ -163,7 +157,7 @@ function replicasOf(master: InfoFields, given: readonly FoundServer[]): Peer[] {
     listed.filter((other) => other.port === port).length;
   const addresses = [...listed.filter((one) => !isGiven(one)), ...own.map(({ address }) => address)];
   const distinct = new Map(addresses.map((address) => [formatAddress(address), address]));
-  return [...distinct.values()].map((address) => replicaAt(address, historyOf(master)));
+  return [...distinct.values()].map((address) => replicaAt(address, replicationIdsOf(master)));
 }
 
 /** `others`: replicas that the master may not list at present. */
@@ -173,7 +167,7 @@ function layoutOf(
   others: readonly Peer[],
   otherNames: readonly string[],
 ): Layout {
-  const history = historyOf(info);
+  const history = replicationIdsOf(info);
   const further = others.filter((other) => !replicas.some((one) => sameAddress(one.address, other.address)));
   const slots = { slots: allSlots, migrating: [], importing: [] };
   return {

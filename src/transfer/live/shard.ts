@@ -3,6 +3,7 @@
 import type { Peer } from '../../client/peer.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { cutOf, replicationIdOf } from '../../protocol/text/history.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 
@@ -44,13 +45,14 @@ export type Finder = (earlier: Layout | undefined) => Promise<Layout>;
 export const allSlots: readonly SlotRange[] = [{ first: 0, last: SLOT_COUNT - 1 }];
 
 export function positionIn(info: InfoFields): Position {
-  return { id: info.get('master_replid') ?? '', offset: infoNumber(info, 'master_repl_offset') ?? 0 };
+  return { id: replicationIdOf(info) ?? '', offset: infoNumber(info, 'master_repl_offset') ?? 0 };
 }
 
 /** True if the server is in the stream of `position`, or took that stream over without losing a write before it. */
 export function continues(info: InfoFields, { id, offset }: Position): boolean {
-  if (info.get('master_replid') === id) return true;
-  return info.get('master_replid2') === id && offset < (infoNumber(info, 'second_repl_offset') ?? 0);
+  if (replicationIdOf(info) === id) return true;
+  const cut = cutOf(info);
+  return cut?.replicationId === id && offset <= cut.offset;
 }
 
 /** Without a backlog, a master has no stream, and its offset does not count its writes. */
