@@ -30,7 +30,7 @@ import type { NodeRef, Shard } from '../plan/plan.ts';
 import type { RollBack } from '../plan/steps/roll-back.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
-import { readingOf, runIdOf } from '../protocol/text/history.ts';
+import { readingOf } from '../protocol/text/history.ts';
 import { hasAppendOnlyFile, type InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { replicatesSetSlot } from '../protocol/text/server-replies.ts';
@@ -143,7 +143,10 @@ async function protect(
   slots: readonly number[],
   { failovers }: MoveContext,
 ): Promise<void> {
-  if (!hasAppendOnlyFile(info) && (await failovers.protect(shard, runIdOf(info) ?? '', new SlotSet(slots))))
+  if (hasAppendOnlyFile(info)) return;
+  const { runId } = readingOf(info);
+  failovers.protect(shard, runId, new SlotSet(slots));
+  if (await failovers.deposes(shard.master, runId))
     throw new EndChanged(`${nameOfRef(shard.master)} has failed over.`);
 }
 
