@@ -72,8 +72,8 @@ export async function examine(
 
 /** Keys that were never sent can be back too, in the slots that the target serves. */
 async function addOldCopies(verdict: Verdict, scene: Scene, evidence: Evidence): Promise<void> {
-  const { leg, masters, shown } = scene;
-  if (!scene.mayHaveOldCopies(leg) || fateOfWrites({ to: leg.target }, shown.change) === 'kept') return;
+  const { leg, masters } = scene;
+  if (!scene.mayHaveOldCopies(leg)) return;
   const served = [...evidence.stateOf(leg).slots].filter(
     (slot) => scene.isServed(slot) && !scene.isAway(slot),
   );

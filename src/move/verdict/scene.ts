@@ -106,6 +106,7 @@ export class Scene {
     const { targetInfo, change, isCopyOfRestarted } = this.shown;
     if (targetInfo === undefined || hasAppendOnlyFile(targetInfo) || change.is === 'restarted empty')
       return false;
+    if (fateOfWrites({ to: target }, change) === 'kept') return false;
     const isReloaded = this.masters.target.id === target.id && !isSameRun(target, targetInfo);
     const { sent = 0, atomic = 0 } = target.transfers ?? {};
     return (isReloaded || isCopyOfRestarted) && (isReturn === true || sent + atomic > 0);
