@@ -26,6 +26,7 @@ import { plainPlan, type Step } from '../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
+import type { NodeRef } from '../plan/steps/step-kind.ts';
 import { idsOf } from '../plan/steps/step-kind.ts';
 import { sameAddress } from '../protocol/text/addresses.ts';
 import { hasRestarted } from '../protocol/text/history.ts';
@@ -112,16 +113,30 @@ export class Journal {
         const members = legs.flatMap(membersOf);
         if (legs[0] === undefined || members.some(({ id }) => covered.has(id))) return [];
         for (const { id } of members) covered.add(id);
-        // These steps only name the nodes. The run derives its own.
-        const unknown = { legIds: [], keys: 0, isExact: false, mayBeDeleted: true, ageMs: 0 };
-        const steps = members.map((node): Step => ({ kind: 'put-back', node, ...unknown }));
         return {
           file: path,
-          plan: plainPlan('fix', legs[0].source.address, steps),
+          plan: repairOf([legs[0].source, ...members.slice(1)]),
           begunMs: legs[0].begunMs,
         };
       },
     );
+  }
+
+  /** The same for each master that had not saved when a run stopped. Only its plan can judge it, so these are for `--forget`. */
+  unsavedWithoutPlan(): Unfinished[] {
+    if (this.dir === undefined) return [];
+    const folder = new UnsavedFolder(this.dir);
+    const covered = new Set(
+      [...this.unfinished(), ...this.movesWithoutPlan()].flatMap(({ plan }) => idsOf(nodesInPlan(plan))),
+    );
+    return folder
+      .read(systemClock.nowMs())
+      .filter(({ holding }) => !covered.has(holding.id))
+      .map(({ holding, atMs }) => ({
+        file: folder.pathOf(holding),
+        plan: repairOf([holding]),
+        begunMs: atMs,
+      }));
   }
 
   /** True for a file in the folder of the journal. */
@@ -201,6 +216,16 @@ export class Journal {
     const names = unlessSystemError(() => readdirSync(dir)) ?? [];
     return names.filter((name) => name.endsWith('.json')).map((name) => join(dir, name));
   }
+}
+
+/** Its steps only name the nodes. The run derives its own. */
+function repairOf(nodes: readonly [NodeRef, ...NodeRef[]]): Plan {
+  const unknown = { legIds: [], keys: 0, isExact: false, mayBeDeleted: true, ageMs: 0 };
+  return plainPlan(
+    'fix',
+    nodes[0].address,
+    nodes.map((node): Step => ({ kind: 'put-back', node, ...unknown })),
+  );
 }
 
 /** True if the newer plan sets the users, or the same setting on all nodes of the older one. */

@@ -12,14 +12,9 @@ import { Claim } from '../context/jobs/claim.ts';
 import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
 import { RulesInTransit } from '../context/rules-in-transit.ts';
 import { anySignal } from '../core/any-signal.ts';
-import { beginEvidence, leftEvidence, unfinishedMove } from '../move/journal/open.ts';
+import { beginEvidence } from '../move/journal/open.ts';
 import { leftoverWarnings } from '../move/migrate/leftovers.ts';
-import {
-  type EarlierRuns,
-  inheritEvidence,
-  isSuperseded,
-  refuseBesideFailure,
-} from '../move/recovery/earlier-runs.ts';
+import { type EarlierRuns, inheritEvidence, refuseBesideUnfinished } from '../move/recovery/earlier-runs.ts';
 import { unansweredWarnings } from '../move/recovery/unanswered.ts';
 import { earlierSaves, UnsavedMasters } from '../move/recovery/unsaved-masters.ts';
 import { holdingsOf } from '../move/verdict/restarts.ts';
@@ -103,10 +98,7 @@ async function* approveAndRun(
   const { plan } = facts;
   yield { type: 'planned', plan, topology };
   yield* unanswered;
-  const others = context.left === undefined ? leftEvidence(plan, topology, context) : [];
-  const unfinished = others.filter((left) => !isSuperseded(left, plan, topology));
-  if (unfinished.length > 0) yield unfinishedMove(topology);
-  await refuseBesideFailure(unfinished, plan, topology, context);
+  yield* refuseBesideUnfinished(plan, topology, context);
   if (plan.steps.length === 0) {
     if (isDry || !context.left?.length) return tally.finished('done');
     return yield* runApproved(facts, [], { topology, inspector, tally }, { ...context, savePlan: undefined });
@@ -158,7 +150,7 @@ async function* runApproved(
       return tally.finished('interrupted');
     }
     yield* save(plan, context);
-    yield* unsavedMasters.inherit(present.topology, context.left !== undefined);
+    yield* unsavedMasters.inherit(present.topology);
     const { left, superseded } = await inheritEvidence(evidence, plan, present.topology, context);
     context.pool.directory.restarted.clear();
     auditElections(evidence, present.topology);
@@ -211,8 +203,8 @@ async function* runApproved(
     const { damage, reported, unsaved } = evidence;
     if (defers && damage.length + reported.length > 0) return tally.finished('done');
     yield* await noteRestarts(plan, present.topology, evidence, context.pool);
-    const { hasShortfall } = unsavedMasters;
-    const records = { tally, guards, staying, damage, reported, hasShortfall, unsaved };
+
+    const records = { tally, guards, staying, damage, reported, unsaved };
     const failure = withLosses(tally.failure, yield* accountForKeys(present, records, context.pool));
     refuseExpired(claim);
     isReported = true;
@@ -222,7 +214,9 @@ async function* runApproved(
   } finally {
     // The run that does the rest of the plan has to repeat the verdict.
     const isPlanDone = tally.isComplete && context.leavesRest !== true;
-    unsavedMasters.close(isReported && isPlanDone && !context.signal.aborted, isReported);
+    // A repair passes on only what belongs to an unfinished run.
+    const isOver = isPlanDone || (tally.isComplete && !context.left?.length && !unsavedMasters.hasEarlier);
+    unsavedMasters.close(isReported && isOver && !context.signal.aborted, isReported);
     evidence.close(isReported, isPlanDone);
     guards.close();
     claim.release();

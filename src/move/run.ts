@@ -51,8 +51,10 @@ export async function moveSlots(given: MoveSlots, context: MoveContext): Promise
       throw error;
     });
     if (outcome === 'again') return attempt(step, own);
+    if (typeof outcome !== 'string') return outcome;
+    context.evidence.setMoved(step.slots);
     // These have changed their owner during a failure, when nobody saw it happen.
-    if (typeof outcome === 'string') for (const [slot, keys] of unreported) emit(slotMoved(step, slot, keys));
+    for (const [slot, keys] of unreported) emit(slotMoved(step, slot, keys));
     return outcome;
   };
   let moving = { ...context, emit };

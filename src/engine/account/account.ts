@@ -43,8 +43,7 @@ export interface Records {
   readonly damage: readonly Damage[];
   /** The losses of an unfinished move, of which the operator has been told. */
   readonly reported: readonly Damage[];
-  /** The operator has been warned that keys of an earlier move may be missing. */
-  readonly hasShortfall: boolean;
+
   /** The masters that have keys of the plan in none of their files. */
   readonly unsaved: readonly Holding[];
 }
@@ -87,7 +86,7 @@ export async function* accountForKeys(
     const { shortfall: _, ...numbers } = counts;
     const isSound =
       tally.failure === undefined && losses.length + evicted + reported.length === 0 && !('doubt' in found);
-    const verdict = isSound && !records.hasShortfall ? { verdict: verdictOn(counts, facts) } : {};
+    const verdict = isSound ? { verdict: verdictOn(counts, facts) } : {};
     yield { type: 'accounted', ...numbers, evicted, ...found, ...verdict };
     return [...evictions.flatMap(({ loss }) => loss ?? []), ...losses];
   } finally {

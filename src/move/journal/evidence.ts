@@ -7,6 +7,7 @@ import { reasonOf } from '../../core/file-errors.ts';
 import { renameFile } from '../../core/platform/files.ts';
 import { Semaphore } from '../../core/semaphore.ts';
 import type { NodeRef } from '../../plan/plan.ts';
+import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { ShardChange } from '../../protocol/text/history.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
@@ -121,6 +122,10 @@ export class Evidence extends JournalState {
   /** Undefined for the legs of this run. */
   seenOf({ id }: Leg): LeftEvidence['seen'] | undefined {
     return this.#seen.get(id);
+  }
+
+  setMoved(slots: readonly SlotRange[]): void {
+    this.#addBesideLegs({ type: 'moved', slots });
   }
 
   setLeftovers(slot: number, keys: readonly Leftover[]): void {

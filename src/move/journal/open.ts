@@ -5,6 +5,7 @@ import type { Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -51,4 +52,18 @@ export function unfinishedMove(topology: Topology): TribEvent {
 /** True if the journal records the keys that the plan sends. */
 export function leavesEvidence(plan: Plan): boolean {
   return countMovedSlots(plan) > 0 || stepsOf(plan.steps, 'roll-back').length > 0;
+}
+
+export function blockedByUnfinished(missingKeys: number, topology: Topology): TribError {
+  const lacks = missingKeys > 0 ? counted(missingKeys, 'moved key') : 'its latest writes';
+  return new TribError(
+    'unsafe',
+    `The target of an unfinished move has restarted or failed over since, and lacks ${lacks}.`,
+    {
+      hint: [
+        `Nothing was changed. This says whether they are lost and where copies may be, and finishes the move: ${advice`trib resume ${seedsOf(topology)}`}`,
+        `If you have given up that move, and miss no keys: ${advice`trib resume ${seedsOf(topology)} --forget`}`,
+      ].join('\n'),
+    },
+  );
 }

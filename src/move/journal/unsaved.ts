@@ -22,6 +22,8 @@ export interface Unsaved {
   readonly giverIds: readonly string[];
   /** It has received them in a move. */
   readonly mustSave: boolean;
+  /** The slots of the plan that has stopped. trib 0.5 did not write them. */
+  readonly planned?: readonly SlotRange[] | undefined;
   /** The last slots that it has received, with their number of keys. An older snapshot lacks these. */
   readonly latest?: { readonly slots: readonly SlotRange[]; readonly keys: number } | undefined;
   /** What a restart has cost, as the operator was told. */
@@ -42,6 +44,7 @@ export class UnsavedFolder {
     const schema = v.object({
       ...{ atMs: count, holding: holdingSchema(), giverIds: texts },
       ...{ mustSave: flag, reported: v.array(damageSchema()) },
+      planned: v.optional(slots),
       latest: v.optional(v.object({ slots, keys: count })),
     });
     const all = (unlessSystemError(() => readdirSync(this.#dir)) ?? []).flatMap(
@@ -57,17 +60,17 @@ export class UnsavedFolder {
   write(unsaved: Unsaved): void {
     unlessSystemError(() => {
       makeFolder(this.#dir);
-      writeFileSync(this.#pathOf(unsaved.holding), JSON.stringify(unsaved), { mode: 0o600 });
+      writeFileSync(this.pathOf(unsaved.holding), JSON.stringify(unsaved), { mode: 0o600 });
     });
   }
 
   remove(masters: readonly { readonly id: string }[]): void {
-    for (const master of masters) unlessSystemError(() => rmSync(this.#pathOf(master), { force: true }));
+    for (const master of masters) unlessSystemError(() => rmSync(this.pathOf(master), { force: true }));
     // This fails unless it is empty.
     if (masters.length > 0) unlessSystemError(() => rmdirSync(this.#dir));
   }
 
-  #pathOf({ id }: { readonly id: string }): string {
+  pathOf({ id }: { readonly id: string }): string {
     return join(this.#dir, `${encodeURIComponent(id)}.json`);
   }
 }

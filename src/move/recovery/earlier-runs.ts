@@ -3,10 +3,12 @@
 import { seedsOf } from '../../cluster/remedy.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
+import type { TribEvent } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
-import { sumOf } from '../../core/collections.ts';
+import { filterAsync, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { ifSystemError } from '../../core/expected-errors.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -14,9 +16,10 @@ import type { DeleteOldCopies, PutBack } from '../../plan/steps/recovery.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
-import { Evidence } from '../journal/evidence.ts';
+import type { Evidence } from '../journal/evidence.ts';
 import type { LeftEvidence } from '../journal/folder.ts';
-import { folderOf, leftEvidence } from '../journal/open.ts';
+import { isEndedByAnother, isOfPlan, readEvidence, slotsOf } from '../journal/left.ts';
+import { blockedByUnfinished, folderOf, leftEvidence, unfinishedMove } from '../journal/open.ts';
 import {
   handOversIn,
   holdingsIn,
@@ -30,7 +33,7 @@ import { examine } from '../verdict/examine.ts';
 import { Scene } from '../verdict/scene.ts';
 import { undoneElectionOf } from '../verdict/undone-elections.ts';
 import { findOldCopies, oldCopiesLeft } from './old-copies.ts';
-import { giversIn } from './unsaved-masters.ts';
+import { erasedBy, refuseBesideUnsaved } from './unsaved-masters.ts';
 
 export interface EarlierRuns {
   /** The evidence of earlier runs that this one continues. Without it, such evidence is only mentioned. */
@@ -58,39 +61,13 @@ export async function inheritEvidence(
   evidence.earlierTargets.push(
     ...(context.earlierTargets ?? []),
     ...others
-      .filter((one) => superseded.includes(one) || emptiesSource(plan, one))
+      .filter((one) => superseded.includes(one) || emptiesSource(plan, one, topology))
       .flatMap(({ records }) => legsIn(records).map(({ target }) => target))
       .filter(({ id }) => nodeById(topology, id)?.role === 'master'),
   );
   // These would take the keys that return for old copies.
   evidence.folder?.forget(superseded.filter((one) => !isOfPlan(one, plan)));
   return { left, superseded };
-}
-
-/** Those of all legs, or of one. */
-export function slotsOf({ records }: LeftEvidence, legId?: string): SlotSet {
-  return new SlotSet(
-    records.flatMap((record) =>
-      record.type === 'slots' && (legId ?? record.legId) === record.legId
-        ? record.slots.map(({ slot }) => slot)
-        : [],
-    ),
-  );
-}
-
-/** True if the evidence is from a run of these moves. */
-export function isOfPlan(left: LeftEvidence, { steps }: Plan): boolean {
-  const [legs, slots] = [legsIn(left.records), slotsOf(left)];
-  const has = (nodes: readonly NodeRef[], { id }: NodeRef): boolean => nodes.some((node) => node.id === id);
-  return stepsOf(steps, 'move-slots').some(
-    (step) =>
-      slots.within(step.slots).size > 0 &&
-      legs.some(
-        (leg) =>
-          has([leg.source, ...leg.sourceReplicas], step.source) &&
-          has([leg.target, ...leg.targetReplicas], step.target),
-      ),
-  );
 }
 
 /** Those for which the plan was made, with the keys that it has seen: clients can delete more of them until it is approved. */
@@ -100,10 +77,10 @@ function asPlanned(found: readonly LeftEvidence[], planned: readonly LeftEvidenc
   );
 }
 
-/** True if the plan drains or removes a source of the evidence, whose files may have the only copy of keys that were not saved. */
-function emptiesSource(plan: Plan, { records }: LeftEvidence): boolean {
-  const giverIds = ['drain', 'del-node', 'topology'].includes(plan.operation) ? giversIn(plan) : [];
-  return legsIn(records).some(({ source }) => giverIds.includes(source.id));
+/** The files of a source may have the only copy of keys that were not saved. */
+function emptiesSource(plan: Plan, { records }: LeftEvidence, topology: Topology): boolean {
+  const ids = erasedBy(plan, topology);
+  return legsIn(records).some(({ source }) => ids.includes(source.id));
 }
 
 /** The keys that broken MIGRATE commands may have left on both masters, by slot. */
@@ -138,33 +115,37 @@ export function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology)
 }
 
 /**
- * Throws a TribError ("unsafe") if the plan goes on with a move that has lost keys, which could overwrite the last files that have
- * them, or moves a slot to a master that has old copies in it: deleted keys would be back.
+ * For a plan that does not continue the earlier moves from this machine. It gives no verdict on them, but mentions those that are
+ * unfinished. Throws a TribError ("unsafe") if one of these lacks keys and the plan would move its slots or erase the files of its
+ * source, or if the plan moves a slot to a master that has old copies in it: deleted keys would be back.
  */
-export async function refuseBesideFailure(
-  left: readonly LeftEvidence[],
+export async function* refuseBesideUnfinished(
   plan: Plan,
   topology: Topology,
-  context: Context,
-): Promise<void> {
-  const moves = stepsOf(plan.steps, 'move-slots');
-  const isAtStake = (one: LeftEvidence): boolean => isOfPlan(one, plan) || emptiesSource(plan, one);
-  // A command that is repeated may find nothing left to do.
-  const touched = left.filter(
-    (one) =>
-      plan.steps.length === 0 ||
-      isAtStake(one) ||
-      moves.some(({ slots }) => slotsOf(one).within(slots).size > 0),
+  context: Context & EarlierRuns,
+): AsyncGenerator<TribEvent, void> {
+  await refuseBesideUnsaved(plan, topology, context);
+  const folder = folderOf(plan, context);
+  if (folder === undefined || plan.operation === 'fix') return;
+  const left = leftEvidence(plan, topology, context).filter(
+    (one) => !context.left?.some(({ path }) => path === one.path) && !isSuperseded(one, plan, topology),
   );
-  const { deletions, lostKeys, missingKeys } = await recoverySteps(touched, plan, topology, context);
-  if (lostKeys > 0 || (missingKeys > 0 && touched.some(isAtStake)))
-    throw new TribError(
-      'unsafe',
-      `The target of an unfinished move has failed since, and lacks ${counted(missingKeys, 'moved key')}.`,
-      {
-        hint: `Nothing was changed. This says whether they are lost and where copies may be, and finishes the move: ${advice`trib resume ${seedsOf(topology)}`}`,
-      },
-    );
+  const unfinished = await filterAsync(
+    left,
+    async (one) => !(await isEndedByAnother(one, folder, topology).catch(ifSystemError(false))),
+  );
+  if (unfinished.length > 0) yield unfinishedMove(topology);
+  const moves = stepsOf(plan.steps, 'move-slots');
+  const movesSlots = (one: LeftEvidence): boolean =>
+    moves.some(({ slots }) => slotsOf(one).within(slots).size > 0);
+  // A reshard that is repeated finds its slots on the target, and must not call that a success.
+  const isRepeated = plan.operation === 'reshard' && plan.steps.length === 0;
+  const atStake = unfinished.filter(
+    (one) => isRepeated || movesSlots(one) || emptiesSource(plan, one, topology),
+  );
+  const { lostKeys, missingKeys } = await recoverySteps(atStake, plan, topology, context);
+  if ((isRepeated ? lostKeys : missingKeys) > 0) throw blockedByUnfinished(missingKeys, topology);
+  const { deletions } = await recoverySteps(left.filter(movesSlots), plan, topology, context);
   const revived = deletions.filter(({ node, slots, keys }) =>
     moves.some(
       (move) =>
@@ -205,8 +186,7 @@ export async function recoverySteps(
   const folder = folderOf(plan, context);
   const keys = { lostKeys: 0, missingKeys: 0 };
   if (left.length === 0 || folder === undefined) return { putBacks: [], deletions: [], ...keys };
-  const evidence = new Evidence({ folder, path: undefined });
-  await evidence.takeOver(left);
+  const evidence = await readEvidence(folder, left);
   const { pool, clock } = context;
   const [putBacks, doubtful]: [PutBack[], SlotRange[]] = [[], [...spared]];
   const slotsIn = (legs: readonly Leg[]) => legs.flatMap((leg) => evidence.stateOf(leg).slots.ranges());

@@ -10,7 +10,8 @@ import { isSameRun } from '../../protocol/text/history.ts';
 import { isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
 import { askInfo, askWrites, transfersOf } from '../../survey/removals.ts';
 import { readBatches } from '../journal/batches.ts';
-import { Evidence } from '../journal/evidence.ts';
+import type { Evidence } from '../journal/evidence.ts';
+import { readEvidence } from '../journal/left.ts';
 import { folderOf, leftEvidence } from '../journal/open.ts';
 import type { Leg } from '../journal/records.ts';
 
@@ -23,8 +24,7 @@ export async function unansweredWarnings(
   const open = new SlotSet(mastersOf(topology).flatMap(openSlotsOf));
   const folder = folderOf(plan, context);
   if (open.size === 0 || plan.steps.length === 0 || folder === undefined) return [];
-  const evidence = new Evidence({ folder, path: undefined });
-  await evidence.takeOver(leftEvidence(plan, topology, context));
+  const evidence = await readEvidence(folder, leftEvidence(plan, topology, context));
   const slots = new SlotSet();
   for (const leg of evidence.legsOf(open)) {
     const unanswered = (await unansweredSlots(leg, evidence).catch(evidence.unreadable)).filter((slot) =>

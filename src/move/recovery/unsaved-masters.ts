@@ -1,31 +1,38 @@
 /**
  * Carries the masters that have not saved from a run that stops to the next one that concerns them or their sources. That run has them
- * save, or finds out that they have restarted, before it overwrites the files that may have the only copy of their keys.
+ * save before it overwrites the files that may have the only copy of their keys. Only a run of the same plan judges a restart.
  */
 
+import type { ClientPool } from '../../client/pool.ts';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { note, type TribEvent, warning } from '../../context/events.ts';
 import { sumOf } from '../../core/collections.ts';
+import { emptiedShards } from '../../plan/hold-followers.ts';
 import { type Plan, skipsSave } from '../../plan/plan.ts';
+import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { idsOf, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import type { Evidence } from '../journal/evidence.ts';
+import type { LeftEvidence } from '../journal/folder.ts';
+import { blockedByUnfinished } from '../journal/open.ts';
 import type { Holding } from '../journal/records.ts';
 import { type Unsaved, UnsavedFolder } from '../journal/unsaved.ts';
 import {
   copyFilesOfGivers,
   describeBareRestart,
   describeRestart,
-  describeShortfall,
   withFilesOfGivers,
 } from '../verdict/words.ts';
 
 /** Clients are unlikely to delete half of so many keys, unless they delete most of all keys. */
 const latestKeys = 100;
+
+/** `left` is set if the plan is from a file. */
+type Resuming = Context & { readonly left?: readonly LeftEvidence[] };
 
 /** Announces a BGSAVE on the targets of earlier moves. The preflight names only those of this plan. */
 export function earlierSaves(plan: Plan, topology: Topology, context: Context): TribEvent[] {
@@ -41,16 +48,16 @@ export function earlierSaves(plan: Plan, topology: Topology, context: Context): 
 }
 
 export class UnsavedMasters {
-  /** Set if a master has fewer keys than an earlier run has left it, for a reason that no server shows. */
-  hasShortfall = false;
+  /** Set if this run has taken over a record. */
+  hasEarlier = false;
   readonly #plan: Plan;
   readonly #evidence: Evidence;
-  readonly #context: Context;
+  readonly #context: Resuming;
   readonly #folder: UnsavedFolder | undefined;
   /** By the ID of each master: those of earlier runs, and those that this one has written. */
   readonly #known = new Map<string, Unsaved>();
 
-  constructor(plan: Plan, evidence: Evidence, context: Context) {
+  constructor(plan: Plan, evidence: Evidence, context: Resuming) {
     this.#plan = plan;
     this.#evidence = evidence;
     this.#context = context;
@@ -59,18 +66,27 @@ export class UnsavedMasters {
     evidence.onUnsaved = () => this.keep();
   }
 
-  /** Call it before the evidence has any other records. `isResumed`: the plan is that of an earlier run. */
-  async *inherit(topology: Topology, isResumed: boolean): AsyncGenerator<TribEvent, void> {
+  /** Call it before the evidence has any other records. */
+  async *inherit(topology: Topology): AsyncGenerator<TribEvent, void> {
     const evidence = this.#evidence;
-    for (const one of unsavedFor(this.#plan, this.#context)) this.#known.set(one.holding.id, one);
-    const reported = [...this.#known.values()].flatMap((one) =>
-      isResumed || one.mustSave ? one.reported : [],
-    );
+    const all = unsavedFor(this.#plan, this.#context);
+    const own = all.filter((one) => isResumed(one, this.#plan, this.#context));
+    this.hasEarlier = all.length > 0;
+    const reported = own.flatMap((one) => one.reported);
     for (const damage of reported) evidence.add({ type: 'damage', damage });
     if (reported.length > 0) evidence.add({ type: 'reported' });
-    // Deletions look like a loss, which must not stop an unrelated move.
-    const goesByCount = isResumed || this.#plan.operation !== 'reshard';
-    for (const one of this.#known.values()) yield* this.#takeUp(one, topology, goesByCount);
+    for (const one of all) {
+      const lack = await askLack(one, topology, this.#context.pool);
+      if (lack !== undefined && own.includes(one)) yield* this.#report(one, lack, topology);
+      // The record stays for `trib resume`, and so do the snapshots of the sources.
+      else if (lack?.isEvident === true) {
+        for (const id of one.giverIds) evidence.formerSourceIds.add(id);
+        continue;
+      }
+      this.#known.set(one.holding.id, one);
+      const master = masterOf(one.holding, topology);
+      if (master !== undefined && one.mustSave) evidence.earlierTargets.push(refTo(master));
+    }
   }
 
   /** Call it after each step, so that the files outlast a kill. */
@@ -84,7 +100,9 @@ export class UnsavedMasters {
       const mustSave = earlier?.mustSave ?? evidence.allLegs.some(({ target }) => target.id === holding.id);
       const reported = earlier?.reported ?? [];
       const [atMs, latest] = [this.#context.clock.nowMs(), latestOf(holding, evidence) ?? earlier?.latest];
-      this.#write({ atMs, holding, giverIds: [...giverIds], mustSave, latest, reported });
+      // A repair knows only a part of the plan that it has gone on with.
+      const planned = this.#plan.operation === 'fix' ? earlier?.planned : slotsOfPlan(this.#plan).ranges();
+      this.#write({ atMs, holding, giverIds: [...giverIds], planned, mustSave, latest, reported });
     }
   }
 
@@ -107,27 +125,14 @@ export class UnsavedMasters {
     }
   }
 
-  async *#takeUp(
-    unsaved: Unsaved,
+  *#report(
+    { holding, giverIds, mustSave }: Unsaved,
+    { master, missing, isEvident }: Lack,
     topology: Topology,
-    goesByCount: boolean,
-  ): AsyncGenerator<TribEvent, void> {
-    const { holding, giverIds, mustSave, reported } = unsaved;
-    const master = masterOf(holding, topology);
-    if (master === undefined) return;
-    if (mustSave) this.#evidence.earlierTargets.push(refTo(master));
-    if (isSameRun(holding, master.view) || reported.length > 0) return;
-    const ofLatest = await this.#missingOfLatest(unsaved, master);
-    const ofAll = hasAll(master, holding.slots) ? holding.keys - (master.view?.keyCount ?? 0) : 0;
-    const missing = Math.max(ofLatest, ofAll);
-    const looksLost = ofLatest > 0 || (goesByCount && missing > 0);
-    const isOlder = lacksWrites(master, holding);
+  ): Generator<TribEvent, void> {
     const isSame = master.id === holding.id;
-    if (!(isOlder ?? looksLost)) {
-      const isShort = isOlder === undefined && missing > 0;
-      this.hasShortfall ||= isShort;
-      if (isShort) yield warning(describeShortfall(missing, holding));
-      else if (isSame) yield note(describeBareRestart(holding));
+    if (!isEvident && missing === 0) {
+      if (isSame) yield note(describeBareRestart(holding));
       return;
     }
     const givers = giverIds
@@ -140,18 +145,61 @@ export class UnsavedMasters {
     this.#evidence.add({ type: 'damage', damage: withFilesOfGivers(damage, sources) });
   }
 
-  /** 0 unless most of them are missing, which is how an older snapshot looks. */
-  async #missingOfLatest({ latest }: Unsaved, master: ClusterNode): Promise<number> {
-    if (latest === undefined || !hasAll(master, latest.slots)) return 0;
-    const counts = await countKeys(this.#context.pool.at(master), [...SlotSet.fromRanges(latest.slots)]);
-    const missing = latest.keys - sumOf(counts);
-    return 2 * missing > latest.keys ? missing : 0;
-  }
-
   #write(unsaved: Unsaved): void {
     this.#known.set(unsaved.holding.id, unsaved);
     this.#folder?.write(unsaved);
   }
+}
+
+/** True if the run continues the plan that has left the record. Such a plan no longer has the moves that are done. */
+function isResumed({ planned }: Unsaved, plan: Plan, { left }: Resuming): boolean {
+  const slots = slotsOfPlan(plan);
+  const isSame = planned === undefined || slots.size === 0 || slots.within(planned).size > 0;
+  return left !== undefined && plan.operation !== 'fix' && isSame;
+}
+
+/** Throws a TribError ("unsafe") if another plan would move the slots of a stopped one whose keys are gone, or erase the files of its source. */
+export async function refuseBesideUnsaved(plan: Plan, topology: Topology, context: Resuming): Promise<void> {
+  const erasedIds = erasedBy(plan, topology);
+  for (const one of plan.operation === 'fix' ? [] : unsavedFor(plan, context)) {
+    const isAtStake =
+      one.giverIds.some((id) => erasedIds.includes(id)) ||
+      slotsOfPlan(plan).within(one.planned ?? one.latest?.slots ?? []).size > 0;
+    const lack =
+      isAtStake && !isResumed(one, plan, context) ? await askLack(one, topology, context.pool) : undefined;
+    if (lack?.isEvident === true) throw blockedByUnfinished(lack.missing, topology);
+  }
+}
+
+interface Lack {
+  readonly master: ClusterNode;
+  /** Clients may have deleted them. */
+  readonly missing: number;
+  /** Its offset shows an older snapshot, or most keys of the last moved slots are gone. */
+  readonly isEvident: boolean;
+}
+
+/** Undefined if the shard has the same master as then, or none, or if the operator has been told. */
+async function askLack(
+  { holding, latest, reported }: Unsaved,
+  topology: Topology,
+  pool: ClientPool,
+): Promise<Lack | undefined> {
+  const master = masterOf(holding, topology);
+  if (master === undefined || isSameRun(holding, master.view) || reported.length > 0) return undefined;
+  const isOlder = lacksWrites(master, holding);
+  if (isOlder === false) return { master, missing: 0, isEvident: false };
+  const ofLatest =
+    latest !== undefined && hasAll(master, latest.slots)
+      ? latest.keys - sumOf(await countKeys(pool.at(master), [...SlotSet.fromRanges(latest.slots)]))
+      : 0;
+  const areMostGone = 2 * ofLatest > (latest?.keys ?? 0);
+  const ofAll = hasAll(master, holding.slots) ? holding.keys - (master.view?.keyCount ?? 0) : 0;
+  return {
+    master,
+    missing: Math.max(0, ofAll, areMostGone ? ofLatest : 0),
+    isEvident: isOlder ?? areMostGone,
+  };
 }
 
 function folderOf({ journalDir }: Context): UnsavedFolder | undefined {
@@ -201,11 +249,22 @@ function lacksWrites({ view }: ClusterNode, { replicationId, offset }: Holding):
 }
 
 /** The IDs of the nodes from which the plan takes keys, replicas or files. */
-export function giversIn({ steps }: Plan): string[] {
+function giversIn({ steps }: Plan): string[] {
   return [
     ...stepsOf(steps, 'move-slots').flatMap(({ source, formerIds = [] }) => [source.id, ...formerIds]),
     ...idsOf([...stepsOf(steps, 'take-over'), ...stepsOf(steps, 'failover')].map(({ master }) => master)),
     ...stepsOf(steps, 'replicate').flatMap(({ formerMasterId }) => formerMasterId ?? []),
     ...idsOf([...stepsOf(steps, 'reset'), ...stepsOf(steps, 'release')].map(({ node }) => node)),
   ];
+}
+
+/** The IDs of the nodes whose files the plan overwrites or empties. A master that gives away its last slot becomes a replica. */
+export function erasedBy({ steps }: Plan, topology: Topology): string[] {
+  const erased = [
+    ...emptiedShards(steps, topology),
+    ...stepsOf(steps, 'replicate'),
+    ...stepsOf(steps, 'reset'),
+    ...stepsOf(steps, 'release'),
+  ];
+  return idsOf(erased.map(({ node }) => node));
 }

@@ -115,11 +115,6 @@ export function describeRestart(
   return damageOf(is, share, message, hint);
 }
 
-/** For the shard of a master that had not saved when an earlier run stopped. */
-export function describeShortfall(missing: number, master: Holding): string {
-  return `The shard of ${nameOfRef(master)} has restarted or failed over since an earlier move stopped, and has ${counted(missing, 'key')} fewer. If it had not saved, the keys of that move are gone.`;
-}
-
 /** No server shows whether it has saved before it stopped, and a count misses writes that came after it. */
 export function describeBareRestart(master: NodeRef): string {
   return `${nameOfRef(master)} has restarted meanwhile. Unless it was shut down cleanly, the latest writes of its clients may be lost. trib cannot check those.`;

@@ -25,8 +25,9 @@ import { SeenFailovers } from '../../engine/undone-failovers.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { membersOf, withContext } from '../../engine/with-context.ts';
 import type { LeftEvidence } from '../../move/journal/folder.ts';
+import { isOfPlan, slotsOf } from '../../move/journal/left.ts';
 import { leftEvidence } from '../../move/journal/open.ts';
-import { isOfPlan, recoverySteps, slotsOf } from '../../move/recovery/earlier-runs.ts';
+import { recoverySteps } from '../../move/recovery/earlier-runs.ts';
 import { mendingSteps } from '../../move/recovery/plan-shards.ts';
 import { nodesInPlan, remedyFor, whyStale } from '../../plan/assess.ts';
 import {

@@ -88,7 +88,7 @@ export class Resume extends TribCommand {
     const clustersOf = (plan: Plan) => clustersOfPlan(plan, { ...cluster, origin: undefined });
     const accessFor = async (plan: Plan): Promise<Access> =>
       hasOwnAccess(plan) ? accessOf(flags, ...(await clustersOf(plan))) : session;
-    const all = [...journal.unfinished(), ...journal.movesWithoutPlan()];
+    const all = plansIn(journal, flags.forget);
     for (const file of journal.unreadable())
       session.writeError(
         `Skipping ${file}, which this trib cannot read as a plan. For the reason: ${commandLine`trib apply ${file} --dry-run`}\n`,
@@ -118,6 +118,14 @@ export class Resume extends TribCommand {
       : session;
     await applyPlan(chosen, flags, own, true);
   }
+}
+
+function plansIn(journal: Journal, forgets: boolean): Unfinished[] {
+  return [
+    ...journal.unfinished(),
+    ...journal.movesWithoutPlan(),
+    ...(forgets ? journal.unsavedWithoutPlan() : []),
+  ];
 }
 
 function forget(

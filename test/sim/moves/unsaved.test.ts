@@ -1,5 +1,5 @@
 /** A run stops before its target has saved, and leaves no journal. */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Settings } from '../servers/cluster.ts';
@@ -32,6 +32,8 @@ const doubt = {
   code: 1,
   text: expect.stringMatching(/Copy the RDB file.*has restarted. \d+ keys are missing/s),
 };
+
+const refusal = { code: 5, text: expect.stringMatching(/lacks \d+ moved keys.*trib resume.*--forget/s) };
 
 describe.each(['redis-6.0', 'redis-7.0'] as const)('After Ctrl-C on %s', (version) => {
   it('resume reports a reboot of the target', async () => {
@@ -86,28 +88,56 @@ describe('After Ctrl-C and two restarts of the target, a new reshard', () => {
     await reboot(scene, scene.target);
   }
 
-  it('reports that the last moved keys are gone, also if new keys make up for them', async () => {
+  it('is refused if the last moved keys are gone, also if new keys make up for them', async () => {
     const scene = await stopped();
     await restartTwice(scene);
     await scene.target.send(Array.from({ length: 600 }, (_, index) => ['SET', keyOf(6000, index), 1]));
-    expect(await scene.move([])).toEqual(doubt);
+    expect(await scene.move([])).toEqual(refusal);
   });
 
-  it('only warns after a few deletions, and does not deny a loss', async () => {
+  it('says nothing of a few deletions', async () => {
     const scene = await stopped();
     await scene.target.call('DEL', keyOf(0, 0));
     await scene.target.call('SAVE');
     await restartTwice(scene);
     const { code, text } = await scene.move([]);
-    expect([code, text]).toEqual([0, expect.stringContaining('move stopped, and has 1 key fewer')]);
-    expect(text).not.toContain('No sign of a loss');
+    expect([code, text]).toEqual([0, expect.not.stringMatching(/fewer|missing|restarted/)]);
   });
 });
 
-it('A rebalance that takes slots from the target reports its reboot', async () => {
+it('A move of other slots leaves the reboot of the target to resume', async () => {
   const scene = await stopped();
   await reboot(scene, scene.target);
-  expect(await scene.run('rebalance', '--weight', `${scene.target.address}=0.9`, '--yes')).toEqual(doubt);
+  expect(await scene.run('reshard', '--range=5001', '--to', scene.third.address, '--yes')).toEqual({
+    code: 0,
+    text: expect.not.stringContaining('missing'),
+  });
+  const [plan = ''] = readdirSync(scene.journal).filter((name) => name.endsWith('.json'));
+  const { code, stdout, stderr } = await startTrib(world(), ['apply', join(scene.journal, plan), '--yes'])
+    .exited;
+  expect({ code, text: stdout + stderr }).toEqual(doubt);
+});
+
+it.each([
+  ['finished', ['reshard', '--range=0-3', '--to']],
+  ['undone', ['fix', '--roll-back']],
+])('A killed move that a colleague has %s blocks no drain', async (_, [command = '', ...flags]) => {
+  const scene = await start({ version: 'redis-6.0' });
+  const { source, target, journal, run } = scene;
+  await scene.move([], 1, async (trib) => trib.kill('SIGKILL'));
+  await world().sleep(1000);
+  renameSync(journal, `${journal}.mine`);
+  expect((await run(command, ...flags, ...(command === 'fix' ? [] : [target.address]), '--yes')).code).toBe(
+    0,
+  );
+  rmSync(journal, { recursive: true });
+  renameSync(`${journal}.mine`, journal);
+  for (const node of [source, target]) await node.send([['FLUSHALL'], ['SAVE']]);
+  await reboot(scene, target);
+  expect(await run('drain', source.address, '--dry-run')).toEqual({
+    code: 0,
+    text: expect.not.stringContaining('resume'),
+  });
 });
 
 describe('The snapshot of the source keeps the lost keys', () => {
@@ -171,14 +201,14 @@ it('resume of a failover reports a reboot of the new master', async () => {
   });
 });
 
-it('del-node then stops before it empties the source, and its resume repeats the doubt', async () => {
+it('del-node of the source is refused until the move is forgotten, also without its plan', async () => {
   const scene = await stopped();
   await reboot(scene, scene.target);
-  expect([await scene.remove(), scene.source.role]).toEqual([doubt, 'master']);
-  expect(await scene.remove()).toEqual({
-    code: 0,
-    text: expect.stringContaining('An earlier run has reported this'),
-  });
+  expect([await scene.remove(), scene.source.role]).toEqual([refusal, 'master']);
+  for (const name of readdirSync(scene.journal))
+    if (name.endsWith('.json')) rmSync(join(scene.journal, name));
+  expect((await scene.run('resume', '--forget')).code).toBe(0);
+  expect((await scene.remove()).code).toBe(0);
 });
 
 it('Another command that takes the slots of the source has the first target save too', async () => {

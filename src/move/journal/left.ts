@@ -1,0 +1,80 @@
+/** Compares the journal that an earlier run has left with a plan and with the cluster. */
+
+import { slotsInDoubt } from '../../cluster/slot-facts.ts';
+import type { Topology } from '../../cluster/topology.ts';
+import { slotOwners } from '../../cluster/topology.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import type { NodeRef } from '../../plan/steps/step-kind.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { isSameRun } from '../../protocol/text/history.ts';
+import { readBatches } from './batches.ts';
+import { Evidence } from './evidence.ts';
+import type { EvidenceFolder, LeftEvidence } from './folder.ts';
+import type { Leg } from './records.ts';
+import { legsIn } from './records.ts';
+import type { Entry } from './state.ts';
+
+/** Those of all legs, or of one. */
+export function slotsOf({ records }: LeftEvidence, legId?: string): SlotSet {
+  return new SlotSet(
+    records.flatMap((record) =>
+      record.type === 'slots' && (legId ?? record.legId) === record.legId
+        ? record.slots.map(({ slot }) => slot)
+        : [],
+    ),
+  );
+}
+
+/** True if the evidence is from a run of these moves. */
+export function isOfPlan(left: LeftEvidence, { steps }: Plan): boolean {
+  const [legs, slots] = [legsIn(left.records), slotsOf(left)];
+  const has = (nodes: readonly NodeRef[], { id }: NodeRef): boolean => nodes.some((node) => node.id === id);
+  return stepsOf(steps, 'move-slots').some(
+    (step) =>
+      slots.within(step.slots).size > 0 &&
+      legs.some(
+        (leg) =>
+          has([leg.source, ...leg.sourceReplicas], step.source) &&
+          has([leg.target, ...leg.targetReplicas], step.target),
+      ),
+  );
+}
+
+/** The journals as one, only for reading. */
+export async function readEvidence(folder: EvidenceFolder, left: readonly LeftEvidence[]): Promise<Evidence> {
+  const evidence = new Evidence({ folder, path: undefined });
+  await evidence.takeOver(left);
+  return evidence;
+}
+
+/**
+ * True if somebody else has finished or undone the move: no slot is open, and either all have left their sources although the run
+ * had not sent all keys, or all are back although it had sent some. Throws the errors of the system.
+ */
+export async function isEndedByAnother(
+  left: LeftEvidence,
+  folder: EvidenceFolder,
+  topology: Topology,
+): Promise<boolean> {
+  const evidence = await readEvidence(folder, [left]);
+  const [owners, open] = [slotOwners(topology), slotsInDoubt(topology)];
+  const entries = [...slotsOf(left)].flatMap((slot) => evidence.get(slot) ?? []);
+  if (entries.some(({ slot }) => open.has(slot))) return false;
+  const legOf = ({ legId }: Entry): Leg => evidence.stateOf({ id: legId }).leg;
+  const sent = new Map<number, number>();
+  for (const leg of evidence.legs)
+    for await (const { slot, keys } of readBatches(leg, evidence.batchesOf(leg)))
+      sent.set(slot, (sent.get(slot) ?? 0) + keys.length);
+  // A failover or a restart of the source can close its slots too.
+  if (entries.every((entry) => isSameRun(legOf(entry).source, owners[entry.slot]?.view)))
+    return sent.size > 0;
+  const hasLeft = (entry: Entry): boolean =>
+    [legOf(entry).source, ...legOf(entry).sourceReplicas].every(({ id }) => id !== owners[entry.slot]?.id);
+  const moved = SlotSet.fromRanges(
+    left.records.flatMap((record) => (record.type === 'moved' ? record.slots : [])),
+  );
+  const wasUnsent = ({ slot, keys, fromOffset }: Entry): boolean =>
+    !moved.has(slot) && fromOffset === undefined && (sent.get(slot) ?? 0) < keys;
+  return entries.every(hasLeft) && entries.some(wasUnsent);
+}
