@@ -193,6 +193,7 @@ export type ChangeFlags = Partial<
     FlagsOf<typeof copySetupFlags & typeof downtimeFlags & typeof redirectFlags> & {
       durable: boolean;
       'no-save': boolean;
+      'no-promote': boolean;
     }
 >;
 
@@ -206,6 +207,7 @@ export function changeOptionsOf(flags: ChangeFlags) {
     ignoreLaggingReplicas: flags['ignore-lagging-replicas'],
     durable: flags.durable,
     noSave: flags['no-save'],
+    noPromote: flags['no-promote'],
     redirectTimeMs: flags['redirect-time'] && Math.round(flags['redirect-time'] * 1000),
     allowDowntime: flags['allow-downtime'],
     allowDataLoss: flags['allow-data-loss'],

@@ -32,6 +32,10 @@ export const moveFlags = inGroup('MOVING', {
       'Do not run BGSAVE on the targets at the end, nor wait for the fsync of their append only files.',
     exclusive: ['durable'],
   }),
+  'no-promote': boolean({
+    summary:
+      'If a target fails, do not promote its replica, even if that would save keys. The cluster can still elect it.',
+  }),
   timeout: milliseconds({
     summary: 'Timeout of MIGRATE. Unless you set it, small keys get less than the node timeout.',
     min: 1,
@@ -88,6 +92,7 @@ export function moveOptionsOf(flags: MoveFlags, given?: ReadonlySet<string>): Mo
     ...(given?.has('timeout') && { isTimeoutFixed: true }),
     ...(flags.durable && { durable: true }),
     ...(flags['no-save'] && { noSave: true }),
+    ...(flags['no-promote'] && { noPromote: true }),
     pipeline: flags.pipeline,
     replace: flags.replace,
     maxPauseMs: flags['max-pause'],

@@ -20,10 +20,16 @@ export function writesMissed(topology: Topology, copy: ClusterNode, master: Clus
     return `every key of ${writer}`;
   if (!hasSynced(copy)) return `every write of ${writer} that ${name} has not received`;
   const downSeconds = copy.view?.replication.downSeconds ?? 0;
-  const missedSeconds = Math.floor(downSeconds - (secondsGone(topology, master) ?? downSeconds));
-  return missedSeconds > toleranceSeconds
+  const missedSeconds = secondsMissed(downSeconds, secondsGone(topology, master) ?? downSeconds);
+  return missedSeconds > 0
     ? `the writes of ${writer} in the ${counted(missedSeconds, 'second')} or more that it ran without ${name}`
     : undefined;
+}
+
+/** How long a master has run without its replica: 0 if their link has lasted until the master was gone. */
+export function secondsMissed(unlinkedSeconds: number, goneSeconds: number): number {
+  const seconds = Math.floor(unlinkedSeconds - goneSeconds);
+  return seconds > toleranceSeconds ? seconds : 0;
 }
 
 /** A plan bars a replica that it gives another master. Its server still reports the link to the former one as recent. */

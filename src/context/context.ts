@@ -13,6 +13,7 @@ import { note, type TribEvent } from './events.ts';
 import type { CrashWatch } from './guards/crash-watch.ts';
 import type { Guards } from './guards/guards.ts';
 import type { Job } from './jobs/job.ts';
+import type { Observer } from './observer.ts';
 import type { OperationOptions } from './options.ts';
 import type { Restarts } from './restarts.ts';
 import type { RulesInTransit } from './rules-in-transit.ts';
@@ -34,6 +35,7 @@ export interface Context extends OperationOptions {
   /** Answers other trib processes once the run has claimed its nodes. */
   readonly job: Job;
   readonly crashes: CrashWatch;
+  readonly observer: Observer;
   /** Time since the operation began. */
   readonly elapsedMs: () => number;
 }

@@ -48,6 +48,7 @@ export type TribEvent =
   | ({ readonly type: 'preflight' } & Preflight)
   /** The plan was written to a file, before its first effect. */
   | { readonly type: 'plan-saved'; readonly file: string }
+  /** A step that a failure has called for comes after those of the plan: its `index` is not below their `count`. */
   | { readonly type: 'step-started'; readonly index: number; readonly count: number; readonly step: Step }
   | {
       readonly type: 'step-finished';

@@ -42,6 +42,7 @@ export async function completePlan(
     ...given.options,
     ...(context.durable === true && { durable: true }),
     ...(context.noSave === true && { noSave: true }),
+    ...(context.noPromote === true && { noPromote: true }),
     ...(allowEviction === true && { allowEviction }),
     ...(ignoreLaggingReplicas === true && { ignoreLaggingReplicas }),
     ...(replicaTimeoutMs !== undefined && { replicaTimeoutMs }),

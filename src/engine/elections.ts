@@ -6,6 +6,7 @@
 import { hasSynced } from '../cluster/copies.ts';
 import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from '../cluster/topology.ts';
 import { type Context, joinLimits, stillWaiting } from '../context/context.ts';
+import type { Watch } from '../context/observer.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import { awaitingElection } from '../plan/follow-failovers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
@@ -18,6 +19,7 @@ import { ownLineOf } from '../survey/cluster-nodes.ts';
 
 /** If no election can be expected, this is the time for a supervisor to start the masters again. */
 const withoutElectionMs = 10_000;
+const barsEveryMs = 1000;
 
 /** Surveys the cluster until no election is expected for the masters in `steps`, or until the timeout. */
 export async function surveyAfterElections(
@@ -48,27 +50,28 @@ export async function surveyAfterElections(
 }
 
 /** A master can fail just before it gives away its last slot, or its replica. The cluster is then down for as long as that is barred. */
-export async function unbarHeirs(
-  plan: Plan,
-  linesOf: (node: NodeRef) => Promise<NodeLine[]>,
-  context: Context,
-): Promise<void> {
-  const sources = stepsOf(plan.steps, 'move-slots').map(({ source }) => source.id);
-  const moved = plan.operation === 'fix' ? [] : stepsOf(plan.steps, 'replicate');
-  const held = distinctNodes(stepsOf(plan.steps, 'replica-failover').flatMap(({ nodes }) => nodes));
-  const unbar = async (node: NodeRef): Promise<void> => {
-    const lines = await linesOf(node);
+export function watchBarredReplicas(plan: () => Plan, isDue: () => boolean, context: Context): Watch[] {
+  const { steps, operation } = plan();
+  const sources = stepsOf(steps, 'move-slots').map(({ source }) => source.id);
+  const moved = operation === 'fix' ? [] : stepsOf(steps, 'replicate');
+  const unbar = async (node: NodeRef, lines: readonly NodeLine[]): Promise<void> => {
     const own = ownLineOf(lines);
     const formerIds = moved.flatMap((step) => (step.node.id === node.id ? step.formerMasterId : []));
     const master = lines.find(({ id }) => id === own?.masterId && [...sources, ...formerIds].includes(id));
-    if (master === undefined || !own?.flags.includes('nofailover') || isOfOtherShard(node, master.id, plan))
+    if (master === undefined || !own?.flags.includes('nofailover') || isOfOtherShard(node, master.id, plan()))
       return;
     if (master.flags.includes('fail') && master.slots.length > 0)
       await setBack([node], noFailover, 'no', context);
   };
-  await Promise.all(
-    held.filter(({ id }) => sources.length + moved.length > 0 && !sources.includes(id)).map(unbar),
-  );
+  return distinctNodes(stepsOf(steps, 'replica-failover').flatMap(({ nodes }) => nodes))
+    .filter(({ id }) => sources.length + moved.length > 0 && !sources.includes(id))
+    .map((node) =>
+      context.observer.watch(node, 'view', {
+        pauseMs: () => barsEveryMs,
+        isDue,
+        saw: (lines) => unbar(node, lines),
+      }),
+    );
 }
 
 /** By default, a replica that has never had a link to its master does not stand for election. One from another shard stays barred. */

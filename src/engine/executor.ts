@@ -6,6 +6,8 @@
 import { ConnectionBroke, ifFailed } from '../client/command.ts';
 import type { Outcome } from '../context/context.ts';
 import { uninterruptible } from '../context/context.ts';
+import { note } from '../context/events.ts';
+import { advice } from '../core/advice.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { auditHandOvers, leaveHandOvers } from '../move/atomic/hand-overs.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -21,6 +23,7 @@ import { endElections } from '../move/verdict/undone-elections.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { kindOf, type StepOf, stepsOf } from '../plan/steps/kinds.ts';
+import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { activateMasters } from '../steps/activate-masters.ts';
 import { adopt } from '../steps/adopt.ts';
@@ -114,8 +117,7 @@ export async function execute(
     }
     // After a failover, the last step has restored a setting on another node than the first had changed.
     await changed.setBack(context);
-    for (const step of await context.failovers.reunions(context))
-      await runStep(step, { ...context, atomic: undefined });
+    await reuniteShards(context);
     await confirmPromotions(context);
     await secureMoves(context, false);
     await confirmNewMembers(uninterruptible(context));
@@ -137,6 +139,25 @@ export async function execute(
   } finally {
     await context.failovers.warnOfFormerMasters(context);
     await context.failovers.close();
+  }
+}
+
+/** A former target can return as a master beside its promoted replica. Throws a TribError. */
+async function reuniteShards(context: Running): Promise<void> {
+  const { failovers, moveOptions, emit } = context;
+  const steps = await failovers.reunions(context);
+  for (const { node, master } of stepsOf(steps, 'replicate')) {
+    const split = `${nameOfRef(node)} has returned as a master beside its promoted replica ${nameOfRef(master)}.`;
+    if (moveOptions.noPromote === true)
+      throw new TribError('failed', split, {
+        hint: `With --no-promote, trib changes no role by itself. This makes them one shard again: ${advice`trib resume ${nameOfRef(master)}`}`,
+      });
+    emit(note(`${split} trib moves its keys there, and makes it a replica.`));
+  }
+  for (const step of steps) {
+    const finish = failovers.addedSteps.start(step);
+    const outcome = await runStep(step, { ...context, atomic: undefined });
+    if (typeof outcome === 'string') finish(outcome);
   }
 }
 

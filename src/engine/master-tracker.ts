@@ -9,14 +9,16 @@ import type { ClientPool } from '../client/pool.ts';
 import { hasDeposed } from '../cluster/broken-moves.ts';
 import { isFailing } from '../cluster/merge.ts';
 import { nodeById, type Topology } from '../cluster/topology.ts';
-import type { Context, Failovers, StepContext } from '../context/context.ts';
+import { AddedSteps } from '../context/added-steps.ts';
+import type { Failovers, StepContext } from '../context/context.ts';
 import { note, type TribEvent, warning } from '../context/events.ts';
+import type { Observer, Watch } from '../context/observer.ts';
 import { advice } from '../core/advice.ts';
-import { type Timer, within } from '../core/clock.ts';
+import { within } from '../core/clock.ts';
 import { poll } from '../core/poll.ts';
 import type { MoveContext } from '../move/context.ts';
 import { reunionSteps, splitShardsOf } from '../move/recovery/plan-shards.ts';
-import { RestartWatch } from '../move/recovery/restart-watch.ts';
+import { Promotions } from '../move/recovery/promotions.ts';
 import { auditElections } from '../move/verdict/undone-elections.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
 import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../plan/plan.ts';
@@ -25,10 +27,10 @@ import { followStep, mastersIn, stepsOf } from '../plan/steps/kinds.ts';
 import { distinctNodes, idsOf, refTo } from '../plan/steps/step-kind.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
-import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
+import { isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { presenceOf } from '../survey/presence.ts';
 import { survey } from '../survey/survey.ts';
-import { surveyAfterElections, unbarHeirs } from './elections.ts';
+import { surveyAfterElections, watchBarredReplicas } from './elections.ts';
 import { FailoverUndone, SeenFailovers } from './undone-failovers.ts';
 
 /** A node that hangs counts as unreachable. */
@@ -45,15 +47,20 @@ interface Member {
   readonly master: NodeRef;
 }
 
+/** What such a member says of that master. */
+type Sign = 'replaced' | 'failing' | undefined;
+
 export class MasterTracker implements Failovers {
+  readonly addedSteps: AddedSteps;
   #plan: Plan;
   /** Pool whose requests fail at once if a node is unreachable. */
   readonly #pool: ClientPool;
   /** The former masters, by their ID and that of their successor. */
   readonly #reported = new Map<string, NodeRef>();
   readonly #seen: SeenFailovers;
-  readonly #restarts: RestartWatch;
-  readonly #timer: Timer;
+  readonly #promotions: Promotions;
+  readonly #observer: Observer;
+  readonly #barWatches: readonly Watch[];
   /** An election can have come and gone between two looks. */
   #hasSeenFailure = false;
   /** Nodes are barred from elections. */
@@ -62,22 +69,26 @@ export class MasterTracker implements Failovers {
   constructor(plan: Plan, context: Omit<MoveContext, 'failovers'>, seen = new SeenFailovers()) {
     this.#seen = seen;
     this.#plan = plan;
-    this.#pool = context.pool.withoutRetries();
-    this.#restarts = new RestartWatch({ ...context, pool: this.#pool });
+    this.#observer = context.observer;
+    this.#pool = context.observer.pool;
+    this.addedSteps = new AddedSteps(context);
+    this.#promotions = new Promotions({ ...context, pool: this.#pool }, this.addedSteps);
     for (const { id } of nonTargetsOf(plan)) this.#pool.directory.nonTargets.add(id);
-    this.#timer = context.clock.every(answerTimeoutMs, () => void this.#unbarHeirs(context));
+    // A source that is cut off from the cluster may answer every request.
+    const isDue = (): boolean => this.#pool.directory.hasOverdueRequest || this.#hasBars;
+    this.#barWatches = watchBarredReplicas(() => this.#plan, isDue, context);
   }
 
   protect(shard: Shard, runId: string, slots: SlotSet, hasAppendOnlyFile?: boolean): void {
-    this.#restarts.add(shard, runId, slots, hasAppendOnlyFile);
+    this.#promotions.add(shard, runId, slots, hasAppendOnlyFile);
   }
 
   deposes(master: NodeRef, runId: string): Promise<boolean> {
-    return this.#restarts.deposes(master, runId);
+    return this.#promotions.deposes(master, runId);
   }
 
   async surveyFor(step: Step, context: StepContext): Promise<Topology> {
-    await this.#restarts.look();
+    await this.#promotions.look();
     return surveyAfterElections(() => this.#survey(), [step], this.#plan, context);
   }
 
@@ -113,7 +124,7 @@ export class MasterTracker implements Failovers {
 
   /** Undefined for a former master that will follow its successor by itself. */
   #howItReturns({ id }: NodeRef): string | undefined {
-    if (this.#restarts.strays.some((stray) => stray.id === id))
+    if (this.#promotions.strays.some((stray) => stray.id === id))
       return 'had no slots, so it will return as a master, perhaps with old copies of moved keys';
     return stepsOf(this.#plan.steps, 'replica-migration').some(({ node }) => node.id === id)
       ? 'can return as an empty master with open slots'
@@ -159,7 +170,7 @@ export class MasterTracker implements Failovers {
   async followFailure<S extends Step>(step: S, context: StepContext): Promise<S | undefined> {
     const { clock, signal, joinTimeoutMs } = context;
     const search = async (): Promise<{ next: S | undefined; waitMs: number }> => {
-      await this.#restarts.look();
+      await this.#promotions.look();
       const following = (await this.#isReplaced(step))
         ? this.#followNow(step, context)
         : this.follow(step, context);
@@ -189,40 +200,27 @@ export class MasterTracker implements Failovers {
       .map(({ master, replicas }) => ({ master, replicas: replicas.filter(({ id }) => !ids.has(id)) }))
       .filter(({ replicas }) => replicas.length > 0);
     this.#plan = { ...this.#plan, shards: [...known, ...added] };
-    const { clock } = this.#pool;
-    let isOver = false;
-    // Each member has its own pace: a silent one must not delay the news of another.
-    const timers = new Map<Member, Timer>();
-    const check = async (member: Member): Promise<void> => {
-      const sign = await this.#askMember(member, step);
-      if (isOver) return;
-      if (sign !== 'replaced') return lookAgain(member, sign === 'failing' ? besideFailureMs : pauseMs);
-      stop();
-      onReplaced();
-    };
-    const lookAgain = (member: Member, ms: number): void =>
-      void timers.set(
-        member,
-        clock.after(ms, () => check(member)),
-      );
+    const watches = this.#membersBeside(step).map(({ node, master }) => {
+      let sign: Sign;
+      return this.#observer.watch(node, 'view', {
+        pauseMs: () => (sign === 'failing' ? besideFailureMs : pauseMs),
+        saw: (lines) => {
+          sign = this.#signIn(lines, master, step);
+          if (sign !== 'replaced') return;
+          stop();
+          onReplaced();
+        },
+      });
+    });
     const stop = (): void => {
-      isOver = true;
-      for (const timer of timers.values()) timer.cancel();
+      for (const watch of watches) watch.stop();
     };
-    for (const member of this.#membersBeside(step)) lookAgain(member, pauseMs);
     return stop;
   }
 
   async close(): Promise<void> {
-    this.#timer.cancel();
-    await this.#restarts.close();
-    this.#pool.close();
-  }
-
-  /** A source that is cut off from the cluster may answer every request. */
-  async #unbarHeirs(context: Context): Promise<void> {
-    if (this.#pool.directory.hasOverdueRequest || this.#hasBars)
-      await unbarHeirs(this.#plan, (node) => this.#fetchNodes(node), context);
+    for (const watch of this.#barWatches) watch.stop();
+    await this.#promotions.close();
   }
 
   get #seeds(): NodeRef['address'][] {
@@ -232,7 +230,7 @@ export class MasterTracker implements Failovers {
 
   async #allStand(step: Step): Promise<boolean> {
     const stands = async (master: NodeRef): Promise<boolean> => {
-      const own = ownLineOf(await this.#fetchNodes(master));
+      const own = ownLineOf(await this.#observer.ask.view(master));
       return own?.id === master.id && isMaster(own);
     };
     return !(await Promise.all(mastersIn(step).map(stands))).includes(false);
@@ -240,7 +238,9 @@ export class MasterTracker implements Failovers {
 
   /** True if another member of the shard of one of the step's masters says that it has that master's slots now. */
   async #isReplaced(step: Step): Promise<boolean> {
-    const signs = this.#membersBeside(step).map((member) => this.#askMember(member, step));
+    const signs = this.#membersBeside(step).map(async ({ node, master }) =>
+      this.#signIn(await this.#observer.ask.view(node), master, step),
+    );
     return (await Promise.all(signs)).includes('replaced');
   }
 
@@ -254,9 +254,9 @@ export class MasterTracker implements Failovers {
     );
   }
 
-  async #askMember({ node, master }: Member, step: Step): Promise<'replaced' | 'failing' | undefined> {
+  #signIn(lines: readonly NodeLine[], master: NodeRef, step: Step): Sign {
     const formerIds = stepsOf([step], 'move-slots').flatMap((move) => move.formerIds ?? []);
-    const lines = await this.#fetchNodes(node);
+
     const [own, former] = [ownLineOf(lines), lines.find(({ id }) => id === master.id)];
     if (former !== undefined && own?.masterId === former.id && isFailing(former)) {
       this.#hasSeenFailure = true;
@@ -270,11 +270,6 @@ export class MasterTracker implements Failovers {
       // One that was replaced before this run, and is still cut off, takes its successor for its replica.
       !(formerIds.includes(own.id) && former.masterId === own.id);
     return hasReplaced ? 'replaced' : undefined;
-  }
-
-  /** Empty if the node does not answer. */
-  #fetchNodes(node: NodeRef): Promise<NodeLine[]> {
-    return fetchNodes(this.#pool.at(node), { timeoutMs: answerTimeoutMs }).catch(ifFailed([]));
   }
 
   #report({ former, master }: Succession, topology: Topology, { emit }: StepContext): void {

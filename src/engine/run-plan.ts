@@ -30,7 +30,6 @@ import { accountForKeys, withLosses } from './account/account.ts';
 import { sampleStayingKeys } from './account/staying-keys.ts';
 import { completePlan, withSetups } from './complete-plan.ts';
 import { execute } from './executor.ts';
-import { FailureWatch } from './failure-watch.ts';
 import { untilReplicasSync } from './new-replicas.ts';
 import { askIndexesLeft } from './preflight/ask-modules.ts';
 import { atomicOf } from './preflight/choose-engine.ts';
@@ -67,11 +66,11 @@ export async function* runPlan(
   topology: Topology,
   context: RunContext,
 ): AsyncGenerator<TribEvent, Finished> {
-  const failures = new FailureWatch(answeringNodes(topology), context);
+  const failures = context.observer.watchFailFlags(answeringNodes(topology), context.emit);
   try {
     return yield* approveAndRun(given, topology, context);
   } finally {
-    failures.close();
+    failures.stop();
   }
 }
 

@@ -10,6 +10,7 @@ import type { TribEvent } from '../context/events.ts';
 import { CrashWatch } from '../context/guards/crash-watch.ts';
 import { Job } from '../context/jobs/job.ts';
 import { nameJobsIn } from '../context/jobs/refuse-beside-jobs.ts';
+import { Observer } from '../context/observer.ts';
 import { openPool } from '../context/open-pool.ts';
 import type { OperationOptions } from '../context/options.ts';
 import { Pace } from '../context/throttle/pace.ts';
@@ -54,6 +55,7 @@ export async function* withContext<Options extends OperationOptions>(
       if (hasBegun) for await (const event of events) job.saw(event);
     } finally {
       job.close();
+      context.observer.close();
       pool.close();
       await events.return();
     }
@@ -135,6 +137,7 @@ function openContext<Options extends OperationOptions>(
     job,
     jobId,
     crashes: new CrashWatch(clock),
+    observer: new Observer(pool),
     signal,
     joinTimeoutMs,
     emit,

@@ -54,6 +54,7 @@ function planSchema(): v.GenericSchema<unknown, Plan> {
     isTimeoutFixed: v.exactOptional(flag),
     durable: v.exactOptional(flag),
     noSave: v.exactOptional(flag),
+    noPromote: v.exactOptional(flag),
     allowEviction: v.exactOptional(flag),
     ignoreLaggingReplicas: v.exactOptional(flag),
     replicaTimeoutMs: v.exactOptional(integer()),

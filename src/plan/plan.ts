@@ -33,6 +33,8 @@ export interface SafetyOptions {
   readonly durable?: boolean | undefined;
   /** After a move, targets are not made to save. */
   readonly noSave?: boolean | undefined;
+  /** If the target of a move fails, trib promotes no replica and changes no role by itself. */
+  readonly noPromote?: boolean | undefined;
   /** How long a node that leaves the cluster may go on redirecting its clients. */
   readonly redirectTimeMs?: number | undefined;
 }

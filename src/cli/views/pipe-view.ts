@@ -65,7 +65,8 @@ export class PipeView implements View {
         this.#print(`The plan is saved: ${event.file}`);
         break;
       case 'step-started':
-        this.#stepStarted(event.step);
+        if (event.index < event.count) this.#stepStarted(event.step);
+        else this.#print(`>>> ${capital(describeStep(event.step))}`);
         break;
       case 'step-finished':
         if (joins(event.step)) this.#waitsForJoin = false;

@@ -50,7 +50,7 @@ export function needsRewrite({ info, settings }: Server): boolean {
 }
 
 /** When the slots move. */
-function hasReplica({ id }: Server, { topology, plan }: Facts): boolean {
+export function hasReplica({ id }: Server, { topology, plan }: Facts): boolean {
   const before = plan.steps.slice(
     0,
     plan.steps.findIndex(({ kind }) => kind === 'move-slots'),

@@ -15,6 +15,7 @@ import { loginsRule } from './logins.ts';
 import { replicaModulesRule, unknownModulesRule } from './modules.ts';
 import { setupRule } from './newcomers.ts';
 import { pathsRule } from './paths.ts';
+import { promotionRule } from './promotion.ts';
 import { readableRule } from './readable.ts';
 import { largeKeysRule } from './request-size.ts';
 import { resilienceRule } from './resilience.ts';
@@ -45,6 +46,7 @@ const rules: readonly Rule[] = [
   setupRule,
   replicasRule,
   durabilityRule,
+  promotionRule,
   masterauthRule,
   settingRule,
   loginsRule,

@@ -101,7 +101,10 @@ export class AtomicMover {
     if (obstacle !== undefined) throw obstacle;
     if (this.#dialect.way === 'exclusive') await untilIdle(this.#ends, this.#context);
     await refuseRestarted(this.#ends);
-    const failure = this.#dialect.starter === 'target' ? await failureOfSource(this.#ends) : undefined;
+    const failure =
+      this.#dialect.starter === 'target'
+        ? failureOfSource(this.#ends, await fetchNodes(this.#ends.target))
+        : undefined;
     if (failure !== undefined) throw failure;
     // Not repeatable: the server would refuse the repetition because of the first command.
     const command = this.#dialect.start(this.#ends.step, slots);
@@ -229,8 +232,11 @@ export class AtomicMover {
     let isCancelled = false;
     let connectingSinceMs = 0;
     let retryingSinceMs: number | undefined;
-    const lookAtSource =
-      this.#dialect.starter === 'target' ? watchSource(this.#ends, started, this.#context) : undefined;
+    let ofSource: TribError | undefined;
+    const watches =
+      this.#dialect.starter === 'target'
+        ? watchSource(this.#ends, started, this.#context, (obstacle) => (ofSource ??= obstacle))
+        : [];
     const isHopeless = ({ message }: SlotMigration): boolean => {
       if (isPermanentRefusal(message)) return true;
       if (retryingSinceMs === undefined)
@@ -243,7 +249,7 @@ export class AtomicMover {
       if (!isUnderWay(migration)) return migration;
       await this.#checkTarget(started, keys, pauseAfter(elapsedMs));
       if (isCancelled) return migration;
-      this.#obstacle ??= await lookAtSource?.(elapsedMs);
+      this.#obstacle ??= ofSource;
       if (!isConnecting(migration)) connectingSinceMs = elapsedMs;
       else if (elapsedMs - connectingSinceMs > connectMs) this.#obstacle ??= this.#notConnected(started);
       isCancelled = signal.aborted || this.#obstacle !== undefined;
@@ -255,6 +261,8 @@ export class AtomicMover {
       clock,
       pauseMs: (_, elapsedMs) => pauseAfter(elapsedMs),
       until: (migration) => !isUnderWay(migration),
+    }).finally(() => {
+      for (const watch of watches) watch.stop();
     });
   }
 

@@ -4,64 +4,57 @@
  * takes the slots with old keys.
  */
 
-import { ifFailed } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { TribError } from '../../core/errors.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { hasRestarted } from '../../protocol/text/history.ts';
-import { parseInfo } from '../../protocol/text/info.ts';
-import { hasEndedPause, migrationLists } from '../../protocol/text/server-replies.ts';
-import { isStuck, parseMigrations, type SlotMigration } from '../../protocol/text/slot-migrations.ts';
-import { fetchNodes } from '../../survey/cluster-nodes.ts';
+import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { hasEndedPause } from '../../protocol/text/server-replies.ts';
+import { isStuck, type SlotMigration } from '../../protocol/text/slot-migrations.ts';
+import type { Watch } from '../../sync/proof/watch.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged, type Ends } from '../ends.ts';
 import { stalledHandOver } from './failure.ts';
 
 const askEveryMs = 500;
 /** A replica stands for election half a second after its master was marked as failed, at the earliest. */
-const markEveryMs = 100;
-const answering = { timeoutMs: 2000, waitMs: 0 };
+const flagEveryMs = 100;
 
-/** `isSilent`: the source does not answer trib. Without a majority, nodes can only suspect it. Throws a TribError. */
-export async function failureOfSource(
-  { step, target }: Ends,
+/** `lines`: the view of the target. `isSilent`: the source does not answer trib. Without a majority, nodes can only suspect it. */
+export function failureOfSource(
+  { step }: Ends,
+  lines: readonly NodeLine[],
   isSilent = false,
-): Promise<EndChanged | undefined> {
-  const line = (await fetchNodes(target)).find(({ id }) => id === step.source.id);
+): EndChanged | undefined {
+  const line = lines.find(({ id }) => id === step.source.id);
   const hasFailed = line !== undefined && (line.flags.includes('fail') || (isSilent && isFailing(line)));
   return hasFailed ? new EndChanged(`${nameOfRef(step.source)} has failed.`) : undefined;
 }
 
-/** The function takes the time since the migration began. It never waits for the source, which may be busy with its fork. */
+/** Passes each reason to cancel the import to `report`. */
 export function watchSource(
   ends: Ends,
   { id, slots }: SlotMigration,
-  { pool }: MoveContext,
-): (elapsedMs: number) => Promise<TribError | undefined> {
+  { observer }: MoveContext,
+  report: (obstacle: TribError | undefined) => void,
+): Watch[] {
   const { step, sourceInfo } = ends;
-  let obstacle: TribError | undefined;
-  let [askedMs, lookedMs, isAsking, isSilent] = [0, 0, false, false];
-  const ask = async (): Promise<void> => {
-    const questions = [['INFO', 'server'], migrationLists.redis.command];
-    const [info, list] = await pool
-      .at(step.source, 'restart')
-      .pipeline(questions, answering)
-      .catch(ifFailed([]));
-
-    const task = parseMigrations('redis', Array.isArray(list) ? list : []).find((one) => one.id === id);
-    if (hasRestarted(sourceInfo, parseInfo(String(info))))
-      obstacle = new EndChanged(`${nameOfRef(step.source)} has restarted.`);
-    else if (task !== undefined && isStuck(task) && hasEndedPause(task.message))
-      obstacle = stalledHandOver(ends, slots);
-    [isAsking, isSilent] = [false, info === undefined];
-  };
-  return async (elapsedMs) => {
-    if (!isAsking && elapsedMs - askedMs > askEveryMs) {
-      [askedMs, isAsking] = [elapsedMs, true];
-      void ask();
-    }
-    if (obstacle !== undefined || elapsedMs - lookedMs < markEveryMs) return obstacle;
-    lookedMs = elapsedMs;
-    return failureOfSource(ends, isSilent);
-  };
+  let isSilent = false;
+  return [
+    observer.watch(step.source, 'migrations', {
+      pauseMs: () => askEveryMs,
+      saw(answer) {
+        isSilent = answer === undefined;
+        const task = answer?.tasks.find((one) => one.id === id);
+        if (hasRestarted(sourceInfo, answer?.info))
+          report(new EndChanged(`${nameOfRef(step.source)} has restarted.`));
+        else if (task !== undefined && isStuck(task) && hasEndedPause(task.message))
+          report(stalledHandOver(ends, slots));
+      },
+    }),
+    observer.watch(step.target, 'view', {
+      pauseMs: () => flagEveryMs,
+      saw: (lines) => report(failureOfSource(ends, lines, isSilent)),
+    }),
+  ];
 }

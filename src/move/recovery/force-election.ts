@@ -7,7 +7,8 @@ import { asFailure, type Command, ifFailed, ReplyError } from '../../client/comm
 import type { NodeClient } from '../../client/node-client.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
-import type { NodeRef } from '../../plan/plan.ts';
+import type { Failover } from '../../plan/steps/failover.ts';
+import { failoverCommand } from '../../plan/steps/failover.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
@@ -25,14 +26,11 @@ const writePauseMs = electionMs + 3 * answering.timeoutMs;
 
 type ElectionContext = Pick<MoveContext, 'pool' | 'clock' | 'evidence'>;
 
-export interface Election {
-  readonly master: NodeRef;
-  readonly replica: NodeRef;
+interface Election extends Failover {
   /** Those of the master, in the view of the replica. */
   readonly slots: NodeLine['slots'];
-  /** The voters would refuse it; see refused-votes.ts. */
-  readonly isRefused?: boolean;
-  /** Is called when the replica has accepted the command. */
+
+  /** Is called unless the replica has refused the command. */
   onBegun(): void;
 }
 
@@ -69,12 +67,11 @@ export async function elect(
   writes: 'paused' | 'open' | 'failed',
 ): Promise<NodeLine[] | undefined> {
   const [master, replica] = [pool.at(election.master), pool.at(election.replica)];
-  // Without slots, none changes its owner by a takeover.
-  const way = election.slots.length === 0 || election.isRefused === true ? 'TAKEOVER' : 'FORCE';
-  const answer = await replica.pipeline([['CLUSTER', 'FAILOVER', way]], answering).catch(asFailure);
+
+  const answer = await replica.pipeline([failoverCommand(election)], answering).catch(asFailure);
   const isAnswered = !(answer instanceof TribError);
   if (isAnswered && answer[0] instanceof ReplyError) return undefined;
-  if (isAnswered) election.onBegun();
+  election.onBegun();
   let hasServed = false;
   const look = async () => {
     const [lines, role] = await Promise.all([

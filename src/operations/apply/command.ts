@@ -44,7 +44,7 @@ const topologyFlags = [
   'prune',
   'plan',
   'allow-few-masters',
-  ...Object.keys(moveFlags).filter((name) => name !== 'durable' && name !== 'no-save'),
+  ...Object.keys(moveFlags).filter((name) => !['durable', 'no-save', 'no-promote'].includes(name)),
 ];
 
 export class Apply extends TribCommand {

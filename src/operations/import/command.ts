@@ -18,7 +18,7 @@ import { endingEarlierSyncs } from './earlier-syncs.ts';
 import { output } from './lines.ts';
 import { type ImportOptions, importKeys } from './run.ts';
 
-const { engine: _, durable: __, 'no-save': ___, ...importMoveFlags } = moveFlags;
+const { engine: _, durable: __, 'no-save': ___, 'no-promote': ____, ...importMoveFlags } = moveFlags;
 
 export class Import extends TribCommand {
   static override group = { name: 'data', position: 1 } as const;
@@ -76,6 +76,7 @@ export class Import extends TribCommand {
       engine: defaultMoveOptions.engine,
       durable: false,
       'no-save': false,
+      'no-promote': false,
     });
     const setup = { output, flags, question: 'Do you want to import these keys?' };
     const request = { source, fromDb, moveOptions, fromMaster: flags['from-master'], copy: flags.copy };

@@ -100,7 +100,7 @@ class RebalanceProgress {
         this.#pairs = stepsOf(event.plan.steps, 'move-slots').map((move) => ({ move, moved: 0 }));
         return '';
       case 'step-started':
-        return event.step.kind === 'move-slots' ? this.#begin() : '';
+        return event.step.kind === 'move-slots' && event.index < event.count ? this.#begin() : '';
       case 'slot-moved':
         return this.#slotMoved(event);
       case 'interrupted':

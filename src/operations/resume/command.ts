@@ -62,6 +62,7 @@ export class Resume extends TribCommand {
   static override flags = {
     durable: moveFlags.durable,
     'no-save': moveFlags['no-save'],
+    'no-promote': moveFlags['no-promote'],
     ...copySetupFlags,
     ...downtimeFlags,
     ...redirectFlags,

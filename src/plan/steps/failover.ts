@@ -28,6 +28,10 @@ export interface TakeOver {
   readonly master: NodeRef;
 }
 
+export function failoverCommand({ way }: Failover): string[] {
+  return ['CLUSTER', 'FAILOVER', ...(way === 'manual' ? [] : [way.toUpperCase()])];
+}
+
 export const failoverKind: StepKind<Failover> = {
   schema: ({ node }) => ({ replica: node, master: node, way: v.picklist(failoverWays) }),
   describe: ({ replica, master, way }) =>

@@ -23,6 +23,7 @@ import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { Failover, FailoverWay } from '../../plan/steps/failover.ts';
+import { failoverCommand } from '../../plan/steps/failover.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { isMasterAlready, isMasterAway } from '../../protocol/text/server-replies.ts';
 import { askNode } from '../../survey/ask-node.ts';
@@ -85,9 +86,9 @@ async function request(client: NodeClient, command: Command, isUrgent: boolean):
 
 /** Returns the time from which the master's writes may not reach the replica. */
 async function sendFailover(step: Failover, context: StepContext): Promise<number> {
-  const { replica: node, way } = step;
+  const node = step.replica;
   const { pool, clock } = context;
-  const command = ['CLUSTER', 'FAILOVER', ...(way === 'manual' ? [] : [way.toUpperCase()])];
+  const command = failoverCommand(step);
   const isUrgent = isBesideMaster(step, context);
   let sentMs = 0;
   const send = async ({ count, renew }: Attempt) => {

@@ -6,6 +6,7 @@ import { ClientPool } from '../../../src/client/pool.ts';
 import { CrashWatch } from '../../../src/context/guards/crash-watch.ts';
 import { Guards } from '../../../src/context/guards/guards.ts';
 import { Job } from '../../../src/context/jobs/job.ts';
+import { Observer } from '../../../src/context/observer.ts';
 import { Pace } from '../../../src/context/throttle/pace.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { seededRandom } from '../../../src/core/random.ts';
@@ -29,6 +30,8 @@ export function stepContext(pool: ClientPool, given: Partial<MoveContext> = {}):
   const jobId = 'test';
   const guards = new Guards(pool, { mayEvict: () => false, keysFor: () => 0, random });
   onTestFinished(() => guards.close());
+  const observer = new Observer(pool);
+  onTestFinished(() => observer.close());
   return {
     pool,
     clock: pool.clock,
@@ -39,6 +42,7 @@ export function stepContext(pool: ClientPool, given: Partial<MoveContext> = {}):
     jobId,
     job: new Job({ pool, clock: pool.clock, jobId }, new Pace(undefined, pool.clock)),
     crashes: new CrashWatch(pool.clock),
+    observer,
     elapsedMs: () => 0,
     plan: { operation: 'reshard', steps: [] },
     moveOptions: defaultMoveOptions,

@@ -29,7 +29,31 @@ describe('A replica is elected', () => {
       await target.boot();
     });
     expect([code, await replica?.call('DBSIZE')]).toEqual([0, 80]);
-    expect(text).toContain('has restarted without its latest keys');
+    expect(text).toMatch(
+      /trib may promote.*has restarted without its latest keys.*>>> Promote .* \(force\)/s,
+    );
+  });
+
+  it('not with --no-promote', async () => {
+    const { target, move } = await start();
+    const { code, text } = await move(['--no-promote'], 5, () => target.crash().then(() => target.boot()));
+    expect([code, target.role, text]).toEqual([
+      1,
+      'master',
+      expect.stringContaining('you gave --no-promote'),
+    ]);
+  });
+
+  it('not if it has been without its master for long, whatever the flags', async () => {
+    const { target, move } = await start();
+    await target.call('SET', keyOf(6000, 0), 'revoked');
+    await world().sleep(100);
+    target.stallReplication();
+    await target.call('DEL', keyOf(6000, 0));
+    await world().sleep(20_000);
+    const flags = ['--ignore-lagging-replicas', '--allow-data-loss'];
+    const { text } = await move(flags, 5, () => target.crash().then(() => target.boot()));
+    expect([target.role, text]).toEqual(['master', expect.stringMatching(/does not promote.*has missed/)]);
   });
 
   it('too late if it has copied that master meanwhile, and the loss is no mere doubt', async () => {

@@ -2,16 +2,23 @@
  * Has a replica elected if a target returns within the node timeout, and lacks keys that this replica has. Otherwise the replica
  * would drop them to follow it. A master that does not answer proves nothing: it may be serving other clients. So while it is away, a
  * replica is promoted only where the cluster has marked it as failed, but cannot hold the election.
+ *
+ * Each promotion passes `#whyNot`, and has the events of a `failover` step.
  */
 
-import { asFailure, ifFailed, NotNow } from '../../client/command.ts';
+import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
-import type { ClientPool } from '../../client/pool.ts';
-import { note } from '../../context/events.ts';
+import { secondsMissed } from '../../cluster/copy-age.ts';
+import { pingPeriod } from '../../cluster/eligibility.ts';
+import type { AddedSteps } from '../../context/added-steps.ts';
+import type { Outcome } from '../../context/context.ts';
+import { note, warning } from '../../context/events.ts';
+import { advice } from '../../core/advice.ts';
 import { getOrAdd, minBy } from '../../core/collections.ts';
 import { poll } from '../../core/poll.ts';
 import { type NodeRef, nameOfRef, type Shard } from '../../plan/plan.ts';
+import type { Failover } from '../../plan/steps/failover.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import {
   changeOf,
@@ -24,21 +31,28 @@ import { type InfoFields, infoKeyCount } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasBug, hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
+import { replicationIn } from '../../survey/ask-node.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchNodes, ownLineOf } from '../../survey/cluster-nodes.ts';
+import type { Watch } from '../../sync/proof/watch.ts';
 import type { MoveContext } from '../context.ts';
-import { type Election, elect, electAfterRestart } from './force-election.ts';
+import { elect, electAfterRestart } from './force-election.ts';
 import { reclaimSlots } from './reclaim.ts';
 import { countVoteRequests, hasMissedFirstSlot, isRefusedForEpoch } from './refused-votes.ts';
 
 const pauseMs = 50;
 const answering = { timeoutMs: 500 };
-/** The system would repeat a lost SYN only after a second, in which the replica can have dropped its keys. */
-const redialMs = 250;
 /** After the mark of a failure, an election takes about a second. */
 const electedWithinMs = 5000;
+const defaultPingSeconds = 10;
 
-type WatchContext = Pick<MoveContext, 'pool' | 'clock' | 'emit' | 'evidence' | 'joinTimeoutMs' | 'signal'>;
+const reasons = {
+  restart: 'has restarted without its latest keys',
+  'first slot': 'has failed',
+  'refused votes': 'has failed, and the voters refuse its replicas, which have missed its last epoch',
+};
+
+type WatchContext = Omit<MoveContext, 'failovers'>;
 
 interface Watched {
   shard: Shard;
@@ -47,7 +61,9 @@ interface Watched {
   readonly slots: SlotSet;
   /** It keeps its keys through a restart, so only refused votes matter. */
   readonly hasAppendOnlyFile: boolean;
-  isAway?: boolean;
+  readonly watch: Watch;
+  /** When this run of the master last answered. */
+  seenMs: number;
   /** It loads its data, or the cluster is about to mark it as failed. Then an election may follow. */
   isUndecided?: boolean;
   isDeposed?: boolean;
@@ -55,7 +71,6 @@ interface Watched {
   readonly voteRequests: Map<string, number>;
   /** When to ask why no replica is elected. */
   votesDueMs?: number | undefined;
-  look?: Promise<void> | undefined;
 }
 
 interface Follower {
@@ -66,33 +81,37 @@ interface Follower {
   readonly master: NodeLine | undefined;
 }
 
-export class RestartWatch {
+export class Promotions {
   /** The replaced masters that had no slots. They do not follow their successors by themselves. */
   readonly strays: NodeRef[] = [];
   /** Its requests fail at once if a node is unreachable. */
   readonly #context: WatchContext;
-  readonly #redialing: ClientPool;
+  readonly #steps: AddedSteps;
   readonly #watched = new Map<string, Watched>();
   readonly #elections: Promise<unknown>[] = [];
-  #timer: { cancel(): void } | undefined;
 
-  constructor(context: WatchContext) {
+  constructor(context: WatchContext, steps: AddedSteps) {
     this.#context = context;
-    this.#redialing = context.pool.withoutRetries(redialMs);
+    this.#steps = steps;
   }
 
   add(shard: Shard, runId: string, slots: SlotSet, hasAppendOnlyFile = false): void {
     if (shard.replicas.length === 0) return;
-    const watched = getOrAdd(this.#watched, runId, () => ({
+    const { observer, clock } = this.#context;
+    const watched: Watched = getOrAdd(this.#watched, runId, () => ({
       shard,
       runId,
       hasAppendOnlyFile,
       slots: new SlotSet(),
       voteRequests: new Map(),
+      seenMs: clock.monotonicMs(),
+      watch: observer.watch(shard.master, 'process', {
+        pauseMs: () => pauseMs,
+        saw: (process) => this.#saw(watched, process),
+      }),
     }));
     watched.shard = shard;
     watched.slots.addAll(slots);
-    if (this.#timer === undefined) this.#schedule();
   }
 
   /** Resolves with true if a replica has just been elected, because this is a later run of the master. */
@@ -101,7 +120,7 @@ export class RestartWatch {
       (watched) => watched.shard.master.id === master.id && !isSameRun(watched, { runId }),
     );
     // A look that is under way may have begun before the master was back.
-    await Promise.all(earlier.map(({ look }) => look));
+    await Promise.all(earlier.map(({ watch }) => watch.look()));
     await Promise.all(earlier.map((watched) => this.#untilDecided(watched)));
     return earlier.some(({ isDeposed }) => isDeposed);
   }
@@ -113,44 +132,34 @@ export class RestartWatch {
 
   /** Waits for an election that is under way. */
   async close(): Promise<void> {
-    this.#timer?.cancel();
-    this.#watched.clear();
+    for (const watched of this.#watched.values()) this.#end(watched);
     await Promise.allSettled(this.#elections);
-    this.#redialing.close();
   }
 
-  #schedule(): void {
-    this.#timer = this.#context.clock.after(pauseMs, () => {
-      this.#schedule();
-      for (const watched of this.#watched.values()) void this.#lookOnce(watched);
-    });
+  #end({ watch, runId }: Watched): void {
+    watch.stop();
+    this.#watched.delete(runId);
   }
 
   async #untilDecided(watched: Watched): Promise<void> {
     const { clock, signal, joinTimeoutMs } = this.#context;
-    await poll(() => this.#lookOnce(watched), {
+    await poll(() => watched.watch.look(), {
       ...{ clock, signal, pauseMs, timeoutMs: joinTimeoutMs },
       until: () => watched.isUndecided !== true || !this.#watched.has(watched.runId),
     });
   }
 
-  #lookOnce(watched: Watched): Promise<void> {
-    if (!this.#watched.has(watched.runId)) return Promise.resolve();
-    watched.look ??= this.#lookAt(watched)
-      .catch(ifFailed(undefined))
-      .finally(() => (watched.look = undefined));
-    return watched.look;
+  async #saw(watched: Watched, process: { readonly runId: string | undefined } | undefined): Promise<void> {
+    watched.isUndecided = false;
+    if (process === undefined) return this.#whileAway(watched);
+    watched.voteRequests.clear();
+    if (!hasRestarted(watched, process)) watched.seenMs = this.#context.clock.monotonicMs();
+    else if (watched.hasAppendOnlyFile) this.#end(watched);
+    else await this.#afterRestart(watched);
   }
 
-  async #lookAt(watched: Watched): Promise<void> {
-    const master = (watched.isAway === true ? this.#redialing : this.#context.pool).at(watched.shard.master);
-    const answer = await master.pipeline([['PING']], { ...answering, waitMs: 0 }).catch(asFailure);
-    watched.isUndecided = false;
-    watched.isAway = !Array.isArray(answer) && !(answer instanceof NotNow);
-    if (watched.isAway) return this.#whileAway(watched);
-    watched.voteRequests.clear();
-    if (!hasRestarted(watched, { runId: await master.runId() })) return;
-    if (watched.hasAppendOnlyFile) return void this.#watched.delete(watched.runId);
+  async #afterRestart(watched: Watched): Promise<void> {
+    const master = this.#context.pool.at(watched.shard.master);
     const [info, followers] = await Promise.all([
       master.info('default', answering),
       this.#followers(watched),
@@ -167,26 +176,19 @@ export class RestartWatch {
     const best = bestOf(
       followers.filter((one) => (isBlank ? infoKeyCount(one.info) > 0 : isAhead(one, info))),
     );
-    if (best !== undefined)
-      await this.#promote(watched, best, 'has restarted without its latest keys', (election) =>
-        electAfterRestart(election, info, this.#context),
-      );
-    this.#watched.delete(watched.runId);
+    if (best !== undefined) await this.#promote(watched, best, 'restart', info);
+    this.#end(watched);
   }
 
   /** Redis holds no election for a master without slots, so its first keys would stay on a replica that nobody asks. */
   async #whileAway(watched: Watched): Promise<void> {
     const followers = await this.#followers(watched);
     const { id } = watched.shard.master;
-    if (followers.length > 0 && followers.every(({ own }) => own?.masterId !== id))
-      this.#watched.delete(watched.runId);
+    if (followers.length > 0 && followers.every(({ own }) => own?.masterId !== id)) this.#end(watched);
     const refused = (await this.#isDeadlocked(watched, followers)) ? bestOf(followers) : undefined;
     if (refused !== undefined) {
-      const what = 'has failed, and the voters refuse its replicas, which have missed its last epoch';
-      await this.#promote(watched, refused, what, (election) =>
-        elect({ ...election, isRefused: true }, this.#context, 'failed'),
-      );
-      this.#watched.delete(watched.runId);
+      await this.#promote(watched, refused, 'refused votes');
+      this.#end(watched);
       return;
     }
     const best = bestOf(followers);
@@ -197,8 +199,8 @@ export class RestartWatch {
     if (!best.master.flags.includes('fail')) return;
     if (!hasKeys && !(await hasMissedFirstSlot(watched.shard.master, best.replica, this.#context.pool)))
       return;
-    await this.#promote(watched, best, 'has failed', (election) => elect(election, this.#context, 'failed'));
-    this.#watched.delete(watched.runId);
+    await this.#promote(watched, best, 'first slot');
+    this.#end(watched);
   }
 
   /** A replica that does not answer would have been elected by now if it could. */
@@ -235,24 +237,67 @@ export class RestartWatch {
     return (await Promise.all(shard.replicas.map((replica) => ask(replica).catch(ifFailed([]))))).flat();
   }
 
+  /** The rule `best-copy` of the preflight, which no flag waives here: an old replica would bring deleted keys back. */
+  async #whyNot({ seenMs }: Watched, { replica, info }: Follower): Promise<string | undefined> {
+    const { moveOptions, clock, pool } = this.#context;
+    if (moveOptions.noPromote === true) return 'you gave --no-promote';
+    const goneSeconds = (clock.monotonicMs() - seenMs) / 1000;
+    const { downSeconds, silentSeconds = 0 } = replicationIn(info);
+    if (downSeconds === -1) return 'it has had no link to its master, so its data may be of any age';
+    let missed = secondsMissed(downSeconds ?? silentSeconds, goneSeconds);
+    // A link that is up is silent between two PINGs of an idle master.
+    if (missed > 0 && downSeconds === undefined) {
+      const period = (await askSettings(pool.at(replica), [pingPeriod]))?.get(pingPeriod);
+      missed = secondsMissed(silentSeconds - Number(period ?? defaultPingSeconds), goneSeconds);
+    }
+    return missed === 0
+      ? undefined
+      : `it has missed ${missed} s of writes or more, so deleted keys would be back`;
+  }
+
+  /** `restarted`: the INFO of a master that is back. */
   async #promote(
     watched: Watched,
-    { replica, master: seen }: Follower,
-    what: string,
-    run: (election: Election) => Promise<NodeLine[] | undefined>,
+    follower: Follower,
+    reason: keyof typeof reasons,
+    restarted?: InfoFields,
   ): Promise<void> {
-    if (!this.#watched.has(watched.runId)) return;
     const { pool, emit } = this.#context;
-    const { shard, slots: planned } = watched;
-    const { master } = shard;
-    const client = pool.at(replica);
-    const onBegun = () =>
-      emit(note(`${nameOfRef(master)} ${what}. Promoting ${nameOfRef(replica)} to save its keys.`));
-    const electing = run({ master, replica, slots: seen?.slots ?? [], onBegun });
+    const [
+      {
+        shard: { master },
+        slots: planned,
+      },
+      { replica, master: seen },
+    ] = [watched, follower];
+    const [event, name] = [`${nameOfRef(master)} ${reasons[reason]}.`, nameOfRef(replica)];
+    const objection = await this.#whyNot(watched, follower);
+    if (!this.#watched.has(watched.runId)) return;
+    if (objection !== undefined) {
+      watched.isUndecided = false;
+      const next = restarted
+        ? ''
+        : ` The cluster will not elect it either. See ${advice`trib check ${name}`}.`;
+      return emit(warning(`${event} trib does not promote ${name}: ${objection}.${next}`));
+    }
+    const [client, slots] = [pool.at(replica), seen?.slots ?? []];
+    // Without slots, none changes its owner by a takeover.
+    const way = slots.length === 0 || reason === 'refused votes' ? 'takeover' : 'force';
+    const step: Failover = { kind: 'failover', master, replica, way };
+    let finish: ((outcome: Outcome) => void) | undefined;
+    const onBegun = (): void => {
+      emit(note(`${event} Promoting ${name} to save its keys.`));
+      finish = this.#steps.start(step);
+    };
+    const election = { ...step, slots, onBegun };
+    const electing = restarted
+      ? electAfterRestart(election, restarted, this.#context)
+      : elect(election, this.#context, 'failed');
     this.#elections.push(electing);
     const lines = (await electing) ?? [];
     const own = ownLineOf(lines);
     if (own === undefined) return;
+    finish?.('done');
     watched.isDeposed = true;
     if (seen?.slots.length === 0) this.strays.push(master);
     // The master would keep the slots whose claim had not reached the replica, and the shard would split.
