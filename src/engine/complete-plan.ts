@@ -27,12 +27,28 @@ import { hasJoined } from './preflight/ask-setups.ts';
 import { withRules } from './preflight/compactions.ts';
 import type { Facts } from './preflight/facts.ts';
 import type { Inspector } from './preflight/inspector.ts';
+import { askMisplacedKeys } from './preflight/misplaced-keys.ts';
 import { setupSteps } from './preflight/newcomers.ts';
 import { withCaches } from './preflight/room.ts';
 
 /** Returns the complete plan with the facts about it. */
 export async function completePlan(
   given: Plan,
+  topology: Topology,
+  inspector: Inspector,
+  context: Context,
+): Promise<Facts> {
+  const facts = await withProtections(given, [], topology, inspector, context);
+  const misplaced = await askMisplacedKeys(facts, context.pool);
+  if (misplaced.length === 0) return facts;
+  const staying = misplaced.map(({ master }) => master.id);
+  return { ...(await withProtections(given, staying, topology, inspector, context)), misplaced };
+}
+
+/** `staying`: IDs of masters that must not follow their last slot. */
+async function withProtections(
+  given: Plan,
+  staying: readonly string[],
   topology: Topology,
   inspector: Inspector,
   context: Context,
@@ -59,7 +75,7 @@ export async function completePlan(
   const listed = topology.listed === undefined ? [] : [topology.seed, ...topology.listed];
   const unfit = await unfitToFollow(given, topology, context.pool);
   const unfitShards = unfit.map(({ emptiedId }) => emptiedId);
-  const members = await pinnable(membersToPin(given, topology, unfitShards), context.pool);
+  const members = await pinnable(membersToPin(given, topology, [...staying, ...unfitShards]), context.pool);
   // The last slot of a held node moves separately.
   const misled = misledFollowers(given, topology);
   const always = [...withEmptyTaker(members, given, topology), ...idsOf(misled)];

@@ -86,6 +86,12 @@ export function withHeldFollowers(plan: Plan, nodes: readonly NodeRef[]): Plan {
   return { ...plan, steps: withBars };
 }
 
+/** Where to insert steps that prepare a move or import. The bar on elections must stay next to the moves (`inPieces`). */
+export function indexBeforeMoves(steps: readonly Step[]): number {
+  const first = steps.findIndex(({ kind }) => kind === 'move-slots' || kind === 'import-keys');
+  return steps[first - 1]?.kind === 'replica-failover' ? first - 1 : first;
+}
+
 /** A master that gives up all its slots and gets none, or one of its replicas. */
 export interface EmptiedMember {
   readonly node: NodeRef;

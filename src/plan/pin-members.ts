@@ -1,28 +1,28 @@
 /**
  * Keeps the members of a shard from following its last slot, if the plan removes them or gives them a master
  * afterwards, or if they could not read that data. Each would cost the new owner a fork and a copy of all its data, only
- * to discard it. Pure.
+ * to discard it. Also keeps a shard that would lose misplaced keys. Pure.
  */
 
 import { nodeById, type Topology } from '../cluster/topology.ts';
-import { type EmptiedMember, emptiedShards } from './hold-followers.ts';
+import { type EmptiedMember, emptiedShards, indexBeforeMoves } from './hold-followers.ts';
 import type { NodeRef, Plan } from './plan.ts';
 import { type Step, stepsOf } from './steps/kinds.ts';
 
-/** `unfit`: the emptied masters with a member that cannot read the data of a target. */
+/** `staying`: IDs of the emptied masters whose whole shard must stay as it is. */
 export function membersToPin(
   { steps }: Plan,
   topology: Topology,
-  unfit: readonly string[] = [],
+  staying: readonly string[] = [],
 ): EmptiedMember[] {
   // A resumed plan has its steps already.
   const isComplete = steps.some(
     (step) =>
       step.kind === 'replica-failover' || (step.kind === 'replica-migration' && step.emptiedId !== undefined),
   );
-  if (isComplete) return [];
   return emptiedShards(steps, topology).filter(
-    ({ node, emptiedId }) => isPlaced(node, steps) || (unfit.includes(emptiedId) && !isPinned(node, steps)),
+    ({ node, emptiedId }) =>
+      (!isComplete && isPlaced(node, steps)) || (staying.includes(emptiedId) && !isPinned(node, steps)),
   );
 }
 
@@ -41,8 +41,10 @@ export function isPinned({ id }: NodeRef, steps: readonly Step[]): boolean {
 export function withPinnedMembers(plan: Plan, members: readonly EmptiedMember[]): Plan {
   if (members.length === 0) return plan;
   const { steps } = plan;
-  const kinds = steps.map(({ kind }) => kind);
-  const [first, end] = [kinds.indexOf('move-slots'), kinds.lastIndexOf('move-slots') + 1];
+  const [first, end] = [
+    indexBeforeMoves(steps),
+    steps.findLastIndex(({ kind }) => kind === 'move-slots') + 1,
+  ];
   const around = (allow: boolean): Step[] =>
     members.map((member) => ({ kind: 'replica-migration', ...member, allow }));
   return { ...plan, steps: steps.toSpliced(end, 0, ...around(true)).toSpliced(first, 0, ...around(false)) };

@@ -43,7 +43,7 @@ export async function countHiddenKeys(
 }
 
 /** In a transaction, so that writes cannot cause a difference. DBSIZE leaves out the keys of an atomic migration. */
-async function askHiddenTotal(client: NodeClient): Promise<number> {
+export async function askHiddenTotal(client: NodeClient): Promise<number> {
   const counts = Array.from({ length: SLOT_COUNT }, (_, slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]);
   const replies = await client.pipeline([['MULTI'], ['DBSIZE'], ...counts, ['EXEC']], { repeatable: true });
   const executed = replies.at(-1);

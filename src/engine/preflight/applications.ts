@@ -4,6 +4,7 @@ import { compareUsers, losesAllChannels, refusesLogins } from '../../cluster/acl
 import { nodeById } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
+import { indexBeforeMoves } from '../../plan/hold-followers.ts';
 import { type Plan, refTo, type Step } from '../../plan/plan.ts';
 import { runIdOf } from '../../protocol/text/history.ts';
 import { canRewrite } from '../../protocol/text/server-bugs.ts';
@@ -45,10 +46,7 @@ export function withLibraries(facts: Facts): Plan {
     ];
   });
   if (copies.length === 0) return plan;
-  const first = plan.steps.findIndex(({ kind }) => kind === 'move-slots' || kind === 'import-keys');
-  // The step that bars replicas from elections must stay next to the moves (inPieces).
-  const at = plan.steps[first - 1]?.kind === 'replica-failover' ? first - 1 : first;
-  return { ...plan, steps: plan.steps.toSpliced(at, 0, ...copies) };
+  return { ...plan, steps: plan.steps.toSpliced(indexBeforeMoves(plan.steps), 0, ...copies) };
 }
 
 export const functionsRule: Rule = {

@@ -5,7 +5,7 @@ import type { Users } from '../../cluster/acl-users.ts';
 import type { PathFault } from '../../cluster/paths.ts';
 import type { IndexGap, ModuleHost } from '../../cluster/search-indexes.ts';
 import type { Setup } from '../../cluster/setup.ts';
-import type { Topology } from '../../cluster/topology.ts';
+import type { ClusterNode, Topology } from '../../cluster/topology.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import type { NodeRef, Plan, Step } from '../../plan/plan.ts';
 import type { Prediction } from '../../plan/predict-roles.ts';
@@ -40,6 +40,13 @@ export interface Facts {
   readonly unheld?: readonly NodeRef[];
   /** Nodes that may follow a last slot to a master whose data they cannot read, and that the plan cannot pin. */
   readonly unreadable?: readonly { readonly node: NodeRef; readonly target: NodeRef }[];
+  readonly misplaced?: readonly MisplacedKeys[];
+}
+
+/** A master that gives away its last slot, and has keys of other slots. `keys`: undefined if they cannot be counted. */
+export interface MisplacedKeys {
+  readonly master: ClusterNode;
+  readonly keys: number | undefined;
 }
 
 /** A source with streams that have consumer groups, and have lost messages. `example`: undefined if that is only likely. */

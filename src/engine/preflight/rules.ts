@@ -12,6 +12,7 @@ import { durabilityRule } from './durability.ts';
 import type { Facts } from './facts.ts';
 import { indexesRule } from './indexes.ts';
 import { loginsRule } from './logins.ts';
+import { misplacedKeysRule } from './misplaced-keys.ts';
 import { replicaModulesRule, unknownModulesRule } from './modules.ts';
 import { setupRule } from './newcomers.ts';
 import { pathsRule } from './paths.ts';
@@ -34,6 +35,7 @@ const rules: readonly Rule[] = [
   replicaModulesRule,
   unknownModulesRule,
   bestCopyRule,
+  misplacedKeysRule,
   compactionsRule,
   streamsRule,
   roomRule,
