@@ -26,6 +26,27 @@ describeOn(['redis-8.8', 'valkey-9'], (engine) => {
     expect(await move('--yes')).toContain(`has the trimmed stream ${key}`);
     expect(((await target.call('XPENDING', key, 'workers')) as unknown[])[0]).toBe(300);
   });
+
+  it('A target keeps its own version of a function library', async () => {
+    await using cluster = await clusterOn(engine, { masters: 3 });
+    const [source, target] = cluster.masters as [TestNode, TestNode];
+    const move = (...flags: string[]) =>
+      expectDone('reshard', source.address, '--range=0', '--to', target.address, ...flags);
+    const load = (node: TestNode, price: number) =>
+      node.call(
+        'FUNCTION',
+        'LOAD',
+        'REPLACE',
+        `#!lua name=shop\nredis.register_function('price', function() return ${price} end)`,
+      );
+    await Promise.all([load(source, 1), load(target, 1)]);
+    expect(await move('--dry-run')).toContain('for atomic migrations');
+    await load(target, 2);
+    const forced = await move('--dry-run', '--engine=atomic');
+    expect(forced.includes(`overwrites that of ${target.address}`)).toBe(engine === 'redis-8.8');
+    expect((await move('--yes')).includes('for atomic migrations')).toBe(engine === 'valkey-9');
+    expect(await target.call('FCALL', 'price', 0)).toBe(2);
+  });
 });
 
 describeOn(['redis-7.4'], (engine) => {

@@ -52,20 +52,39 @@ export function withLibraries(facts: Facts): Plan {
 export const functionsRule: Rule = {
   name: 'functions',
   holds: 'The targets have the function libraries of the sources, or the plan copies them.',
-  judge: (facts) => forEach(flowsWithoutFunctions(facts), judgeFunctions),
+  judge: (facts) => forEach(flowsWithoutFunctions(facts), (flow) => judgeFunctions(flow, facts)),
 };
 
-function judgeFunctions({ source, target }: WithSource<Flow>): Objection[] {
+/** The libraries of the target that the flow replaces: Redis begins an atomic migration with FUNCTION RESTORE REPLACE. */
+export function overwrittenLibraries(flow: Flow, dialect: Facts['dialect']): string[] {
+  return dialect === 'redis' && flow.way === 'atomic' ? differingLibraries(flow) : [];
+}
+
+function differingLibraries({ source, target }: Flow): string[] {
+  const [wanted, present] = [source?.libraries, target.libraries];
+  if (typeof wanted !== 'object' || typeof present !== 'object') return [];
+  return [...wanted].flatMap(([name, code]) => ((present.get(name) ?? code) === code ? [] : name));
+}
+
+function judgeFunctions(flow: WithSource<Flow>, { dialect }: Facts): Objection[] {
+  const { source, target } = flow;
   const [wanted, present] = [source.libraries, target.libraries];
   if (wanted === 'unknown') return [unread('function libraries', source, 'FUNCTION LIST')];
   if (wanted === 'unsupported' || wanted.size === 0) return [];
   if (present === 'unknown') return [unread('function libraries', target, 'FUNCTION LIST')];
-  return [...wanted].flatMap(([name, code]): Objection[] => {
-    if (present === 'unsupported')
-      return [warning(`${target.name} is too old for the function library ${name}.`)];
-    if ((present.get(name) ?? code) === code) return [];
+  if (present === 'unsupported')
+    return [...wanted.keys()].map((name) =>
+      warning(`${target.name} is too old for the function library ${name}.`),
+    );
+  const overwritten = overwrittenLibraries(flow, dialect);
+  return differingLibraries(flow).map((name) => {
     const message = `The function library ${name} differs between ${source.name} and ${target.name}.`;
-    return [warning(message, 'Load the right one with FUNCTION LOAD REPLACE.')];
+    return overwritten.includes(name)
+      ? warning(
+          `${message} An atomic migration overwrites that of ${target.name}.`,
+          'To keep it, use --engine migrate.',
+        )
+      : warning(message, 'Load the right one with FUNCTION LOAD REPLACE.');
   });
 }
 

@@ -14,6 +14,7 @@ import { type End, idsOf } from '../../plan/steps/step-kind.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
 import { askSourceInfo, poolOfSource } from '../../transfer/source.ts';
+import { overwrittenLibraries } from './applications.ts';
 import { askModuleFacts } from './ask-modules.ts';
 import { askBrokenPaths } from './ask-paths.ts';
 import { askServer } from './ask-server.ts';
@@ -116,6 +117,7 @@ export class Inspector {
         dialect !== undefined &&
         (flows.some(mayDropImport) ||
           flows.some(hasRules) ||
+          flows.some((flow) => overwrittenLibraries(flow, dialect).length > 0) ||
           facts.cappedStreams.length > 0 ||
           facts.modules.sources.some(missesAtomicMoves));
       if (ofAtomic.length === 0 && !isRisky) return await this.#withPaths(facts);
