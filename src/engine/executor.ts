@@ -105,6 +105,7 @@ export async function execute(
       const leftOfGroup = await runGroup(group, changed, context);
       // The caller may abort in response to an event.
       await context.handled();
+      refuseExpired(context);
       index += group.length;
       const left = [...leftOfGroup, ...pieces.slice(index).map(({ step }) => step)];
       if (leftOfGroup.length > 0 || (context.signal.aborted && left.length > 0)) {
@@ -122,6 +123,7 @@ export async function execute(
     await secureMoves(context, false);
     await confirmNewMembers(uninterruptible(context));
   } catch (error) {
+    refuseExpired(context);
     if (error instanceof FailoverUndone) endElections(context.evidence, error.winner.id);
     await changed.setBack(context);
     await auditHandOvers(context);
@@ -159,6 +161,12 @@ async function reuniteShards(context: Running): Promise<void> {
     const outcome = await runStep(step, { ...context, atomic: undefined });
     if (typeof outcome === 'string') finish(outcome);
   }
+}
+
+/** A run without its claim reaches no node, and must not record that as a doubt. */
+function refuseExpired({ pool }: Running): void {
+  const expiry = pool.directory.gate?.expiry;
+  if (expiry !== undefined) throw expiry;
 }
 
 /** Steps that can run concurrently: neighbours of one kind, unless one restores what the other sets. */
