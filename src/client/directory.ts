@@ -21,6 +21,8 @@ export interface Detour {
 export interface Gate {
   /** The error with which they fail afterwards. */
   readonly expiry: TribError | undefined;
+  /** Is aborted then. */
+  readonly signal: AbortSignal;
   send(connection: Connection, commands: Commands, timeoutMs: number): Promise<Reply[]>;
 }
 

@@ -2,6 +2,7 @@
 
 import type { ClientPool } from '../client/pool.ts';
 import type { Topology } from '../cluster/topology.ts';
+import { anySignal } from '../core/any-signal.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
@@ -154,9 +155,9 @@ export interface Turn {
   take(way: 'migrate' | 'atomic' | 'exclusive'): Promise<void>;
 }
 
-/** For work that must be finished although the operator has interrupted. */
+/** For work that must be finished although the operator has interrupted. It still ends with the claim, since no request passes then. */
 export function uninterruptible<Given extends Context>(context: Given): Given {
-  return { ...context, signal: new AbortController().signal };
+  return { ...context, signal: anySignal(context.pool.directory.gate?.signal) };
 }
 
 const maxShown = 10;

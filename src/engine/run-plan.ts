@@ -11,7 +11,6 @@ import { Guards } from '../context/guards/guards.ts';
 import { Claim } from '../context/jobs/claim.ts';
 import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
 import { RulesInTransit } from '../context/rules-in-transit.ts';
-import { anySignal } from '../core/any-signal.ts';
 import { beginEvidence } from '../move/journal/open.ts';
 import { leftoverWarnings } from '../move/migrate/leftovers.ts';
 import { type EarlierRuns, inheritEvidence, refuseBesideUnfinished } from '../move/recovery/earlier-runs.ts';
@@ -42,6 +41,7 @@ import { mayCrashAtExpiry } from './preflight/server-bugs.ts';
 import { slowdownNotes } from './preflight/slowdown.ts';
 import { noteRestarts } from './restarted-masters.ts';
 import { requireRestartMeans, restartsOf } from './restarts.ts';
+import { Stalls } from './stalls/stalls.ts';
 import { surveyAgain } from './survey-again.ts';
 import { Tally } from './tally.ts';
 import type { SeenFailovers } from './undone-failovers.ts';
@@ -161,8 +161,6 @@ async function* runApproved(
     const atomic = atomicOf(present);
     const rulesInTransit = present.flows.some((flow) => flow.compactions) ? new RulesInTransit() : undefined;
     const emit = (event: TribEvent): void => {
-      // What a run concludes from its own silence says nothing about the cluster.
-      if (claim.lease?.expiry !== undefined) return;
       tally.add(event);
       if (event.type === 'step-finished') unsavedMasters.keep();
       context.emit(event);
@@ -170,7 +168,6 @@ async function* runApproved(
     const running = {
       ...context,
       emit,
-      signal: anySignal(context.signal, claim.lease?.signal),
       plan,
       moveOptions: plan.options,
       guards,
@@ -188,11 +185,11 @@ async function* runApproved(
       ({ step, target }) => step.kind === 'move-slots' && !hasAppendOnlyFile(target.info),
     );
     const volatileIds = volatile.map(({ target }) => target.id);
+    const stalls = new Stalls({ plan, topology: present.topology, approved, claim, tally }, running);
     // The keys are counted before an error is thrown.
-    await execute(plan, running, volatileIds, context.seenFailovers).catch(
-      (error: unknown) => (tally.failure = error),
+    tally.failure = await stalls.execute((rest, own) =>
+      execute(rest, own, volatileIds, context.seenFailovers),
     );
-    refuseExpired(claim);
     yield* unsettledRules(rulesInTransit?.pending ?? [], plan).map(warning);
     if (!tally.isComplete) yield* leftoverWarnings(evidence);
 
@@ -204,8 +201,9 @@ async function* runApproved(
     yield* await noteRestarts(plan, present.topology, evidence, context.pool);
 
     const records = { tally, guards, staying, damage, reported, unsaved };
-    const failure = withLosses(tally.failure, yield* accountForKeys(present, records, context.pool));
-    refuseExpired(claim);
+    const losses = yield* stalls.read(() => accountForKeys(present, records, context.pool));
+    const failure = withLosses(tally.failure, losses);
+
     isReported = true;
     if (failure !== undefined) throw failure;
     for (const message of await askIndexesLeft(present, context.pool)) yield warning(message);
@@ -220,10 +218,6 @@ async function* runApproved(
     guards.close();
     claim.release();
   }
-}
-
-function refuseExpired({ lease }: Claim): void {
-  if (lease?.expiry !== undefined) throw lease.expiry;
 }
 
 async function* save(plan: Plan, { savePlan }: Context): AsyncGenerator<TribEvent, void> {

@@ -43,6 +43,14 @@ export function whyStale(plan: Plan, topology: Topology): string[] {
   return worksOnProblems.includes(plan.operation) ? reasons : [...reasons, ...problems(plan, topology)];
 }
 
+/** A source without slots may have left the cluster, so no later step should wait for it. */
+export function withoutDoneMoves(plan: Plan, topology: Topology): Plan {
+  const steps = plan.steps.filter(
+    (step) => step.kind !== 'move-slots' || kindOf(step).needs(step, topology).length > 0,
+  );
+  return { ...plan, steps };
+}
+
 /** What the operator can do about a stale plan. */
 export function remedyFor(plan: Plan, topology: Topology): string {
   const seed = seedsOf(topology);

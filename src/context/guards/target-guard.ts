@@ -218,6 +218,12 @@ export class TargetGuard {
     return mark.offset;
   }
 
+  /** The time for which trib itself has stalled is no lag of a replica. */
+  forgetLag(): void {
+    this.#behind = undefined;
+    this.#stall = undefined;
+  }
+
   /** Queries the master and its replicas, unless that is under way. Throws a TribError. */
   check(): Promise<void> {
     this.#checking ??= this.#check().finally(() => {

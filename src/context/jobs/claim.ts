@@ -48,13 +48,14 @@ const leased: readonly PlanOperation[] = [
 
 export class Claim {
   /** Undefined if the run may go on after its claim has expired. */
-  readonly lease: Lease | undefined;
+  lease: Lease | undefined;
   readonly #plan: Plan;
   readonly #topology: Topology;
   readonly #context: Context;
-  readonly #connections: NamedConnections;
+  #connections: NamedConnections;
   /** A node has listed this run among its clients. */
   #isListed = false;
+  #hasExpiredBefore = false;
 
   constructor(plan: Plan, topology: Topology, context: Context) {
     this.#plan = plan;
@@ -113,9 +114,24 @@ export class Claim {
       masters.map((node) => {
         const isNeeded = this.#connections.nodes.some(({ id }) => id === node.id);
         const options = isNeeded ? { repeatable: true } : { timeoutMs: bystanderMs };
-        return closeEarlierRuns(pool.at(node), { jobId, ignoresClaims }, options);
+        return closeEarlierRuns(
+          pool.at(node),
+          { jobId, ignoresClaims, includesOwn: this.#hasExpiredBefore },
+          options,
+        );
       }),
     );
+  }
+
+  /** Replaces a claim that has expired and was released. Throws like `refuseRivals`. */
+  async takeAgain(): Promise<void> {
+    const { pool, jobId } = this.#context;
+    this.#hasExpiredBefore = true;
+    this.#connections = new NamedConnections(this.#connections.nodes, pool);
+    this.lease = new Lease(answeringNodes(this.#topology), pool, jobId);
+    await this.announce();
+    await this.refuseRivals();
+    await this.closeEarlierRuns(false);
   }
 
   release(): void {

@@ -52,7 +52,7 @@ export class Job {
   async announce(topology: Topology): Promise<void> {
     if (this.isAnnounced) return;
     const { pool, clock } = this.#context;
-    this.#startedAt = new Date(clock.nowMs()).toISOString();
+    this.#startedAt ||= new Date(clock.nowMs()).toISOString();
     this.#listener = new JobListener(pool, (question) => this.#answer(question));
     await this.#listener.listen(answeringMasters(topology));
   }

@@ -47,17 +47,25 @@ export class SlotConnections {
   }
 }
 
+interface Closing {
+  readonly jobId: string;
+  readonly ignoresClaims: boolean;
+  /** This run has withdrawn commands, which a proxy may still deliver. */
+  readonly includesOwn: boolean;
+}
+
 /** Spares the runs that have a claim on this node, unless `ignoresClaims`. Does nothing if the node does not answer. */
 export function closeEarlierRuns(
   node: NodeClient,
-  { jobId, ignoresClaims }: { readonly jobId: string; readonly ignoresClaims: boolean },
+  { jobId, ignoresClaims, includesOwn }: Closing,
   options: RequestOptions,
 ): Promise<void> {
   const select = (clients: readonly ListedClient[]): ListedClient[] => {
     const claims = ignoresClaims ? [] : clients.flatMap((client) => claimOf(client) ?? []);
     const running = [jobId, ...claims.filter(({ hasExpired }) => !hasExpired).map((claim) => claim.jobId)];
+    const spared = running.filter((id) => !includesOwn || id !== jobId);
     return clients.filter(
-      ({ name }) => name.startsWith(prefix) && !running.includes(name.slice(prefix.length)),
+      ({ name }) => name.startsWith(prefix) && !spared.includes(name.slice(prefix.length)),
     );
   };
   return close(node, select, options).catch(ifFailed(undefined));

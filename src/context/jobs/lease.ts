@@ -1,6 +1,6 @@
 /**
  * Stops a run whose claim may have expired, because it was suspended or cut off. Other runs go on without it then, so what it knows
- * of the cluster no longer holds. It sends nothing more, and leaves its plan and journal as if it had been killed.
+ * of the cluster no longer holds. It sends nothing more under this claim. A move can take a new one (engine/stalls/).
  */
 
 import { type Commands, ifFailed, type Reply } from '../../client/command.ts';
@@ -10,6 +10,7 @@ import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { Timer } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import { SlotConnections } from './late-commands.ts';
 import { expiryMs } from './named-connections.ts';
 
@@ -21,13 +22,17 @@ const askOthersAfterMs = 1500;
 const mostWitnesses = 12;
 const replyTimeoutMs = 2000;
 
+/** Sees each request before it is written, and again with its replies. */
+export type RequestWatcher = (commands: Commands, replies?: readonly Reply[]) => void;
+
 export class Lease implements Gate {
+  onRequest: RequestWatcher | undefined;
   readonly #pool: ClientPool;
   readonly #witnesses: readonly Peer[];
   readonly #slotConnections: SlotConnections;
   readonly #ended = new AbortController();
   readonly #timer: Timer;
-  readonly #unanswered = new Set<{ readonly connection: Connection }>();
+  readonly #connections = new Set<Connection>();
   /** When the last request was sent that has got a reply. Monotonic time stands still while a laptop sleeps. */
   #renewed: { readonly monotonicMs: number; readonly nowMs: number };
   #expiry: TribError | undefined;
@@ -55,11 +60,19 @@ export class Lease implements Gate {
         `trib was suspended, or has reached no node for ${leaseMs / 1000} s. It has stopped, because another run may have changed the cluster meanwhile.`,
         { hint: 'Its temporary settings may still be in place.' },
       );
-      // The kernel would deliver these when the network returns.
-      for (const { connection } of this.#unanswered) connection.withdraw();
+      // The kernel would deliver unanswered commands when the network returns, and idle connections may not have survived.
+      for (const connection of this.#connections) if (!connection.closed) connection.withdraw();
       this.#ended.abort();
     }
     return this.#expiry;
+  }
+
+  /** Like `expiry`, but during a silence it waits until a node answers or the claim expires. */
+  async expiryAfterSilence(): Promise<TribError | undefined> {
+    const renewed = this.#renewed;
+    if (this.#silentMs >= 2 * everyMs)
+      await poll(() => this.expiry !== undefined || this.#renewed !== renewed, { clock: this.#pool.clock });
+    return this.expiry;
   }
 
   send(connection: Connection, commands: Commands, timeoutMs: number): Promise<Reply[]> {
@@ -71,11 +84,11 @@ export class Lease implements Gate {
   /** No timer has run yet when a suspended process continues, so each request is checked right before it is written. */
   async #write(connection: Connection, commands: Commands, timeoutMs: number): Promise<Reply[]> {
     if (this.expiry !== undefined) throw this.expiry;
-    const [sent, request] = [this.#now(), { connection }];
-    this.#unanswered.add(request);
-    const replies = await connection
-      .send(commands, timeoutMs)
-      .finally(() => this.#unanswered.delete(request));
+    const sent = this.#now();
+    this.#connections.add(connection);
+    this.onRequest?.(commands);
+    const replies = await connection.send(commands, timeoutMs);
+    this.onRequest?.(commands, replies);
     if (this.expiry === undefined && sent.monotonicMs > this.#renewed.monotonicMs) this.#renewed = sent;
     return replies;
   }
@@ -87,6 +100,7 @@ export class Lease implements Gate {
   }
 
   #look(): void {
+    for (const connection of this.#connections) if (connection.closed) this.#connections.delete(connection);
     if (this.expiry !== undefined || this.#silentMs < askOthersAfterMs) return;
     const options = { timeoutMs: replyTimeoutMs, waitMs: 0 };
     for (const node of this.#witnesses)

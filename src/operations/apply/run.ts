@@ -29,7 +29,7 @@ import { isOfPlan, slotsOf } from '../../move/journal/left.ts';
 import { leftEvidence } from '../../move/journal/open.ts';
 import { recoverySteps } from '../../move/recovery/earlier-runs.ts';
 import { mendingSteps } from '../../move/recovery/plan-shards.ts';
-import { nodesInPlan, remedyFor, whyStale } from '../../plan/assess.ts';
+import { nodesInPlan, remedyFor, whyStale, withoutDoneMoves } from '../../plan/assess.ts';
 import {
   describeDropped,
   followFailovers,
@@ -290,14 +290,6 @@ async function surveyApart(plan: Plan, { pool }: Context): Promise<Topology> {
   const views = answers.flatMap((answer) => ('reason' in answer ? [] : [answer]));
   const silences = answers.flatMap((answer) => ('reason' in answer ? [answer] : []));
   return mergeViews(plan.seed, views, silences);
-}
-
-/** A source without slots may have left the cluster, so no later step should wait for it. */
-function withoutDoneMoves(plan: Plan, topology: Topology): Plan {
-  const steps = plan.steps.filter(
-    (step) => step.kind !== 'move-slots' || kindOf(step).needs(step, topology).length > 0,
-  );
-  return { ...plan, steps };
 }
 
 /** Adds nodes that are to join, which the cluster does not know yet. */

@@ -10,6 +10,15 @@ export const vanish = async (child: Child): Promise<void> => {
   world().network.silence(child.owner);
   child.kill('SIGKILL');
 };
+/** Ctrl-Z, and `fg` after this time. */
+export const suspend = ({ owner }: Child, ms: number): Promise<void> => {
+  owner.suspendedUntilMs = nowMs() + ms;
+  return world().sleep(ms);
+};
+export const cutLink = ({ owner }: Child, ms: number): Promise<void> => {
+  world().network.cut(owner, ms);
+  return world().sleep(ms);
+};
 /** Acts before the first packet for which the condition holds. */
 export const whenArrives = <T>(holds: (to: SimSocket, packet: Buffer) => boolean, act: () => T): Promise<T> =>
   new Promise((resolve) => {

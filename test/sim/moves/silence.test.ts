@@ -160,14 +160,9 @@ describe('A move that gets no replies', () => {
   it.each([
     [5000, 'all nodes'],
     [10_000, 'both ends'],
+    [10_000, 'all nodes'],
   ] as const)('for %i ms from %s goes on', async (ms, which) => {
     expect(await stall(ms, which)).toMatchObject({ code: 0 });
-  });
-
-  it('stops once its claim can have expired, and resume finishes it', async () => {
-    const { code, text, run, target } = await stall(10_000, 'all nodes');
-    expect([code, text]).toEqual([6, expect.stringContaining('has reached no node for 7 s')]);
-    expect([(await run('resume', '--yes')).code, await target.call('DBSIZE')]).toEqual([0, 80]);
   });
 });
 

@@ -35,6 +35,7 @@ export class SimNetwork implements Route {
   /** By `placeOf`. */
   readonly servers = new Map<string, SimServer>();
   readonly #random: Random;
+  readonly #cutUntilMs = new Map<Owner, number>();
   #ports = 0;
 
   constructor(scheduler: Scheduler, random: Random) {
@@ -46,7 +47,8 @@ export class SimNetwork implements Route {
     const { scheduler } = this;
     const client = this.#open(scheduler.owner as Owner, ipOf(target), this.freePort());
     if (onConnect !== undefined) client.once('connect', onConnect);
-    scheduler.after(2 * this.latencyMs(), () => {
+    const beginMs = Math.max(scheduler.timeMs, this.#cutUntilMs.get(client.owner) ?? 0);
+    scheduler.at(beginMs + 2 * this.latencyMs(), () => {
       if (client.destroyed) return;
       const server = this.servers.get(placeOf(target));
       if (server === undefined) {
@@ -88,6 +90,14 @@ export class SimNetwork implements Route {
   /** From now on, nothing that a process sends arrives, nor the end of its connections: its machine has failed. */
   silence(owner: Owner): void {
     for (const socket of this.sockets) if (socket.owner === owner) socket.holdUntil(Number.POSITIVE_INFINITY);
+  }
+
+  /** Holds up all packets from and to a process. As through a proxy, they arrive even if it closes their connection meanwhile. */
+  cut(owner: Owner, durationMs: number): void {
+    const untilMs = this.scheduler.timeMs + durationMs;
+    this.#cutUntilMs.set(owner, untilMs);
+    for (const socket of this.sockets)
+      if (socket.owner === owner || socket.peer?.owner === owner) socket.holdUntil(untilMs);
   }
 
   /** Closes the ports and connections of a process that has ended. */

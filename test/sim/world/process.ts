@@ -22,6 +22,8 @@ const memory = { rss: 64 << 20, heapTotal: 0, heapUsed: 0, external: 0, arrayBuf
 export class SimProcess implements Owner {
   readonly process: NodeJS.Process;
   isDead = false;
+  suspendedUntilMs = 0;
+  clockStepMs = 0;
   stdout = '';
   stderr = '';
   readonly #options: ProcessOptions;

@@ -11,6 +11,10 @@ export interface Owner {
   /** The global `process` while it runs. */
   readonly process: NodeJS.Process;
   isDead: boolean;
+  /** It runs nothing before this time. */
+  suspendedUntilMs?: number;
+  /** How far its time of day is ahead. */
+  clockStepMs?: number;
   crash(error: unknown): void;
 }
 
@@ -112,7 +116,11 @@ export class Scheduler {
   #next(): Task<Owner> | undefined {
     for (;;) {
       const task = this.#queue.take();
-      if (task?.owner.isDead !== true) return task;
+      if (task?.run === undefined) return undefined;
+      const { isDead, suspendedUntilMs = 0 } = task.owner;
+      if (isDead) continue;
+      if (Math.max(this.timeMs, task.atMs) >= suspendedUntilMs) return task;
+      this.#queue.add(suspendedUntilMs, task.owner, () => task.run?.());
     }
   }
 

@@ -67,7 +67,8 @@ export function replaceSystem(system: System): () => void {
 }
 
 function replaceTime({ scheduler }: System, replace: Replace): void {
-  const nowMs = () => startMs + Math.floor(scheduler.read());
+  const baseMs = () => startMs + (scheduler.owner?.clockStepMs ?? 0);
+  const nowMs = () => baseMs() + Math.floor(scheduler.read());
   const monotonicMs = () => scheduler.read();
   // Node.js waits for at least a millisecond.
   const after = (delayMs: number, fn: () => void) => scheduler.after(Math.max(1, delayMs || 0), fn);
@@ -94,7 +95,7 @@ function replaceTime({ scheduler }: System, replace: Replace): void {
     setImmediate: (value: unknown) => new Promise((resolve) => nextTurn(() => resolve(value))),
   });
   // These cost no time: libraries read them only at their first use in a process.
-  replace(Date, { now: () => startMs + Math.floor(scheduler.timeMs) });
+  replace(Date, { now: () => baseMs() + Math.floor(scheduler.timeMs) });
   replace(performance, { now: () => scheduler.timeMs });
 }
 
