@@ -22,6 +22,7 @@ import type {
   Verification,
 } from '../plan/reports.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import type { GroupFinding } from '../sentinel/finding.ts';
 import type { Group } from '../sentinel/group.ts';
@@ -138,7 +139,13 @@ export type TribEvent =
       readonly nodes: readonly [Address, Address];
     }
   /** A message to the operator about the operation. */
-  | { readonly type: 'note'; readonly severity: 'warning' | 'note'; readonly message: string }
+  | {
+      readonly type: 'note';
+      readonly severity: 'warning' | 'note';
+      readonly message: string;
+      /** Set if keys that clients have deleted can be back in these slots. */
+      readonly revivedSlots?: readonly SlotRange[];
+    }
   /** A node starts to send the data of a master for a file. */
   | {
       readonly type: 'file-started';
@@ -294,6 +301,17 @@ export function note(message: string): TribEvent {
 
 export function warning(message: string): TribEvent {
   return { type: 'note', severity: 'warning', message };
+}
+
+/** `cause`: a sentence that names the slots. `keyLines`: the keys in question, if they are known. */
+export function deletedKeysWarning(
+  slots: Iterable<number>,
+  cause: string,
+  keyLines: readonly string[] = [],
+): TribEvent {
+  const effect = `If a client has deleted such a key, it can be back${keyLines.length > 0 ? ':' : '.'}`;
+  const message = [`${cause} ${effect}`, ...keyLines].join('\n');
+  return { type: 'note', severity: 'warning', message, revivedSlots: new SlotSet(slots).ranges() };
 }
 
 /** A warning for each node that a report lacks. */

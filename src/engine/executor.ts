@@ -9,17 +9,20 @@ import { uninterruptible } from '../context/context.ts';
 import { note } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
-import { auditHandOvers, leaveHandOvers } from '../move/atomic/hand-overs.ts';
+import { leaveHandOvers } from '../move/atomic/hand-overs.ts';
 import type { MoveContext } from '../move/context.ts';
 import { EndChanged } from '../move/ends.ts';
+import { markLeftAlone } from '../move/journal/holdings.ts';
 import { deleteOldCopies, recordTransfers } from '../move/recovery/old-copies.ts';
+import {
+  reviewMasters,
+  reviewMigrations,
+  reviewOwners,
+  reviewTargets,
+  warnOfUnjudged,
+} from '../move/recovery/review.ts';
 import { putBack, secureMoves } from '../move/recovery/secure.ts';
 import { moveSlots } from '../move/run.ts';
-import { auditMoves, warnOfUnjudged } from '../move/verdict/audit.ts';
-import { handingOver, promoting } from '../move/verdict/hand-over.ts';
-import { auditLostClaims } from '../move/verdict/lost-claims.ts';
-import { auditRestarts, markLeftAlone } from '../move/verdict/restarts.ts';
-import { endElections } from '../move/verdict/undone-elections.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { kindOf, type StepOf, stepsOf } from '../plan/steps/kinds.ts';
@@ -65,6 +68,7 @@ import { waitAgreement } from '../steps/waits/wait-agreement.ts';
 import { waitServing } from '../steps/waits/wait-serving.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { MasterTracker } from './master-tracker.ts';
+import { handingOver, promoting } from './replaced-masters.ts';
 import { type Pair, runConcurrently } from './side-by-side.ts';
 import { FailoverUndone, type SeenFailovers } from './undone-failovers.ts';
 
@@ -95,8 +99,8 @@ export async function execute(
   try {
     await markLeftAlone(context);
     // A step can make a source forget its migrations.
-    await auditHandOvers(context);
-    await auditLostClaims(context, false);
+    await reviewMigrations(context);
+    await reviewOwners(context, false);
     for (let index = 0; index < pieces.length; ) {
       const group = groupAt(pieces, index);
       const steps = group.map(({ step }) => step);
@@ -124,15 +128,15 @@ export async function execute(
     await confirmNewMembers(uninterruptible(context));
   } catch (error) {
     refuseExpired(context);
-    if (error instanceof FailoverUndone) endElections(context.evidence, error.winner.id);
+    if (error instanceof FailoverUndone) context.evidence.dropStatistics(error.winner.id);
     await changed.setBack(context);
-    await auditHandOvers(context);
+    await reviewMigrations(context);
     leaveHandOvers(context);
-    await auditLostClaims(context, true);
+    await reviewOwners(context, true);
     // What cannot be examined at once is left to the next run.
     const quickPool = context.pool.withoutRetries();
-    await auditMoves({ ...context, joinTimeoutMs: 0 })
-      .then(() => auditRestarts(context))
+    await reviewTargets({ ...context, joinTimeoutMs: 0 })
+      .then(() => reviewMasters(context))
       .then(() => recordTransfers(context.evidence, quickPool))
       .catch(ifFailed(undefined))
       .finally(() => quickPool.close());

@@ -19,7 +19,7 @@ import { poll } from '../core/poll.ts';
 import type { MoveContext } from '../move/context.ts';
 import { reunionSteps, splitShardsOf } from '../move/recovery/plan-shards.ts';
 import { Promotions } from '../move/recovery/promotions.ts';
-import { auditElections } from '../move/verdict/undone-elections.ts';
+import { reviewElections } from '../move/recovery/review.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
 import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../plan/plan.ts';
 import { nodesOfShard, shardsIn } from '../plan/shards.ts';
@@ -97,7 +97,7 @@ export class MasterTracker implements Failovers {
     if (this.#reported.size === 0 && this.#seen.isEmpty && !this.#hasSeenFailure) return [];
     const topology = await this.#survey();
     this.#seen.refuseUndone(topology);
-    auditElections(evidence, topology);
+    reviewElections(evidence, topology);
     return splitShardsOf(this.#plan, topology).flatMap((pair) => reunionSteps(pair, topology));
   }
 

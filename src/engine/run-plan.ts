@@ -11,13 +11,13 @@ import { Guards } from '../context/guards/guards.ts';
 import { Claim } from '../context/jobs/claim.ts';
 import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
 import { RulesInTransit } from '../context/rules-in-transit.ts';
+import { holdingsOf } from '../move/journal/holdings.ts';
 import { beginEvidence } from '../move/journal/open.ts';
 import { leftoverWarnings } from '../move/migrate/leftovers.ts';
 import { type EarlierRuns, inheritEvidence, refuseBesideUnfinished } from '../move/recovery/earlier-runs.ts';
+import { reviewElections } from '../move/recovery/review.ts';
 import { unansweredWarnings } from '../move/recovery/unanswered.ts';
 import { earlierSaves, UnsavedMasters } from '../move/recovery/unsaved-masters.ts';
-import { holdingsOf } from '../move/verdict/restarts.ts';
-import { auditElections } from '../move/verdict/undone-elections.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { RuleResult } from '../plan/reports.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
@@ -26,6 +26,7 @@ import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import { orphansIn } from '../steps/spare-copy.ts';
 import { accountForKeys, withLosses } from './account/account.ts';
+import { noteRestarts } from './account/restarts.ts';
 import { sampleStayingKeys } from './account/staying-keys.ts';
 import { completePlan, withSetups } from './complete-plan.ts';
 import { execute } from './executor.ts';
@@ -39,7 +40,6 @@ import { mayEvict } from './preflight/room.ts';
 import { preflight } from './preflight/rules.ts';
 import { mayCrashAtExpiry } from './preflight/server-bugs.ts';
 import { slowdownNotes } from './preflight/slowdown.ts';
-import { noteRestarts } from './restarted-masters.ts';
 import { requireRestartMeans, restartsOf } from './restarts.ts';
 import { Stalls } from './stalls/stalls.ts';
 import { surveyAgain } from './survey-again.ts';
@@ -152,7 +152,7 @@ async function* runApproved(
     yield* unsavedMasters.inherit(present.topology);
     const { left, superseded } = await inheritEvidence(evidence, plan, present.topology, context);
     context.pool.directory.restarted.clear();
-    auditElections(evidence, present.topology);
+    reviewElections(evidence, present.topology);
     evidence.beginHoldings(holdingsOf(plan.steps, present.topology));
 
     const staying = await sampleStayingKeys(present, context.pool);
@@ -196,11 +196,11 @@ async function* runApproved(
     if (tally.isComplete) evidence.folder?.forget(superseded);
 
     const defers = context.hasSequel === true && left.length > 0 && tally.isComplete;
-    const { damage, reported, unsaved } = evidence;
+    const { damage, reported } = evidence;
     if (defers && damage.length + reported.length > 0) return tally.finished('done');
     yield* await noteRestarts(plan, present.topology, evidence, context.pool);
 
-    const records = { tally, guards, staying, damage, reported, unsaved };
+    const records = { tally, guards, staying, evidence };
     const losses = yield* stalls.read(() => accountForKeys(present, records, context.pool));
     const failure = withLosses(tally.failure, losses);
 

@@ -15,7 +15,7 @@ import { note, type TribEvent } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
 import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
-import { holdingsOf } from '../move/verdict/restarts.ts';
+import { holdingsOf } from '../move/journal/holdings.ts';
 import { changesBetween, whyNotAsApproved } from '../plan/changes.ts';
 import { withMissedClaims } from '../plan/missed-claims.ts';
 import { nameOfRef, type Plan } from '../plan/plan.ts';

@@ -20,19 +20,19 @@ import { presenceOf } from '../survey/presence.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { KeysStay } from '../transfer/stuck-slot.ts';
 import { AtomicMigrationFailed } from './atomic/failure.ts';
-import { auditHandOvers, endOvertakenHandOvers } from './atomic/hand-overs.ts';
+import { endOvertakenHandOvers } from './atomic/hand-overs.ts';
 import { dialectFor, fallBackToMigrate, moveAtomically } from './atomic/run.ts';
 import { clearEarlierTasks } from './atomic/tasks.ts';
-import { endVainHandOverAtOnce } from './atomic/vain-hand-over.ts';
 import type { MoveContext } from './context.ts';
 import { closeEnds, EndChanged, type Ends, prepareEnds, refuseRestarted, unfinishedSlots } from './ends.ts';
 import { slotMoved } from './journal/count.ts';
 import { moveWithMigrate } from './migrate/run.ts';
 import type { SlotState } from './protocol.ts';
 import { recover, untilFormerTargetFollows } from './recovery/recover.ts';
+import { reviewMaster, reviewMigrations } from './recovery/review.ts';
+import { endVainHandOverAtOnce } from './releases/vain-hand-over.ts';
 import { MoveStopped, refuseToEmptyAfterLoss, stopMove } from './stop.ts';
 import { untilTargetServes } from './target-waits.ts';
-import { auditRestart } from './verdict/restarts.ts';
 
 /** How often a master may disconnect and return during one move. */
 const maxReturns = 3;
@@ -111,7 +111,7 @@ async function moveBetween(
   });
   try {
     const handOvers = context.evidence.handOvers.filter(({ target }) => target.id === step.target.id);
-    await auditHandOvers(context, { handOvers });
+    await reviewMigrations(context, { handOvers });
     const states = unfinishedSlots(step, views);
     for (const slot of states.keys()) unreported.set(slot, unreported.get(slot) ?? 0);
     const runId = runIdOf(ends.targetInfo) ?? '';
@@ -120,7 +120,7 @@ async function moveBetween(
       throw new EndChanged(`${nameOfRef(step.target)} has failed over.`);
     const outcome = states.size === 0 ? 'already' : 'done';
     const held = await recover(ends, views, states, recovering);
-    await auditRestart(step.source.id, ends.sourceInfo, context);
+    await reviewMaster(step.source.id, ends.sourceInfo, context);
     if (states.size > 0) refuseToEmptyAfterLoss(step, views, context);
     const left = states.size === 0 ? [] : await moveStates(ends, states, held.length > 0, context);
     if (left.length === 0) endOvertakenHandOvers(step, new SlotSet(states.keys()), context);

@@ -46,8 +46,43 @@ export interface Account {
   readonly lostSlots?: readonly SlotRange[];
   /** Present if trib cannot tell whether keys were lost: the reason. */
   readonly doubt?: string;
+  /** Present if anything is lost or in doubt. */
+  readonly failures?: readonly FailureReport[];
   /** Present if the operation has not failed and trib has found no loss: says so, and why the counts differ. */
   readonly verdict?: string;
+}
+
+export const failureCauses = [
+  'target-failed',
+  'keys-on-former-target',
+  'keys-on-former-replica',
+  'slots-without-owner',
+  'master-restarted',
+  'master-silent',
+  'late-election',
+  'open-election',
+  'undone-election',
+  'unseen-election',
+  'late-import',
+  'late-hand-over',
+  'count-differs',
+  'not-counted',
+  'not-replicated',
+] as const;
+
+/** What trib has compared: replication offsets, keys by name, numbers of keys, the servers' lists of migrations, or their roles. */
+export const checks = ['offsets', 'names', 'counts', 'migrations', 'roles'] as const;
+export type Check = (typeof checks)[number];
+
+/** What one failure has cost. */
+export interface FailureReport {
+  readonly is: 'lost' | 'unknown';
+  readonly cause: (typeof failureCauses)[number];
+  /** Empty if they are not known. */
+  readonly slots: readonly SlotRange[];
+  /** How many are lost, or for "unknown" are missing. */
+  readonly keys: number;
+  readonly checked: readonly Check[];
 }
 
 export type DifferenceKind =

@@ -125,7 +125,7 @@ function refuseElected(step: Forget, knowing: readonly Answer[], own: Answer | u
 
 /**
  * Why FORGET has to wait: the node still claims slots, or it is in a handshake with another. A MEET that arrives after
- * FORGET adds the node again, and moves of slots end with some (see move/migrate/stale-claims.ts).
+ * FORGET adds the node again, and moves of slots end with some (see move/stale-claims.ts).
  */
 function whyNotYet({ node, lines = [] }: Answer, answers: readonly Answer[]): string | undefined {
   const name = nameOfRef(node);

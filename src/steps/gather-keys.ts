@@ -10,7 +10,7 @@ import type { Command } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { mayHaveOldData } from '../cluster/old-copies.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
-import { warning } from '../context/events.ts';
+import { deletedKeysWarning } from '../context/events.ts';
 import type { TribError } from '../core/errors.ts';
 import { SlotDrainer } from '../move/migrate/slot-drainer.ts';
 import { setSlots, setStable } from '../move/protocol.ts';
@@ -100,11 +100,7 @@ function warnOfOldCopies(
 ): void {
   if (slots.length === 0) return;
   const had = mayHaveOldData(info) ? 'may have had old copies' : 'had misplaced keys';
-  emit(
-    warning(
-      `${formatAddress(holder)} ${had} in ${nameSlots(slots)}. If a client has deleted such a key, it is back.`,
-    ),
-  );
+  emit(deletedKeysWarning(slots, `${formatAddress(holder)} ${had} in ${nameSlots(slots)}.`));
 }
 
 /** Slots of the step that the target imports, or has and does not migrate: it accepts new keys only for those. */

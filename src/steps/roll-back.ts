@@ -17,15 +17,15 @@ import { TribError } from '../core/errors.ts';
 import { replicateSlots } from '../move/actions.ts';
 import type { MoveContext } from '../move/context.ts';
 import { EndChanged, type Running, refuseRestarted } from '../move/ends.ts';
-import { BatchLog } from '../move/journal/batch-log.ts';
 import { beginLeg } from '../move/journal/leg.ts';
+import { BatchLog } from '../move/migrate/batch-log.ts';
 import type { DrainEnds } from '../move/migrate/drain-ends.ts';
 import { Leftovers } from '../move/migrate/leftovers.ts';
 import { SlotDrainer } from '../move/migrate/slot-drainer.ts';
 import { isTaken, readStates, setSlots, setStable } from '../move/protocol.ts';
 import { warnOfHiddenKeys, warnOfOldCopies } from '../move/recovery/hidden-keys.ts';
 import { findPossibleCopies } from '../move/recovery/possible-copies.ts';
-import { auditMoves } from '../move/verdict/audit.ts';
+import { reviewTargets } from '../move/recovery/review.ts';
 import type { NodeRef, Shard } from '../plan/plan.ts';
 import type { RollBack } from '../plan/steps/roll-back.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
@@ -157,7 +157,7 @@ async function beginLog(
 ): Promise<BatchLog> {
   const { evidence } = context;
   // An earlier attempt is judged before clients can create its lost keys anew.
-  await auditMoves(context, 'finished');
+  await reviewTargets(context, 'finished');
   const [begun, counts, onOwner] = await Promise.all([
     beginLeg(ends, 'migrate', context),
     countKeysBySlot(ends.source, slots),

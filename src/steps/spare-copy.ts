@@ -11,7 +11,7 @@ import { type Outcome, reportingWait, waitFor, watchElection } from '../context/
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveContext } from '../move/context.ts';
-import { auditRestart } from '../move/verdict/restarts.ts';
+import { reviewMaster } from '../move/recovery/review.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -91,7 +91,7 @@ async function whyDown(
   const info = await pool.at(peer).info('default', answering).catch(ifSilent(undefined));
   if (info === undefined) return `${name} does not answer`;
   if (replica === undefined && !evidence.unsavedIds.has(master.id)) return undefined;
-  await auditRestart(master.id, info, context, true);
+  await reviewMaster(master.id, info, context, true);
   const owned = SlotSet.fromRanges(master.slots);
   // A repair is what follows a loss.
   if (context.plan.operation !== 'fix' && evidence.damage.some(({ slots }) => owned.within(slots).size > 0))

@@ -27,7 +27,7 @@ const orders = [
 /** Folders without I/O, which must not import these modules of Node. */
 const pureFolders = ['protocol', 'cluster', 'sentinel', 'plan'];
 const pureFiles =
-  /\/(?:operations|move)\/[^/]+\/plan[^/]*$|\/move\/(?:protocol|journal\/records|verdict\/(?:judge|verdict|words))\.ts$/;
+  /\/(?:operations|move)\/[^/]+\/plan[^/]*$|\/move\/(?:protocol|journal\/(?:records|state)|verdict\/(?:assess|doubts|judge|key-fates|observation|undone-elections|verdict|words))\.ts$/;
 const ioModules =
   /^(?:node:)?(?:net|tls|fs|fs\/promises|child_process|http|https|dns|dgram|worker_threads|readline)$/;
 
@@ -90,6 +90,14 @@ describe('imports', () => {
   it('follow the order that ARCHITECTURE.md shows', () => {
     const page = readFileSync(join(src, '../ARCHITECTURE.md'), 'utf8').replace(/\s+/g, ' ');
     for (const order of orders) expect(page).toContain(order.join(' < '));
+  });
+
+  it('go from the recovery of a move to its verdict, and from there to its journal', () => {
+    const rankOf = (file: string): number =>
+      ['journal', 'verdict', 'recovery'].findIndex((name) => nameOf(file).startsWith(`move/${name}/`));
+    expect(wrongImports(files, (file, target) => rankOf(file) >= 0 && rankOf(target) > rankOf(file))).toEqual(
+      [],
+    );
   });
 
   it('keep planners pure', () => {

@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import type { Batch, Found } from '../../src/move/journal/records.ts';
 import {
   type Activity,
-  type Batch,
-  type Found,
   judgeCount,
   judgeKeys,
   type Sighting,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { lacksVotes } from '../../src/move/recovery/refused-votes.ts';
+import { lacksVotes } from '../../src/move/releases/refused-votes.ts';
 import { parseNodes } from '../../src/protocol/text/nodes.ts';
 
 const master = 'a'.repeat(40);

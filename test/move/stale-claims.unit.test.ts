@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decoyAmong } from '../../src/move/migrate/stale-claims.ts';
+import { decoyAmong } from '../../src/move/releases/stale-claims.ts';
 import { parseNodes } from '../../src/protocol/text/nodes.ts';
 
 const [source, target, third, fresh] = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(40)) as [

@@ -1,18 +1,27 @@
 import { expect, it } from 'vitest';
+import { Evidence } from '../../src/move/journal/evidence.ts';
 import type { Leg } from '../../src/move/journal/records.ts';
-import { Verdict } from '../../src/move/verdict/verdict.ts';
-import { describeVerdict } from '../../src/move/verdict/words.ts';
+import { assess } from '../../src/move/verdict/assess.ts';
+import { KeyFates } from '../../src/move/verdict/key-fates.ts';
+import { inWords } from '../../src/move/verdict/words.ts';
 
 const node = (port: number) => ({ id: `id-${port}`, address: { host: '127.0.0.1', port } });
 const leg = { source: node(7000), target: node(7001), targetReplicas: [] } as unknown as Leg;
 
-const messagesOf = (verdict: Verdict): string[] =>
-  describeVerdict(verdict, { leg, event: 'restarted', master: leg.target, oldCopies: 0 }).map(
-    ({ message }) => message,
-  );
+const messagesOf = (verdict: KeyFates): string[] =>
+  assess(new Evidence(), {
+    of: 'target',
+    leg,
+    change: { is: 'restarted' },
+    master: leg.target,
+    fates: verdict,
+    oldCopies: 0,
+    mayReturnWithKeys: false,
+    holder: undefined,
+  }).verdicts.map((one) => inWords(one).message);
 
 it('says that no key is missing only if none was lost', () => {
-  const verdict = new Verdict();
+  const verdict = new KeyFates();
   verdict.add('unknown', 7, 0);
   expect(messagesOf(verdict)).toEqual([expect.stringContaining('It found none missing')]);
   verdict.add('lost', 7, 2);

@@ -129,6 +129,7 @@ function withoutType({ type: _, ...fields }: TribEvent): object {
 function addAccounts(earlier: Account | undefined, later: Account): Account {
   const { sent = 0, found = 0, evicted = 0, missing = [] } = earlier ?? {};
   const doubt = earlier?.doubt ?? later.doubt;
+  const failures = [...(earlier?.failures ?? []), ...(later.failures ?? [])];
   const lostSlots = SlotSet.fromRanges([earlier, later].flatMap((one) => one?.lostSlots ?? [])).ranges();
   return {
     sent: sent + later.sent,
@@ -139,5 +140,6 @@ function addAccounts(earlier: Account | undefined, later: Account): Account {
     missing: [...missing, ...later.missing],
     ...(lostSlots.length > 0 && { lost: (earlier?.lost ?? 0) + (later.lost ?? 0), lostSlots }),
     ...(doubt !== undefined && { doubt }),
+    ...(failures.length > 0 && { failures }),
   };
 }

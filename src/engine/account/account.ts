@@ -17,8 +17,9 @@ import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { isCausedBy, TribError } from '../../core/errors.ts';
-import type { Damage, Holding } from '../../move/journal/records.ts';
-import type { Account } from '../../plan/reports.ts';
+import type { Evidence } from '../../move/journal/evidence.ts';
+import type { Damage } from '../../move/journal/records.ts';
+import type { Account, FailureReport } from '../../plan/reports.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
@@ -30,22 +31,16 @@ import type { Tally } from '../tally.ts';
 import { batchesAtRisk, doubtAbout, doubtAfterStop, findMissing } from './in-flight.ts';
 import { examineKeys } from './observe.ts';
 import { type Counts, Recount } from './recount.ts';
-import { warnOfRestartedSources } from './restarted-sources.ts';
+import { doubtsAboutUnsaved, warnOfRestartedSources } from './restarts.ts';
 import type { StayingKeys } from './staying-keys.ts';
-import { doubtsAboutUnsaved } from './unsaved.ts';
 
 /** What a plan has recorded while it ran. */
 export interface Records {
   readonly tally: Tally;
   readonly guards: Guards;
   readonly staying: StayingKeys;
-  /** What the evidence of moves has shown, also of those in earlier runs. */
-  readonly damage: readonly Damage[];
-  /** The losses of an unfinished move, of which the operator has been told. */
-  readonly reported: readonly Damage[];
-
-  /** The masters that have keys of the plan in none of their files. */
-  readonly unsaved: readonly Holding[];
+  /** Also of the moves of earlier runs that this one has continued. */
+  readonly evidence: Evidence;
 }
 
 /** Yields the account if the plan carries keys. Returns the losses that the operator has not accepted. */
@@ -54,7 +49,8 @@ export async function* accountForKeys(
   records: Records,
   pool: ClientPool,
 ): AsyncGenerator<TribEvent, TribError[]> {
-  const { tally, guards, reported } = records;
+  const { tally, guards, evidence } = records;
+  const { reported } = evidence;
   for (const message of new Set(reported.map((one) => one.message)))
     yield warning(`An earlier run has reported this, and this one has not checked it again: ${message}`);
   // A master that was not replaced has sent nothing.
@@ -62,8 +58,8 @@ export async function* accountForKeys(
     (flow) => isWritten(flow) || (flow.way === 'take-over' && tally.isComplete),
   );
   if (flows.length === 0) {
-    const { losses, ...found } = lossesIn(records.damage);
-    if (records.damage.length > 0)
+    const { losses, ...found } = lossesIn(evidence.damage);
+    if (evidence.damage.length > 0)
       yield { type: 'accounted', sent: 0, found: null, evicted: 0, leftOnSource: null, ...found };
     return [...losses];
   }
@@ -75,8 +71,8 @@ export async function* accountForKeys(
     const evictions = await findEvictions(flows, facts, guards, recount);
     const evicted = sumOf(evictions, ({ keys }) => keys);
     const damage = [
-      ...records.damage,
-      ...(await doubtsAboutUnsaved(tally.isComplete ? records.unsaved : [], recount)),
+      ...evidence.damage,
+      ...(tally.isComplete ? await doubtsAboutUnsaved(evidence, recount) : []),
     ];
     // A sync copies again what a target has lost, and compares both sides itself.
     const { losses, ...found } =
@@ -104,6 +100,7 @@ function verdictOn({ sent, found }: Counts, { plan }: Facts): string {
 }
 
 interface Ended extends Records {
+  readonly damage: readonly Damage[];
   readonly facts: Facts;
   readonly recount: Recount;
   readonly flows: readonly Flow[];
@@ -111,7 +108,7 @@ interface Ended extends Records {
   readonly evicted: number;
 }
 
-type Losses = Pick<Account, 'missing' | 'doubt' | 'lost' | 'lostSlots'> & {
+type Losses = Pick<Account, 'missing' | 'doubt' | 'lost' | 'lostSlots' | 'failures'> & {
   readonly losses: readonly TribError[];
 };
 
@@ -137,6 +134,9 @@ function lossesIn(damage: readonly Damage[]): Losses {
       missing: damage.flatMap(({ keys, names }) => (keys > 0 ? names : [])),
       ...(doubt !== '' && { doubt }),
     },
+    ...(damage.length > 0 && {
+      failures: damage.map(({ is, cause, slots, keys, checked }) => ({ is, cause, slots, keys, checked })),
+    }),
     ...(lost.length > 0 && { lost: sumOf(lost, ({ keys }) => keys), lostSlots }),
   };
 }
@@ -167,6 +167,9 @@ async function findLosses(ended: Ended): Promise<Losses> {
   const doubt = [verdict.doubt, rest.doubt].filter(Boolean).join('\n');
   return {
     ...verdict,
+    ...((verdict.failures ?? rest.failures) && {
+      failures: [...(verdict.failures ?? []), ...(rest.failures ?? [])],
+    }),
     ...{ losses: [...verdict.losses, ...rest.losses], missing: [...verdict.missing, ...rest.missing] },
     ...(doubt !== '' && { doubt }),
   };
@@ -181,7 +184,12 @@ async function findOtherLosses(
   const ofFailures = await lossesOfFailures(failures, ended, guards);
   if (ofFailures.losses.length > 0 || counts.sent === 0 || !flows.some(isWritten)) return ofFailures;
   const isAbsent = guards.every(({ spotCheck }) => spotCheck.present.length <= spotCheck.missing.length);
-  if (isAbsent && (await wentElsewhere(ended))) return { losses: [sentElsewhere(counts.sent)], missing: [] };
+  if (isAbsent && (await wentElsewhere(ended)))
+    return {
+      losses: [sentElsewhere(counts.sent)],
+      missing: [],
+      failures: byCounts('lost', 'count-differs', counts.sent),
+    };
 
   const written = {
     flows: flows.filter(isWritten),
@@ -195,7 +203,13 @@ async function findOtherLosses(
   if (dropped.length === 0 && verdict.is === 'complete') return ofFailures;
   if (dropped.length === 0 && verdict.is !== 'lost' && 'why' in verdict) {
     const examples = missing.length === 0 ? '' : ` Check, for example: ${missing.slice(0, 3).join(', ')}`;
-    return { losses: [], missing: [], doubt: ofFailures.doubt ?? `${verdict.why}${examples}` };
+    const unclear = byCounts('unknown', counts.found === null ? 'not-counted' : 'count-differs', 0);
+    return {
+      losses: [],
+      missing: [],
+      doubt: ofFailures.doubt ?? `${verdict.why}${examples}`,
+      failures: ofFailures.failures ?? unclear,
+    };
   }
   const messages = [
     ...dropped.map(({ message }) => message),
@@ -206,6 +220,7 @@ async function findOtherLosses(
   return {
     losses: [new TribError('failed', [...messages, ...names].join('\n'), { hint, cause: dropped[0] })],
     missing,
+    failures: byCounts('lost', 'count-differs', Math.max(missing.length, counts.shortfall)),
   };
 }
 
@@ -236,13 +251,28 @@ async function lossesOfFailures(
     );
   else if (tally.isComplete && counts.found === null && failures.some(({ isGone }) => isGone))
     losses.push(unverified(failed, facts));
-  if (losses.length > 0) return { losses, missing };
+  const keys = missing.length + Math.max(0, unnamed);
+  if (losses.length > 0)
+    return {
+      losses,
+      missing,
+      failures: byCounts('unknown', keys > 0 ? 'target-failed' : 'not-counted', keys),
+    };
   const mayStillFail = failures.length === 0 && tally.failure !== undefined && flows.some(isMove);
   const doubts = mayStillFail
     ? await Promise.all(guards.map((guard) => doubtAfterStop(guard, recount.pool.clock)))
     : [doubtAbout(batches, failed)];
   const doubt = doubts.find(Boolean);
-  return { losses, missing, ...(doubt !== undefined && { doubt }) };
+  return {
+    losses,
+    missing,
+    ...(doubt !== undefined && { doubt, failures: byCounts('unknown', 'not-replicated', 0) }),
+  };
+}
+
+/** Without a journal, the slots are not known. */
+function byCounts(is: FailureReport['is'], cause: FailureReport['cause'], keys: number): FailureReport[] {
+  return [{ is, cause, slots: [], keys, checked: cause === 'not-counted' ? [] : ['counts'] }];
 }
 
 /** True if the source keeps no copy of what it has sent. */

@@ -28,6 +28,7 @@ import { fetchNodes, ownsAll } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged, type Ends, refuseRestarted } from '../ends.ts';
 import type { HandOver, Leg } from '../journal/records.ts';
+import { reviewMigrations } from '../recovery/review.ts';
 import type { Dialect } from './dialects.ts';
 import {
   AtomicMigrationFailed,
@@ -40,7 +41,6 @@ import {
   refuseOtherFormat,
   stalledHandOver,
 } from './failure.ts';
-import { auditHandOvers } from './hand-overs.ts';
 import { ImportErrors } from './import-errors.ts';
 import { failureOfSource, watchSource } from './source-watch.ts';
 import { cancelTask, clearEarlierTasks, overlaps, untilIdle } from './tasks.ts';
@@ -153,7 +153,7 @@ export class AtomicMover {
     await this.#untilOwned(started.slots);
     // Redis's target calls it a success even if the source has ended its pause long before.
     if (this.#dialect.starter === 'target' || ended.state !== 'success')
-      await auditHandOvers(this.#context, { handOvers: [handOver] });
+      await reviewMigrations(this.#context, { handOvers: [handOver] });
     else evidence.endHandOver(started.id);
     this.#keys.moved += keys;
     return true;
@@ -354,7 +354,7 @@ export class AtomicMover {
     await this.untilTargetIsClean(SlotSet.fromRanges(slots), uninterruptible(this.#context));
     const isOwned = await this.#isOwned(slots);
     if (isOwned) await this.#untilOwned(slots);
-    await auditHandOvers(this.#context);
+    await reviewMigrations(this.#context);
     if (!isOwned) return stalledHandOver(this.#ends, slots);
     return new EndChanged(`${nameOfRef(this.#ends.step.target)} has stalled at the hand-over.`);
   }

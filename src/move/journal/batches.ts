@@ -2,8 +2,8 @@
 import * as v from 'valibot';
 import { tryParseJson } from '../../core/schema.ts';
 import type { Reading } from '../../protocol/text/history.ts';
-import type { Batch, JournalKey } from '../verdict/judge.ts';
 import type { RecordStore } from './record-file.ts';
+import type { Batch, JournalKey } from './records.ts';
 import { type Leg, readingSchema } from './records.ts';
 
 /** The name and the DUMP payload in base64, and when it expires by the clock of this machine; 0 for never. */

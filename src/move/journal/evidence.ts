@@ -11,7 +11,6 @@ import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { ShardChange } from '../../protocol/text/history.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
-import type { Evident } from '../verdict/doubts.ts';
 import type { BatchRecord } from './batches.ts';
 import type { EvidenceFolder, LeftEvidence } from './folder.ts';
 import { RecordFile, type RecordStore, RecordsInMemory } from './record-file.ts';
@@ -38,9 +37,8 @@ interface Storage {
 export class Evidence extends JournalState {
   readonly folder: EvidenceFolder | undefined;
   /** Lets one failure be examined at a time. */
-  readonly auditing = new Semaphore();
-  /** For each failure. They must be found before any key is put back. */
-  readonly survivors = new Map<string, Evident>();
+  readonly reviewing = new Semaphore();
+
   /** What targets had after a restart, by their new replication ID. A replica that copies one and is promoted no longer shows that. */
   readonly restarts = new Map<string, ShardChange>();
   /** The IDs of the legs whose lost keys this run may put back: its own, and those of the steps that say so. */
@@ -160,6 +158,13 @@ export class Evidence extends JournalState {
 
   setHoldings(holdings: readonly Holding[]): void {
     this.#addBesideLegs({ type: 'holdings', holdings });
+  }
+
+  /** For a master whose undone election has been reported. */
+  dropStatistics(masterId: string): void {
+    this.setHoldings(
+      this.holdings.filter(({ id }) => id === masterId).map(({ statistics: _, ...holding }) => holding),
+    );
   }
 
   addUnsaved(holdings: readonly Holding[]): void {

@@ -9,7 +9,7 @@ import { systemClock } from '../../core/clock.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { tryParseJson } from '../../core/schema.ts';
-import type { Found } from '../verdict/judge.ts';
+import type { Found } from './records.ts';
 import { type EvidenceRecord, type Leg, legsIn, membersOf, recordSchema } from './records.ts';
 
 /** What a run that has ended has left behind. */

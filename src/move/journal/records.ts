@@ -4,6 +4,8 @@ import * as v from 'valibot';
 import type { Statistics } from '../../cluster/topology.ts';
 import { fieldSchemas } from '../../plan/field-schemas.ts';
 import type { NodeRef } from '../../plan/plan.ts';
+import type { FailureReport } from '../../plan/reports.ts';
+import { checks, failureCauses } from '../../plan/reports.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Reading } from '../../protocol/text/history.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
@@ -66,6 +68,50 @@ export interface SlotEvidence {
   readonly toOffset?: number | undefined;
 }
 
+export interface Dump {
+  readonly payload: Buffer;
+  /** By the clock of this machine; 0 for never. */
+  readonly expireAtMs: number;
+}
+
+export interface JournalKey {
+  readonly name: Buffer;
+  /** With --durable. */
+  readonly copy?: Dump;
+}
+
+export interface Batch {
+  readonly legId: string;
+  readonly slot: number;
+  readonly database: number;
+  /** How many keys of its leg come before it. */
+  readonly position: number;
+  readonly keys: readonly JournalKey[];
+  /** The target has acknowledged all its keys. */
+  readonly isSent: boolean;
+  readonly begunMs?: number | undefined;
+  readonly answeredMs?: number | undefined;
+  /** Of the target: before it had any of the keys, and after it had all. */
+  readonly from?: Reading | undefined;
+  readonly to?: Reading | undefined;
+}
+
+/**
+ * "on the source": it has not left, or is an old copy. "same": equal to its copy. "elsewhere": it has left the source, but is
+ * not on the target. "unseen": the node has refused to tell. Two kinds of absent keys are never put back, see verdict/doubts.ts:
+ * "overtaken" ones were probably deleted, and "unconfirmed" ones are of a batch whose end trib has not seen.
+ */
+export type Found =
+  | 'on the source'
+  | 'expired'
+  | 'same'
+  | 'present'
+  | 'elsewhere'
+  | 'absent'
+  | 'overtaken'
+  | 'unconfirmed'
+  | 'unseen';
+
 /** An atomic migration whose end has not been judged yet. */
 export interface HandOver extends Pick<Leg, 'source' | 'sourceReplicas'> {
   /** As both servers list it. Until the reply that tells it has come, that of its leg. */
@@ -82,13 +128,9 @@ export interface HandOver extends Pick<Leg, 'source' | 'sourceReplicas'> {
 /** A key that its source has kept after a broken MIGRATE, and that the target may have too. The name is in latin1. */
 export type Leftover = readonly [database: number, name: string];
 
-/** A verdict in words. */
-export interface Damage {
-  readonly is: 'lost' | 'unknown';
-  /** How many are lost, or for "unknown" are missing. */
-  readonly keys: number;
-  readonly slots: readonly SlotRange[];
-  /** Escaped names of some of them. */
+/** A verdict, with the words in which the operator gets it. */
+export interface Damage extends FailureReport {
+  /** Escaped names of some of the keys. */
   readonly names: readonly string[];
   readonly message: string;
   readonly hint: string;
@@ -135,6 +177,9 @@ export function damageSchema(): v.GenericSchema<unknown, Damage> {
     keys: count,
     slots,
     names: v.optional(texts, []),
+    // trib 0.5 wrote these only in words.
+    cause: v.fallback(v.picklist(failureCauses), 'target-failed'),
+    checked: v.fallback(v.array(v.picklist(checks)), []),
     message: v.pipe(
       text,
       v.transform((message) => message.replace(/^\*+ /, '')),

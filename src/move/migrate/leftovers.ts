@@ -3,7 +3,7 @@
 import { type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
-import { type TribEvent, warning } from '../../context/events.ts';
+import { deletedKeysWarning, type TribEvent } from '../../context/events.ts';
 import { counted } from '../../core/counted.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -83,10 +83,10 @@ export class Leftovers {
     const back = owner === undefined ? copies : await lackedBy(owner, copies, clock);
     this.#set(slot, []);
     if (back.length === 0) return;
-    const message = `A MIGRATE of slot ${slot} broke off. ${counted(back.length, 'key')} that clients then deleted can be back:`;
+    const message = `A MIGRATE of slot ${slot} broke off, and has left ${counted(back.length, 'key')} on both masters.`;
     // All are named, so that the operator can delete them again.
     const names = back.map(({ key }) => escapeKey(key));
-    emit(warning([message, ...keyLines(names, names.length, names.length)].join('\n')));
+    emit(deletedKeysWarning([slot], message, keyLines(names, names.length, names.length)));
   }
 
   noteUnrecorded(slot: number): void {
@@ -97,8 +97,9 @@ export class Leftovers {
   warnOfUnrecorded({ emit }: Context): void {
     if (this.#unrecorded.size > 0)
       emit(
-        warning(
-          `Both masters had some keys of ${nameSlots(this.#unrecorded)}, as after a MIGRATE that broke off. If a client has deleted such a key meanwhile, it is back.`,
+        deletedKeysWarning(
+          this.#unrecorded,
+          `Both masters had some keys of ${nameSlots(this.#unrecorded)}, as after a MIGRATE that broke off.`,
         ),
       );
   }
@@ -112,8 +113,9 @@ export class Leftovers {
 export function leftoverWarnings({ slotsWithLeftovers: slots }: Evidence): TribEvent[] {
   if (slots.length === 0) return [];
   return [
-    warning(
-      `A MIGRATE of ${nameSlots(slots)} broke off, so both masters may have its keys. One that a client has deleted on the source can be back. trib names these when it finishes the move from this machine.`,
+    deletedKeysWarning(
+      slots,
+      `A MIGRATE of ${nameSlots(slots)} broke off, so both masters may have its keys. trib names these when it finishes the move from this machine.`,
     ),
   ];
 }

@@ -22,17 +22,17 @@ import { releaseSlots, replicateSlots } from '../actions.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged, type Ends, refuseRestarted, refuseUnfitTarget } from '../ends.ts';
 import { closeOnReplicas, notifyOthers } from '../gossip.ts';
-import { BatchLog } from '../journal/batch-log.ts';
 import { countAndRecord, slotMoved } from '../journal/count.ts';
 import { isTaken, readStates, type SlotState } from '../protocol.ts';
 import { hiddenKeysWarning, oldCopiesWarning } from '../recovery/hidden-keys.ts';
 import { reclaimSlots } from '../recovery/reclaim.ts';
-import { auditSlots } from '../verdict/audit.ts';
+import { reviewSlots } from '../recovery/review.ts';
+import { chooseDecoyOwner, clearStaleBits } from '../releases/stale-claims.ts';
+import { BatchLog } from './batch-log.ts';
 import { type DrainedSlot, MigrateDriver, type MigrateParts } from './driver.ts';
 import { Leftovers } from './leftovers.ts';
 import { lookAtTraffic } from './open-limits.ts';
 import { SlotDrainer } from './slot-drainer.ts';
-import { chooseDecoyOwner, clearStaleBits } from './stale-claims.ts';
 import { keysRefused, whyStuck } from './stuck.ts';
 
 /** An old packet in which the source claims slots may arrive within this time, and would take a slot back (stale-claims.ts). */
@@ -174,7 +174,7 @@ async function verifyReleased(
     closeOnReplicas(ends, new SlotSet(slots), context),
   ]);
   await refuseRestarted(ends, ['target']);
-  if (lost.length > 0) await auditSlots(ends, new SlotSet(lost), context);
+  if (lost.length > 0) await reviewSlots(ends, new SlotSet(lost), context);
   const returned = slots.filter((slot) => stateOf(slot) !== 'foreign' && !isTaken(stateOf(slot)));
   if (returned.length > 0)
     throw new EndChanged(`${nameOfRef(ends.step.source)} has ${nameSlots(returned)} again.`);

@@ -28,8 +28,8 @@ import {
   legsIn,
   type Witness,
 } from '../journal/records.ts';
-import { byShards, failedLegs, mastersOf } from '../verdict/audit.ts';
 import { examine } from '../verdict/examine.ts';
+import { byShards, failedLegs, mastersOf } from '../verdict/observe-target.ts';
 import { Scene } from '../verdict/scene.ts';
 import { undoneElectionOf } from '../verdict/undone-elections.ts';
 import { findOldCopies, oldCopiesLeft } from './old-copies.ts';
@@ -199,11 +199,11 @@ export async function recoverySteps(
     const scenes = await Promise.all(
       legs.map((leg) => Scene.of(leg, masters, { ...context, isPreview: true })),
     );
-    const verdict = await examine(scenes, evidence).catch(evidence.unreadable);
-    doubtful.push(...[verdict.of('lost'), verdict.of('unknown')].flatMap((share) => share?.slots ?? []));
-    keys.lostKeys += verdict.of('lost')?.missing ?? 0;
-    keys.missingKeys += sumOf([verdict.of('lost'), verdict.of('unknown')], (share) => share?.missing ?? 0);
-    const { oldestMs, ...copies } = verdict.copies;
+    const fates = await examine(scenes, evidence).catch(evidence.unreadable);
+    doubtful.push(...fates.slots.ranges());
+    keys.lostKeys += fates.of('lost')?.missing ?? 0;
+    keys.missingKeys += fates.missing;
+    const { oldestMs, ...copies } = fates.copies;
     const node = masters.step[masters.isGone === true ? 'source' : 'target'];
     const ageMs = Math.max(0, Math.round(clock.nowMs() - oldestMs));
     if (copies.keys > 0)

@@ -16,7 +16,8 @@ import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
-import { describeLateElection, describeOpenElection } from '../verdict/words.ts';
+import { doubtOfElection } from '../verdict/verdict.ts';
+import { recordVerdicts } from './review.ts';
 
 const answering = { timeoutMs: 500 };
 /** A replica gives up a forced election after 5 s. */
@@ -86,10 +87,10 @@ export async function elect(
     until: (seen) => seen.hasWon && seen.isReplaced,
   });
   if (hasWon && (hasServed || !isReplaced))
-    evidence.add({ type: 'damage', damage: describeLateElection(election) });
+    recordVerdicts(evidence, [doubtOfElection('late-election', election)]);
   // A replica that is frozen, or a proxy, can still have the command. One that is cut off may have won.
   if (!hasWon && writes !== 'failed' && (!isAnswered || lines.length === 0))
-    evidence.add({ type: 'damage', damage: describeOpenElection(election) });
+    recordVerdicts(evidence, [doubtOfElection('open-election', election)]);
   return hasWon ? [...lines] : undefined;
 }
 

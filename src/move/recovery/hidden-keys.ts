@@ -2,7 +2,7 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
-import { type TribEvent, warning } from '../../context/events.ts';
+import { deletedKeysWarning, type TribEvent } from '../../context/events.ts';
 import { idsOf } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
@@ -23,8 +23,9 @@ export async function warnOfHiddenKeys(
 }
 
 export function hiddenKeysWarning(owner: Address, slots: readonly number[]): TribEvent {
-  return warning(
-    `${formatAddress(owner)} has served ${nameSlots(slots)} without the keys that had moved. If a client has deleted such a key meanwhile, it is back.`,
+  return deletedKeysWarning(
+    slots,
+    `${formatAddress(owner)} has served ${nameSlots(slots)} without the keys that had moved.`,
   );
 }
 
@@ -42,7 +43,8 @@ export async function warnOfOldCopies(
 }
 
 export function oldCopiesWarning(holder: Address, slots: readonly number[]): TribEvent {
-  return warning(
-    `${formatAddress(holder)} may have old copies of moved keys in ${nameSlots(slots)}. If a client has deleted such a key, it can be back.`,
+  return deletedKeysWarning(
+    slots,
+    `${formatAddress(holder)} may have old copies of moved keys in ${nameSlots(slots)}.`,
   );
 }

@@ -30,7 +30,7 @@ import type { EvidenceFolder } from '../journal/folder.ts';
 import type { Leg } from '../journal/records.ts';
 import { deleteImported } from '../migrate/settle-copies.ts';
 import { setSlots, setStable } from '../protocol.ts';
-import { byShards, mastersOf } from '../verdict/audit.ts';
+import { byShards, mastersOf } from '../verdict/observe-target.ts';
 import { SetAside } from './set-aside.ts';
 
 const keysAtOnce = 500;

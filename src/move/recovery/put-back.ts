@@ -1,7 +1,7 @@
 /** Restores lost keys from the copies of --durable. Overwrites nothing. */
 
 import { ReplyError } from '../../client/command.ts';
-import { note, warning } from '../../context/events.ts';
+import { deletedKeysWarning, note, warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { getOrAdd } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
@@ -14,8 +14,8 @@ import { refuseAny } from '../../transfer/slot-commands.ts';
 import type { MoveContext } from '../context.ts';
 import type { EvidenceFolder } from '../journal/folder.ts';
 import type { Masters } from '../journal/leg.ts';
+import type { Batch, JournalKey } from '../journal/records.ts';
 import { isWithheld, mayBeDeleted, type Restore } from '../verdict/examine.ts';
-import type { Batch, JournalKey } from '../verdict/judge.ts';
 import { SetAside } from './set-aside.ts';
 
 const maxNames = 50;
@@ -86,11 +86,10 @@ export class Restorer {
     if (this.#restored > 0) emit(note(`Put back ${counted(this.#restored, 'key')} that ${lacking} lacked.`));
     if (this.#unsure.size > 0)
       emit(
-        warning(
-          [
-            `No server shows whether the keys that trib has put back in ${nameSlots(this.#unsure)} were lost or deleted. If a client had deleted one, it is back:`,
-            ...keyLines(this.#unsureNames, this.#unsureCount),
-          ].join('\n'),
+        deletedKeysWarning(
+          this.#unsure,
+          `No server shows whether the keys that trib has put back in ${nameSlots(this.#unsure)} were lost or deleted.`,
+          keyLines(this.#unsureNames, this.#unsureCount),
         ),
       );
   }

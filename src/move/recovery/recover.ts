@@ -17,17 +17,18 @@ import { fetchNodes, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
 import { untilNoneHandsOver } from '../atomic/dialects.ts';
 import { clearEarlierTasks } from '../atomic/tasks.ts';
-import { endVainHandOver } from '../atomic/vain-hand-over.ts';
 import type { MoveContext } from '../context.ts';
 import { Driver } from '../driver.ts';
 import { EndChanged, type Ends } from '../ends.ts';
 import { outrankFormerTarget, raiseOtherTargets } from '../epochs.ts';
 import { isHalfMoved, isTaken, type SlotState, setSlots, type Views } from '../protocol.ts';
+import { endVainHandOver } from '../releases/vain-hand-over.ts';
 import { MoveStopped } from '../stop.ts';
-import { auditMoves, auditSlots, failedIn } from '../verdict/audit.ts';
+import { failedIn } from '../verdict/observe-target.ts';
 import { disconnectFormerSources, warnOfHungSources } from './former-source.ts';
 import { warnOfHiddenKeys, warnOfOldCopies } from './hidden-keys.ts';
 import { findPossibleCopies } from './possible-copies.ts';
+import { reviewSlots, reviewTargets } from './review.ts';
 import { refuseWhileFormerServes } from './served-twice.ts';
 
 /** A supervisor starts a server again within this time. After that, the operator has to act. */
@@ -69,7 +70,7 @@ export async function recover(
   if (replaced.length > 0) context.evidence.setHoldings(replaced.map((holding) => ({ ...holding, keys: 0 })));
   await drive('half-open');
   // Before the source redirects clients to the target, where they would create lost keys anew, and new ones that look hidden.
-  await auditSlots(ends, SlotSet.fromRanges(step.slots), context);
+  await reviewSlots(ends, SlotSet.fromRanges(step.slots), context);
   const migrating = new Set(ownLineOf(views.source)?.migrating.map(({ slot }) => slot));
   await warnOfHiddenKeys(
     { owner: source, holder: target },
@@ -93,7 +94,7 @@ export async function recover(
   // The failure may also have cost keys of earlier steps. So may one of another target, while no run was watching.
   const { evidence } = context;
   if (failedIn(ends, evidence.legs, context).length > 0 || evidence.legs.some((leg) => !evidence.isOwn(leg)))
-    await auditMoves(context, 'finished');
+    await reviewTargets(context, 'finished');
   if (doubtful.length > 0) {
     const { code, message, hint } = oldCopiesInDoubt(target.address, source.address, doubtful);
     throw new MoveStopped(code, message, { hint });
@@ -107,7 +108,7 @@ export async function recover(
   return held;
 }
 
-/** No epoch of a source is raised while it hands over: see atomic/vain-hand-over.ts. */
+/** No epoch of a source is raised while it hands over: see releases/vain-hand-over.ts. */
 async function outrank(ends: Ends, views: Views, context: MoveContext): Promise<void> {
   const { step, source } = ends;
   await context.turn?.take('exclusive');

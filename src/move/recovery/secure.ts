@@ -17,15 +17,13 @@ import { isIntact, isSameRun } from '../../protocol/text/history.ts';
 import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
 import { fetchNodes, fetchOwnNode, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { survey } from '../../survey/survey.ts';
-import { auditHandOvers } from '../atomic/hand-overs.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged } from '../ends.ts';
+import { holdingInInfo } from '../journal/holdings.ts';
 import { type Holding, type Leg, membersOf } from '../journal/records.ts';
-import { auditMoves, failedLegs } from '../verdict/audit.ts';
-import { auditLostClaims } from '../verdict/lost-claims.ts';
-import { auditRestarts, holdingInInfo } from '../verdict/restarts.ts';
-import { auditElections } from '../verdict/undone-elections.ts';
+import { failedLegs } from '../verdict/observe-target.ts';
 import { findOldCopies, oldCopiesLeft, recordTransfers } from './old-copies.ts';
+import { reviewElections, reviewMasters, reviewMigrations, reviewOwners, reviewTargets } from './review.ts';
 import { Disk, NotSaved, saveTarget } from './save-target.ts';
 
 /** A target can fail while it saves. Then its successor is examined, and saves. */
@@ -37,7 +35,7 @@ const replicasWithinMs = 200;
 /** The keys of open slots follow when their move continues, right before the source sends clients there. Throws a TribError. */
 export async function putBack({ legIds }: PutBack, context: MoveContext): Promise<Outcome> {
   for (const id of legIds) context.evidence.restorable.add(id);
-  await auditMoves(context, 'finished');
+  await reviewTargets(context, 'finished');
   return 'done';
 }
 
@@ -45,19 +43,19 @@ export async function putBack({ legIds }: PutBack, context: MoveContext): Promis
 export async function secureMoves(context: MoveContext, erasesFiles: boolean): Promise<void> {
   const { evidence } = context;
   let [unjudged, settled, unsaved]: [Leg[], Leg[], Holding[]] = [[], [], []];
-  await auditHandOvers(context, { isLast: true });
-  await auditEarlierElections(context);
-  await auditLostClaims(context, true);
+  await reviewMigrations(context, { isLast: true });
+  await reviewEarlierElections(context);
+  await reviewOwners(context, true);
   for (let round = 1; evidence.legs.length + evidence.earlierTargets.length > 0; round++) {
     try {
-      unjudged = await auditMoves(context);
+      unjudged = await reviewTargets(context);
       ({ settled, unsaved } = await settleAll(context, unjudged, erasesFiles));
       break;
     } catch (error) {
       if (round === maxRounds || !(await isOfFailedTarget(error, context))) throw error;
     }
   }
-  await auditRestarts(context);
+  await reviewMasters(context);
   evidence.addUnsaved(unsaved);
   const oldCopies = await oldCopiesOf(context, unjudged);
   // They may be deleted only while the targets have the keys, so a later run has to judge these again.
@@ -72,12 +70,12 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
 }
 
 /** A master that was replaced before this run may have returned since its start. */
-async function auditEarlierElections({ evidence, pool }: MoveContext): Promise<void> {
+async function reviewEarlierElections({ evidence, pool }: MoveContext): Promise<void> {
   const inherited = evidence.allLegs.filter((leg) => !evidence.isOwn(leg));
   if (inherited.length === 0) return;
   const seeds = distinctNodes(inherited.flatMap(membersOf)).map(({ address }) => address);
   const quickPool = pool.withoutRetries();
-  auditElections(evidence, await survey(quickPool, seeds, answering).finally(() => quickPool.close()));
+  reviewElections(evidence, await survey(quickPool, seeds, answering).finally(() => quickPool.close()));
 }
 
 /** A machine that fails in silence closes no connection. */

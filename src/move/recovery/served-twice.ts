@@ -5,12 +5,12 @@
 
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { findServed } from '../atomic/hand-overs.ts';
 import type { MoveContext } from '../context.ts';
 import type { Ends } from '../ends.ts';
 import { liveReplicaIn, outrankFormerTarget } from '../epochs.ts';
 import type { SlotState, Views } from '../protocol.ts';
 import { MoveStopped } from '../stop.ts';
+import { findServed } from '../verdict/observe-migration.ts';
 
 /** Throws a TribError ("unsafe") while such a target answers. */
 export async function refuseWhileFormerServes(

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { syncFolder } from '../../core/platform/files.ts';
 import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
 import { magicOf } from '../../protocol/rdb/version.ts';
-import type { Dump } from '../verdict/judge.ts';
+import type { Dump } from '../journal/records.ts';
 
 const [expireTimeMs, selectDatabase, endOfFile, length32] = [0xfc, 0xfe, 0xff, 0x80];
 /** Zeros mean that the file has none. */

@@ -3,7 +3,7 @@
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import { mastersOf, nodeById, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { type TribEvent, warning } from '../../context/events.ts';
+import { deletedKeysWarning, type TribEvent } from '../../context/events.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
@@ -33,8 +33,8 @@ export async function unansweredWarnings(
     if (unanswered.length > 0 && (await mayHaveRevived(leg, topology, context)))
       for (const slot of unanswered) slots.add(slot);
   }
-  const message = `The journal has no reply to a MIGRATE of ${nameSlots(slots)}. If that broke off, a key of its batch that a client has deleted since can be back.`;
-  return slots.size === 0 ? [] : [warning(message)];
+  const message = `The journal has no reply to a MIGRATE of ${nameSlots(slots)}, so both masters may have its keys.`;
+  return slots.size === 0 ? [] : [deletedKeysWarning(slots, message)];
 }
 
 async function unansweredSlots(leg: Leg, evidence: Evidence): Promise<number[]> {

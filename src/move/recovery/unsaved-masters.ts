@@ -21,12 +21,8 @@ import type { LeftEvidence } from '../journal/folder.ts';
 import { blockedByUnfinished } from '../journal/open.ts';
 import type { Holding } from '../journal/records.ts';
 import { type Unsaved, UnsavedFolder } from '../journal/unsaved.ts';
-import {
-  copyFilesOfGivers,
-  describeBareRestart,
-  describeRestart,
-  withFilesOfGivers,
-} from '../verdict/words.ts';
+import { copyFilesOfGivers, describeBareRestart } from '../verdict/words.ts';
+import { recordVerdicts } from './review.ts';
 
 /** Clients are unlikely to delete half of so many keys, unless they delete most of all keys. */
 const latestKeys = 100;
@@ -141,8 +137,10 @@ export class UnsavedMasters {
     const sources = mustSave ? givers.map(refTo) : [];
     for (const { id } of sources) this.#evidence.formerSourceIds.add(id);
     if (sources.length > 0) yield warning(copyFilesOfGivers(sources));
-    const damage = describeRestart('unknown', missing, holding, isSame ? undefined : 'has been replaced');
-    this.#evidence.add({ type: 'damage', damage: withFilesOfGivers(damage, sources) });
+    const found = { is: 'unknown', slots: holding.slots, keys: missing, checked: ['counts'] } as const;
+    recordVerdicts(this.#evidence, [
+      { ...found, cause: 'master-restarted', master: holding, isReplaced: !isSame, sources },
+    ]);
   }
 
   #write(unsaved: Unsaved): void {

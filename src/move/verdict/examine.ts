@@ -15,23 +15,17 @@ import { nameOfKey } from '../../transfer/live/scope.ts';
 import { readBatches } from '../journal/batches.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { LeftEvidence } from '../journal/folder.ts';
-import type { Leg } from '../journal/records.ts';
+import type { Batch, Found, Leg } from '../journal/records.ts';
 import { type Evident, Gaps, withDoubts } from './doubts.ts';
-import {
-  type Batch,
-  type Found,
-  isKeyAbsent,
-  judgeCount,
-  judgeKeys,
-  mayBeWhole,
-  type Sighting,
-  Survivors,
-} from './judge.ts';
+import { isKeyAbsent, judgeCount, judgeKeys, mayBeWhole, type Sighting, Survivors } from './judge.ts';
+import { KeyFates } from './key-fates.ts';
 import type { Scene } from './scene.ts';
-import { Verdict } from './verdict.ts';
 
 /** So many keys or batches are looked up beside each other. */
 const atOnce = { keys: 2000, batches: 64 };
+
+/** For each failure of a run. They must be found before any key is put back. */
+const knownSurvivors = new WeakMap<Evidence, Map<string, Evident>>();
 
 /** Puts back the lost keys of a batch, if this run may. Returns how they stand afterwards. */
 export type Restore = (
@@ -45,12 +39,13 @@ export async function examine(
   scenes: readonly Scene[],
   evidence: Evidence,
   restore?: Restore,
-): Promise<Verdict> {
-  const verdict = new Verdict();
+): Promise<KeyFates> {
+  const sum = new KeyFates();
+  if (scenes.some(({ shown }) => shown.change.cut !== undefined)) sum.checked.add('offsets');
   const failed = scenes.filter(
     ({ leg, shown }) => !keepsAllWrites(shown.change) || evidence.stateOf(leg).unclaimed.size > 0,
   );
-  for (const scene of failed) await addOldCopies(verdict, scene, evidence);
+  for (const scene of failed) await addOldCopies(sum, scene, evidence);
   const survivors: Evident[] = [];
   for (const scene of failed) survivors.push(await survivorsOf(scene, evidence));
   // A key that an attempt has left on the source has a newer copy in the next.
@@ -63,23 +58,23 @@ export async function examine(
       const sighting = withDoubts(seen, evident);
       const fates = judgeKeys(sighting, last);
       const after = scene.leg.engine === 'durable' ? await restore?.(sighting, fates, scene) : undefined;
-      addKeys(verdict, { ...sighting, found: after?.found ?? sighting.found }, after?.fates ?? fates, scene);
+      addKeys(sum, { ...sighting, found: after?.found ?? sighting.found }, after?.fates ?? fates, scene);
     }
   }
-  for (const scene of scenes) await addCounts(verdict, scene, evidence);
-  return verdict;
+  for (const scene of scenes) await addCounts(sum, scene, evidence);
+  return sum;
 }
 
 /** Keys that were never sent can be back too, in the slots that the target serves. */
-async function addOldCopies(verdict: Verdict, scene: Scene, evidence: Evidence): Promise<void> {
+async function addOldCopies(sum: KeyFates, scene: Scene, evidence: Evidence): Promise<void> {
   const { leg, masters } = scene;
   if (!scene.mayHaveOldCopies(leg)) return;
   const served = [...evidence.stateOf(leg).slots].filter(
     (slot) => scene.isServed(slot) && !scene.isAway(slot),
   );
   for (const slot of (await countKeysBySlot(masters.target, served)).keys()) {
-    verdict.add('unknown', slot, 0);
-    verdict.mayHaveOldCopies = true;
+    sum.add('unknown', slot, 0);
+    sum.mayHaveOldCopies = true;
   }
 }
 
@@ -87,7 +82,9 @@ async function addOldCopies(verdict: Verdict, scene: Scene, evidence: Evidence):
 async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Evident> {
   const { runId } = scene.leg.target;
   const failure = `${runId} ${replicationIdOf(scene.shown.targetInfo)}`;
-  const known = evidence.survivors.get(failure);
+  const byFailure = knownSurvivors.get(evidence) ?? new Map<string, Evident>();
+  knownSurvivors.set(evidence, byFailure);
+  const known = byFailure.get(failure);
   if (known !== undefined) return known;
   const survivors = { proven: new Survivors(), apparent: new Survivors(), gaps: new Gaps() };
   // A lost claim takes whole slots, whenever their keys have arrived.
@@ -101,7 +98,7 @@ async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Evident> {
       survivors.gaps.add(sighting);
       survivors.apparent.add({ ...sighting, mayHaveOldCopies: false });
     }
-  evidence.survivors.set(failure, survivors);
+  byFailure.set(failure, survivors);
   return survivors;
 }
 
@@ -177,19 +174,20 @@ function fateOf(
   return fate === 'kept' && deletes && evidence.stateOf(leg).unclaimed.has(batch.slot) ? 'unknown' : fate;
 }
 
-function addKeys(verdict: Verdict, sighting: Sighting, fates: readonly Fate[], scene: Scene): void {
+function addKeys(sum: KeyFates, sighting: Sighting, fates: readonly Fate[], scene: Scene): void {
   const { batch, found, activity } = sighting;
+  sum.checked.add('names');
   for (const [index, { name, copy }] of batch.keys.entries()) {
     const fate = fates[index] ?? 'unknown';
     if (fate === 'kept') continue;
     const isGone = fate === 'lost' || isKeyAbsent(found[index]);
-    verdict.add(fate, batch.slot, Number(isGone), nameOfKey({ db: batch.database, key: name.latin1Slice() }));
+    sum.add(fate, batch.slot, Number(isGone), nameOfKey({ db: batch.database, key: name.latin1Slice() }));
     // A client may have deleted it right before its MIGRATE.
-    if (copy === undefined && activity.hasWrites && activity.mayHaveRemoved) verdict.isExact = false;
-    verdict.mayHaveOldCopies ||= sighting.mayHaveOldCopies === true;
-    verdict.hasUnseen ||= found[index] === 'unseen';
+    if (copy === undefined && activity.hasWrites && activity.mayHaveRemoved) sum.isExact = false;
+    sum.mayHaveOldCopies ||= sighting.mayHaveOldCopies === true;
+    sum.hasUnseen ||= found[index] === 'unseen';
     if (copy === undefined || isWithheld(batch, found[index], scene)) continue;
-    const { copies } = verdict;
+    const { copies } = sum;
     copies.keys++;
     copies.isExact &&= found[index] === 'absent';
     copies.mayBeDeleted ||= mayBeDeleted(sighting, fate);
@@ -210,7 +208,7 @@ export function mayBeDeleted({ activity, isServed, mayHaveSavedEmpty }: Sighting
   return fate === 'unknown' || (isServed && activity.sinceFailure !== 'nothing' && activity.mayHaveRemoved);
 }
 
-async function addCounts(verdict: Verdict, scene: Scene, evidence: Evidence): Promise<void> {
+async function addCounts(sum: KeyFates, scene: Scene, evidence: Evidence): Promise<void> {
   const { leg } = scene;
   const at = (offset: number | undefined) => (offset === undefined ? undefined : { ...leg.target, offset });
   const atRisk = evidence
@@ -228,12 +226,13 @@ async function addCounts(verdict: Verdict, scene: Scene, evidence: Evidence): Pr
     }))
     .filter(({ fate }) => fate !== 'kept');
   if (atRisk.length === 0) return;
+  sum.checked.add('counts');
   const counts = await scene.count(atRisk.map(({ entry }) => entry.slot));
   const activity = await scene.activity();
-  if (activity.hasWrites) verdict.isExact = false;
+  if (activity.hasWrites) sum.isExact = false;
   for (const { entry, fate: ofReadings } of atRisk) {
-    const found = (counts.get(entry.slot) ?? 0) + verdict.missingIn(entry.slot);
+    const found = (counts.get(entry.slot) ?? 0) + sum.missingIn(entry.slot);
     const { fate, missing } = judgeCount(entry, ofReadings, found, activity);
-    verdict.add(fate, entry.slot, missing);
+    sum.add(fate, entry.slot, missing);
   }
 }

@@ -5,37 +5,9 @@
  */
 
 import { getOrAdd, sumOf } from '../../core/collections.ts';
-import type { Fate, Reading, ShardChange } from '../../protocol/text/history.ts';
+import type { Fate, ShardChange } from '../../protocol/text/history.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
-import type { SlotEvidence } from '../journal/records.ts';
-
-export interface Dump {
-  readonly payload: Buffer;
-  /** By the clock of this machine; 0 for never. */
-  readonly expireAtMs: number;
-}
-
-export interface JournalKey {
-  readonly name: Buffer;
-  /** With --durable. */
-  readonly copy?: Dump;
-}
-
-export interface Batch {
-  readonly legId: string;
-  readonly slot: number;
-  readonly database: number;
-  /** How many keys of its leg come before it. */
-  readonly position: number;
-  readonly keys: readonly JournalKey[];
-  /** The target has acknowledged all its keys. */
-  readonly isSent: boolean;
-  readonly begunMs?: number | undefined;
-  readonly answeredMs?: number | undefined;
-  /** Of the target: before it had any of the keys, and after it had all. */
-  readonly from?: Reading | undefined;
-  readonly to?: Reading | undefined;
-}
+import type { Batch, Found, SlotEvidence } from '../journal/records.ts';
 
 /** True for a batch without a closing reading whose copies fit between its opening reading and the cut. */
 export function mayBeWhole({ from, to, keys }: Batch, { cut }: ShardChange): boolean {
@@ -55,22 +27,6 @@ export interface Activity {
   /** On the present master of the target's shard, since the failure. */
   readonly sinceFailure: 'nothing' | 'deletions' | 'writes';
 }
-
-/**
- * "on the source": it has not left, or is an old copy. "same": equal to its copy. "elsewhere": it has left the source, but is
- * not on the target. "unseen": the node has refused to tell. Two kinds of absent keys are never put back, see doubts.ts:
- * "overtaken" ones were probably deleted, and "unconfirmed" ones are of a batch whose end trib has not seen.
- */
-export type Found =
-  | 'on the source'
-  | 'expired'
-  | 'same'
-  | 'present'
-  | 'elsewhere'
-  | 'absent'
-  | 'overtaken'
-  | 'unconfirmed'
-  | 'unseen';
 
 /** A batch that was not kept for sure, with what the nodes show of its keys. */
 export interface Sighting {

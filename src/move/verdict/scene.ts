@@ -21,10 +21,11 @@ import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { refuseAny } from '../../transfer/slot-commands.ts';
 import { EndChanged } from '../ends.ts';
 import type { Masters } from '../journal/leg.ts';
+import type { Batch, Found, JournalKey } from '../journal/records.ts';
 import { type Leg, membersOf, type Witness } from '../journal/records.ts';
 import { isHalfMoved, type Move, readStates, type SlotState, type Views } from '../protocol.ts';
 import { askActivity, askFormer, formerWithinMs, isOfOtherStream } from './activity.ts';
-import type { Activity, Batch, Found, JournalKey } from './judge.ts';
+import type { Activity } from './judge.ts';
 
 export interface Looking extends Pick<Context, 'pool' | 'clock' | 'joinTimeoutMs'> {
   /** For a plan: a cluster that is down hides its keys, and is not waited for. */

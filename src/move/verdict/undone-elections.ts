@@ -1,32 +1,13 @@
 /**
  * Finds the elections that were undone before a run could follow them: a replica has replaced its master, and that has won the shard
- * back by an epoch which it had given itself. The roles are then as before, but the servers' statistics are not.
+ * back by an epoch which it had given itself. The roles are then as before, but the servers' statistics are not. Pure.
  */
 
 import { type ClusterNode, nodeById, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
-import type { Evidence } from '../journal/evidence.ts';
-import type { Damage, Holding } from '../journal/records.ts';
-import { describeUndoneElection } from './words.ts';
+import type { Holding } from '../journal/records.ts';
 
-/** Records each of them once. */
-export function auditElections(evidence: Evidence, topology: Topology): void {
-  for (const holding of evidence.holdings) {
-    const damage = undoneElectionOf(holding, topology);
-    if (damage === undefined) continue;
-    evidence.add({ type: 'damage', damage });
-    endElections(evidence, holding.id);
-  }
-}
-
-/** For a master whose return has been reported. */
-export function endElections(evidence: Evidence, masterId: string): void {
-  const holdings = evidence.holdings.filter(({ id }) => id === masterId);
-  evidence.setHoldings(holdings.map(({ statistics: _, ...holding }) => holding));
-}
-
-/** Pure. */
-export function undoneElectionOf({ id, statistics = [] }: Holding, topology: Topology): Damage | undefined {
+export function undoneElectionOf({ id, statistics = [] }: Holding, topology: Topology) {
   const since = ({ id, view }: ClusterNode, count: 'votes' | 'refusedResyncs'): number => {
     const before = statistics.find((one) => one.id === id && isSameRun(one, view));
     const now = view?.statistics?.[count] ?? 0;
@@ -49,5 +30,5 @@ export function undoneElectionOf({ id, statistics = [] }: Holding, topology: Top
   const replica = statistics
     .flatMap((one) => (one.id === id ? [] : (nodeById(topology, one.id) ?? [])))
     .find(wasDeposed);
-  return replica && describeUndoneElection({ master, replica, slots: [...master.slots, ...replica.slots] });
+  return replica && { master, replica, slots: [...master.slots, ...replica.slots] };
 }

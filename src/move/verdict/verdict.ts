@@ -1,51 +1,69 @@
-/** Sums up the fates of keys: the verdict of one failure, as data. */
-import { getOrAdd, sumOf } from '../../core/collections.ts';
-import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Fate } from '../../protocol/text/history.ts';
+/** Defines a verdict: what one failure has cost, as data. words.ts makes sentences of it. */
 
-const maxNames = 10_000;
+import type { FailureReport } from '../../plan/reports.ts';
+import type { NodeRef } from '../../plan/steps/step-kind.ts';
+import type { SlotRange } from '../../protocol/slots/slot-set.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { ShardChange } from '../../protocol/text/history.ts';
+import type { HandOver, Holding, Leg } from '../journal/records.ts';
+import type { KeyFates } from './key-fates.ts';
 
-/** The keys of one fate. */
-export interface Share {
-  /** How many are gone. The others exist, but may not be the moved ones. */
-  readonly missing: number;
-  readonly slots: readonly SlotRange[];
-  /** Of those that are gone, or of the others if none is. */
-  readonly names: readonly string[];
+/** What trib has seen of the failure of a target. */
+export interface TargetFailure {
+  readonly leg: Leg;
+  readonly change: ShardChange;
+  /** Its present master, or the source if it is gone. */
+  readonly master: NodeRef;
+  readonly fates: KeyFates;
+  /** The keys that a restarted source has of the affected slots, although it does not own them. */
+  readonly oldCopies: number;
+  /** Says where the copies of --durable are, if all keys in question have one. Older files would only bring deleted keys back. */
+  readonly setAside?: string | undefined;
 }
 
-export class Verdict {
-  /** False if clients may have changed the keys that were counted. */
-  isExact = true;
-  /** A master has refused to show some of them. */
-  hasUnseen = false;
-  /** The target's snapshot may be from before it had given these slots away. */
-  mayHaveOldCopies = false;
-  /** The keys of which trib has copies, but that it has not put back. */
-  readonly copies = { keys: 0, isExact: true, mayBeDeleted: false, oldestMs: Number.POSITIVE_INFINITY };
-  readonly #missing = { lost: new Map<number, number>(), unknown: new Map<number, number>() };
-  readonly #names: Record<'lost' | 'unknown' | 'present', string[]> = { lost: [], unknown: [], present: [] };
-
-  add(fate: Fate, slot: number, missing: number, name?: string): void {
-    if (fate === 'kept') return;
-    this.#missing[fate].set(slot, getOrAdd(this.#missing[fate], slot, () => 0) + missing);
-    const names = this.#names[missing > 0 ? fate : 'present'];
-    if (name !== undefined && names.length < maxNames) names.push(name);
-  }
-
-  missingIn(slot: number): number {
-    return sumOf(Object.values(this.#missing), (counts) => counts.get(slot) ?? 0);
-  }
-
-  /** Undefined if no key has that fate. */
-  of(fate: 'lost' | 'unknown'): Share | undefined {
-    const counts = this.#missing[fate];
-    if (counts.size === 0) return undefined;
-    const missing = sumOf(counts.values());
-    return {
-      missing,
-      slots: new SlotSet(counts.keys()).ranges(),
-      names: this.#names[missing > 0 ? fate : 'present'],
+type Cause =
+  | { readonly cause: 'target-failed' | 'keys-on-former-target'; readonly failure: TargetFailure }
+  | { readonly cause: 'keys-on-former-replica'; readonly failure: TargetFailure; readonly holder: NodeRef }
+  | { readonly cause: 'slots-without-owner'; readonly leg: Leg }
+  | {
+      readonly cause: 'master-restarted' | 'master-silent';
+      readonly master: Holding;
+      readonly isReplaced?: boolean;
+      /** The masters whose files may still have its keys. */
+      readonly sources?: readonly NodeRef[];
+    }
+  | { readonly cause: ElectionCause; readonly master: NodeRef; readonly replica: NodeRef }
+  | {
+      readonly cause: 'late-import' | 'late-hand-over';
+      readonly handOver: HandOver;
+      /** The source says that it has ended its pause of writes. */
+      readonly isSeen?: boolean;
     };
-  }
+
+type ElectionCause = Extract<FailureReport['cause'], `${string}-election`>;
+
+export type Verdict = FailureReport &
+  Cause & {
+    /** Escaped names of some of the keys. */
+    readonly names?: readonly string[];
+  };
+
+/** Two nodes may have served the same slots. No server shows which writes that has cost. */
+export function doubtOfElection(
+  cause: ElectionCause,
+  {
+    master,
+    replica,
+    slots,
+  }: { readonly master: NodeRef; readonly replica: NodeRef; readonly slots: readonly SlotRange[] },
+): Verdict {
+  return {
+    is: 'unknown',
+    cause,
+    slots: SlotSet.fromRanges(slots).ranges(),
+    keys: 0,
+    checked: ['roles'],
+    master,
+    replica,
+  };
 }

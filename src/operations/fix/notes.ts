@@ -17,7 +17,7 @@ import {
   type Topology,
 } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { type TribEvent, warning } from '../../context/events.ts';
+import { deletedKeysWarning, type TribEvent, warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { leftEvidence } from '../../move/journal/open.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -99,8 +99,9 @@ export function unknownLossNotes(plan: Plan, topology: Topology, context: Contex
   });
   if (slots.length === 0 || leftEvidence(plan, topology, context).length > 0) return [];
   return [
-    warning(
-      `trib cannot tell whether keys were lost in ${nameSlots(slots)}, or in slots that moved before them: a master may have failed during the move, and this machine has no journal of it. If a client has deleted a key there meanwhile, it can be back.`,
+    deletedKeysWarning(
+      slots,
+      `trib cannot tell whether keys were lost in ${nameSlots(slots)}, or in slots that moved before them: a master may have failed during the move, and this machine has no journal of it.`,
     ),
   ];
 }

@@ -13,7 +13,7 @@ import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { setSlots } from '../../move/protocol.ts';
-import { takeGivenUp } from '../../move/recovery/given-up-slots.ts';
+import { takeGivenUp } from '../../move/releases/given-up-slots.ts';
 import type { DropClaim, TakeSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';

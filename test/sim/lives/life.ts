@@ -37,12 +37,6 @@ const moments = [
 /** The worst moment for a target to fail is when it takes its first slot. */
 const handOver = { pattern: /\nNODE\r/, among: 1 };
 
-/** `resume` of a move that was left unfinished repeats its loss, which was judged then. */
-const withoutReminders = (exit: Exit): Exit => {
-  const reminder = /.*An earlier run has reported this.*/g;
-  return { ...exit, stdout: exit.stdout.replace(reminder, ''), stderr: exit.stderr.replace(reminder, '') };
-};
-
 export const lives: Scenario = {
   name: 'sim',
   async run(world) {
@@ -172,7 +166,7 @@ class Life {
     const isUnavoidable = (key: string): boolean => failure?.hadToLose(key, exits[0]?.code !== null) === true;
     const problems = [
       ...application.failures,
-      ...judge(harms, this.#counts.reportedLosses > 0 ? exits.map(withoutReminders) : exits, {
+      ...judge(harms, exits, {
         isIdle: false,
         hasJournal,
         isUnavoidable,

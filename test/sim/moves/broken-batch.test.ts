@@ -104,7 +104,7 @@ describe('A key that the successor of the target has too', () => {
   const repairs = ['resume', 'fix', 'fix --roll-back'];
   const naming = (keys: readonly string[]) =>
     new RegExp(
-      `${keys.length} keys? that clients then deleted can be back:.*${keys[0]?.replace('{', '\\{')}`,
+      `${keys.length} keys? on both masters. If a client has deleted such a key, it can be back:.*${keys[0]?.replace('{', '\\{')}`,
       's',
     );
 
@@ -184,7 +184,7 @@ it('A key is named that clients delete while trib waits to send it again', async
     await world().sleep(5000);
     await source.call('DEL', ...((await source.call('CLUSTER', 'GETKEYSINSLOT', 0, 1)) as string[]));
   });
-  expect(text).toContain('1 key that clients then deleted can be back');
+  expect(text).toContain('1 key on both masters. If a client has deleted such a key, it can be back');
 });
 
 it('resume puts back no deleted key after a planned failover of the target and back', async () => {

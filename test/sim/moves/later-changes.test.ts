@@ -194,7 +194,7 @@ it('resume says that deleted keys can return to a target that has restarted with
   await move(['--durable'], 8, kill);
   await target.crash().then(() => target.boot({ without: 'data' }));
   await cluster.untilQuiet();
-  expect((await run('resume', '--yes')).text).toMatch(/have deleted can be among them.*it is back/s);
+  expect((await run('resume', '--yes')).text).toMatch(/have deleted can be among them.*it can be back/s);
 });
 
 it('resume fails if slots are open whose plan is in a file', async () => {

@@ -264,6 +264,6 @@ it('Misplaced keys that are no old copies are not deleted in silence, and are ga
   });
   expect(await run('fix', '--search-multiple-owners', '--yes')).toEqual({
     code: 0,
-    text: expect.stringContaining('in slot 0. If a client has deleted such a key, it is back'),
+    text: expect.stringContaining('in slot 0. If a client has deleted such a key, it can be back'),
   });
 });

@@ -26,9 +26,6 @@ const clusterCronMs = 100;
 const begin = /\nSETNAME\r/;
 const unconfirmedFile = /(?<=Their copies are in )\S+\.rdb/g;
 const promoteByHand = /Promote \S+: `trib fix \S+ --fix-with-unreachable-masters`/;
-/** Servers count an atomic import like writes of clients, and after two failures no offset tells them apart. */
-const doubtOfImport =
-  /trib cannot tell whether keys were lost in slots? [\d,-]+: the target \S+ was replaced by \S+ It found none missing, but clients may have added keys, or created lost ones anew\./;
 const putBackKeys = /that trib has put back.*\n(?:.* - .*\n)+/;
 
 /** Returns what trib has done wrong; undefined if the move has ended before the moment. The name is the seed. */
@@ -132,12 +129,10 @@ class SmallMove {
         isTargetDown: this.#isTargetDownAtExit,
         isIdle: !this.#has('writes'),
         hasJournal,
-        unavoidableDoubt:
+        mayDoubtCounts:
           this.#case.engine === 'atomic' &&
           this.#failure?.isFailedOverAfterRestart === true &&
-          move.code === null
-            ? doubtOfImport
-            : undefined,
+          move.code === null,
         isUnavoidable,
         isProvablyDeleted,
         isLostAndReplaced: (key) => replaced.includes(key) && this.#failure?.hadToLose(key, true) === true,

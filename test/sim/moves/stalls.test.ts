@@ -74,7 +74,10 @@ describe('After a MIGRATE whose reply has not reached the source', () => {
     });
     const [deleted = '', ...changed] = await keysIn(source, 6);
     await source.send([['DEL', deleted], ...changed.map((key) => ['SET', key, 'new'])]);
-    return { ...scene, warning: `1 key that clients then deleted can be back:\n    - ${deleted}\n` };
+    return {
+      ...scene,
+      warning: `1 key on both masters. If a client has deleted such a key, it can be back:\n    - ${deleted}\n`,
+    };
   }
 
   it('a run that stops names the slot, and a new move the deleted key', async () => {

@@ -1,5 +1,7 @@
 /** Compares the harm that the nodes show with what trib has said about it. */
+
 import { sumOf } from '../../../src/core/collections.ts';
+import type { Account, FailureReport } from '../../../src/plan/reports.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
 import type { Exit } from '../world/world.ts';
 import type { Harm } from './application.ts';
@@ -11,8 +13,8 @@ export interface Circumstances {
   readonly hasJournal: boolean;
   /** The target had failed when trib ended, and had no successor yet. */
   readonly isTargetDown?: boolean;
-  /** The exact doubt that no server can remove, although no client has written. */
-  readonly unavoidableDoubt?: RegExp | undefined;
+  /** No server shows that nobody has written, so a doubt without a missing key is right. */
+  readonly mayDoubtCounts?: boolean;
   /** True for a key that no tool could have kept. */
   isUnavoidable(key: string): boolean;
   /** True for a key that is back although the servers could prove its deletion. No warning excuses that. */
@@ -21,21 +23,24 @@ export interface Circumstances {
   isLostAndReplaced?(key: string): boolean;
 }
 
-const loss = /\b(?<keys>\d+) keys? (?:was|were) lost in slots? (?<slots>[\d,-]+)/g;
-const doubt =
-  /cannot tell whether keys .*?\bslots? (?<slots>[\d,-]+)(?:.*?\b(?<keys>\d+) keys? (?:is|are) missing)?/g;
-/** Redis does not tell replicas of open slots, so the successor of a source serves them without the keys that have moved. */
-const returns = /slots? (?<slots>[\d,-]+).*\bdeleted\b.*\bback\b/gi;
+/** The others are about writes of clients, or about what may still happen. */
+const aboutKeys: readonly FailureReport['cause'][] = [
+  'target-failed',
+  'master-restarted',
+  'count-differs',
+  'not-counted',
+];
 
-function said(exits: readonly Exit[], pattern: RegExp): { keys: number; slots: SlotSet } {
-  const matches = exits.flatMap(({ stdout, stderr }) => [...(stdout + stderr).matchAll(pattern)]);
-  const ranges = matches.flatMap(({ groups }) => groups?.['slots']?.match(/[\d-]+/g) ?? []);
-  const bounds = ranges.map((range) => range.split('-').map(Number));
-  const numbers = new Map(matches.map(({ 0: text, groups }) => [text, Number(groups?.['keys'] ?? 0)]));
-  return {
-    keys: sumOf(numbers.values()),
-    slots: SlotSet.fromRanges(bounds.map(([first = 0, last = first]) => ({ first, last }))),
-  };
+function accountsOf(exits: readonly Exit[]): Account[] {
+  return exits.flatMap(({ events = [] }) => events.filter((event) => event.type === 'accounted'));
+}
+
+/** A later run can repeat one. */
+function failuresOf(exits: readonly Exit[]): FailureReport[] {
+  const all = accountsOf(exits).flatMap(({ failures = [] }) =>
+    failures.filter(({ cause }) => aboutKeys.includes(cause)),
+  );
+  return [...new Map(all.map((one) => [JSON.stringify([one.is, one.slots, one.keys]), one])).values()];
 }
 
 /** What trib has done wrong, as "kind: example". `exits`: of the command and of those that followed its failure. */
@@ -46,18 +51,24 @@ export function judge(
 ): string[] {
   const { isIdle, hasJournal, isTargetDown, isUnavoidable, isProvablyDeleted, isLostAndReplaced } =
     circumstances;
-  const failed = exits.filter(({ code }) => code === 1);
-  const [reported, doubted, warned] = [said(failed, loss), said(failed, doubt), said(exits, returns)];
+  const reported = failuresOf(exits.filter(({ code }) => code === 1)).filter(({ slots }) => slots.length > 0);
+  const told = SlotSet.fromRanges(reported.flatMap(({ slots }) => slots));
+  // Redis does not tell replicas of open slots, so a promoted one serves them without the keys that have moved.
+  const warned = SlotSet.fromRanges(
+    exits.flatMap(({ events = [] }) =>
+      events.flatMap((event) => (event.type === 'note' && event.revivedSlots) || []),
+    ),
+  );
   const lost = harms.filter(({ kind }) => kind === 'missing' || kind === 'outdated');
-  const isTold = ({ slot }: Harm): boolean => reported.slots.has(slot) || doubted.slots.has(slot);
-  const isExcused = (harm: Harm): boolean => warned.slots.has(harm.slot) && !isProvablyDeleted?.(harm);
-  const text = exits.map(({ stdout, stderr }) => stdout + stderr).join('');
-  const certain = isTargetDown
-    ? text.replace('cannot tell whether keys were lost: they could not be counted.', '')
-    : text;
-  const missing = reported.keys + doubted.keys;
+  const isTold = ({ slot }: Harm): boolean => told.has(slot);
+  const isExcused = (harm: Harm): boolean => warned.has(harm.slot) && !isProvablyDeleted?.(harm);
+  const isNeedless = ({ is, cause, keys }: FailureReport): boolean =>
+    is === 'unknown' &&
+    !(cause === 'not-counted' && isTargetDown) &&
+    !(cause === 'target-failed' && keys === 0 && circumstances.mayDoubtCounts);
+  const missing = sumOf(reported, ({ keys }) => keys);
   const isMiscounted = isIdle && missing > 0 && missing !== lost.length;
-  const named = /^The lost keys:\n((?: +- .*\n)+)/m.exec(text)?.[1]?.match(/(?<=- ).*/g) ?? [];
+  const named = accountsOf(exits).flatMap((account) => (account.lost === undefined ? [] : account.missing));
   const hasLoss = lost.length > 0 || (named.length > 0 && named.every((key) => isLostAndReplaced?.(key)));
   const problems = {
     'wrong data': harms.find(({ kind }) => kind === 'wrong')?.text,
@@ -65,18 +76,9 @@ export function judge(
     'hidden loss': hasJournal && lost.find((harm) => !isTold(harm))?.text,
     'deleted key is back': harms.find((harm) => harm.kind === 'back' && !isExcused(harm))?.text,
     'wrong count': isMiscounted && `${lost.length} keys are lost, not ${missing}`,
-    'false alarm':
-      !hasLoss &&
-      /.*(?:\d keys? (?:was|were)|(?<!has not received )are) lost\b(?! if).*|.*are not on their target.*/.exec(
-        text,
-      )?.[0],
+    'false alarm': !hasLoss && JSON.stringify(failuresOf(exits).find(({ is }) => is === 'lost')),
     'needless doubt':
-      isIdle &&
-      hasJournal &&
-      lost.length === 0 &&
-      /.*cannot tell whether keys were.*/.exec(
-        certain.replace(circumstances.unavoidableDoubt ?? '', ''),
-      )?.[0],
+      isIdle && hasJournal && lost.length === 0 && JSON.stringify(failuresOf(exits).find(isNeedless)),
   };
   return Object.entries(problems).flatMap(([kind, example]) => (example ? `${kind}: ${example}` : []));
 }

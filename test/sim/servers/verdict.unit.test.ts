@@ -1,29 +1,37 @@
 import { expect, it } from 'vitest';
+import type { TribEvent } from '../../../src/context/events.ts';
+import { deletedKeysWarning, warning } from '../../../src/context/events.ts';
 import type { Harm } from './application.ts';
 import { type Circumstances, judge } from './verdict.ts';
 
 const missing: Harm = { key: 'a', slot: 7, kind: 'missing', text: 'a is missing' };
-const doubt = 'trib cannot tell whether keys were lost in slots 5-9';
-const back = 'slot 7: if a client had deleted one, it is back';
+const counts = { sent: 9, found: 9, evicted: 0, leftOnSource: 0, missing: [] };
+const report = (is: 'lost' | 'unknown', keys: number, slot = 7): TribEvent => ({
+  type: 'accounted',
+  ...counts,
+  failures: [{ is, cause: 'target-failed', keys, slots: [{ first: slot, last: slot }], checked: ['names'] }],
+});
+const doubt = report('unknown', 0);
+const back = deletedKeysWarning([7], 'Both masters had keys of slot 7.');
 
-it.each<[Harm[], number, string, Partial<Circumstances>, string[]]>([
-  [[missing], 1, '1 key was lost in slot 7', {}, []],
-  [[missing], 0, '1 key was lost in slot 7', {}, ['hidden loss']],
-  [[missing], 1, '1 key was lost in slot 8', {}, ['hidden loss']],
-  [[missing], 1, 'keys are lost or missing', {}, ['hidden loss']],
-  [[missing], 1, '2 keys were lost in slots 1,6-7', {}, ['wrong count']],
-  [[missing], 1, '1 key was lost in slot 7', { isUnavoidable: () => false }, ['avoidable loss']],
+it.each<[Harm[], number, TribEvent, Partial<Circumstances>, string[]]>([
+  [[missing], 1, report('lost', 1), {}, []],
+  [[missing], 0, report('lost', 1), {}, ['hidden loss']],
+  [[missing], 1, report('lost', 1, 8), {}, ['hidden loss']],
+  [[missing], 1, warning('1 key was lost in slot 7.'), {}, ['hidden loss']],
+  [[missing], 1, report('lost', 2), {}, ['wrong count']],
+  [[missing], 1, report('lost', 1), { isUnavoidable: () => false }, ['avoidable loss']],
   [[missing], 0, doubt, {}, ['hidden loss']],
   [[missing], 0, doubt, { isIdle: false }, ['hidden loss']],
   [[missing], 1, doubt, { isIdle: false }, []],
-  [[missing], 1, `${doubt}: 3 keys are missing`, {}, ['wrong count']],
+  [[missing], 1, report('unknown', 3), {}, ['wrong count']],
   [[{ ...missing, kind: 'back' }], 0, back, {}, []],
   [[{ ...missing, kind: 'back' }], 0, back, { isProvablyDeleted: () => true }, ['deleted key is back']],
-  [[{ ...missing, kind: 'back' }], 0, '', {}, ['deleted key is back']],
-  [[], 1, '1 key was lost in slot 7', { isIdle: false }, ['false alarm']],
+  [[{ ...missing, kind: 'back' }], 0, deletedKeysWarning([8], ''), {}, ['deleted key is back']],
+  [[], 1, report('lost', 1), { isIdle: false }, ['false alarm']],
   [[], 0, doubt, {}, ['needless doubt']],
-])('The verdict of the simulator, row %#', (harms, code, stderr, given, kinds) => {
+])('The verdict of the simulator, row %#', (harms, code, event, given, kinds) => {
   const circumstances = { isIdle: true, hasJournal: true, isUnavoidable: () => true, ...given };
-  const problems = judge(harms, [{ code, stdout: '', stderr }], circumstances);
+  const problems = judge(harms, [{ code, stdout: '', stderr: '', events: [event] }], circumstances);
   expect(problems.map((problem) => problem.split(':')[0])).toEqual(kinds);
 });

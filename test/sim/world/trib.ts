@@ -1,7 +1,10 @@
 /** Runs the command line of trib as a process of a simulation, with pipes as its standard streams. */
+
 import { join } from 'node:path';
 import { Config } from '@oclif/core/config';
 import { commandOptions } from '../../../src/cli/oclif-config.ts';
+import { RunRecord } from '../../../src/cli/run-record.ts';
+import type { TribEvent } from '../../../src/context/events.ts';
 import { main } from '../../../src/main.ts';
 import type { Child, SpawnOptions, World } from './world.ts';
 
@@ -15,6 +18,14 @@ function loadOclif(): Promise<unknown> {
   return loaded;
 }
 
+const eventsByProcess = new WeakMap<object, TribEvent[]>();
+const { saw } = RunRecord.prototype;
+// The simulated operator reads the text of a run, and the judge its events, as `--events` would print them.
+RunRecord.prototype.saw = function (event) {
+  if (event.type === 'accounted' || event.type === 'note') eventsByProcess.get(process)?.push(event);
+  saw.call(this, event);
+};
+
 export function startTrib(world: World, args: readonly string[], options?: SpawnOptions): Child {
   world.log(`$ trib ${args.join(' ')}`);
   const child = world.spawn(
@@ -23,5 +34,7 @@ export function startTrib(world: World, args: readonly string[], options?: Spawn
     options,
   );
   void child.exited.then(({ code }) => world.log(code === null ? 'trib was killed' : `exit code ${code}`));
-  return child;
+  const events: TribEvent[] = [];
+  eventsByProcess.set(child.owner.process, events);
+  return { ...child, exited: child.exited.then((exit) => ({ ...exit, events })) };
 }

@@ -2,10 +2,12 @@
  * A simulated machine. Code that runs in it, with the nodes of trib/testing and the trib commands that it starts, has
  * virtual time and a network in memory. The seed decides all that would otherwise be chance, so a run can be repeated.
  */
+
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
+import type { TribEvent } from '../../../src/context/events.ts';
 import { type Random, seededRandom } from '../../../src/core/random.ts';
 import { InProcessNode } from '../../../src/testing/in-process/node.ts';
 import { SimNetwork } from './network.ts';
@@ -18,6 +20,8 @@ export interface Exit {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
+  /** Of trib: its accounts and notes, as data. */
+  readonly events?: readonly TribEvent[];
 }
 
 export interface Child {

@@ -1,28 +1,31 @@
 /** Lets the node that replaces a master answer for its keys: judges the restarts of both, and has it save if it has no file. */
 
-import { ifFailed } from '../../client/command.ts';
-import type { NodeClient } from '../../client/node-client.ts';
-import { disklessLoad, keepsCopyOnDisk } from '../../cluster/persistence.ts';
-import { nodeById } from '../../cluster/topology.ts';
-import type { Outcome } from '../../context/context.ts';
-import type { StepOf } from '../../plan/steps/kinds.ts';
-import { cutOf, hasRestarted } from '../../protocol/text/history.ts';
+import { ifFailed } from '../client/command.ts';
+import type { NodeClient } from '../client/node-client.ts';
+import { disklessLoad, keepsCopyOnDisk } from '../cluster/persistence.ts';
+import { nodeById } from '../cluster/topology.ts';
+import type { Outcome } from '../context/context.ts';
+import type { MoveContext } from '../move/context.ts';
+import type { Evidence } from '../move/journal/evidence.ts';
+import { holdingInInfo, holdingOf } from '../move/journal/holdings.ts';
+import type { Holding } from '../move/journal/records.ts';
+import { recordVerdicts } from '../move/recovery/review.ts';
+import { assess } from '../move/verdict/assess.ts';
+import { restartOfUnsaved } from '../move/verdict/observe-master.ts';
+import { doubtOfElection } from '../move/verdict/verdict.ts';
+import type { StepOf } from '../plan/steps/kinds.ts';
+import { cutOf, hasRestarted } from '../protocol/text/history.ts';
 import {
   commandStats,
   hasAppendOnlyFile,
   type InfoFields,
   infoKeyCount,
   infoNumber,
-} from '../../protocol/text/info.ts';
-import { askSettings } from '../../survey/ask-settings.ts';
-import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
-import { infoOnceLoaded } from '../../survey/once-loaded.ts';
-import { askInfo } from '../../survey/removals.ts';
-import type { MoveContext } from '../context.ts';
-import type { Evidence } from '../journal/evidence.ts';
-import type { Holding } from '../journal/records.ts';
-import { holdingInInfo, holdingOf, recordRestartInHandOver } from './restarts.ts';
-import { describeDivergence } from './words.ts';
+} from '../protocol/text/info.ts';
+import { askSettings } from '../survey/ask-settings.ts';
+import { fetchOwnNode } from '../survey/cluster-nodes.ts';
+import { infoOnceLoaded } from '../survey/once-loaded.ts';
+import { askInfo } from '../survey/removals.ts';
 
 const answering = { timeoutMs: 1000 };
 
@@ -45,11 +48,10 @@ export async function handingOver<Result>(
   ]);
   const [former, copy] = [holdingById(master.id), holdingById(node.id)];
   const [keys, slots] = [infoKeyCount(now), own?.slots ?? []];
-  if (copy !== undefined && hasRestarted(copy, now))
-    recordRestartInHandOver({ ...copy, slots }, now, keys, evidence);
-  else auditFormer(former, ofFormer, now, evidence);
+  if (copy !== undefined && hasRestarted(copy, now)) recordRestart({ ...copy, slots }, now, keys, evidence);
+  else reviewFormer(former, ofFormer, now, evidence);
   if (result === 'already' && allowDataLoss !== true && (await hasRefusedFormerStream(successor)))
-    evidence.add({ type: 'damage', damage: describeDivergence({ master, replica: node, slots }) });
+    recordVerdicts(evidence, [doubtOfElection('unseen-election', { master, replica: node, slots })]);
   const replicas = [master, ...(former?.replicas ?? [])].filter(({ id }) => id !== node.id);
   evidence.setHoldings([
     ...(former === undefined ? [] : [{ ...former, keys: 0 }]),
@@ -82,25 +84,26 @@ export async function promoting(
     if (!hasAppendOnlyFile(info)) evidence.markUnsaved(step.replica.id);
   }
   const outcome = await run();
-  if (outcome === 'done') await auditFailover(step, context);
+  if (outcome === 'done') await reviewFailover(step, context);
   return outcome;
 }
 
-async function auditFailover(
+async function reviewFailover(
   { replica, master, way }: StepOf<'failover'>,
   { plan, pool, restarts, evidence }: MoveContext,
 ): Promise<void> {
   if (way !== 'manual' || !['failover', 'topology'].includes(plan.operation)) return;
   const before = holdingOf(nodeById(restarts.topology, master.id), restarts.topology);
   const info = before && (await pool.at(master).info('default', answering).catch(ifFailed(undefined)));
-  if (hasRestarted(before, info)) auditFormer(before, info, await infoOnceLoaded(pool.at(replica)), evidence);
+  if (hasRestarted(before, info))
+    reviewFormer(before, info, await infoOnceLoaded(pool.at(replica)), evidence);
 }
 
 /**
  * A master that restarts before it hands over gives its old data to its successor, with a new replication ID. A restart after the
  * hand-over costs nothing.
  */
-function auditFormer(
+function reviewFormer(
   before: Holding | undefined,
   former: InfoFields | undefined,
   successor: InfoFields,
@@ -108,5 +111,9 @@ function auditFormer(
 ): void {
   if (before === undefined || former === undefined || !hasRestarted(before, former)) return;
   if (cutOf(successor)?.replicationId !== before.replicationId)
-    recordRestartInHandOver(before, former, infoKeyCount(successor), evidence);
+    recordRestart(before, former, infoKeyCount(successor), evidence);
+}
+
+function recordRestart(before: Holding, info: InfoFields, found: number, evidence: Evidence): void {
+  recordVerdicts(evidence, assess(evidence, restartOfUnsaved(before, info, found)).verdicts);
 }

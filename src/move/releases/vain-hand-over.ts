@@ -10,10 +10,10 @@ import { isFailing } from '../../cluster/merge.ts';
 import { within } from '../../core/clock.ts';
 import { isHandingOver, type SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
+import { cancelAllExports, runningExports } from '../atomic/dialects.ts';
 import type { MoveContext } from '../context.ts';
 import type { Ends } from '../ends.ts';
-import { cancelAllExports, runningExports } from './dialects.ts';
-import { findServed } from './hand-overs.ts';
+import { findServed } from '../verdict/observe-migration.ts';
 
 /** It may be the source that has failed. */
 const sourceWithinMs = 200;

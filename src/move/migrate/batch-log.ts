@@ -16,10 +16,10 @@ import { refuseAny } from '../../transfer/slot-commands.ts';
 import { replicateSlots } from '../actions.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged, type Running } from '../ends.ts';
-import type { BatchKeeper, SendBatches, SentBatches } from '../migrate/drain-ends.ts';
+import type { BatchRecord, Begun, Contents, KeyCopy } from '../journal/batches.ts';
+import type { Leg } from '../journal/records.ts';
 import { saveTarget } from '../recovery/save-target.ts';
-import type { BatchRecord, Begun, Contents, KeyCopy } from './batches.ts';
-import type { Leg } from './records.ts';
+import type { BatchKeeper, SendBatches, SentBatches } from './drain-ends.ts';
 
 /** When the copies take this much, the target saves, and they are deleted. */
 const maxCopyBytes = 2 ** 30;

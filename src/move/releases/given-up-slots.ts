@@ -3,7 +3,7 @@
  * next claim of any master then wins, whatever its epoch, and deletes the keys. That happens to the successor of a target whose last
  * claim it has missed, when that target returns.
  *
- * Only the claim of another master clears a mark (migrate/stale-claims.ts). So the master that has given the slots up claims them
+ * Only the claim of another master clears a mark (stale-claims.ts). So the master that has given the slots up claims them
  * once more, as migrating. That is a state of move/protocol.ts, from which any later run can go on.
  */
 

@@ -1,0 +1,72 @@
+/** Records what the masters of a plan have before it changes them, so that a restart from old files shows. */
+
+import { ifFailed } from '../../client/command.ts';
+import type { ClusterNode, Topology } from '../../cluster/topology.ts';
+import { nodeById, replicasOf } from '../../cluster/topology.ts';
+import { mastersLeftAlone } from '../../plan/replica-order.ts';
+import type { Step } from '../../plan/steps/kinds.ts';
+import { kindOf, stepsOf } from '../../plan/steps/kinds.ts';
+import type { NodeRef } from '../../plan/steps/step-kind.ts';
+import { idsOf, refTo } from '../../plan/steps/step-kind.ts';
+import { readingOf } from '../../protocol/text/history.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
+import { hasAppendOnlyFile, infoKeyCount } from '../../protocol/text/info.ts';
+import type { MoveContext } from '../context.ts';
+import type { Holding } from './records.ts';
+
+const answering = { timeoutMs: 1000 };
+
+/** What the masters have now whose slots these steps move, that get or lose a replica by them, and that they replace. */
+export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[] {
+  const ends = stepsOf(steps, 'move-slots').flatMap(({ source, target }) => [source, target]);
+  const copied = stepsOf(steps, 'replicate').filter(
+    ({ master }) => nodeById(topology, master.id)?.view?.keyCount,
+  );
+  const overwritten = steps.flatMap((step) =>
+    kindOf(step)
+      .discards(step)
+      .flatMap((way) => (way.by === 'overwriting' ? way.id : [])),
+  );
+  const ids = new Set([
+    ...idsOf([...ends, ...[...stepsOf(steps, 'take-over'), ...copied].map(({ master }) => master)]),
+    ...overwritten.flatMap((id) => nodeById(topology, id)?.masterId ?? []),
+  ]);
+  return [...ids].flatMap((id) => holdingOf(nodeById(topology, id), topology) ?? []);
+}
+
+/** The plan takes the replicas that would be elected, so it answers for any restart of these masters. */
+export async function markLeftAlone({ plan, restarts, pool, evidence }: MoveContext): Promise<void> {
+  for (const master of mastersLeftAlone(plan, restarts.topology)) {
+    const info = await pool.at(master).info('persistence', answering).catch(ifFailed(undefined));
+    if (info === undefined || !hasAppendOnlyFile(info)) evidence.markUnsaved(master.id);
+  }
+}
+
+export function holdingOf(node: ClusterNode | undefined, topology: Topology): Holding | undefined {
+  // The count of a node includes the keys of slots that it imports. The run that opened those has recorded it.
+  if (node?.role !== 'master' || node.importing.length > 0 || node.view?.runId === undefined)
+    return undefined;
+  const { runId, keyCount, replication } = node.view;
+  const reading = { runId, replicationId: replication.id ?? '', offset: replication.offset ?? 0 };
+  const replicas = replicasOf(topology, node.id);
+  const statistics = [node, ...replicas].flatMap(({ id, view }) =>
+    view?.statistics === undefined ? [] : { id, runId: view.runId ?? '', ...view.statistics },
+  );
+  return {
+    ...refTo(node),
+    ...reading,
+    keys: keyCount,
+    slots: node.slots,
+    replicas: replicas.map(refTo),
+    statistics,
+  };
+}
+
+export function holdingInInfo(
+  { id, address, busPort }: NodeRef,
+  info: InfoFields,
+  slots: Holding['slots'],
+  replicas: Holding['replicas'],
+): Holding {
+  return { id, address, busPort, ...readingOf(info), keys: infoKeyCount(info), slots, replicas };
+}

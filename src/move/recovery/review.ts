@@ -1,0 +1,236 @@
+/**
+ * The one path after a failure: observe the shards, have verdict/assess.ts decide, and record that in the journal. There is a
+ * function for each kind of observation, because clients wait at some moments, and only one kind can be afforded then.
+ */
+
+import { ifFailed } from '../../client/command.ts';
+import type { Topology } from '../../cluster/topology.ts';
+import { warning } from '../../context/events.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
+import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { hasRestarted, keepsAllWrites, readingOf, runIdOf } from '../../protocol/text/history.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
+import type { MoveContext } from '../context.ts';
+import type { Ends } from '../ends.ts';
+import { EndChanged } from '../ends.ts';
+import type { Evidence } from '../journal/evidence.ts';
+import type { Masters } from '../journal/leg.ts';
+import { beginLeg } from '../journal/leg.ts';
+import type { HandOver, Leg } from '../journal/records.ts';
+import type { SlotState } from '../protocol.ts';
+import { isTaken } from '../protocol.ts';
+import { assess } from '../verdict/assess.ts';
+import { examine } from '../verdict/examine.ts';
+import { observeMaster } from '../verdict/observe-master.ts';
+import { observeMigration } from '../verdict/observe-migration.ts';
+import { observeOwners } from '../verdict/observe-owners.ts';
+import {
+  byShards,
+  failedIn,
+  failedLegs,
+  isCutOff,
+  lacksCopies,
+  mastersOf,
+  observeTarget,
+} from '../verdict/observe-target.ts';
+import { Scene } from '../verdict/scene.ts';
+import type { Verdict } from '../verdict/verdict.ts';
+import { copyFilesNow, inWords } from '../verdict/words.ts';
+import { Restorer } from './put-back.ts';
+
+const answering = { timeoutMs: 1000 };
+
+export function recordVerdicts(evidence: Evidence, verdicts: readonly Verdict[]): void {
+  for (const verdict of verdicts) evidence.add({ type: 'damage', damage: inWords(verdict) });
+}
+
+/** Servers hide or refuse the keys of slots in these states. Their legs wait until the move continues. */
+const isVisible = (state: SlotState): boolean => state !== 'half-open' && state !== 'unclaimed';
+
+/** For a move that is about to continue, or has ended. Clients are waiting, so this asks no other node. Throws a TribError. */
+export async function reviewSlots(ends: Ends, slots: SlotSet, context: MoveContext): Promise<void> {
+  const legs = failedIn(ends, context.evidence.legsOf(slots), context);
+  if (legs.length > 0) await reviewTarget(legs, ends, () => true, context);
+}
+
+/** For all legs, or for those whose slots have all changed their owner. Returns those that cannot be judged yet. Throws a TribError. */
+export async function reviewTargets(context: MoveContext, which: 'all' | 'finished' = 'all'): Promise<Leg[]> {
+  const { evidence, failovers } = context;
+  const isReady = (state: SlotState): boolean => isVisible(state) && (which === 'all' || isTaken(state));
+  const failed = await failedLegs(evidence.legs, context);
+  for (const legs of byShards(failed)) {
+    const [{ source, target }] = legs;
+    const topology = await failovers.surveyFor({ kind: 'move-slots', source, target, slots: [] }, context);
+    const masters = mastersOf(legs[0], topology, context.pool);
+    if (masters !== undefined) await reviewTarget(legs, masters, isReady, context);
+  }
+  return failed.filter((leg) => isOpen(leg, context));
+}
+
+/** For a run that a refused login has stopped. A restart erases the users that were in no file. */
+export async function warnOfUnjudged(context: MoveContext): Promise<void> {
+  for (const [{ source, target }] of byShards(await failedLegs(context.evidence.legs, context)))
+    context.emit(
+      warning(
+        `trib cannot check the keys that ${nameOfRef(target)} has received. If it has restarted, some may be lost: copy the RDB or append only file of ${nameOfRef(source)} now. trib resume checks them.`,
+      ),
+    );
+}
+
+/** False once it was judged. */
+function isOpen(leg: Leg, { evidence }: MoveContext): boolean {
+  return evidence.legs.includes(leg) && !evidence.unresolved.has(leg.id);
+}
+
+function reviewTarget(
+  given: readonly Leg[],
+  masters: Masters,
+  isReady: (state: SlotState) => boolean,
+  context: MoveContext,
+): Promise<void> {
+  const { evidence, failovers, plan, emit } = context;
+  return evidence.reviewing.run(async () => {
+    // Another step may have judged them meanwhile.
+    const legs = given.filter((leg) => isOpen(leg, context));
+    const scenes = (await Promise.all(legs.map((leg) => Scene.of(leg, masters, context)))).filter(
+      ({ leg, stateOf }) => [...evidence.stateOf(leg).slots].every((slot) => isReady(stateOf(slot))),
+    );
+    const scene = scenes.find(({ shown }) => !keepsAllWrites(shown.change)) ?? scenes[0];
+    if (scene === undefined) return;
+    // A master that has just restarted may be about to give way to a replica that has the keys.
+    const runId = runIdOf(scene.shown.targetInfo);
+    if (runId !== undefined && (await failovers.deposes(masters.step.target, runId)))
+      throw new EndChanged(`${nameOfRef(masters.step.target)} has failed over.`);
+
+    // The copies can take gigabytes, so each batch is put back as it is looked up.
+    const restorer = new Restorer(context);
+    const fates = await examine(scenes, evidence, restorer.restore)
+      .finally(() => restorer.end(masters))
+      .catch(evidence.unreadable);
+    await scene.refuseChanged();
+    const isDurable = scenes.every(({ leg }) => leg.engine === 'durable');
+    const seen = await observeTarget(
+      scene,
+      fates,
+      (master) => (isDurable ? restorer.describeFiles(master) : []),
+      context,
+    );
+    if (lacksCopies(seen) && plan.steps.length > 0)
+      emit(warning(copyFilesNow(scene.leg, isCutOff(scene.leg, context))));
+
+    const { verdicts, next } = assess(evidence, seen);
+    if (next === 'leave to resume') return leaveToResume(evidence, scenes, verdicts);
+    recordVerdicts(evidence, verdicts);
+    for (const one of scenes) await continueLeg(one, context);
+  });
+}
+
+function leaveToResume(
+  evidence: Evidence,
+  failed: readonly { readonly leg: Leg }[],
+  verdicts: readonly Verdict[],
+): void {
+  const damage = verdicts.map(inWords);
+  for (const { leg } of failed) evidence.unresolved.set(leg.id, damage);
+}
+
+/** The present master can fail too before it has saved. */
+async function continueLeg(scene: Scene, context: MoveContext): Promise<void> {
+  const { evidence } = context;
+  const { leg, masters } = scene;
+  if (masters.isGone === true) return evidence.end(leg);
+  const entries = evidence.unnamedOf(leg).filter(({ slot }) => !scene.isAway(slot));
+  const counts = await scene.count(entries.map(({ slot }) => slot));
+  const { target, targetReplicas } = await beginLeg(masters, leg.engine, context);
+  // The present master does not show what its predecessor has sent while no run was watching.
+  const transfers = evidence.isOwn(leg) ? target.transfers : undefined;
+  const continued = { ...leg, target: { ...target, transfers }, targetReplicas, isContinued: true };
+  evidence.add({ type: 'leg', leg: continued });
+  const renewed = evidence
+    .unnamedOf(leg)
+    .map(({ slot, keys }) =>
+      scene.isAway(slot)
+        ? { slot, keys }
+        : { slot, keys: Math.min(keys, counts.get(slot) ?? 0), fromOffset: 0, toOffset: target.offset },
+    );
+  evidence.record(continued, renewed);
+}
+
+/** Their keys are looked up once the slots have an owner again. `isFinal`: this run gives them none. Throws no TribError. */
+export async function reviewOwners(context: MoveContext, isFinal: boolean): Promise<void> {
+  const { evidence } = context;
+  const review = async (leg: Leg): Promise<void> => {
+    const seen = await observeOwners(leg, context).catch(ifFailed(undefined));
+    if (seen === undefined) return;
+    const { verdicts, unclaimed = [] } = assess(evidence, seen);
+    evidence.add({ type: 'unclaimed', slots: rangesOf(unclaimed) });
+    if (isFinal) leaveToResume(evidence, [seen], verdicts);
+  };
+  await Promise.all(evidence.legs.filter(({ isReturn }) => isReturn !== true).map(review));
+}
+
+/** For all masters of the plan that answer. Throws a TribError. */
+export async function reviewMasters(context: MoveContext): Promise<void> {
+  const { evidence, pool } = context;
+  const holdings = evidence.holdings.filter(({ keys }) => keys > 0);
+  const infos = await Promise.all(
+    holdings.map((node) => pool.at(node).info('default', answering).catch(ifFailed(undefined))),
+  );
+  for (const [at, { id }] of holdings.entries()) await reviewMaster(id, infos[at], context, true);
+}
+
+/** `info`: the present INFO of the master. `isFinal`: its slots have moved, so a restart is not examined again. Throws a TribError. */
+export async function reviewMaster(
+  id: string,
+  info: InfoFields | undefined,
+  context: MoveContext,
+  isFinal = false,
+): Promise<void> {
+  const { evidence, failovers } = context;
+  const before = evidence.holdings.find((holding) => holding.id === id);
+  if (before === undefined || info === undefined || !hasRestarted(before, info)) return;
+  const renewed = { ...before, ...readingOf(info) };
+  if (evidence.unsavedIds.has(id) && info.get('role') !== 'slave')
+    await failovers.deposes(before, renewed.runId);
+  const seen = await observeMaster(before, info, context);
+  // Another step may have examined it meanwhile.
+  if (seen === undefined || !evidence.holdings.includes(before)) return;
+  if (seen !== 'replaced') evidence.restartedIds.add(id);
+  if (typeof seen === 'string') return isFinal ? evidence.setHoldings([renewed]) : undefined;
+  const { verdicts } = assess(evidence, seen);
+  recordVerdicts(evidence, verdicts);
+  // Old copies in open slots can hide a small loss, so it is counted again at the end.
+  if (verdicts.length > 0 || seen.isUnsaved || isFinal)
+    evidence.setHoldings([{ ...renewed, keys: seen.found }]);
+}
+
+/** Those that cannot be judged yet stay in the journal. `isLast`: that is about to end. */
+export async function reviewMigrations(
+  context: MoveContext,
+  { handOvers = context.evidence.handOvers, isLast = false } = {},
+): Promise<void> {
+  const { evidence } = context;
+  const pool = context.pool.withoutRetries();
+  const review = async (handOver: HandOver): Promise<void> => {
+    const {
+      verdicts,
+      next,
+      unclaimed = [],
+    } = assess(evidence, await observeMigration(handOver, isLast, pool));
+    const unjudged = evidence.markSent(unclaimed);
+    if (unjudged.length > 0) evidence.add({ type: 'unclaimed', slots: new SlotSet(unjudged).ranges() });
+    // Another step may have judged it meanwhile.
+    if (next !== 'go on' || !evidence.handOvers.some(({ id }) => id === handOver.id)) return;
+    recordVerdicts(evidence, verdicts);
+    evidence.endHandOver(handOver.id);
+  };
+  await Promise.all(handOvers.map(review)).finally(() => pool.close());
+}
+
+export function reviewElections(evidence: Evidence, topology: Topology): void {
+  for (const before of evidence.holdings) {
+    const { verdicts } = assess(evidence, { of: 'election', before, topology });
+    recordVerdicts(evidence, verdicts);
+    if (verdicts.length > 0) evidence.dropStatistics(before.id);
+  }
+}

@@ -1,0 +1,252 @@
+/**
+ * Decides what a failure has cost, for the live run, `trib resume` and `trib fix` alike. Pure.
+ *
+ * There is one table for each kind of observation, and its first row that applies decides. Two smaller tables come before these:
+ * `changeOf` and `fateOfWrites` in protocol/text/history.ts for a shard, and judge.ts for a single key.
+ */
+
+import { sumOf } from '../../core/collections.ts';
+import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { fateOfWrites } from '../../protocol/text/history.ts';
+import { hasLostSlotsAfterFailure, mayHaveLostWrites } from '../../protocol/text/server-replies.ts';
+import { isUnderWay } from '../../protocol/text/slot-migrations.ts';
+import { isMaster, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
+import type { Damage, HandOver } from '../journal/records.ts';
+import type { JournalState } from '../journal/state.ts';
+import type {
+  MigrationEnd,
+  Observation,
+  OfElection,
+  OfMaster,
+  OfMigration,
+  OfOwners,
+  OfTarget,
+} from './observation.ts';
+import { undoneElectionOf } from './undone-elections.ts';
+import type { Verdict } from './verdict.ts';
+import { doubtOfElection } from './verdict.ts';
+
+interface Journal extends Pick<JournalState, 'get' | 'reported'> {
+  readonly damage: readonly Damage[];
+}
+
+export interface Assessment {
+  /** Empty if nothing is lost or in doubt. */
+  readonly verdicts: readonly Verdict[];
+  /**
+   * "go on": the journal continues with the present state. "look again": it is too early to tell. "leave to resume": the operator
+   * is told, but a later run can still recover keys.
+   */
+  readonly next: 'go on' | 'look again' | 'leave to resume';
+  /** Slots whose keys may have gone with a claim. They are looked up, whatever the offsets say. */
+  readonly unclaimed?: readonly number[];
+}
+
+export function assess(journal: Journal, seen: Observation): Assessment {
+  switch (seen.of) {
+    case 'target':
+      return ofTarget(seen);
+    case 'owners':
+      return ofOwners(seen, journal);
+    case 'master':
+      return ofMaster(seen, journal);
+    case 'migration':
+      return ofMigration(seen);
+    case 'election':
+      return ofElection(seen);
+  }
+}
+
+const goOn = (...verdicts: Verdict[]): Assessment => ({ verdicts, next: 'go on' });
+const leaveToResume = (...verdicts: Verdict[]): Assessment => ({ verdicts, next: 'leave to resume' });
+const harmless = goOn();
+const tooEarly: Assessment = { verdicts: [], next: 'look again' };
+
+function firstOf(
+  rows: readonly (readonly [applies: boolean, Assessment])[],
+  otherwise: Assessment,
+): Assessment {
+  return rows.find(([applies]) => applies)?.[1] ?? otherwise;
+}
+
+function ofTarget(failure: OfTarget): Assessment {
+  const { fates, holder, mayReturnWithKeys } = failure;
+  const verdicts = (['lost', 'unknown'] as const).flatMap((is) => {
+    const share = fates.of(is);
+    const cause = 'target-failed' as const;
+    return share === undefined
+      ? []
+      : {
+          is,
+          cause,
+          slots: share.slots,
+          keys: share.missing,
+          names: share.names,
+          checked: [...fates.checked],
+          failure,
+        };
+  });
+  const elsewhere = verdicts.map((one): Verdict => {
+    if (one.keys === 0) return one;
+    return holder === undefined
+      ? { ...one, is: 'unknown', cause: 'keys-on-former-target' }
+      : { ...one, is: 'unknown', cause: 'keys-on-former-replica', holder };
+  });
+  return firstOf(
+    [
+      // Only a run whose plan says so puts the copies of --durable back.
+      [fates.copies.keys > 0, leaveToResume(...verdicts)],
+      [mayReturnWithKeys, leaveToResume(...elsewhere)],
+      [holder !== undefined, goOn(...elsewhere)],
+    ],
+    goOn(...verdicts),
+  );
+}
+
+/** A master deletes the keys of a slot at a higher claim, and a node that returns can spread one that nobody holds. */
+function ofOwners({ leg, slots }: OfOwners, journal: Journal): Assessment {
+  const keys = sumOf(slots, (slot) => journal.get(slot)?.keys ?? 0);
+  const doubt: Verdict = {
+    is: 'unknown',
+    cause: 'slots-without-owner',
+    slots: rangesOf(slots),
+    keys,
+    checked: ['counts'],
+    leg,
+  };
+  return { ...leaveToResume(doubt), unclaimed: slots };
+}
+
+/** The plan is not the cause, but must neither hide the loss nor overwrite the last files that have these keys. */
+function ofMaster(
+  { before, change, hasAppendOnlyFile, isUnsaved, found, slots }: OfMaster,
+  journal: Journal,
+): Assessment {
+  const held = SlotSet.fromRanges(before.slots);
+  const told = [...journal.reported, ...journal.damage].filter(
+    (one) => !isUnsaved && held.within(one.slots).size > 0,
+  );
+  const keys = Math.max(0, before.keys - found - sumOf(told, (one) => one.keys));
+  const harm = (is: Verdict['is']) =>
+    goOn({ is, cause: 'master-restarted', slots, keys, checked: ['counts'], master: before });
+  const isEmptied = change.is === 'restarted empty';
+  return firstOf(
+    [
+      [before.keys + found === 0, harmless],
+      // That file has all but the latest writes, which any failure can cost.
+      [hasAppendOnlyFile && found > 0, harmless],
+      [isUnsaved && isEmptied && found === 0, harm('lost')],
+      // Its snapshot lacks what came later, and new keys of clients would hide that.
+      [isUnsaved, harm('unknown')],
+      [keys === 0 || fateOfWrites({ to: before }, change) === 'kept', harmless],
+      [isEmptied, harm('lost')],
+    ],
+    harm('unknown'),
+  );
+}
+
+/** A target can take the slots long after its source has gone on serving them, or was replaced. That undoes the writes in between. */
+function ofMigration(seen: OfMigration): Assessment {
+  const { handOver, source, target } = seen;
+  if (target === undefined) return mayStillTake(seen) ? tooEarly : harmless;
+  if (target.task === undefined) return ofForgottenMigration(seen);
+  return firstOf(
+    [
+      [isUnderWay(target.task), tooEarly],
+      [target.task.progress !== 'done', harmless],
+      [isAfterElection(seen, target), undoneWrites(handOver, 'late-import')],
+      [source === undefined, withoutSource(seen)],
+      [source?.task?.progress === 'done', harmless],
+      [source?.task === undefined && handOver.isInDoubt !== true, harmless],
+    ],
+    onceYielded(seen, byWrites(seen)),
+  );
+}
+
+/** A target that restarts keeps the slots that it has taken, but perhaps not their keys. */
+function ofForgottenMigration(seen: OfMigration): Assessment {
+  const { handOver, source, target } = seen;
+  if (lists(target, handOver.source.id, handOver) || source?.task === undefined || source.isRepeated)
+    return harmless;
+  const isLate = mayHaveLostWrites(source.task.message) || hasLostSlotsAfterFailure(source.task.message);
+  return onceYielded(seen, {
+    ...(isLate ? byWrites(seen) : harmless),
+    unclaimed: [...SlotSet.fromRanges(handOver.slots)],
+  });
+}
+
+/** `then` holds once the source has yielded the slots to the shard of the target. */
+function onceYielded({ handOver, source, target }: OfMigration, then: Assessment): Assessment {
+  const promotedId = ownLineOf(target?.lines ?? [])?.masterId;
+  return firstOf(
+    [
+      [source?.task !== undefined && isUnderWay(source.task), tooEarly],
+      [lists(source, promotedId ?? handOver.target.id, handOver), then],
+      // A target that has become a replica, or has lost its claim, takes no more slots.
+      [promotedId !== undefined || lists(target, handOver.source.id, handOver), harmless],
+    ],
+    // It is cut off, and has taken them only in its own view.
+    tooEarly,
+  );
+}
+
+function byWrites(seen: OfMigration): Assessment {
+  if (seen.hasSourceWritten === undefined) return withoutSource(seen);
+  return seen.hasSourceWritten
+    ? undoneWrites(seen.handOver, 'late-hand-over', seen.source?.task !== undefined)
+    : harmless;
+}
+
+function withoutSource({ handOver, isLast }: OfMigration): Assessment {
+  return isLast && handOver.isInDoubt === true ? undoneWrites(handOver, 'late-hand-over') : tooEarly;
+}
+
+function undoneWrites(
+  handOver: HandOver,
+  cause: 'late-import' | 'late-hand-over',
+  isSeen = false,
+): Assessment {
+  return goOn({
+    is: 'unknown',
+    cause,
+    slots: handOver.slots,
+    keys: 0,
+    checked: ['migrations'],
+    handOver,
+    isSeen,
+  });
+}
+
+/** True if that end lists the node as the owner of all slots of the migration. */
+export function lists(end: MigrationEnd | undefined, ownerId: string, { slots }: HandOver): boolean {
+  return end !== undefined && ownsAll(end.lines, ownerId, SlotSet.fromRanges(slots));
+}
+
+/** For a silent target. False once it has been removed, or the slots have gone to another master. */
+function mayStillTake({ handOver, source }: OfMigration): boolean {
+  const ends = source?.lines.filter(({ id }) => id === handOver.source.id || id === handOver.target.id);
+  if (ends === undefined) return true;
+  return (
+    ends.length === 2 &&
+    SlotSet.fromRanges(ends.flatMap(({ slots }) => slots)).within(handOver.slots).size > 0
+  );
+}
+
+/**
+ * True if the target has taken the slots from a source that had been replaced. Both that and an election take the highest epoch,
+ * so the epochs show their order. Valkey ends an import when its slots change their owner.
+ */
+function isAfterElection({ handOver, isSourceReplaced }: OfMigration, { lines }: MigrationEnd): boolean {
+  if (handOver.brand !== 'redis') return false;
+  const promoted = lines.find(
+    (line) => isMaster(line) && handOver.sourceReplicas.some(({ id }) => id === line.id),
+  );
+  // One that has lost its last slots is a replica again.
+  if (promoted === undefined) return isSourceReplaced;
+  return promoted.configEpoch < (ownLineOf(lines)?.configEpoch ?? 0);
+}
+
+function ofElection({ before, topology }: OfElection): Assessment {
+  const election = undoneElectionOf(before, topology);
+  return election === undefined ? harmless : goOn(doubtOfElection('undone-election', election));
+}

@@ -1,0 +1,63 @@
+/** Sums up the fates of the keys that were sent to a target before its failure. Pure. */
+
+import { getOrAdd, sumOf } from '../../core/collections.ts';
+import type { Check } from '../../plan/reports.ts';
+import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { Fate } from '../../protocol/text/history.ts';
+
+const maxNames = 10_000;
+
+/** The keys of one fate. */
+interface Share {
+  /** How many are gone. The others exist, but may not be the moved ones. */
+  readonly missing: number;
+  readonly slots: readonly SlotRange[];
+  /** Of those that are gone, or of the others if none is. */
+  readonly names: readonly string[];
+}
+
+export class KeyFates {
+  /** False if clients may have changed the keys that were counted. */
+  isExact = true;
+  readonly checked = new Set<Check>();
+  /** A master has refused to show some of them. */
+  hasUnseen = false;
+  /** The target's snapshot may be from before it had given these slots away. */
+  mayHaveOldCopies = false;
+  /** The keys of which trib has copies, but that it has not put back. */
+  readonly copies = { keys: 0, isExact: true, mayBeDeleted: false, oldestMs: Number.POSITIVE_INFINITY };
+  readonly #missing = { lost: new Map<number, number>(), unknown: new Map<number, number>() };
+  readonly #names: Record<'lost' | 'unknown' | 'present', string[]> = { lost: [], unknown: [], present: [] };
+
+  add(fate: Fate, slot: number, missing: number, name?: string): void {
+    if (fate === 'kept') return;
+    this.#missing[fate].set(slot, getOrAdd(this.#missing[fate], slot, () => 0) + missing);
+    const names = this.#names[missing > 0 ? fate : 'present'];
+    if (name !== undefined && names.length < maxNames) names.push(name);
+  }
+
+  /** Those with a key that was not kept for sure. */
+  get slots(): SlotSet {
+    return new SlotSet(Object.values(this.#missing).flatMap((counts) => [...counts.keys()]));
+  }
+
+  get missing(): number {
+    return sumOf(this.slots, (slot) => this.missingIn(slot));
+  }
+
+  missingIn(slot: number): number {
+    return sumOf(Object.values(this.#missing), (counts) => counts.get(slot) ?? 0);
+  }
+
+  /** Undefined if no key has that fate. */
+  of(fate: 'lost' | 'unknown'): Share | undefined {
+    const counts = this.#missing[fate];
+    if (counts.size === 0) return undefined;
+    const missing = sumOf(counts.values());
+    return {
+      missing,
+      slots: new SlotSet(counts.keys()).ranges(),
+      names: this.#names[missing > 0 ? fate : 'present'],
+    };
+  }
+}

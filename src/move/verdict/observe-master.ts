@@ -1,0 +1,124 @@
+/** Counts what is left of the keys that a master had before it restarted. Changes nothing. */
+
+import type { ClientPool } from '../../client/pool.ts';
+import { isUp } from '../../cluster/node-state.ts';
+import { type ClusterNode, mastersOf, nodeById, slotOwners, type Topology } from '../../cluster/topology.ts';
+import { sumOf } from '../../core/collections.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import { idsOf } from '../../plan/steps/step-kind.ts';
+import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { changeOf, fateOfWrites, isSameRun } from '../../protocol/text/history.ts';
+import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
+import { infoOnceLoaded } from '../../survey/once-loaded.ts';
+import { countKeys, countKeysBySlot } from '../../survey/slot-keys.ts';
+import { survey } from '../../survey/survey.ts';
+import type { MoveContext } from '../context.ts';
+import type { Evidence } from '../journal/evidence.ts';
+import type { Holding } from '../journal/records.ts';
+import type { OfMaster } from './observation.ts';
+
+/**
+ * `info`: of a master that has restarted. "replaced": a replica has all that it had. "complete": its offset shows the same of its
+ * snapshot. Undefined if the keys cannot be counted yet. Throws a TribError.
+ */
+export async function observeMaster(
+  before: Holding,
+  info: InfoFields,
+  context: MoveContext,
+): Promise<OfMaster | 'replaced' | 'complete' | undefined> {
+  const { evidence, pool, plan } = context;
+  const isUnsaved = evidence.unsavedIds.has(before.id) || stepsOf(plan.steps, 'take-over').length > 0;
+  // If it has returned as the master first, its replica may have copied it before the election.
+  if (info.get('role') === 'slave' && !evidence.returnedIds.has(before.id)) return 'replaced';
+  if (!isUnsaved && fateOfWrites({ to: before }, changeOf(before, info)) === 'kept') return 'complete';
+  const quickPool = pool.withoutRetries();
+  const topology = await survey(quickPool, [before.address]).finally(() => quickPool.close());
+  const heirs = before.replicas
+    .flatMap(({ id }) => nodeById(topology, id) ?? [])
+    .filter(({ role }) => role === 'master');
+  if (isSafelyReplaced(before, info, heirs, evidence)) return 'replaced';
+  if (info.get('loading') === '1' && heirs.length === 0)
+    return observeMaster(before, await infoOnceLoaded(pool.at(before)), context);
+  const found = await countWherever(before, evidence, topology, pool);
+  if (found === undefined) return undefined;
+  const seen = restartOfUnsaved(before, info, found);
+  return isUnsaved ? seen : { ...seen, isUnsaved, slots: slotsAtRestart(before, evidence, topology) };
+}
+
+/** `info`: of the server that has restarted. `found`: the keys that its shard has now. Pure. */
+export function restartOfUnsaved(before: Holding, info: InfoFields, found: number): OfMaster {
+  const change = changeOf(before, info);
+  return {
+    of: 'master',
+    before,
+    change,
+    hasAppendOnlyFile: hasAppendOnlyFile(info),
+    isUnsaved: true,
+    found,
+    slots: before.slots,
+  };
+}
+
+/** False also if its successor had followed it after the restart, and so has only what it had loaded. */
+function isSafelyReplaced(
+  { id, replicationId }: Holding,
+  info: InfoFields,
+  heirs: readonly ClusterNode[],
+  evidence: Evidence,
+): boolean {
+  if (heirs.length === 0) return info.get('role') === 'slave';
+  const streams = heirs.flatMap(({ view }) => view?.replication.former?.id ?? []);
+  return !evidence.returnedIds.has(id) || streams.length === 0 || streams.includes(replicationId);
+}
+
+/** Those of the holding, without the ones that had moved by then. */
+function slotsAtRestart(
+  { id, runId, slots, isReturn }: Holding,
+  evidence: Evidence,
+  topology: Topology,
+): SlotRange[] {
+  if (isReturn === true) return [...slots];
+  const owners = slotOwners(topology);
+  const legs = evidence.allLegs.filter(({ source }) => source.id === id);
+  const hadMoved = (slot: number): boolean =>
+    owners[slot]?.id !== id &&
+    isSameRun({ runId }, legs.findLast((leg) => evidence.stateOf(leg).slots.has(slot))?.source);
+  const kept = [...SlotSet.fromRanges(slots)].filter((slot) => !hadMoved(slot));
+  return kept.length === 0 ? [...slots] : rangesOf(kept);
+}
+
+/** The keys in the slots of a holding, on their present masters. Undefined if one of these does not answer. */
+async function countWherever(
+  holding: Holding,
+  evidence: Evidence,
+  topology: Topology,
+  pool: ClientPool,
+): Promise<number | undefined> {
+  const slots = [...SlotSet.fromRanges(holding.slots)];
+  if (holding.isReturn === true) {
+    const counts = await Promise.all(
+      mastersOf(topology)
+        .filter(isUp)
+        .map((node) => countKeys(pool.at(node), slots)),
+    );
+    return sumOf(counts.flat());
+  }
+  const owners = slotOwners(topology);
+  const ids = new Set([
+    ...slots.map((slot) => owners[slot]?.id),
+    ...idsOf(evidence.holdings.flatMap((one) => [one, ...one.replicas])),
+  ]);
+  const others = mastersOf(topology).filter(
+    ({ id, view, slotCount }) => id !== holding.id && ids.has(id) && (view || slotCount > 0),
+  );
+  if (!others.every(isUp)) return undefined;
+  // Keys that are on their way are counted twice rather than never. Old copies in slots that have moved do not count.
+  const owned = slots.filter((slot) => owners[slot]?.id === holding.id);
+  const here = await countKeysBySlot(pool.at(holding), owned);
+  const there = await Promise.all(others.map((node) => countKeysBySlot(pool.at(node), slots)));
+  // What has happened to a slot after its move is not the fault of this master.
+  return sumOf(slots, (slot) => {
+    const keys = sumOf([here, ...there], (counts) => counts.get(slot) ?? 0);
+    return owners[slot]?.id === holding.id ? keys : Math.max(keys, evidence.get(slot)?.keys ?? 0);
+  });
+}

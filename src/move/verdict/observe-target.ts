@@ -1,0 +1,176 @@
+/** Finds the legs whose targets have failed, and the present masters of their shards. Changes nothing. */
+
+import { ifFailed } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { isPromotedOver, slotsTowards } from '../../cluster/broken-moves.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
+import { filterAsync, groupBy, sumOf } from '../../core/collections.ts';
+import { masterNow, ownsSlots } from '../../plan/shards.ts';
+import { type NodeRef, refTo } from '../../plan/steps/step-kind.ts';
+import { hasRestarted, isIntact } from '../../protocol/text/history.ts';
+import { hasAppendOnlyFile, type InfoFields } from '../../protocol/text/info.ts';
+import { fetchOwnNode, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { countKeysBySlot } from '../../survey/slot-keys.ts';
+import type { MoveContext } from '../context.ts';
+import type { Ends } from '../ends.ts';
+import type { Evidence } from '../journal/evidence.ts';
+import type { Masters } from '../journal/leg.ts';
+import type { Leg, Witness } from '../journal/records.ts';
+import { isTaken } from '../protocol.ts';
+import type { KeyFates } from './key-fates.ts';
+import type { OfTarget } from './observation.ts';
+import type { Scene } from './scene.ts';
+import type { TargetFailure } from './verdict.ts';
+
+const answering = { timeoutMs: 1000 };
+
+/** Those of the legs that have gone to the shard of this target, and need a verdict. */
+export function failedIn({ step, targetInfo }: Ends, legs: readonly Leg[], { evidence }: MoveContext): Leg[] {
+  const isMember = ({ id }: NodeRef): boolean =>
+    id === step.target.id || step.formerIds?.includes(id) === true;
+  return legs.filter(
+    (leg) =>
+      [leg.target, ...leg.targetReplicas].some(isMember) &&
+      // The former masters of a step include those of its source.
+      [leg.source, ...leg.sourceReplicas].every(({ id }) => id !== step.target.id) &&
+      needsVerdict(leg, targetInfo, evidence),
+  );
+}
+
+function needsVerdict(leg: Leg, targetInfo: InfoFields | undefined, evidence: Evidence): boolean {
+  if (evidence.unresolved.has(leg.id)) return false;
+  return !isIntact(leg.target, targetInfo) || evidence.stateOf(leg).unclaimed.size > 0;
+}
+
+export function byShards(legs: readonly Leg[]): [Leg, ...Leg[]][] {
+  return [...groupBy(legs, ({ source, target }) => `${source.id} ${target.id}`).values()] as [
+    Leg,
+    ...Leg[],
+  ][];
+}
+
+/** The present masters of its shards. Undefined while the target is down, until a repair has given it up. */
+export function mastersOf(leg: Leg, topology: Topology, pool: ClientPool): Masters | undefined {
+  const shards = [
+    { master: leg.source, replicas: leg.sourceReplicas },
+    { master: leg.target, replicas: leg.targetReplicas },
+  ];
+  const now = (witness: Witness, replicas: readonly NodeRef[]): NodeRef => {
+    const node = nodeById(topology, witness.id);
+    // A master that has just returned may not know yet that its replica has all its slots.
+    const isDeposed = node !== undefined && node.slotCount > 0 && !ownsSlots(node, topology);
+    const heir = replicas
+      .flatMap(({ id }) => nodeById(topology, id) ?? [])
+      .find((one) => isDeposed && isPromotedOver(one, node));
+    const { id, address, busPort } = masterNow(witness, topology, shards);
+    const found = heir ?? nodeById(topology, id);
+    return found?.view === undefined ? { id, address, busPort } : refTo(found);
+  };
+  const [giver, target] = [now(leg.source, leg.sourceReplicas), now(leg.target, leg.targetReplicas)];
+  // A master without slots follows the one that has taken them.
+  const source =
+    giver.id === target.id && [leg.target, ...leg.targetReplicas].some(({ id }) => id === target.id)
+      ? leg.source
+      : giver;
+  const node = nodeById(topology, target.id);
+  const isGone = node?.view === undefined || node.role !== 'master' || target.id === source.id;
+  if (
+    node !== undefined &&
+    node.view === undefined &&
+    node.slotCount + slotsTowards(topology, node).length > 0
+  )
+    return undefined;
+  return { step: { source, target }, source: pool.at(source), target: pool.at(target), isGone };
+}
+
+/** Those that need a verdict. */
+export async function failedLegs(
+  legs: readonly Leg[],
+  { evidence, pool }: Pick<MoveContext, 'evidence' | 'pool'>,
+): Promise<Leg[]> {
+  const targets = new Map(legs.map(({ target }) => [target.id, pool.at(target)]));
+  const infos = new Map(
+    await Promise.all(
+      Array.from(
+        targets,
+        async ([id, client]) =>
+          [id, await client.info('default', answering).catch(ifFailed(undefined))] as const,
+      ),
+    ),
+  );
+  return legs.filter((leg) =>
+    needsVerdict(leg, pool.directory.unlessCutOff(infos.get(leg.target.id)), evidence),
+  );
+}
+
+/** `files`: says where copies of --durable were set aside, if all legs have copies. Throws a TribError. */
+export async function observeTarget(
+  scene: Scene,
+  fates: KeyFates,
+  files: (master: NodeRef) => string[],
+  context: MoveContext,
+): Promise<OfTarget> {
+  const { leg, masters, shown } = scene;
+  const master = masters.step[masters.isGone === true ? 'source' : 'target'];
+  const oldCopies = await countOldCopies(fates, scene);
+  const setAside = (oldCopies === 0 && files(master).join('\n')) || undefined;
+  const failure = { leg, change: shown.change, master, fates, oldCopies, setAside };
+  const mayReturn = lacksCopies(failure) && (await mayReturnWithKeys(scene, context));
+  const holder =
+    lacksCopies(failure) && !mayReturn ? await promotedHolderOf(fates, scene, context) : undefined;
+  return { of: 'target', ...failure, mayReturnWithKeys: mayReturn, holder };
+}
+
+/** True if keys are missing of which this machine has no copy. */
+export function lacksCopies({ fates, setAside }: TargetFailure): boolean {
+  return fates.missing > 0 && fates.copies.keys === 0 && setAside === undefined;
+}
+
+export function isCutOff({ target }: Leg, { pool }: MoveContext): boolean {
+  return pool.directory.cutOff.has(target.replicationId);
+}
+
+async function mayReturnWithKeys({ leg, shown }: Scene, context: MoveContext): Promise<boolean> {
+  if (!context.evidence.isOwn(leg) || leg.engine !== 'migrate') return false;
+  if (!isCutOff(leg, context)) {
+    const { views, targetInfo = new Map() } = shown;
+    const [successor, former] = [
+      ownLineOf(views.target),
+      views.target.find(({ id }) => id === leg.target.id),
+    ];
+    return (
+      former !== successor &&
+      isMaster(former) &&
+      successor?.slots.length === 0 &&
+      hasAppendOnlyFile(targetInfo)
+    );
+  }
+  const own = await fetchOwnNode(context.pool.at(leg.target), answering).catch(ifFailed(undefined));
+  return isMaster(own) && own.slots.length === 0;
+}
+
+async function promotedHolderOf(
+  fates: KeyFates,
+  { leg, masters, shown }: Scene,
+  { pool }: MoveContext,
+): Promise<NodeRef | undefined> {
+  const promoted = leg.targetReplicas.filter(
+    ({ id }) => id !== masters.step.target.id && isMaster(shown.views.target.find((line) => line.id === id)),
+  );
+  const [holder] = await filterAsync(promoted, async (node) => {
+    const counts = countKeysBySlot(
+      pool.at(node),
+      [...fates.slots].filter((slot) => fates.missingIn(slot) > 0),
+    );
+    return ((await counts.catch(ifFailed(undefined)))?.size ?? 0) > 0;
+  });
+  return holder;
+}
+
+/** Of missing keys, on a source that has restarted too. */
+async function countOldCopies({ slots }: KeyFates, { leg, masters, shown, stateOf }: Scene): Promise<number> {
+  if (!hasRestarted(leg.source, shown.sourceInfo)) return 0;
+
+  const moved = [...slots].filter((slot) => isTaken(stateOf(slot)));
+  return moved.length === 0 ? 0 : sumOf((await countKeysBySlot(masters.source, moved)).values());
+}
