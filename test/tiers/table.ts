@@ -46,6 +46,7 @@ export const slow: readonly string[] = [
     'later-changes',
     'leaving',
     'lost-claims',
+    'misplaced-keys',
     'missed-claims',
     'old-copies',
     'rare-cases',

@@ -11,6 +11,7 @@ import { type ClusterNode, nameOfNode } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
+import { indexBeforeMoves } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -35,10 +36,12 @@ export async function askMisplacedKeys(facts: Facts, pool: ClientPool): Promise<
 async function countMisplaced(master: ClusterNode, { steps }: Plan, pool: ClientPool): Promise<number> {
   if (master.view !== undefined && hasTrait(versionFrom(master.view), 'hides-unowned-keys'))
     return askHiddenTotal(pool.at(master));
-  // A resumed move deals with what its source still has of the moved slots.
-  const moving = stepsOf(steps, 'move-slots').flatMap(({ source, slots }) =>
-    source.id === master.id ? slots : [],
-  );
+  // A resumed move deals with what its source still has of the moved slots, and a repair may gather keys first.
+  const carrying = [
+    ...stepsOf(steps, 'move-slots'),
+    ...stepsOf(steps.slice(0, indexBeforeMoves(steps)), 'gather-keys'),
+  ];
+  const moving = carrying.flatMap(({ source, slots }) => (source.id === master.id ? slots : []));
   const others = SlotSet.fromRanges([...master.slots, ...moving]).complement();
   return sumOf(await countKeys(pool.at(master), [...others]));
 }
@@ -63,7 +66,8 @@ export const misplacedKeysRule: Rule = {
       if (!followsLastSlot(master, facts))
         return warning(`${found}. To keep them, it stays a master without slots.`, remedy);
       return refusedUnless(
-        facts.options.allowDataLoss,
+        // The remedy must not be refused itself.
+        facts.options.allowDataLoss === true || facts.plan.operation === 'fix',
         `${found}. It deletes them if it becomes a replica after its last slot, which trib cannot prevent.`,
         `${remedy} To discard them, add --allow-data-loss.`,
       );

@@ -20,47 +20,48 @@ async function startSmallMaster(version: Settings['version']) {
   await runAt(replica, 'add-node', source.address, '--replica', '--master-id', small.address);
   await run('reshard', '--range=1-2', '--to', small.address, '--yes');
   return {
+    small,
     async misplace() {
       await small.call('CLUSTER', 'SETSLOT', 0, 'IMPORTING', source.id);
       await source.call('MIGRATE', '127.0.0.1', small.port, keyOf(0, 0), 0, 5000);
       await small.call('CLUSTER', 'SETSLOT', 0, 'STABLE');
     },
     empty: (...flags: string[]) => run('reshard', '--range=1-2', '--to', target.address, ...flags),
-    async expectRecovery() {
-      await (currentWorld() as World).sleep(10_000);
-      expect(await run('fix', '--search-multiple-owners', '--yes')).toMatchObject({ code: 0 });
-      expect(String(await source.call('GET', keyOf(0, 0)))).toBe('0');
+    async expectKept() {
+      await (currentWorld() as World).sleep(1000);
+      expect([small.role, await small.call('DBSIZE')]).toEqual(['master', 1]);
     },
   };
 }
 
 it.each([
   ['redis-7.0', 'migrate'],
-  ['valkey-9.0', 'atomic'],
+  ['valkey-9.1', 'atomic'],
 ] as const)('On %s with --engine %s, it stays a master', async (version, engine) => {
-  const { misplace, empty, expectRecovery } = await startSmallMaster(version);
+  const { misplace, empty, expectKept } = await startSmallMaster(version);
   await misplace();
   const { code, text } = await empty('--engine', engine, '--yes');
   expect(code, text).toBe(0);
-  await expectRecovery();
+  await expectKept();
   expect(text).toContain('has 1 key of slots that it does not own. To keep them, it stays a master');
 });
 
 it('A plan that was saved earlier keeps them too', async () => {
-  const { misplace, empty, expectRecovery } = await startSmallMaster('redis-7.0');
+  const { misplace, empty, expectKept } = await startSmallMaster('redis-7.0');
   const file = join(tempDir(), 'plan.json');
-  const { text } = await empty('--dry-run', '--save-plan', file);
+  const { text } = await empty('--dry-run', '--plan', file);
   expect(text).toContain('cluster-replica-no-failover');
   expect(text).not.toContain('stays a master');
   await misplace();
   expect(await startTrib(currentWorld() as World, ['apply', file, '--yes']).exited).toMatchObject({
     code: 0,
   });
-  await expectRecovery();
+  await expectKept();
 });
 
 it('If it cannot stay a master, the move needs --allow-data-loss', async () => {
-  const { misplace, empty } = await startSmallMaster('redis-6.0');
+  const { small, misplace, empty } = await startSmallMaster('redis-7.0');
+  await small.call('ACL', 'SETUSER', 'default', '-config|set');
   await misplace();
   expect(await empty('--yes')).toEqual({
     code: 5,
