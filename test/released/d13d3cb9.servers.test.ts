@@ -1,34 +1,17 @@
 /** The files of commit d13d3cb9 (0.4.0). */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Cluster } from 'ioredis';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { trib } from '../helpers/programs/run.ts';
-import { startTrib } from '../helpers/programs/running-program.ts';
-import { textAt } from '../helpers/servers/clusters.ts';
-import { until } from '../helpers/servers/servers.ts';
 import { copyOf, ports, released, startKept, useSetUp } from './data.shared.ts';
+import { ask, expectMovedKeys, startNodes, upTo } from './moves.shared.ts';
 
 useSetUp();
-
-const ask = (index: number, ...words: string[]): Promise<string> => textAt(ports[index] ?? 0, ...words);
-const upTo = (count: number): string[] => Array.from({ length: count }, (_, index) => String(index + 1));
 
 /** A reshard was killed together with its target, whose snapshot lacks 48 keys. */
 async function startCrashed(name: 'durable' | 'lost') {
   const copy = copyOf(`d13d3cb9/${name}`);
-  for (const folder of readdirSync(copy).filter((one) => /^\d+$/.test(one))) {
-    const node = startTrib(['node', join(copy, folder, 'redis.conf'), '--dir', join(copy, folder)]);
-    onTestFinished(async () => {
-      node.signal('SIGKILL');
-      await node.ended;
-    });
-  }
-  for (const index of [0, 1, 2])
-    await until(
-      async () => (await ask(index, 'CLUSTER', 'INFO').catch(String)).includes('state:ok'),
-      'the cluster',
-    );
+  await startNodes(copy);
   const env = { XDG_STATE_HOME: join(copy, 'state') };
   const resume = (...flags: string[]) => trib(['resume', `127.0.0.1:${ports[0]}`, ...flags], { env });
   return { resume, moves: join(copy, 'state/trib/moves') };
@@ -40,15 +23,7 @@ it('resume puts back the keys of a durable move', async () => {
   const { code, stdout, stderr } = await resume('--yes');
   expect(code, stdout + stderr).toBe(0);
   expect(await ask(1, 'CLUSTER', 'NODES')).toMatch(/myself.* connected 0-3999 /);
-  const client = new Cluster([{ host: '127.0.0.1', port: ports[0] ?? 0 }]);
-  onTestFinished(() => client.disconnect());
-  for (const [prefix, numbers] of Object.entries({ key: upTo(200), '{key:4}': upTo(100) }))
-    expect(await Promise.all(numbers.map((number) => client.get(`${prefix}:${number}`)))).toEqual(numbers);
-  const [hash, list, expiry] = ['{key:24}:hash', '{key:24}:list', 4_102_444_800_000];
-  expect(await client.hgetall(hash)).toEqual({ a: '1', b: '2' });
-  expect(await client.call('HPEXPIRETIME', hash, 'FIELDS', 2, 'a', 'b')).toEqual([expiry, -1]);
-  expect(await client.lrange(list, 0, -1)).toEqual(['x', 'y']);
-  expect(Math.abs((await client.pexpiretime(list)) - expiry)).toBeLessThan(60_000);
+  await expectMovedKeys();
   expect(existsSync(moves)).toBe(false);
 });
 

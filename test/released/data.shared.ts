@@ -10,7 +10,8 @@ import { type Ran, run, trib } from '../helpers/programs/run.ts';
 
 // Version 0.1.0 wrote these files with ports from 15400, commit df28756 with ports from 15500 (15520 and 35520 for
 // Sentinel), commit bbbe43d from 15600 and 15610, commit 12a10d6 from 15700 and 15710, commit 2688258 from 15800, 15810
-// and 15820, commit d13d3cb9 from 15900, 15910, 15920 and 15930, and bus ports 10000 above. The tests open copies with free ports instead.
+// and 15820, commit d13d3cb9 from 15900, 15910, 15920 and 15930, commit bf9fffb from 16000 to 16050, and bus ports 10000 above.
+// The tests open copies with free ports instead.
 export const released = join(import.meta.dirname, '../fixtures/released');
 export const nodeCount = 6;
 
@@ -25,11 +26,13 @@ export let ports: number[];
 
 function onFreePorts(text: string): string {
   return text.replaceAll(
-    /\b([123])5(40|50|52|60|61|70|71|80|81|82|90|91|92|93)([0-5])\b/g,
+    /\b([123])(540|55[02]|56[01]|57[01]|58[0-2]|59[0-3]|60[0-5])([0-5])\b/g,
     (_, kind, series, index) =>
       String(
         (ports[
-          Number(index) + (kind === '3' ? 2 : 0) + (['60', '70', '80', '90'].includes(series) ? nodeCount : 0)
+          Number(index) +
+            (kind === '3' ? 2 : 0) +
+            (['560', '570', '580', '590'].includes(series) ? nodeCount : 0)
         ] ?? 0) + (kind === '2' ? 10_000 : 0),
       ),
   );
@@ -49,7 +52,7 @@ export function rewrite(file: string): void {
 }
 
 /** Renames the folders of a kept cluster's nodes to their new ports. */
-function clusterIn(copy: string): string {
+export function clusterIn(copy: string): string {
   // In two steps, because a free port may be the old port of another node.
   const names = readdirSync(copy);
   for (const name of names) renameSync(join(copy, name), join(copy, `${name}.old`));
