@@ -18,7 +18,7 @@ import { startIdOf, stillRuns } from '../core/platform/processes.ts';
 import { tryParseJson } from '../core/schema.ts';
 import { EvidenceFolder } from '../move/journal/folder.ts';
 import { leavesEvidence } from '../move/journal/open.ts';
-import { legsIn, membersOf } from '../move/journal/records.ts';
+import { attemptsIn, membersOf } from '../move/journal/records.ts';
 import { UnsavedFolder } from '../move/journal/unsaved.ts';
 import { nodesInPlan } from '../plan/assess.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -100,7 +100,7 @@ export class Journal {
     const left = folder.leftFor(nodes);
     folder.forget(left);
     new UnsavedFolder(this.dir).remove(nodes);
-    return left.some(({ records }) => legsIn(records).some(({ engine }) => engine === 'durable'));
+    return left.some(({ records }) => attemptsIn(records).some(({ engine }) => engine === 'durable'));
   }
 
   /** A repair for each cluster that has the evidence of a move, but no plan that would use it. */
@@ -109,14 +109,14 @@ export class Journal {
     const covered = new Set(moves.flatMap(({ plan }) => idsOf(nodesInPlan(plan))));
     return (this.dir === undefined ? [] : new EvidenceFolder(this.dir).left()).flatMap(
       ({ path, records }) => {
-        const legs = legsIn(records);
-        const members = legs.flatMap(membersOf);
-        if (legs[0] === undefined || members.some(({ id }) => covered.has(id))) return [];
+        const attempts = attemptsIn(records);
+        const members = attempts.flatMap(membersOf);
+        if (attempts[0] === undefined || members.some(({ id }) => covered.has(id))) return [];
         for (const { id } of members) covered.add(id);
         return {
           file: path,
-          plan: repairOf([legs[0].source, ...members.slice(1)]),
-          begunMs: legs[0].begunMs,
+          plan: repairOf([attempts[0].source, ...members.slice(1)]),
+          begunMs: attempts[0].begunMs,
         };
       },
     );

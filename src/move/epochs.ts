@@ -45,7 +45,7 @@ export interface Helper {
   readonly client: NodeClient;
 }
 
-/** The first that answers: a replica may have failed together with the target, and have no mark yet. */
+/** The first that answers: a replica may have failed together with the target, and have no FAIL flag yet. */
 export async function liveReplicaIn(
   lines: readonly NodeLine[],
   { pool }: StepContext,

@@ -108,9 +108,9 @@ export function readStates(
   { source, target, formerIds = [] }: Move,
   views: Views,
 ): (slot: number) => SlotState {
-  const [giver, taker] = [lineOf(views.source, source), lineOf(views.target, target)];
-  const [sourceOwns, targetOwns] = [slotsOf([giver]), slotsOf([taker])];
-  const [migrating, importing] = [bySlot(giver?.migrating), bySlot(taker?.importing)];
+  const [ofSource, taker] = [lineOf(views.source, source), lineOf(views.target, target)];
+  const [sourceOwns, targetOwns] = [slotsOf([ofSource]), slotsOf([taker])];
+  const [migrating, importing] = [bySlot(ofSource?.migrating), bySlot(taker?.importing)];
   const isThird = (line: NodeLine): boolean =>
     line.id !== source.id && line.id !== target.id && !(formerIds.includes(line.id) && isFailing(line));
   const ofThirds = slotsOf([...views.source, ...views.target].filter(isThird));

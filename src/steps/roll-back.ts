@@ -17,7 +17,7 @@ import { TribError } from '../core/errors.ts';
 import { replicateSlots } from '../move/actions.ts';
 import type { MoveContext } from '../move/context.ts';
 import { EndChanged, type Running, refuseRestarted } from '../move/ends.ts';
-import { beginLeg } from '../move/journal/leg.ts';
+import { beginAttempt } from '../move/journal/attempt.ts';
 import { BatchLog } from '../move/migrate/batch-log.ts';
 import type { DrainEnds } from '../move/migrate/drain-ends.ts';
 import { Leftovers } from '../move/migrate/leftovers.ts';
@@ -159,23 +159,23 @@ async function beginLog(
   // An earlier attempt is judged before clients can create its lost keys anew.
   await reviewTargets(context, 'finished');
   const [begun, counts, onOwner] = await Promise.all([
-    beginLeg(ends, 'migrate', context),
+    beginAttempt(ends, 'migrate', context),
     countKeysBySlot(ends.source, slots),
     countKeysBySlot(ends.target, slots),
   ]);
-  const leg = { ...begun, isReturn: true };
+  const attempt = { ...begun, isReturn: true };
   evidence.record(
-    leg,
+    attempt,
     Array.from(counts, ([slot, keys]) => ({ slot, keys })),
   );
   // The journal of the move, or an earlier attempt, knows more of what a restart of the holder costs.
   if (!evidence.holdings.some(({ id, keys }) => id === ends.source.id && keys > 0)) {
     const keys = sumOf([...counts.values(), ...onOwner.values()]);
     const holding = { ...ends.step.source, ...readingOf(ends.sourceInfo), keys, slots: rangesOf(slots) };
-    evidence.setHoldings([{ ...holding, replicas: leg.sourceReplicas, isReturn: true }]);
+    evidence.setHoldings([{ ...holding, replicas: attempt.sourceReplicas, isReturn: true }]);
   }
   await evidence.sync();
-  return new BatchLog(ends, leg, context);
+  return new BatchLog(ends, attempt, context);
 }
 
 async function drainerOf(

@@ -1,19 +1,19 @@
 import { expect, it } from 'vitest';
 import { Evidence } from '../../src/move/journal/evidence.ts';
-import type { Leg } from '../../src/move/journal/records.ts';
+import type { MoveAttempt } from '../../src/move/journal/records.ts';
 import { assess } from '../../src/move/verdict/assess.ts';
 import { KeyFates } from '../../src/move/verdict/key-fates.ts';
 import { inWords } from '../../src/move/verdict/words.ts';
 
 const node = (port: number) => ({ id: `id-${port}`, address: { host: '127.0.0.1', port } });
-const leg = { source: node(7000), target: node(7001), targetReplicas: [] } as unknown as Leg;
+const attempt = { source: node(7000), target: node(7001), targetReplicas: [] } as unknown as MoveAttempt;
 
 const messagesOf = (verdict: KeyFates): string[] =>
   assess(new Evidence(), {
     of: 'target',
-    leg,
+    attempt,
     change: { is: 'restarted' },
-    master: leg.target,
+    master: attempt.target,
     fates: verdict,
     oldCopies: 0,
     mayReturnWithKeys: false,

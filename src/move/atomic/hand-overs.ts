@@ -11,7 +11,7 @@ export function leaveHandOvers({ evidence, pool, emit }: MoveContext): void {
   for (const handOver of evidence.handOvers) {
     if (pool.directory.replaced.has(handOver.target.id)) continue;
     evidence.setHandOver({ ...handOver, isInDoubt: true });
-    emit(warning(describeUnseenEnd(handOver, evidence.allLegs.length > 0)));
+    emit(warning(describeUnseenEnd(handOver, evidence.allAttempts.length > 0)));
   }
 }
 

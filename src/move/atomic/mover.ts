@@ -27,7 +27,7 @@ import {
 import { fetchNodes, ownsAll } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged, type Ends, refuseRestarted } from '../ends.ts';
-import type { HandOver, Leg } from '../journal/records.ts';
+import type { HandOver, MoveAttempt } from '../journal/records.ts';
 import { reviewMigrations } from '../recovery/review.ts';
 import type { Dialect } from './dialects.ts';
 import {
@@ -59,7 +59,7 @@ const stalledMs = 1500;
 export class AtomicMover {
   readonly #dialect: Dialect;
   readonly #ends: Ends;
-  readonly #leg: Leg;
+  readonly #attempt: MoveAttempt;
   readonly #context: MoveContext;
   readonly #starter: NodeClient;
   readonly #list: Command;
@@ -72,8 +72,8 @@ export class AtomicMover {
   /** Of the running migration. */
   #errors: ImportErrors;
 
-  constructor(dialect: Dialect, ends: Ends, leg: Leg, context: MoveContext, totalKeys: number) {
-    this.#leg = leg;
+  constructor(dialect: Dialect, ends: Ends, attempt: MoveAttempt, context: MoveContext, totalKeys: number) {
+    this.#attempt = attempt;
     this.#dialect = dialect;
     this.#ends = ends;
     this.#context = context;
@@ -110,10 +110,10 @@ export class AtomicMover {
     const command = this.#dialect.start(this.#ends.step, slots);
     const { evidence } = this.#context;
     // A small migration can reach its hand-over before the reply arrives.
-    evidence.setHandOver({ ...this.#handOverOf({ id: this.#leg.id, slots }), slots, isUnanswered: true });
+    evidence.setHandOver({ ...this.#handOverOf({ id: this.#attempt.id, slots }), slots, isUnanswered: true });
     const [before, started, after] = await this.#starter.pipeline([this.#list, command, this.#list]);
     if (started instanceof ReplyError) {
-      evidence.endHandOver(this.#leg.id);
+      evidence.endHandOver(this.#attempt.id);
       throw migrationDenied(this.#ends, slots, started.message);
     }
     const known = new Set(this.#ownOf(before).map(({ id }) => id));
@@ -122,7 +122,7 @@ export class AtomicMover {
       ({ id, slots: its }) => !known.has(id) && its[0]?.first === slots[0]?.first,
     );
     if (migration !== undefined) evidence.setHandOver(this.#handOverOf(migration));
-    evidence.endHandOver(this.#leg.id);
+    evidence.endHandOver(this.#attempt.id);
     if (migration === undefined)
       throw migrationFailure(this.#ends, slots, 'the server does not list the migration');
     return migration;
@@ -166,7 +166,7 @@ export class AtomicMover {
 
   /** An earlier run may have recorded it. */
   #handOverOf({ id, slots }: Pick<SlotMigration, 'id' | 'slots'>): HandOver {
-    const { source, sourceReplicas } = this.#leg;
+    const { source, sourceReplicas } = this.#attempt;
     const earlier = this.#context.evidence.handOvers.find((one) => one.id === id);
     return (
       earlier ?? {

@@ -70,16 +70,16 @@ export async function moveAtomically(
 ): Promise<number[]> {
   const { source, target } = ends;
   const throttle = context.pace?.throttle;
-  const [{ leg, counts: keys }] = await Promise.all([
+  const [{ attempt, counts: keys }] = await Promise.all([
     countAndRecord(ends, 'atomic', states, context),
     throttle?.measure([source, target]),
   ]);
-  const mover = new AtomicMover(dialect, ends, leg, context, sumOf(keys.values()));
+  const mover = new AtomicMover(dialect, ends, attempt, context, sumOf(keys.values()));
   const left = new SlotSet(states.keys());
   const isFirst = (): boolean => ends.needsFirstSlot && left.size === states.size;
   const record = (slots: readonly number[], fromOffset: number | undefined): void =>
     context.evidence.record(
-      leg,
+      attempt,
       slots.flatMap((slot) => (keys.has(slot) ? { slot, keys: keys.get(slot) ?? 0, fromOffset } : [])),
     );
   const finish = async (migration: SlotMigration): Promise<void> => {

@@ -1,10 +1,10 @@
-/** Defines the records of the batches that a leg sends with MIGRATE, and reads them. */
+/** Defines the records of the batches that an attempt sends with MIGRATE, and reads them. */
 import * as v from 'valibot';
 import { tryParseJson } from '../../core/schema.ts';
 import type { Reading } from '../../protocol/text/history.ts';
 import type { RecordStore } from './record-file.ts';
 import type { Batch, JournalKey } from './records.ts';
-import { type Leg, readingSchema } from './records.ts';
+import { type MoveAttempt, readingSchema } from './records.ts';
 
 /** The name and the DUMP payload in base64, and when it expires by the clock of this machine; 0 for never. */
 export type KeyCopy = readonly [key: string, payload: string, expireAtMs: number];
@@ -62,17 +62,20 @@ interface Merged extends Begun, Pick<Batch, 'begunMs' | 'answeredMs' | 'from' | 
 }
 
 /** In the order in which the source has executed them, and then those without a reply. Throws the errors of the system. */
-export async function* readBatches(leg: Leg, store: RecordStore<BatchRecord>): AsyncGenerator<Batch> {
+export async function* readBatches(
+  attempt: MoveAttempt,
+  store: RecordStore<BatchRecord>,
+): AsyncGenerator<Batch> {
   let position = 0;
-  for await (const { slot, database, names, keys, hasFailed, from, to, ...times } of merged(leg, store)) {
+  for await (const { slot, database, names, keys, hasFailed, from, to, ...times } of merged(attempt, store)) {
     const isAnswered = times.answeredMs !== undefined;
     const all = keys?.map(copyOf) ?? names?.map((name) => ({ name: Buffer.from(name, 'latin1') })) ?? [];
     yield {
-      ...{ legId: leg.id, slot, database, position, keys: all },
+      ...{ legId: attempt.id, slot, database, position, keys: all },
       isSent: isAnswered && hasFailed !== true,
       // Without a reply, the source may send the keys at any later time.
-      ...(leg.isContinued === true
-        ? { to: leg.target }
+      ...(attempt.isContinued === true
+        ? { to: attempt.target }
         : { begunMs: times.begunMs, answeredMs: times.answeredMs, from, to: isAnswered ? to : undefined }),
     };
     position += all.length;
@@ -84,7 +87,7 @@ function copyOf([name, payload, expireAtMs]: KeyCopy): JournalKey {
 }
 
 /** Joins the records of each batch. Keeps only those in flight in memory. */
-async function* merged(leg: Leg, store: RecordStore<BatchRecord>): AsyncGenerator<Merged> {
+async function* merged(attempt: MoveAttempt, store: RecordStore<BatchRecord>): AsyncGenerator<Merged> {
   const schema = batchSchema();
   const [unanswered, unclosed] = [new Map<number, Merged>(), new Map<number, Merged>()];
   const update = (id: number, change: object): void => {
@@ -101,7 +104,7 @@ async function* merged(leg: Leg, store: RecordStore<BatchRecord>): AsyncGenerato
   for await (const line of store.lines()) {
     const { atMs, batches = [], opened, sent = [], closed } = tryParseJson(line, schema) ?? {};
     for (const batch of batches)
-      unanswered.set(batch.id, { ...batch, ...readingsOfOlder(batch, leg), begunMs: atMs });
+      unanswered.set(batch.id, { ...batch, ...readingsOfOlder(batch, attempt), begunMs: atMs });
     for (const id of opened?.ids ?? []) update(id, { from: opened?.reading });
     for (const outcome of sent) answer(outcome, atMs ?? Number.POSITIVE_INFINITY);
     for (const id of closed?.ids ?? []) update(id, { to: closed?.reading });
@@ -119,7 +122,10 @@ function* takeClosed(batches: Map<number, Merged>): Generator<Merged> {
   }
 }
 
-function readingsOfOlder({ replicationId, fromOffset }: Begun, { target }: Leg): Pick<Batch, 'from' | 'to'> {
+function readingsOfOlder(
+  { replicationId, fromOffset }: Begun,
+  { target }: MoveAttempt,
+): Pick<Batch, 'from' | 'to'> {
   if (replicationId === undefined || fromOffset === undefined) return {};
   const from = { runId: target.runId, replicationId, offset: fromOffset };
   return { from, to: { ...from, offset: Number.POSITIVE_INFINITY } };

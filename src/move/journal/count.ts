@@ -7,11 +7,11 @@ import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
 import type { Ends } from '../ends.ts';
 import { isTaken, type SlotState } from '../protocol.ts';
-import { beginLeg } from './leg.ts';
-import type { Leg, SlotEvidence } from './records.ts';
+import { beginAttempt } from './attempt.ts';
+import type { MoveAttempt, SlotEvidence } from './records.ts';
 
 interface Counted {
-  readonly leg: Leg;
+  readonly attempt: MoveAttempt;
   /** Keys on the source, for the slots that it still owns, without the empty ones. */
   readonly counts: ReadonlyMap<number, number>;
   /** The same for the target. Only counted for MIGRATE. */
@@ -21,15 +21,15 @@ interface Counted {
 /** Throws a TribError. */
 export async function countAndRecord(
   ends: Ends,
-  engine: Leg['engine'],
+  engine: MoveAttempt['engine'],
   states: ReadonlyMap<number, SlotState>,
   context: MoveContext,
 ): Promise<Counted> {
   const { source, target } = ends;
   const { evidence, emit } = context;
   const slots = [...states].flatMap(([slot, state]) => (isTaken(state) ? [] : slot));
-  const [leg, counts, onTarget] = await Promise.all([
-    beginLeg(ends, engine, context),
+  const [attempt, counts, onTarget] = await Promise.all([
+    beginAttempt(ends, engine, context),
     countKeysBySlot(source, slots),
     engine === 'atomic' ? new Map<number, number>() : countKeysBySlot(target, slots),
   ]);
@@ -42,9 +42,9 @@ export async function countAndRecord(
     if (!hasUnnamed) return { slot, keys: Math.max(here, there, Math.min(here + there, earlier?.keys ?? 0)) };
     // After a failure both masters can have the same keys, so their sum may be too high.
     const keys = Math.min(here + there, earlier?.keys ?? Math.max(here, there));
-    return { slot, keys, fromOffset: 0, toOffset: leg.target.offset };
+    return { slot, keys, fromOffset: 0, toOffset: attempt.target.offset };
   });
-  evidence.record(leg, entries);
+  evidence.record(attempt, entries);
   await evidence.sync();
   const numbers = {
     emptySlots: slots.length - counts.size,
@@ -52,7 +52,7 @@ export async function countAndRecord(
     keys: sumOf(counts.values()),
   };
   emit({ type: 'slots-counted', source: source.address, target: target.address, ...numbers });
-  return { leg, counts, onTarget };
+  return { attempt, counts, onTarget };
 }
 
 export function slotMoved({ source, target }: MoveSlots, slot: number, keys: number): TribEvent {

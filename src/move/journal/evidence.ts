@@ -15,13 +15,13 @@ import type { BatchRecord } from './batches.ts';
 import type { EvidenceFolder, LeftEvidence } from './folder.ts';
 import { RecordFile, type RecordStore, RecordsInMemory } from './record-file.ts';
 import {
+  attemptsIn,
   type Damage,
   type EvidenceRecord,
   type HandOver,
   type Holding,
   type Leftover,
-  type Leg,
-  legsIn,
+  type MoveAttempt,
   type SlotEvidence,
 } from './records.ts';
 import { JournalState } from './state.ts';
@@ -41,9 +41,9 @@ export class Evidence extends JournalState {
 
   /** What targets had after a restart, by their new replication ID. A replica that copies one and is promoted no longer shows that. */
   readonly restarts = new Map<string, ShardChange>();
-  /** The IDs of the legs whose lost keys this run may put back: its own, and those of the steps that say so. */
+  /** The IDs of the attempts whose lost keys this run may put back: its own, and those of the steps that say so. */
   readonly restorable = new Set<string>();
-  /** What this run has found, but has left to `trib resume`, by the ID of each leg. It is not written. */
+  /** What this run has found, but has left to `trib resume`, by the ID of each attempt. It is not written. */
   readonly unresolved = new Map<string, readonly Damage[]>();
   /** Targets of earlier runs that may not have saved their keys. */
   readonly earlierTargets: NodeRef[] = [];
@@ -59,7 +59,7 @@ export class Evidence extends JournalState {
   readonly formerSourceIds = new Set<string>();
   /** The slots of which the target had no key when this run began to move them, by the run and replication ID of their source. It is not written. */
   readonly newToTarget = new Map<string, SlotSet>();
-  /** Set if a later run needs the evidence although all legs have ended. */
+  /** Set if a later run needs the evidence although all attempts have ended. */
   isNeeded = false;
   readonly #storage: Storage | undefined;
   #file: RecordFile<EvidenceRecord> | undefined;
@@ -103,45 +103,47 @@ export class Evidence extends JournalState {
   /** True if its files may have the only copy of missing keys, and the operator has had no time to copy them. */
   mayHaveLastCopy({ id }: NodeRef): boolean {
     const missing = this.damage.flatMap(({ keys, slots }) => (keys > 0 ? slots : []));
-    const gave = (leg: Leg): boolean =>
-      leg.source.id === id && leg.engine !== 'durable' && this.stateOf(leg).slots.within(missing).size > 0;
-    return this.formerSourceIds.has(id) || this.allLegs.some(gave);
+    const gave = (attempt: MoveAttempt): boolean =>
+      attempt.source.id === id &&
+      attempt.engine !== 'durable' &&
+      this.stateOf(attempt).slots.within(missing).size > 0;
+    return this.formerSourceIds.has(id) || this.allAttempts.some(gave);
   }
 
-  isOwn({ id }: Leg): boolean {
+  isOwn({ id }: MoveAttempt): boolean {
     return this.#ownIds.has(id);
   }
 
-  /** False if the leg has sent no key that its target may have to save. */
-  hasSent(leg: Leg): boolean {
-    return !this.isOwn(leg) || this.#stores.has(leg.id) || this.unnamedOf(leg).length > 0;
+  /** False if the attempt has sent no key that its target may have to save. */
+  hasSent(attempt: MoveAttempt): boolean {
+    return !this.isOwn(attempt) || this.#stores.has(attempt.id) || this.unnamedOf(attempt).length > 0;
   }
 
-  /** Undefined for the legs of this run. */
-  seenOf({ id }: Leg): LeftEvidence['seen'] | undefined {
+  /** Undefined for the attempts of this run. */
+  seenOf({ id }: MoveAttempt): LeftEvidence['seen'] | undefined {
     return this.#seen.get(id);
   }
 
   setMoved(slots: readonly SlotRange[]): void {
-    this.#addBesideLegs({ type: 'moved', slots });
+    this.#addBesideAttempts({ type: 'moved', slots });
   }
 
   setLeftovers(slot: number, keys: readonly Leftover[]): void {
-    this.#addBesideLegs({ type: 'leftovers', slot, keys });
+    this.#addBesideAttempts({ type: 'leftovers', slot, keys });
   }
 
   setHandOver(handOver: HandOver): void {
-    this.#addBesideLegs({ type: 'hand-over', handOver });
+    this.#addBesideAttempts({ type: 'hand-over', handOver });
   }
 
   endHandOver(id: string): void {
-    this.#addBesideLegs({ type: 'hand-over-ended', id });
+    this.#addBesideAttempts({ type: 'hand-over-ended', id });
   }
 
-  batchesOf(leg: Leg): RecordStore<BatchRecord> {
-    return getOrAdd(this.#stores, leg.id, () => {
-      if (!this.hasLeg(leg.id)) this.#begin(leg);
-      const path = this.#file && this.folder?.pathOfBatches(leg);
+  batchesOf(attempt: MoveAttempt): RecordStore<BatchRecord> {
+    return getOrAdd(this.#stores, attempt.id, () => {
+      if (!this.hasAttempt(attempt.id)) this.#begin(attempt);
+      const path = this.#file && this.folder?.pathOfBatches(attempt);
       return path === undefined ? new RecordsInMemory() : new RecordFile(path);
     });
   }
@@ -157,7 +159,7 @@ export class Evidence extends JournalState {
   }
 
   setHoldings(holdings: readonly Holding[]): void {
-    this.#addBesideLegs({ type: 'holdings', holdings });
+    this.#addBesideAttempts({ type: 'holdings', holdings });
   }
 
   /** For a master whose undone election has been reported. */
@@ -182,18 +184,19 @@ export class Evidence extends JournalState {
     if (left.length === 0) return;
     this.#leftPaths = left.map(({ path }) => path);
     for (const record of left.flatMap(({ records }) => records)) this.add(record);
-    for (const { records, seen } of left) for (const { id } of legsIn(records)) this.#seen.set(id, seen);
-    for (const leg of this.allLegs)
-      if (this.folder !== undefined) this.#stores.set(leg.id, new RecordFile(this.folder.pathOfBatches(leg)));
+    for (const { records, seen } of left) for (const { id } of attemptsIn(records)) this.#seen.set(id, seen);
+    for (const attempt of this.allAttempts)
+      if (this.folder !== undefined)
+        this.#stores.set(attempt.id, new RecordFile(this.folder.pathOfBatches(attempt)));
     await this.sync();
     if (this.#file !== undefined) this.folder?.remove(this.#leftPaths.splice(0));
   }
 
-  record(leg: Leg, slots: readonly SlotEvidence[]): void {
+  record(attempt: MoveAttempt, slots: readonly SlotEvidence[]): void {
     if (slots.length === 0) return;
-    if (!this.hasLeg(leg.id)) this.#begin(leg);
+    if (!this.hasAttempt(attempt.id)) this.#begin(attempt);
     const plain = slots.map(({ slot, keys, fromOffset, toOffset }) => ({ slot, keys, fromOffset, toOffset }));
-    this.add({ type: 'slots', legId: leg.id, slots: plain });
+    this.add({ type: 'slots', legId: attempt.id, slots: plain });
   }
 
   /** Records that the target had all unnamed keys of these slots at the offset. */
@@ -202,7 +205,7 @@ export class Evidence extends JournalState {
     const open = entries.filter((entry) => entry.fromOffset !== undefined && entry.toOffset === undefined);
     for (const [id, some] of groupBy(open, ({ legId }) => legId))
       this.record(
-        this.stateOf({ id }).leg,
+        this.stateOf({ id }).attempt,
         some.map((entry) => ({ ...entry, toOffset })),
       );
   }
@@ -210,31 +213,35 @@ export class Evidence extends JournalState {
   /** An atomic migration can take effect after a verdict that has found its keys on the source. Returns the slots of which that holds. */
   markSent(slots: readonly number[]): number[] {
     const entries = slots.flatMap((slot) => this.get(slot) ?? []);
-    return this.legs.flatMap((leg) => {
-      const own = leg.engine === 'atomic' ? entries.filter(({ legId }) => legId === leg.id) : [];
+    return this.attempts.flatMap((attempt) => {
+      const own = attempt.engine === 'atomic' ? entries.filter(({ legId }) => legId === attempt.id) : [];
       const unsent = own.filter(({ fromOffset }) => fromOffset === undefined);
       this.record(
-        leg,
+        attempt,
         unsent.map((entry) => ({ ...entry, fromOffset: 0 })),
       );
       return unsent.map(({ slot }) => slot);
     });
   }
 
-  /** Deletes the batches of the leg. `unnamed`: the slots that are judged by their counts from now on, with their first offsets. */
-  dropBatches(leg: Leg, unnamed: ReadonlyMap<number, number>, toOffset: number | undefined): void {
+  /** Deletes the batches of the attempt. `unnamed`: the slots that are judged by their counts from now on, with their first offsets. */
+  dropBatches(
+    attempt: MoveAttempt,
+    unnamed: ReadonlyMap<number, number>,
+    toOffset: number | undefined,
+  ): void {
     const entries = Array.from(unnamed, ([slot, offset]) => {
       const { keys = 0, fromOffset = offset } = this.get(slot) ?? {};
       return { slot, keys, fromOffset, toOffset };
     });
-    this.record(leg, entries);
-    unlessSystemError(() => this.#stores.get(leg.id)?.remove());
-    this.#stores.delete(leg.id);
+    this.record(attempt, entries);
+    unlessSystemError(() => this.#stores.get(attempt.id)?.remove());
+    this.#stores.delete(attempt.id);
   }
 
-  end(leg: Leg): void {
-    this.add({ type: 'ended', legId: leg.id });
-    this.dropBatches(leg, new Map(), undefined);
+  end(attempt: MoveAttempt): void {
+    this.add({ type: 'ended', legId: attempt.id });
+    this.dropBatches(attempt, new Map(), undefined);
   }
 
   add(record: EvidenceRecord): void {
@@ -264,7 +271,7 @@ export class Evidence extends JournalState {
     );
     this.#file = undefined;
     // A later run must not take it for complete, but needs the copies of earlier ones.
-    if (this.legs.every(({ engine }) => engine !== 'durable')) unlessSystemError(() => file.remove());
+    if (this.attempts.every(({ engine }) => engine !== 'durable')) unlessSystemError(() => file.remove());
   }
 
   /** For `catch`: turns an error of the system into a TribError. */
@@ -279,30 +286,30 @@ export class Evidence extends JournalState {
   /** Deletes the files, unless a later run needs them. `isReported`: the operator is told of the damage. */
   close(isReported: boolean, isPlanDone: boolean): void {
     const [file, folder] = [this.#file, this.folder];
-    if (this.legCount === 0 || folder === undefined) return;
+    if (this.attemptCount === 0 || folder === undefined) return;
     if (isReported) unlessSystemError(() => file?.append({ type: 'reported' }));
     for (const store of [file, ...this.#stores.values()]) store?.close();
     // The run that finishes the move must not say that there is no sign of a loss.
     const hasNews = this.reported.length + this.recordedDamage.length > 0 && !(isReported && isPlanDone);
     const hasDoubt = this.handOvers.some(({ isInDoubt }) => isInDoubt);
-    const isKept = this.legs.length > 0 || this.isNeeded || hasNews || hasDoubt;
+    const isKept = this.attempts.length > 0 || this.isNeeded || hasNews || hasDoubt;
     if (!isKept) folder.remove([...this.#leftPaths, ...(file === undefined ? [] : [file.path])]);
     else if (file !== undefined)
       unlessSystemError(() => renameFile(file.path, folder.pathAfterEnd(file.path)));
   }
 
-  #begin(leg: Leg): void {
-    this.#ownIds.add(leg.id);
-    this.restorable.add(leg.id);
-    this.add({ type: 'leg', leg });
-    if (this.legCount > 1) return;
+  #begin(attempt: MoveAttempt): void {
+    this.#ownIds.add(attempt.id);
+    this.restorable.add(attempt.id);
+    this.add({ type: 'leg', leg: attempt });
+    if (this.attemptCount > 1) return;
     this.setHoldings(this.holdings);
     for (const handOver of this.handOvers) this.setHandOver(handOver);
   }
 
   /** A run that has moved nothing leaves no file. */
-  #addBesideLegs(record: EvidenceRecord): void {
-    if (this.legCount === 0) this.apply(record);
+  #addBesideAttempts(record: EvidenceRecord): void {
+    if (this.attemptCount === 0) this.apply(record);
     else this.add(record);
   }
 }

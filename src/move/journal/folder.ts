@@ -1,6 +1,6 @@
 /**
  * Names the files in the folder "moves" of the journal: one with the evidence of each run, and one with the batches of each
- * leg. They belong to a cluster, not to a plan.
+ * attempt. They belong to a cluster, not to a plan.
  */
 import { readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
 import { uptime } from 'node:os';
@@ -10,7 +10,7 @@ import { unlessSystemError } from '../../core/expected-errors.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
 import { tryParseJson } from '../../core/schema.ts';
 import type { Found } from './records.ts';
-import { type EvidenceRecord, type Leg, legsIn, membersOf, recordSchema } from './records.ts';
+import { attemptsIn, type EvidenceRecord, type MoveAttempt, membersOf, recordSchema } from './records.ts';
 
 /** What a run that has ended has left behind. */
 export interface LeftEvidence {
@@ -38,7 +38,7 @@ export class EvidenceFolder {
   }
 
   /** trib 0.4 began the name with a time. */
-  pathOfBatches({ id, engine }: Leg): string {
+  pathOfBatches({ id, engine }: MoveAttempt): string {
     const older = engine === 'durable' && this.#paths().find((path) => path.includes(`-${id}.`));
     return older || join(this.dir, `${id}.${engine === 'durable' ? 'copies' : 'names'}`);
   }
@@ -52,7 +52,7 @@ export class EvidenceFolder {
   leftFor(nodes: readonly { readonly id: string }[]): LeftEvidence[] {
     const ids = new Set(nodes.map(({ id }) => id));
     return this.left().filter(({ records }) =>
-      legsIn(records)
+      attemptsIn(records)
         .flatMap(membersOf)
         .some(({ id }) => ids.has(id)),
     );
@@ -67,7 +67,7 @@ export class EvidenceFolder {
   /** Deletes the evidence with its batches. */
   forget(left: readonly LeftEvidence[]): void {
     for (const { path, records } of left)
-      this.remove([...legsIn(records).map((leg) => this.pathOfBatches(leg)), path]);
+      this.remove([...attemptsIn(records).map((attempt) => this.pathOfBatches(attempt)), path]);
   }
 
   /** A file that cannot be deleted is only examined again. */
@@ -92,16 +92,16 @@ function recordsIn(path: string): EvidenceRecord[] {
   const schema = recordSchema(Number.parseInt(basename(path), 10) || 0);
   const text = unlessSystemError(() => readFileSync(path, 'utf8')) ?? '';
   const records = text.split('\n').flatMap((line) => tryParseJson(line, schema) ?? []);
-  const legs = new Map(legsIn(records).map((leg) => [leg.id, leg]));
+  const attempts = new Map(attemptsIn(records).map((attempt) => [attempt.id, attempt]));
   const bootMs = systemClock.nowMs() - uptime() * 1000;
   return records.map((record) => {
-    const leg = record.type === 'slots' ? legs.get(record.legId) : undefined;
-    if (record.type !== 'slots' || leg === undefined) return record;
+    const attempt = record.type === 'slots' ? attempts.get(record.legId) : undefined;
+    if (record.type !== 'slots' || attempt === undefined) return record;
     // trib 0.4 wrote offsets although it had the copies.
-    if (leg.engine === 'durable')
+    if (attempt.engine === 'durable')
       return { ...record, slots: record.slots.map(({ slot, keys }) => ({ slot, keys })) };
     // Only the counts are synced, so a power failure of this machine can have taken the rest.
-    if (leg.begunMs < bootMs)
+    if (attempt.begunMs < bootMs)
       return { ...record, slots: record.slots.map((slot) => ({ fromOffset: 0, ...slot })) };
     return record;
   });

@@ -11,11 +11,11 @@ import { isSameRun } from '../../protocol/text/history.ts';
 import { readBatches } from './batches.ts';
 import { Evidence } from './evidence.ts';
 import type { EvidenceFolder, LeftEvidence } from './folder.ts';
-import type { Leg } from './records.ts';
-import { legsIn } from './records.ts';
+import type { MoveAttempt } from './records.ts';
+import { attemptsIn } from './records.ts';
 import type { Entry } from './state.ts';
 
-/** Those of all legs, or of one. */
+/** Those of all attempts, or of one. */
 export function slotsOf({ records }: LeftEvidence, legId?: string): SlotSet {
   return new SlotSet(
     records.flatMap((record) =>
@@ -28,15 +28,15 @@ export function slotsOf({ records }: LeftEvidence, legId?: string): SlotSet {
 
 /** True if the evidence is from a run of these moves. */
 export function isOfPlan(left: LeftEvidence, { steps }: Plan): boolean {
-  const [legs, slots] = [legsIn(left.records), slotsOf(left)];
+  const [attempts, slots] = [attemptsIn(left.records), slotsOf(left)];
   const has = (nodes: readonly NodeRef[], { id }: NodeRef): boolean => nodes.some((node) => node.id === id);
   return stepsOf(steps, 'move-slots').some(
     (step) =>
       slots.within(step.slots).size > 0 &&
-      legs.some(
-        (leg) =>
-          has([leg.source, ...leg.sourceReplicas], step.source) &&
-          has([leg.target, ...leg.targetReplicas], step.target),
+      attempts.some(
+        (attempt) =>
+          has([attempt.source, ...attempt.sourceReplicas], step.source) &&
+          has([attempt.target, ...attempt.targetReplicas], step.target),
       ),
   );
 }
@@ -61,16 +61,18 @@ export async function isEndedByAnother(
   const [owners, open] = [slotOwners(topology), slotsInDoubt(topology)];
   const entries = [...slotsOf(left)].flatMap((slot) => evidence.get(slot) ?? []);
   if (entries.some(({ slot }) => open.has(slot))) return false;
-  const legOf = ({ legId }: Entry): Leg => evidence.stateOf({ id: legId }).leg;
+  const attemptOf = ({ legId }: Entry): MoveAttempt => evidence.stateOf({ id: legId }).attempt;
   const sent = new Map<number, number>();
-  for (const leg of evidence.legs)
-    for await (const { slot, keys } of readBatches(leg, evidence.batchesOf(leg)))
+  for (const attempt of evidence.attempts)
+    for await (const { slot, keys } of readBatches(attempt, evidence.batchesOf(attempt)))
       sent.set(slot, (sent.get(slot) ?? 0) + keys.length);
   // A failover or a restart of the source can close its slots too.
-  if (entries.every((entry) => isSameRun(legOf(entry).source, owners[entry.slot]?.view)))
+  if (entries.every((entry) => isSameRun(attemptOf(entry).source, owners[entry.slot]?.view)))
     return sent.size > 0;
   const hasLeft = (entry: Entry): boolean =>
-    [legOf(entry).source, ...legOf(entry).sourceReplicas].every(({ id }) => id !== owners[entry.slot]?.id);
+    [attemptOf(entry).source, ...attemptOf(entry).sourceReplicas].every(
+      ({ id }) => id !== owners[entry.slot]?.id,
+    );
   const moved = SlotSet.fromRanges(
     left.records.flatMap((record) => (record.type === 'moved' ? record.slots : [])),
   );

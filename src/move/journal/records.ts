@@ -28,7 +28,7 @@ export interface Witness extends NodeRef, Reading {
 }
 
 /** One attempt to move slots between two masters. Its batches are in a file of their own (batches.ts). */
-export interface Leg {
+export interface MoveAttempt {
   readonly id: string;
   /** "durable": with MIGRATE, and a copy of each batch. */
   readonly engine: 'migrate' | 'durable' | 'atomic';
@@ -37,7 +37,7 @@ export interface Leg {
   readonly target: Witness;
   readonly sourceReplicas: readonly NodeRef[];
   readonly targetReplicas: readonly Witness[];
-  /** The leg was judged after a failure. `target` is the master since then, which had all its remaining keys at that reading. */
+  /** The attempt was judged after a failure. `target` is the master since then, which had all its remaining keys at that reading. */
   readonly isContinued?: boolean | undefined;
   /** Of a roll-back: its target owns the slots, and its source imports them. */
   readonly isReturn?: boolean | undefined;
@@ -55,7 +55,7 @@ export interface Holding extends NodeRef, Reading {
 }
 
 /**
- * The offsets are those of the leg's target. They are set only if the journal lacks the names of sent keys: after an atomic
+ * The offsets are those of the attempt's target. They are set only if the journal lacks the names of sent keys: after an atomic
  * migration, and for names that it has dropped.
  */
 export interface SlotEvidence {
@@ -84,7 +84,7 @@ export interface Batch {
   readonly legId: string;
   readonly slot: number;
   readonly database: number;
-  /** How many keys of its leg come before it. */
+  /** How many keys of its attempt come before it. */
   readonly position: number;
   readonly keys: readonly JournalKey[];
   /** The target has acknowledged all its keys. */
@@ -113,8 +113,8 @@ export type Found =
   | 'unseen';
 
 /** An atomic migration whose end has not been judged yet. */
-export interface HandOver extends Pick<Leg, 'source' | 'sourceReplicas'> {
-  /** As both servers list it. Until the reply that tells it has come, that of its leg. */
+export interface HandOver extends Pick<MoveAttempt, 'source' | 'sourceReplicas'> {
+  /** As both servers list it. Until the reply that tells it has come, that of its attempt. */
   readonly id: string;
   /** Set until then. It stands for the latest migration of these slots. */
   readonly isUnanswered?: boolean | undefined;
@@ -136,9 +136,10 @@ export interface Damage extends FailureReport {
   readonly hint: string;
 }
 
+/** The files call an attempt "leg". */
 export type EvidenceRecord =
-  /** Replaces an earlier record of this leg. */
-  | { readonly type: 'leg'; readonly leg: Leg }
+  /** Replaces an earlier record of this attempt. */
+  | { readonly type: 'leg'; readonly leg: MoveAttempt }
   /** Replaces earlier records of these masters. */
   | { readonly type: 'holdings'; readonly holdings: readonly Holding[] }
   /** Replaces earlier records of these slots. */
@@ -152,9 +153,9 @@ export type EvidenceRecord =
   /** Replaces an earlier record of this migration. */
   | { readonly type: 'hand-over'; readonly handOver: HandOver }
   | { readonly type: 'hand-over-ended'; readonly id: string }
-  /** The keys of the leg before this position must not be put back again. */
+  /** The keys of the attempt before this position must not be put back again. */
   | { readonly type: 'put-back'; readonly legId: string; readonly position: number }
-  /** The keys of the leg are accounted for, and as safe as any others. */
+  /** The keys of the attempt are accounted for, and as safe as any others. */
   | { readonly type: 'ended'; readonly legId: string }
   /** The same for slots. Only trib 0.4 wrote this. */
   | { readonly type: 'settled'; readonly slots: readonly SlotRange[] }
@@ -209,7 +210,7 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
     ),
     file: v.optional(text),
   });
-  const leg = v.pipe(
+  const attempt = v.pipe(
     v.object({
       id: text,
       engine: v.picklist(['migrate', 'durable', 'atomic']),
@@ -236,7 +237,7 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
     ...{ isInDoubt: v.optional(flag), isUnanswered: v.optional(flag) },
   });
   return v.variant('type', [
-    v.object({ type: v.literal('leg'), leg }),
+    v.object({ type: v.literal('leg'), leg: attempt }),
     v.object({ type: v.literal('holdings'), holdings: v.array(holdingSchema()) }),
     v.object({ type: v.literal('slots'), legId: text, slots: v.array(slot) }),
     v.object({ type: v.literal('unclaimed'), slots }),
@@ -252,7 +253,7 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
   ]);
 }
 
-export function legsIn(records: readonly EvidenceRecord[]): Leg[] {
+export function attemptsIn(records: readonly EvidenceRecord[]): MoveAttempt[] {
   return records.flatMap((record) => (record.type === 'leg' ? record.leg : []));
 }
 
@@ -273,6 +274,6 @@ export function handOversIn(records: readonly EvidenceRecord[]): HandOver[] {
 }
 
 /** The members of both shards. */
-export function membersOf({ source, target, sourceReplicas, targetReplicas }: Leg): NodeRef[] {
+export function membersOf({ source, target, sourceReplicas, targetReplicas }: MoveAttempt): NodeRef[] {
   return [source, target, ...sourceReplicas, ...targetReplicas];
 }

@@ -1,15 +1,23 @@
 /** What the records of a journal say, when read in their order. Pure. */
 
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Damage, EvidenceRecord, HandOver, Holding, Leftover, Leg, SlotEvidence } from './records.ts';
+import type {
+  Damage,
+  EvidenceRecord,
+  HandOver,
+  Holding,
+  Leftover,
+  MoveAttempt,
+  SlotEvidence,
+} from './records.ts';
 
 export interface Entry extends SlotEvidence {
   readonly legId: string;
 }
 
-/** What the records say of one leg. */
-interface LegState {
-  leg: Leg;
+/** What the records say of one attempt. */
+interface AttemptState {
+  attempt: MoveAttempt;
   readonly slots: SlotSet;
   readonly unclaimed: SlotSet;
   /** See the record "put-back". */
@@ -18,7 +26,7 @@ interface LegState {
 }
 
 export class JournalState {
-  readonly #legs = new Map<string, LegState>();
+  readonly #attempts = new Map<string, AttemptState>();
   readonly #entries = new Map<number, Entry>();
   readonly #holdings = new Map<string, Holding>();
   readonly #handOvers = new Map<string, HandOver>();
@@ -37,20 +45,20 @@ export class JournalState {
   }
 
   /** Those that have not ended, oldest first. */
-  get legs(): Leg[] {
-    return [...this.#legs.values()].flatMap(({ leg, isEnded }) => (isEnded ? [] : leg));
+  get attempts(): MoveAttempt[] {
+    return [...this.#attempts.values()].flatMap(({ attempt, isEnded }) => (isEnded ? [] : attempt));
   }
 
-  get allLegs(): Leg[] {
-    return Array.from(this.#legs.values(), ({ leg }) => leg);
+  get allAttempts(): MoveAttempt[] {
+    return Array.from(this.#attempts.values(), ({ attempt }) => attempt);
   }
 
-  protected hasLeg(id: string): boolean {
-    return this.#legs.has(id);
+  protected hasAttempt(id: string): boolean {
+    return this.#attempts.has(id);
   }
 
-  protected get legCount(): number {
-    return this.#legs.size;
+  protected get attemptCount(): number {
+    return this.#attempts.size;
   }
 
   get holdings(): Holding[] {
@@ -61,17 +69,17 @@ export class JournalState {
     return [...this.#handOvers.values()];
   }
 
-  /** Each leg with its slots. */
-  get journaled(): { readonly leg: Leg; readonly slots: SlotSet }[] {
-    return this.legs.map((leg) => ({ leg, slots: this.stateOf(leg).slots }));
+  /** Each attempt with its slots. */
+  get journaled(): { readonly attempt: MoveAttempt; readonly slots: SlotSet }[] {
+    return this.attempts.map((attempt) => ({ attempt, slots: this.stateOf(attempt).slots }));
   }
 
-  legsOf(slots: SlotSet): Leg[] {
-    return this.legs.filter((leg) => this.stateOf(leg).slots.within(slots.ranges()).size > 0);
+  attemptsOf(slots: SlotSet): MoveAttempt[] {
+    return this.attempts.filter((attempt) => this.stateOf(attempt).slots.within(slots.ranges()).size > 0);
   }
 
-  stateOf({ id }: Pick<Leg, 'id'>): Readonly<LegState> {
-    return this.#legs.get(id) as LegState;
+  stateOf({ id }: Pick<MoveAttempt, 'id'>): Readonly<AttemptState> {
+    return this.#attempts.get(id) as AttemptState;
   }
 
   get(slot: number): Entry | undefined {
@@ -89,12 +97,12 @@ export class JournalState {
   /** The slots that have moved to this master, or were about to, in the order of their moves. */
   sentTo(id: string): Entry[] {
     return [...this.#entries.values()].filter(
-      ({ legId }) => this.stateOf({ id: legId }).leg.target.id === id,
+      ({ legId }) => this.stateOf({ id: legId }).attempt.target.id === id,
     );
   }
 
-  /** The slots with keys that the leg has sent without recording their names. */
-  unnamedOf({ id }: Leg): Entry[] {
+  /** The slots with keys that the attempt has sent without recording their names. */
+  unnamedOf({ id }: MoveAttempt): Entry[] {
     return [...this.#entries.values()].filter(
       ({ legId, fromOffset }) => legId === id && fromOffset !== undefined,
     );
@@ -103,9 +111,9 @@ export class JournalState {
   protected apply(record: EvidenceRecord): void {
     switch (record.type) {
       case 'leg': {
-        const slots = this.#legs.get(record.leg.id)?.slots ?? new SlotSet();
-        this.#legs.set(record.leg.id, {
-          leg: record.leg,
+        const slots = this.#attempts.get(record.leg.id)?.slots ?? new SlotSet();
+        this.#attempts.set(record.leg.id, {
+          attempt: record.leg,
           slots,
           unclaimed: new SlotSet(),
           position: 0,
@@ -120,7 +128,8 @@ export class JournalState {
         this.#applySlots(record.legId, record.slots);
         break;
       case 'unclaimed':
-        for (const { slots, unclaimed } of this.#legs.values()) unclaimed.addAll(slots.within(record.slots));
+        for (const { slots, unclaimed } of this.#attempts.values())
+          unclaimed.addAll(slots.within(record.slots));
         break;
       case 'leftovers':
         this.#leftovers.set(record.slot, record.keys);
@@ -132,10 +141,10 @@ export class JournalState {
         this.#handOvers.delete(record.id);
         break;
       case 'put-back':
-        Object.assign(this.#legs.get(record.legId) ?? {}, { position: record.position });
+        Object.assign(this.#attempts.get(record.legId) ?? {}, { position: record.position });
         break;
       case 'ended':
-        Object.assign(this.#legs.get(record.legId) ?? {}, { isEnded: true });
+        Object.assign(this.#attempts.get(record.legId) ?? {}, { isEnded: true });
         break;
       case 'settled':
         for (const slot of SlotSet.fromRanges(record.slots)) this.#entries.delete(slot);
@@ -149,7 +158,7 @@ export class JournalState {
   }
 
   #applySlots(legId: string, entries: readonly SlotEvidence[]): void {
-    const state = this.#legs.get(legId);
+    const state = this.#attempts.get(legId);
     for (const entry of state === undefined ? [] : entries) {
       state?.slots.add(entry.slot);
       this.#entries.set(entry.slot, { ...entry, legId });

@@ -17,7 +17,7 @@ import { replicateSlots } from '../actions.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged, type Running } from '../ends.ts';
 import type { BatchRecord, Begun, Contents, KeyCopy } from '../journal/batches.ts';
-import type { Leg } from '../journal/records.ts';
+import type { MoveAttempt } from '../journal/records.ts';
 import { saveTarget } from '../recovery/save-target.ts';
 import type { BatchKeeper, SendBatches, SentBatches } from './drain-ends.ts';
 
@@ -30,7 +30,7 @@ const places = 64;
 
 export class BatchLog implements BatchKeeper {
   readonly #ends: Running;
-  readonly #leg: Leg;
+  readonly #attempt: MoveAttempt;
   readonly #context: MoveContext;
   readonly #turns = new Semaphore(places);
   /** The slots with recorded batches, and the offset of the target before the first. */
@@ -38,9 +38,9 @@ export class BatchLog implements BatchKeeper {
   #batches = 0;
   #isClosed = false;
 
-  constructor(ends: Running, leg: Leg, context: MoveContext) {
+  constructor(ends: Running, attempt: MoveAttempt, context: MoveContext) {
     this.#ends = ends;
-    this.#leg = leg;
+    this.#attempt = attempt;
     this.#context = context;
   }
 
@@ -48,7 +48,9 @@ export class BatchLog implements BatchKeeper {
     const isFull = (): boolean => this.#store.bytes >= this.#maxBytes;
     if (isFull()) await this.#turns.run(async () => isFull() && this.#checkpoint(), places);
     return this.#turns.run(() =>
-      this.#leg.engine === 'durable' ? this.#withCopies(batches, migrate) : this.#withNames(batches, migrate),
+      this.#attempt.engine === 'durable'
+        ? this.#withCopies(batches, migrate)
+        : this.#withNames(batches, migrate),
     );
   }
 
@@ -63,11 +65,11 @@ export class BatchLog implements BatchKeeper {
   }
 
   get #store() {
-    return this.#context.evidence.batchesOf(this.#leg);
+    return this.#context.evidence.batchesOf(this.#attempt);
   }
 
   get #maxBytes(): number {
-    if (this.#leg.engine === 'durable') return this.#context.maxCopyBytes ?? maxCopyBytes;
+    if (this.#attempt.engine === 'durable') return this.#context.maxCopyBytes ?? maxCopyBytes;
     return maxNameBytes[this.#store.path === undefined ? 'inMemory' : 'onDisk'];
   }
 
@@ -106,7 +108,7 @@ export class BatchLog implements BatchKeeper {
   #begin({ slot, database, keys }: SlotKeys): Begun {
     const { evidence } = this.#context;
     // It was empty when the move began.
-    if (evidence.get(slot) === undefined) evidence.record(this.#leg, [{ slot, keys: keys.length }]);
+    if (evidence.get(slot) === undefined) evidence.record(this.#attempt, [{ slot, keys: keys.length }]);
     return { id: this.#batches++, slot, database };
   }
 
@@ -157,18 +159,18 @@ export class BatchLog implements BatchKeeper {
       this.#store.append({ atMs: clock.nowMs(), ...record });
     } catch (error) {
       evidence.fail(error);
-      evidence.dropBatches(this.#leg, this.#slots, undefined);
+      evidence.dropBatches(this.#attempt, this.#slots, undefined);
     }
   }
 
   async #checkpoint(): Promise<void> {
     const { target } = this.#ends;
-    const isDurable = this.#leg.engine === 'durable';
+    const isDurable = this.#attempt.engine === 'durable';
     if (isDurable && (await saveTarget(target, this.#context)) === 'interrupted') return;
     const offset = await replicateSlots(this.#ends, [], this.#context);
-    if (!isIntact(this.#leg.target, await target.info()))
+    if (!isIntact(this.#attempt.target, await target.info()))
       throw new EndChanged(`${formatAddress(target.address)} has failed over.`);
-    this.#context.evidence.dropBatches(this.#leg, isDurable ? new Map() : this.#slots, offset);
+    this.#context.evidence.dropBatches(this.#attempt, isDurable ? new Map() : this.#slots, offset);
     this.#slots.clear();
   }
 

@@ -54,7 +54,7 @@ export async function moveWithMigrate(
   try {
     if (decoy !== undefined && states.has(decoy.slot)) await ready;
     const isDurable = context.moveOptions.durable === true;
-    const [{ leg, counts, onTarget }, guard] = await Promise.all([
+    const [{ attempt, counts, onTarget }, guard] = await Promise.all([
       countAndRecord(ends, isDurable ? 'durable' : 'migrate', states, context),
       SizeGuard.of(ends, context),
       lookAtTraffic(ends, context),
@@ -73,9 +73,9 @@ export async function moveWithMigrate(
           ? oldCopiesWarning(ends.target.address, revealed)
           : hiddenKeysWarning(ends.source.address, revealed),
       );
-    log = new BatchLog(ends, leg, context);
+    log = new BatchLog(ends, attempt, context);
     // A source that has neither restarted nor failed over has served its own copies ever since.
-    const { runId, replicationId } = leg.source;
+    const { runId, replicationId } = attempt.source;
     const fresh = getOrAdd(context.evidence.newToTarget, `${runId} ${replicationId}`, () => new SlotSet());
     for (const slot of states.keys()) if (!onTarget.has(slot)) fresh.add(slot);
     const isNewToTarget = (slot: number): boolean => fresh.has(slot);
@@ -147,7 +147,7 @@ async function moveInOrder(
   // If any slot was moved, the last one is moved too, even after an interruption.
   if (last !== undefined) await drive([last], 'last', released.length > 0);
   await verifyReleased(ends, released, context);
-  if (stuck.length > 0) throw whyStuck(ends, stuck, context.evidence.allLegs);
+  if (stuck.length > 0) throw whyStuck(ends, stuck, context.evidence.allAttempts);
 }
 
 /** A late packet can take a slot back from the target, which deletes its keys. And the source may have one open again. */

@@ -22,7 +22,7 @@ import {
   stuckBecause,
 } from '../../transfer/stuck-slot.ts';
 import type { Ends } from '../ends.ts';
-import type { Leg } from '../journal/records.ts';
+import type { MoveAttempt } from '../journal/records.ts';
 
 const chooseCopies =
   'Delete the wrong copies, or move the slots again with --replace to keep the values of the source.';
@@ -31,9 +31,13 @@ const afterFailover =
   'After a failover or a restart, the source may have old copies of these keys, or clients may have created them anew there. --replace would destroy the contents on the target: compare the two copies of each key, merge them if need be, and keep one. If a client has deleted one by then, the other is back.';
 
 /** The error for slots that stay open. Differing keys are reported before others. */
-export function whyStuck(ends: Ends, stuck: readonly StuckSlot[], legs: readonly Leg[]): TribError {
+export function whyStuck(
+  ends: Ends,
+  stuck: readonly StuckSlot[],
+  attempts: readonly MoveAttempt[],
+): TribError {
   const [differing, large] = [stuckBecause(stuck, 'differs'), stuckBecause(stuck, 'too large')];
-  if (differing.length > 0) return keysDiffer(ends, differing, legs);
+  if (differing.length > 0) return keysDiffer(ends, differing, attempts);
   const { source, step } = ends;
   if (large.length > 0)
     return keysTooLarge(source.address, large, `${stayOpen(large)} ${raiseTimeout}, then move again.`);
@@ -48,12 +52,16 @@ export function whyStuck(ends: Ends, stuck: readonly StuckSlot[], legs: readonly
 function keysDiffer(
   { step, source, sourceInfo, target, targetForSource }: Ends,
   stuck: readonly SlotKeys[],
-  legs: readonly Leg[],
+  attempts: readonly MoveAttempt[],
 ): KeysDiffer {
-  const isRestarted = legs.some((leg) => leg.source.id === source.id && hasRestarted(leg.source, sourceInfo));
+  const isRestarted = attempts.some(
+    (attempt) => attempt.source.id === source.id && hasRestarted(attempt.source, sourceInfo),
+  );
   // Without a journal, only its replication history shows that the source has replaced another master.
   const isSuccessor = step.formerIds !== undefined || cutOf(sourceInfo) !== undefined;
-  const hasFailedInReturn = legs.some((leg) => leg.isReturn === true && leg.isContinued === true);
+  const hasFailedInReturn = attempts.some(
+    (attempt) => attempt.isReturn === true && attempt.isContinued === true,
+  );
   const mayReplace = !isSuccessor && !isRestarted && !hasFailedInReturn;
   const database = String(stuck[0]?.database ?? 0);
   const onSource = (...words: string[]): string =>

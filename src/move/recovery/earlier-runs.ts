@@ -21,15 +21,15 @@ import type { LeftEvidence } from '../journal/folder.ts';
 import { isEndedByAnother, isOfPlan, readEvidence, slotsOf } from '../journal/left.ts';
 import { blockedByUnfinished, folderOf, leftEvidence, unfinishedMove } from '../journal/open.ts';
 import {
+  attemptsIn,
   handOversIn,
   holdingsIn,
   type Leftover,
-  type Leg,
-  legsIn,
+  type MoveAttempt,
   type Witness,
 } from '../journal/records.ts';
 import { examine } from '../verdict/examine.ts';
-import { byShards, failedLegs, mastersOf } from '../verdict/observe-target.ts';
+import { byShards, failedAttempts, mastersOf } from '../verdict/observe-target.ts';
 import { Scene } from '../verdict/scene.ts';
 import { undoneElectionOf } from '../verdict/undone-elections.ts';
 import { findOldCopies, oldCopiesLeft } from './old-copies.ts';
@@ -62,7 +62,7 @@ export async function inheritEvidence(
     ...(context.earlierTargets ?? []),
     ...others
       .filter((one) => superseded.includes(one) || emptiesSource(plan, one, topology))
-      .flatMap(({ records }) => legsIn(records).map(({ target }) => target))
+      .flatMap(({ records }) => attemptsIn(records).map(({ target }) => target))
       .filter(({ id }) => nodeById(topology, id)?.role === 'master'),
   );
   // These would take the keys that return for old copies.
@@ -80,7 +80,7 @@ function asPlanned(found: readonly LeftEvidence[], planned: readonly LeftEvidenc
 /** The files of a source may have the only copy of keys that were not saved. */
 function emptiesSource(plan: Plan, { records }: LeftEvidence, topology: Topology): boolean {
   const ids = erasedBy(plan, topology);
-  return legsIn(records).some(({ source }) => ids.includes(source.id));
+  return attemptsIn(records).some(({ source }) => ids.includes(source.id));
 }
 
 /** The keys that broken MIGRATE commands may have left on both masters, by slot. */
@@ -110,7 +110,7 @@ export function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology)
     leftoversOf(left).every(([slot]) => slotsOfPlan(plan).has(slot)) &&
     left.records.every(({ type }) => type !== 'damage' && type !== 'unclaimed') &&
     holdingsIn(left.records).every((holding) => undoneElectionOf(holding, topology) === undefined) &&
-    legsIn(left.records).every(({ source, target }) => stands(source) && stands(target))
+    attemptsIn(left.records).every(({ source, target }) => stands(source) && stands(target))
   );
 }
 
@@ -189,15 +189,16 @@ export async function recoverySteps(
   const evidence = await readEvidence(folder, left);
   const { pool, clock } = context;
   const [putBacks, doubtful]: [PutBack[], SlotRange[]] = [[], [...spared]];
-  const slotsIn = (legs: readonly Leg[]) => legs.flatMap((leg) => evidence.stateOf(leg).slots.ranges());
-  for (const legs of byShards(await failedLegs(evidence.legs, { evidence, pool }))) {
-    const masters = mastersOf(legs[0], topology, pool);
+  const slotsIn = (attempts: readonly MoveAttempt[]) =>
+    attempts.flatMap((attempt) => evidence.stateOf(attempt).slots.ranges());
+  for (const attempts of byShards(await failedAttempts(evidence.attempts, { evidence, pool }))) {
+    const masters = mastersOf(attempts[0], topology, pool);
     if (masters === undefined) {
-      doubtful.push(...slotsIn(legs));
+      doubtful.push(...slotsIn(attempts));
       continue;
     }
     const scenes = await Promise.all(
-      legs.map((leg) => Scene.of(leg, masters, { ...context, isPreview: true })),
+      attempts.map((attempt) => Scene.of(attempt, masters, { ...context, isPreview: true })),
     );
     const fates = await examine(scenes, evidence).catch(evidence.unreadable);
     doubtful.push(...fates.slots.ranges());
@@ -207,7 +208,7 @@ export async function recoverySteps(
     const node = masters.step[masters.isGone === true ? 'source' : 'target'];
     const ageMs = Math.max(0, Math.round(clock.nowMs() - oldestMs));
     if (copies.keys > 0)
-      putBacks.push({ kind: 'put-back', node: node, legIds: legs.map(({ id }) => id), ...copies, ageMs });
+      putBacks.push({ kind: 'put-back', node: node, legIds: attempts.map(({ id }) => id), ...copies, ageMs });
   }
   return { putBacks, deletions: await findOldCopies(evidence, doubtful, topology, pool), ...keys };
 }

@@ -35,10 +35,11 @@ export async function warnOfOldCopies(
   open: readonly number[],
   context: MoveContext,
 ): Promise<void> {
-  const leg = context.evidence
-    .legsOf(new SlotSet(open))
+  const attempt = context.evidence
+    .attemptsOf(new SlotSet(open))
     .findLast((one) => idsOf([one.source, ...one.sourceReplicas]).includes(source.id));
-  if (leg === undefined || keepsAllWrites(await askChange(leg.source, source, sourceInfo, context))) return;
+  if (attempt === undefined || keepsAllWrites(await askChange(attempt.source, source, sourceInfo, context)))
+    return;
   context.emit(oldCopiesWarning(source.address, open));
 }
 

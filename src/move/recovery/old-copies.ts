@@ -27,7 +27,7 @@ import { sendAll } from '../../transfer/slot-commands.ts';
 import type { MoveContext } from '../context.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { EvidenceFolder } from '../journal/folder.ts';
-import type { Leg } from '../journal/records.ts';
+import type { MoveAttempt } from '../journal/records.ts';
 import { deleteImported } from '../migrate/settle-copies.ts';
 import { setSlots, setStable } from '../protocol.ts';
 import { byShards, mastersOf } from '../verdict/observe-target.ts';
@@ -47,20 +47,23 @@ function settledOf(slots: Iterable<number>, holder: Slots, owner: Slots): number
 
 /**
  * True if a key that the target lacks can only have been deleted by a client. After a failure of the target, or a MIGRATE from it,
- * a key on the source may be the only one. This run has watched its own legs.
+ * a key on the source may be the only one. This run has watched its own attempts.
  */
-function hasKeptAll(leg: Leg, info: InfoFields | undefined, evidence: Evidence): boolean {
-  if (info === undefined || !isIntact(leg.target, info)) return false;
-  const sent = leg.target.transfers?.sent ?? (leg.isContinued === true ? undefined : 0);
-  return evidence.isOwn(leg) || transfersOf(info).sent === sent;
+function hasKeptAll(attempt: MoveAttempt, info: InfoFields | undefined, evidence: Evidence): boolean {
+  if (info === undefined || !isIntact(attempt.target, info)) return false;
+  const sent = attempt.target.transfers?.sent ?? (attempt.isContinued === true ? undefined : 0);
+  return evidence.isOwn(attempt) || transfersOf(info).sent === sent;
 }
 
 /** Lets a later run see that the targets have sent no keys since this one, whose own commands count too. */
 export async function recordTransfers(evidence: Evidence, pool: ClientPool): Promise<void> {
-  for (const leg of evidence.legs.filter((one) => evidence.isOwn(one))) {
-    const info = await askInfo(pool.at(leg.target));
-    if (info !== undefined && isIntact(leg.target, info))
-      evidence.add({ type: 'leg', leg: { ...leg, target: { ...leg.target, transfers: transfersOf(info) } } });
+  for (const attempt of evidence.attempts.filter((one) => evidence.isOwn(one))) {
+    const info = await askInfo(pool.at(attempt.target));
+    if (info !== undefined && isIntact(attempt.target, info))
+      evidence.add({
+        type: 'leg',
+        leg: { ...attempt, target: { ...attempt.target, transfers: transfersOf(info) } },
+      });
   }
 }
 
@@ -77,8 +80,8 @@ export async function findOldCopies(
   const doubtful = [...evidence.reported, ...evidence.damage, ...(migrationsIn(topology) ?? [])];
   const free = SlotSet.fromRanges([...spared, ...doubtful.flatMap(({ slots }) => slots)]).complement();
   const steps: DeleteOldCopies[] = [];
-  for (const legs of byShards(evidence.allLegs)) {
-    const { source, target } = mastersOf(legs[0], topology, pool)?.step ?? {};
+  for (const attempts of byShards(evidence.allAttempts)) {
+    const { source, target } = mastersOf(attempts[0], topology, pool)?.step ?? {};
     const [holder, owner] = [source, target].map((node) => node && nodeById(topology, node.id));
     if (
       !source ||
@@ -88,10 +91,10 @@ export async function findOldCopies(
       owner?.view === undefined
     )
       continue;
-    const ofEarlierSource = legs.filter((leg) => !isSameRun(leg.source, holder.view));
+    const ofEarlierSource = attempts.filter((attempt) => !isSameRun(attempt.source, holder.view));
     const info = ofEarlierSource.length > 0 ? await askInfo(pool.at(target)) : undefined;
-    const earlier = ofEarlierSource.filter((leg) => hasKeptAll(leg, info, evidence));
-    const moved = free.within(earlier.flatMap((leg) => evidence.stateOf(leg).slots.ranges()));
+    const earlier = ofEarlierSource.filter((attempt) => hasKeptAll(attempt, info, evidence));
+    const moved = free.within(earlier.flatMap((attempt) => evidence.stateOf(attempt).slots.ranges()));
     const slots = settledOf(moved, holder, owner);
     if (slots.length === 0) continue;
     const counts = await countKeysBySlot(pool.at(source), slots);

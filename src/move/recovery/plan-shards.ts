@@ -32,8 +32,10 @@ function formerSourceSteps({ steps }: Plan, topology: Topology): Step[] {
   return stepsOf(steps, 'move-slots').flatMap(({ source, target, slots }) => {
     const former = nodeById(topology, source.id);
     if (former?.role !== 'master' || former.slotCount > 0) return [];
-    const heirs = mastersOf(topology).filter((node) => node.id !== target.id && isPromotedOver(node, former));
-    const inherited = SlotSet.fromRanges(heirs.flatMap((node) => node.slots)).within(slots);
+    const promoted = mastersOf(topology).filter(
+      (node) => node.id !== target.id && isPromotedOver(node, former),
+    );
+    const inherited = SlotSet.fromRanges(promoted.flatMap((node) => node.slots)).within(slots);
     return closeSteps(former, 'migrating', inherited);
   });
 }

@@ -10,7 +10,7 @@ import { commandStats } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { askInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot, keysIn, listKeys } from '../../survey/slot-keys.ts';
-import type { Leg } from '../journal/records.ts';
+import type { MoveAttempt } from '../journal/records.ts';
 
 const keysAtOnce = 1000;
 
@@ -22,7 +22,7 @@ export interface Master {
 }
 
 export interface Journaled {
-  readonly leg: Leg;
+  readonly attempt: MoveAttempt;
   readonly slots: SlotSet;
 }
 
@@ -38,7 +38,7 @@ export async function findPossibleCopies(
   const served = SlotSet.fromRanges(owner.own.slots);
   for (const { slot } of owner.own.migrating) served.delete(slot);
   for (const slot of SlotSet.fromRanges(holder.own.slots)) served.delete(slot);
-  const watched = journal.filter(({ leg }) => isWatched(holder, leg) && !isOfTarget(owner, leg));
+  const watched = journal.filter(({ attempt }) => isWatched(holder, attempt) && !isOfTarget(owner, attempt));
   const unknown = [...slots].filter(
     (slot) => served.has(slot) && !watched.some((one) => one.slots.has(slot)),
   );
@@ -66,20 +66,22 @@ async function askArrivals(client: NodeClient): Promise<number> {
   return info === undefined ? 0 : transfersOf(info).received + (commandStats(info).get('asking')?.calls ?? 0);
 }
 
-/** True if the leg has begun with this process of the holder, so that its keys of those slots are from that move. */
-function isWatched({ own, info }: Master, leg: Leg): boolean {
+/** True if the attempt has begun with this process of the holder, so that its keys of those slots are from that move. */
+function isWatched({ own, info }: Master, attempt: MoveAttempt): boolean {
   const witnesses =
-    leg.isReturn === true
-      ? [leg.source]
-      : leg.isContinued === true
+    attempt.isReturn === true
+      ? [attempt.source]
+      : attempt.isContinued === true
         ? []
-        : [leg.target, ...leg.targetReplicas];
+        : [attempt.target, ...attempt.targetReplicas];
   return witnesses.some((node) => node.id === own.id && isSameRun(node, info));
 }
 
 /** Then the shard of the target has split, and the holder has replicated its keys from their owner. */
-function isOfTarget({ own }: Master, leg: Leg): boolean {
-  return leg.isReturn !== true && [leg.target, ...leg.targetReplicas].some(({ id }) => id === own.id);
+function isOfTarget({ own }: Master, attempt: MoveAttempt): boolean {
+  return (
+    attempt.isReturn !== true && [attempt.target, ...attempt.targetReplicas].some(({ id }) => id === own.id)
+  );
 }
 
 async function countShared(

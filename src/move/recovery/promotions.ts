@@ -42,7 +42,7 @@ import { reclaimSlots } from './reclaim.ts';
 
 const pauseMs = 50;
 const answering = { timeoutMs: 500 };
-/** After the mark of a failure, an election takes about a second. */
+/** After the FAIL flag, an election takes about a second. */
 const electedWithinMs = 5000;
 const defaultPingSeconds = 10;
 

@@ -31,7 +31,7 @@ export async function reclaimSlots(
   if (slots.length === 0) return;
   const { evidence } = context;
   evidence.markSent(slots);
-  if (evidence.legs.length > 0)
+  if (evidence.attempts.length > 0)
     evidence.add({ type: 'unclaimed', slots: rangesOf(slots.toSorted((a, b) => a - b)) });
   const take = () => sendAll(target, commandsOf('reclaim', step, slots).commands);
   await takeGivenUp(step.target, slots, take, context);
@@ -59,12 +59,12 @@ export async function refuseBesideOnlyCopy(
     const claimed = [...given.within(own?.slots ?? [])];
     const keys = claimed.length === 0 ? 0 : sumOf(await countKeys(former, claimed));
     if (keys === 0) continue;
-    const [name, heir] = [formatAddress(former.address), nameOfRef(step.target)];
+    const [name, promoted] = [formatAddress(former.address), nameOfRef(step.target)];
     throw new TribError(
       'unsafe',
-      `${name} was replaced by ${heir}, but has taken ${nameSlots(claimed)}, and has the only copy of their ${counted(keys, 'key')}.`,
+      `${name} was replaced by ${promoted}, but has taken ${nameSlots(claimed)}, and has the only copy of their ${counted(keys, 'key')}.`,
       {
-        hint: `Do not stop that server. Once it reaches the other nodes, this moves the keys to ${heir}: ${advice`trib resume ${heir}`}`,
+        hint: `Do not stop that server. Once it reaches the other nodes, this moves the keys to ${promoted}: ${advice`trib resume ${promoted}`}`,
       },
     );
   }

@@ -93,7 +93,10 @@ export async function recover(
     await outrank(ends, views, context);
   // The failure may also have cost keys of earlier steps. So may one of another target, while no run was watching.
   const { evidence } = context;
-  if (failedIn(ends, evidence.legs, context).length > 0 || evidence.legs.some((leg) => !evidence.isOwn(leg)))
+  if (
+    failedIn(ends, evidence.attempts, context).length > 0 ||
+    evidence.attempts.some((attempt) => !evidence.isOwn(attempt))
+  )
     await reviewTargets(context, 'finished');
   if (doubtful.length > 0) {
     const { code, message, hint } = oldCopiesInDoubt(target.address, source.address, doubtful);

@@ -13,10 +13,10 @@ import type { InfoFields } from '../../protocol/text/info.ts';
 import type { MoveContext } from '../context.ts';
 import type { Ends } from '../ends.ts';
 import { EndChanged } from '../ends.ts';
+import type { Masters } from '../journal/attempt.ts';
+import { beginAttempt } from '../journal/attempt.ts';
 import type { Evidence } from '../journal/evidence.ts';
-import type { Masters } from '../journal/leg.ts';
-import { beginLeg } from '../journal/leg.ts';
-import type { HandOver, Leg } from '../journal/records.ts';
+import type { HandOver, MoveAttempt } from '../journal/records.ts';
 import type { SlotState } from '../protocol.ts';
 import { isTaken } from '../protocol.ts';
 import { assess } from '../verdict/assess.ts';
@@ -26,8 +26,8 @@ import { observeMigration } from '../verdict/observe-migration.ts';
 import { observeOwners } from '../verdict/observe-owners.ts';
 import {
   byShards,
+  failedAttempts,
   failedIn,
-  failedLegs,
   isCutOff,
   lacksCopies,
   mastersOf,
@@ -44,32 +44,35 @@ export function recordVerdicts(evidence: Evidence, verdicts: readonly Verdict[])
   for (const verdict of verdicts) evidence.add({ type: 'damage', damage: inWords(verdict) });
 }
 
-/** Servers hide or refuse the keys of slots in these states. Their legs wait until the move continues. */
+/** Servers hide or refuse the keys of slots in these states. Their attempts wait until the move continues. */
 const isVisible = (state: SlotState): boolean => state !== 'half-open' && state !== 'unclaimed';
 
 /** For a move that is about to continue, or has ended. Clients are waiting, so this asks no other node. Throws a TribError. */
 export async function reviewSlots(ends: Ends, slots: SlotSet, context: MoveContext): Promise<void> {
-  const legs = failedIn(ends, context.evidence.legsOf(slots), context);
-  if (legs.length > 0) await reviewTarget(legs, ends, () => true, context);
+  const attempts = failedIn(ends, context.evidence.attemptsOf(slots), context);
+  if (attempts.length > 0) await reviewTarget(attempts, ends, () => true, context);
 }
 
-/** For all legs, or for those whose slots have all changed their owner. Returns those that cannot be judged yet. Throws a TribError. */
-export async function reviewTargets(context: MoveContext, which: 'all' | 'finished' = 'all'): Promise<Leg[]> {
+/** For all attempts, or for those whose slots have all changed their owner. Returns those that cannot be judged yet. Throws a TribError. */
+export async function reviewTargets(
+  context: MoveContext,
+  which: 'all' | 'finished' = 'all',
+): Promise<MoveAttempt[]> {
   const { evidence, failovers } = context;
   const isReady = (state: SlotState): boolean => isVisible(state) && (which === 'all' || isTaken(state));
-  const failed = await failedLegs(evidence.legs, context);
-  for (const legs of byShards(failed)) {
-    const [{ source, target }] = legs;
+  const failed = await failedAttempts(evidence.attempts, context);
+  for (const attempts of byShards(failed)) {
+    const [{ source, target }] = attempts;
     const topology = await failovers.surveyFor({ kind: 'move-slots', source, target, slots: [] }, context);
-    const masters = mastersOf(legs[0], topology, context.pool);
-    if (masters !== undefined) await reviewTarget(legs, masters, isReady, context);
+    const masters = mastersOf(attempts[0], topology, context.pool);
+    if (masters !== undefined) await reviewTarget(attempts, masters, isReady, context);
   }
-  return failed.filter((leg) => isOpen(leg, context));
+  return failed.filter((attempt) => isOpen(attempt, context));
 }
 
 /** For a run that a refused login has stopped. A restart erases the users that were in no file. */
 export async function warnOfUnjudged(context: MoveContext): Promise<void> {
-  for (const [{ source, target }] of byShards(await failedLegs(context.evidence.legs, context)))
+  for (const [{ source, target }] of byShards(await failedAttempts(context.evidence.attempts, context)))
     context.emit(
       warning(
         `trib cannot check the keys that ${nameOfRef(target)} has received. If it has restarted, some may be lost: copy the RDB or append only file of ${nameOfRef(source)} now. trib resume checks them.`,
@@ -78,12 +81,12 @@ export async function warnOfUnjudged(context: MoveContext): Promise<void> {
 }
 
 /** False once it was judged. */
-function isOpen(leg: Leg, { evidence }: MoveContext): boolean {
-  return evidence.legs.includes(leg) && !evidence.unresolved.has(leg.id);
+function isOpen(attempt: MoveAttempt, { evidence }: MoveContext): boolean {
+  return evidence.attempts.includes(attempt) && !evidence.unresolved.has(attempt.id);
 }
 
 function reviewTarget(
-  given: readonly Leg[],
+  given: readonly MoveAttempt[],
   masters: Masters,
   isReady: (state: SlotState) => boolean,
   context: MoveContext,
@@ -91,9 +94,9 @@ function reviewTarget(
   const { evidence, failovers, plan, emit } = context;
   return evidence.reviewing.run(async () => {
     // Another step may have judged them meanwhile.
-    const legs = given.filter((leg) => isOpen(leg, context));
-    const scenes = (await Promise.all(legs.map((leg) => Scene.of(leg, masters, context)))).filter(
-      ({ leg, stateOf }) => [...evidence.stateOf(leg).slots].every((slot) => isReady(stateOf(slot))),
+    const attempts = given.filter((attempt) => isOpen(attempt, context));
+    const scenes = (await Promise.all(attempts.map((attempt) => Scene.of(attempt, masters, context)))).filter(
+      ({ attempt, stateOf }) => [...evidence.stateOf(attempt).slots].every((slot) => isReady(stateOf(slot))),
     );
     const scene = scenes.find(({ shown }) => !keepsAllWrites(shown.change)) ?? scenes[0];
     if (scene === undefined) return;
@@ -108,7 +111,7 @@ function reviewTarget(
       .finally(() => restorer.end(masters))
       .catch(evidence.unreadable);
     await scene.refuseChanged();
-    const isDurable = scenes.every(({ leg }) => leg.engine === 'durable');
+    const isDurable = scenes.every(({ attempt }) => attempt.engine === 'durable');
     const seen = await observeTarget(
       scene,
       fates,
@@ -116,38 +119,38 @@ function reviewTarget(
       context,
     );
     if (lacksCopies(seen) && plan.steps.length > 0)
-      emit(warning(copyFilesNow(scene.leg, isCutOff(scene.leg, context))));
+      emit(warning(copyFilesNow(scene.attempt, isCutOff(scene.attempt, context))));
 
     const { verdicts, next } = assess(evidence, seen);
     if (next === 'leave to resume') return leaveToResume(evidence, scenes, verdicts);
     recordVerdicts(evidence, verdicts);
-    for (const one of scenes) await continueLeg(one, context);
+    for (const one of scenes) await continueAttempt(one, context);
   });
 }
 
 function leaveToResume(
   evidence: Evidence,
-  failed: readonly { readonly leg: Leg }[],
+  failed: readonly { readonly attempt: MoveAttempt }[],
   verdicts: readonly Verdict[],
 ): void {
   const damage = verdicts.map(inWords);
-  for (const { leg } of failed) evidence.unresolved.set(leg.id, damage);
+  for (const { attempt } of failed) evidence.unresolved.set(attempt.id, damage);
 }
 
 /** The present master can fail too before it has saved. */
-async function continueLeg(scene: Scene, context: MoveContext): Promise<void> {
+async function continueAttempt(scene: Scene, context: MoveContext): Promise<void> {
   const { evidence } = context;
-  const { leg, masters } = scene;
-  if (masters.isGone === true) return evidence.end(leg);
-  const entries = evidence.unnamedOf(leg).filter(({ slot }) => !scene.isAway(slot));
+  const { attempt, masters } = scene;
+  if (masters.isGone === true) return evidence.end(attempt);
+  const entries = evidence.unnamedOf(attempt).filter(({ slot }) => !scene.isAway(slot));
   const counts = await scene.count(entries.map(({ slot }) => slot));
-  const { target, targetReplicas } = await beginLeg(masters, leg.engine, context);
+  const { target, targetReplicas } = await beginAttempt(masters, attempt.engine, context);
   // The present master does not show what its predecessor has sent while no run was watching.
-  const transfers = evidence.isOwn(leg) ? target.transfers : undefined;
-  const continued = { ...leg, target: { ...target, transfers }, targetReplicas, isContinued: true };
+  const transfers = evidence.isOwn(attempt) ? target.transfers : undefined;
+  const continued = { ...attempt, target: { ...target, transfers }, targetReplicas, isContinued: true };
   evidence.add({ type: 'leg', leg: continued });
   const renewed = evidence
-    .unnamedOf(leg)
+    .unnamedOf(attempt)
     .map(({ slot, keys }) =>
       scene.isAway(slot)
         ? { slot, keys }
@@ -159,14 +162,14 @@ async function continueLeg(scene: Scene, context: MoveContext): Promise<void> {
 /** Their keys are looked up once the slots have an owner again. `isFinal`: this run gives them none. Throws no TribError. */
 export async function reviewOwners(context: MoveContext, isFinal: boolean): Promise<void> {
   const { evidence } = context;
-  const review = async (leg: Leg): Promise<void> => {
-    const seen = await observeOwners(leg, context).catch(ifFailed(undefined));
+  const review = async (attempt: MoveAttempt): Promise<void> => {
+    const seen = await observeOwners(attempt, context).catch(ifFailed(undefined));
     if (seen === undefined) return;
     const { verdicts, unclaimed = [] } = assess(evidence, seen);
     evidence.add({ type: 'unclaimed', slots: rangesOf(unclaimed) });
     if (isFinal) leaveToResume(evidence, [seen], verdicts);
   };
-  await Promise.all(evidence.legs.filter(({ isReturn }) => isReturn !== true).map(review));
+  await Promise.all(evidence.attempts.filter(({ isReturn }) => isReturn !== true).map(review));
 }
 
 /** For all masters of the plan that answer. Throws a TribError. */

@@ -20,8 +20,8 @@ import { survey } from '../../survey/survey.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged } from '../ends.ts';
 import { holdingInInfo } from '../journal/holdings.ts';
-import { type Holding, type Leg, membersOf } from '../journal/records.ts';
-import { failedLegs } from '../verdict/observe-target.ts';
+import { type Holding, type MoveAttempt, membersOf } from '../journal/records.ts';
+import { failedAttempts } from '../verdict/observe-target.ts';
 import { findOldCopies, oldCopiesLeft, recordTransfers } from './old-copies.ts';
 import { reviewElections, reviewMasters, reviewMigrations, reviewOwners, reviewTargets } from './review.ts';
 import { Disk, NotSaved, saveTarget } from './save-target.ts';
@@ -42,11 +42,11 @@ export async function putBack({ legIds }: PutBack, context: MoveContext): Promis
 /** `erasesFiles`: the plan is about to empty a node and its replicas, whose files may be the last copy. Throws a TribError. */
 export async function secureMoves(context: MoveContext, erasesFiles: boolean): Promise<void> {
   const { evidence } = context;
-  let [unjudged, settled, unsaved]: [Leg[], Leg[], Holding[]] = [[], [], []];
+  let [unjudged, settled, unsaved]: [MoveAttempt[], MoveAttempt[], Holding[]] = [[], [], []];
   await reviewMigrations(context, { isLast: true });
   await reviewEarlierElections(context);
   await reviewOwners(context, true);
-  for (let round = 1; evidence.legs.length + evidence.earlierTargets.length > 0; round++) {
+  for (let round = 1; evidence.attempts.length + evidence.earlierTargets.length > 0; round++) {
     try {
       unjudged = await reviewTargets(context);
       ({ settled, unsaved } = await settleAll(context, unjudged, erasesFiles));
@@ -60,7 +60,7 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
   const oldCopies = await oldCopiesOf(context, unjudged);
   // They may be deleted only while the targets have the keys, so a later run has to judge these again.
   if (oldCopies.length > 0) await recordTransfers(evidence, context.pool);
-  else for (const leg of settled) evidence.end(leg);
+  else for (const attempt of settled) evidence.end(attempt);
   if (erasesFiles && evidence.damage.length > 0)
     throw new TribError(
       'failed',
@@ -71,7 +71,7 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
 
 /** A master that was replaced before this run may have returned since its start. */
 async function reviewEarlierElections({ evidence, pool }: MoveContext): Promise<void> {
-  const inherited = evidence.allLegs.filter((leg) => !evidence.isOwn(leg));
+  const inherited = evidence.allAttempts.filter((attempt) => !evidence.isOwn(attempt));
   if (inherited.length === 0) return;
   const seeds = distinctNodes(inherited.flatMap(membersOf)).map(({ address }) => address);
   const quickPool = pool.withoutRetries();
@@ -82,35 +82,38 @@ async function reviewEarlierElections({ evidence, pool }: MoveContext): Promise<
 async function isOfFailedTarget(error: unknown, context: MoveContext): Promise<boolean> {
   if (error instanceof ConnectionLost) return true;
   const isSilence = error instanceof TribError && error.code === 'timeout';
-  return isSilence && (await failedLegs(context.evidence.legs, context)).length > 0;
+  return isSilence && (await failedAttempts(context.evidence.attempts, context)).length > 0;
 }
 
-/** Returns the legs that may end, and the targets that have their keys only in memory. */
+/** Returns the attempts that may end, and the targets that have their keys only in memory. */
 async function settleAll(
   context: MoveContext,
-  unjudged: readonly Leg[],
+  unjudged: readonly MoveAttempt[],
   erasesFiles: boolean,
-): Promise<{ settled: Leg[]; unsaved: Holding[] }> {
+): Promise<{ settled: MoveAttempt[]; unsaved: Holding[] }> {
   const { evidence } = context;
-  const [settled, unsaved]: [Leg[], Holding[]] = [[], []];
+  const [settled, unsaved]: [MoveAttempt[], Holding[]] = [[], []];
   // A repair may still have to give that target a successor.
   if (unjudged[0] !== undefined && context.plan.operation !== 'fix') throw notCounted(unjudged[0]);
-  const legs = evidence.legs.filter((leg) => !evidence.unresolved.has(leg.id) && !unjudged.includes(leg));
-  const targets = distinctNodes([...evidence.earlierTargets, ...legs.map(({ target }) => target)]);
+  const attempts = evidence.attempts.filter(
+    (attempt) => !evidence.unresolved.has(attempt.id) && !unjudged.includes(attempt),
+  );
+  const targets = distinctNodes([...evidence.earlierTargets, ...attempts.map(({ target }) => target)]);
   const disks = new Map<string, Disk>();
   const settleOne = async (target: NodeRef): Promise<void> => {
-    const own = legs.filter((leg) => leg.target.id === target.id);
+    const own = attempts.filter((attempt) => attempt.target.id === target.id);
     const disk = getOrAdd(disks, target.address.host, () => new Disk());
     const hasKeys =
-      own.some((leg) => evidence.hasSent(leg)) || evidence.earlierTargets.some(({ id }) => id === target.id);
-    // It is read before the legs are found intact, so that no restart falls in between.
+      own.some((attempt) => evidence.hasSent(attempt)) ||
+      evidence.earlierTargets.some(({ id }) => id === target.id);
+    // It is read before the attempts are found intact, so that no restart falls in between.
     if (hasKeys && !(await save(target, { erasesFiles, disk }, context)))
       unsaved.push(...(await volatileHoldingOf(target, context)));
     if (own.length > 0) settled.push(...(await settle(target, own, context)));
   };
   // Until an owner has saved the keys of a roll-back, only the snapshot of their former target has them.
   const owners = targets.filter(({ id }) =>
-    legs.some((leg) => leg.isReturn === true && leg.target.id === id),
+    attempts.some((attempt) => attempt.isReturn === true && attempt.target.id === id),
   );
   for (const some of [owners, targets.filter((target) => !owners.includes(target))])
     await allReported(some.map(settleOne), context);
@@ -142,7 +145,7 @@ async function allReported(tasks: readonly Promise<void>[], { emit }: MoveContex
   if (errors.size > 0) throw first;
 }
 
-function notCounted({ source, target }: Leg): TribError {
+function notCounted({ source, target }: MoveAttempt): TribError {
   return new TribError(
     'failed',
     `${nameOfRef(target)} has failed, and the keys that it received cannot be counted yet.`,
@@ -152,13 +155,17 @@ function notCounted({ source, target }: Leg): TribError {
   );
 }
 
-async function settle(node: NodeRef, legs: readonly Leg[], context: MoveContext): Promise<Leg[]> {
+async function settle(
+  node: NodeRef,
+  attempts: readonly MoveAttempt[],
+  context: MoveContext,
+): Promise<MoveAttempt[]> {
   const { evidence, pool, guards } = context;
   const target = pool.at(node);
-  // The keys of other legs were confirmed before their slots closed.
-  if (legs.some((leg) => leg.isContinued === true || !evidence.isOwn(leg)))
+  // The keys of other attempts were confirmed before their slots closed.
+  if (attempts.some((attempt) => attempt.isContinued === true || !evidence.isOwn(attempt)))
     await guards.of(target).settle(context);
-  const replicas = distinctNodes(legs.flatMap(({ targetReplicas }) => targetReplicas));
+  const replicas = distinctNodes(attempts.flatMap(({ targetReplicas }) => targetReplicas));
   const linesOf = (replica: NodeRef) =>
     within(context.clock, replicasWithinMs, fetchNodes(pool.at(replica), { waitMs: 0 }).catch(ifFailed([])));
   const [own, info, ...views] = await Promise.all([
@@ -173,12 +180,14 @@ async function settle(node: NodeRef, legs: readonly Leg[], context: MoveContext)
       'failed',
       `${nameOfRef(node)} has been replaced by its replica, which may lack moved keys.`,
       {
-        hint: `It deletes its keys when it rejoins. Save them now: ${inMessage(redisCli(node, '--rdb', 'FILE'))}\nWhen it has become a replica or is down, this counts them: ${advice`trib resume ${nameOfRef(legs[0]?.source ?? node)} --yes`}`,
+        hint: `It deletes its keys when it rejoins. Save them now: ${inMessage(redisCli(node, '--rdb', 'FILE'))}\nWhen it has become a replica or is down, this counts them: ${advice`trib resume ${nameOfRef(attempts[0]?.source ?? node)} --yes`}`,
       },
     );
-  if (!legs.every((leg) => isIntact(leg.target, info)))
+  if (!attempts.every((attempt) => isIntact(attempt.target, info)))
     throw new EndChanged(`${nameOfRef(node)} has failed over or restarted.`);
-  return legs.filter((leg) => !own?.importing.some(({ slot }) => evidence.stateOf(leg).slots.has(slot)));
+  return attempts.filter(
+    (attempt) => !own?.importing.some(({ slot }) => evidence.stateOf(attempt).slots.has(slot)),
+  );
 }
 
 /** Returns true if the keys are on its disk. */
@@ -213,18 +222,21 @@ async function save(
 }
 
 /** Only a step of a later plan may delete them. */
-async function oldCopiesOf(context: MoveContext, unjudged: readonly Leg[]): Promise<DeleteOldCopies[]> {
+async function oldCopiesOf(
+  context: MoveContext,
+  unjudged: readonly MoveAttempt[],
+): Promise<DeleteOldCopies[]> {
   const { evidence, pool, failovers } = context;
-  const legs = evidence.allLegs;
+  const attempts = evidence.allAttempts;
   const hasFailed = async (source: NodeRef): Promise<boolean> => {
     const info = await pool.at(source).info('server', answering).catch(ifFailed(undefined));
-    return legs.some(
-      (leg) =>
-        (leg.source.id === source.id && !isSameRun(leg.source, info)) ||
-        leg.sourceReplicas.some(({ id }) => id === source.id),
+    return attempts.some(
+      (attempt) =>
+        (attempt.source.id === source.id && !isSameRun(attempt.source, info)) ||
+        attempt.sourceReplicas.some(({ id }) => id === source.id),
     );
   };
-  const [source] = await filterAsync(distinctNodes(legs.map((leg) => leg.source)), hasFailed);
+  const [source] = await filterAsync(distinctNodes(attempts.map((attempt) => attempt.source)), hasFailed);
   if (source === undefined) return [];
   const topology = await failovers.surveyFor(
     { kind: 'move-slots', source, target: source, slots: [] },
@@ -232,7 +244,7 @@ async function oldCopiesOf(context: MoveContext, unjudged: readonly Leg[]): Prom
   );
   const found = await findOldCopies(
     evidence,
-    unjudged.flatMap((leg) => evidence.stateOf(leg).slots.ranges()),
+    unjudged.flatMap((attempt) => evidence.stateOf(attempt).slots.ranges()),
     topology,
     pool,
   );

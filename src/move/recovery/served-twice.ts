@@ -30,10 +30,10 @@ export async function refuseWhileFormerServes(
   // Its other slots must stay with its successor in any case.
   const helper = await liveReplicaIn(views.target, context);
   if (helper !== undefined) await outrankFormerTarget(ends, helper, context);
-  const [former, source, heir] = [served.target, step.source, step.target].map(nameOfRef);
+  const [former, source, promoted] = [served.target, step.source, step.target].map(nameOfRef);
   throw new MoveStopped(
     'unsafe',
-    `${former} is cut off from the cluster, and was replaced by ${heir}. But it has taken ${nameSlots(SlotSet.fromRanges(served.slots))}, which the other nodes still list under ${source}. Each of the two may have writes there that the other lacks.`,
+    `${former} is cut off from the cluster, and was replaced by ${promoted}. But it has taken ${nameSlots(SlotSet.fromRanges(served.slots))}, which the other nodes still list under ${source}. Each of the two may have writes there that the other lacks.`,
     {
       hint: [
         `To keep those on ${former}, open its bus port soon. It then gets the slots, which undoes the writes on ${source} since the migration.`,

@@ -13,7 +13,7 @@ import { readBatches } from '../journal/batches.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import { readEvidence } from '../journal/left.ts';
 import { folderOf, leftEvidence } from '../journal/open.ts';
-import type { Leg } from '../journal/records.ts';
+import type { MoveAttempt } from '../journal/records.ts';
 
 /** Must come before the preflight, whose probe is a MIGRATE that fails. Throws a TribError. */
 export async function unansweredWarnings(
@@ -26,28 +26,32 @@ export async function unansweredWarnings(
   if (open.size === 0 || plan.steps.length === 0 || folder === undefined) return [];
   const evidence = await readEvidence(folder, leftEvidence(plan, topology, context));
   const slots = new SlotSet();
-  for (const leg of evidence.legsOf(open)) {
-    const unanswered = (await unansweredSlots(leg, evidence).catch(evidence.unreadable)).filter((slot) =>
+  for (const attempt of evidence.attemptsOf(open)) {
+    const unanswered = (await unansweredSlots(attempt, evidence).catch(evidence.unreadable)).filter((slot) =>
       open.has(slot),
     );
-    if (unanswered.length > 0 && (await mayHaveRevived(leg, topology, context)))
+    if (unanswered.length > 0 && (await mayHaveRevived(attempt, topology, context)))
       for (const slot of unanswered) slots.add(slot);
   }
   const message = `The journal has no reply to a MIGRATE of ${nameSlots(slots)}, so both masters may have its keys.`;
   return slots.size === 0 ? [] : [deletedKeysWarning(slots, message)];
 }
 
-async function unansweredSlots(leg: Leg, evidence: Evidence): Promise<number[]> {
+async function unansweredSlots(attempt: MoveAttempt, evidence: Evidence): Promise<number[]> {
   const slots: number[] = [];
-  // The run that has continued a leg has warned of it.
-  if (leg.engine === 'atomic' || leg.isContinued === true) return slots;
-  for await (const { slot, answeredMs } of readBatches(leg, evidence.batchesOf(leg)))
+  // The run that has continued an attempt has warned of it.
+  if (attempt.engine === 'atomic' || attempt.isContinued === true) return slots;
+  for await (const { slot, answeredMs } of readBatches(attempt, evidence.batchesOf(attempt)))
     if (answeredMs === undefined) slots.push(slot);
   return slots;
 }
 
-/** False if the statistics of the source show no failed MIGRATE, or no removal of a key, since the leg began. */
-async function mayHaveRevived({ source }: Leg, topology: Topology, { pool }: Context): Promise<boolean> {
+/** False if the statistics of the source show no failed MIGRATE, or no removal of a key, since the attempt began. */
+async function mayHaveRevived(
+  { source }: MoveAttempt,
+  topology: Topology,
+  { pool }: Context,
+): Promise<boolean> {
   const node = nodeById(topology, source.id);
   if (node === undefined || !isSameRun(source, node.view)) return true;
   const info = await askInfo(pool.at(node));

@@ -21,7 +21,7 @@ import type { LeftEvidence } from '../journal/folder.ts';
 import { blockedByUnfinished } from '../journal/open.ts';
 import type { Holding } from '../journal/records.ts';
 import { type Unsaved, UnsavedFolder } from '../journal/unsaved.ts';
-import { copyFilesOfGivers, describeBareRestart } from '../verdict/words.ts';
+import { copyFilesOfSources, describeBareRestart } from '../verdict/words.ts';
 import { recordVerdicts } from './review.ts';
 
 /** Clients are unlikely to delete half of so many keys, unless they delete most of all keys. */
@@ -91,9 +91,13 @@ export class UnsavedMasters {
     for (const holding of evidence.unsaved) {
       const earlier = this.#known.get(holding.id);
       if (earlier?.holding === holding) continue;
-      const sources = evidence.allLegs.flatMap(({ source, sourceReplicas }) => [source, ...sourceReplicas]);
-      const giverIds = new Set([...(earlier?.giverIds ?? []), ...giversIn(this.#plan), ...idsOf(sources)]);
-      const mustSave = earlier?.mustSave ?? evidence.allLegs.some(({ target }) => target.id === holding.id);
+      const sources = evidence.allAttempts.flatMap(({ source, sourceReplicas }) => [
+        source,
+        ...sourceReplicas,
+      ]);
+      const giverIds = new Set([...(earlier?.giverIds ?? []), ...sourceIdsIn(this.#plan), ...idsOf(sources)]);
+      const mustSave =
+        earlier?.mustSave ?? evidence.allAttempts.some(({ target }) => target.id === holding.id);
       const reported = earlier?.reported ?? [];
       const [atMs, latest] = [this.#context.clock.nowMs(), latestOf(holding, evidence) ?? earlier?.latest];
       // A repair knows only a part of the plan that it has gone on with.
@@ -110,7 +114,7 @@ export class UnsavedMasters {
     }
     const told = [...this.#evidence.reported, ...this.#evidence.damage];
     // Without a journal, nothing else lets the run that finishes the plan repeat the verdict.
-    const harmed = this.#evidence.allLegs.length === 0 && isReported && told.length > 0;
+    const harmed = this.#evidence.allAttempts.length === 0 && isReported && told.length > 0;
     for (const id of harmed ? this.#evidence.restartedIds : []) this.#evidence.markUnsaved(id);
     this.keep();
     for (const one of isReported ? this.#known.values() : []) {
@@ -131,12 +135,12 @@ export class UnsavedMasters {
       if (isSame) yield note(describeBareRestart(holding));
       return;
     }
-    const givers = giverIds
+    const masters = giverIds
       .flatMap((id) => nodeById(topology, id) ?? [])
       .filter(({ role }) => role === 'master');
-    const sources = mustSave ? givers.map(refTo) : [];
+    const sources = mustSave ? masters.map(refTo) : [];
     for (const { id } of sources) this.#evidence.formerSourceIds.add(id);
-    if (sources.length > 0) yield warning(copyFilesOfGivers(sources));
+    if (sources.length > 0) yield warning(copyFilesOfSources(sources));
     const found = { is: 'unknown', slots: holding.slots, keys: missing, checked: ['counts'] } as const;
     recordVerdicts(this.#evidence, [
       { ...found, cause: 'master-restarted', master: holding, isReplaced: !isSame, sources },
@@ -206,12 +210,12 @@ function folderOf({ journalDir }: Context): UnsavedFolder | undefined {
 
 /** A move concerns a former target too if it takes slots from it, or has its source overwrite its file. */
 function unsavedFor(plan: Plan, context: Context): Unsaved[] {
-  const givers = giversIn(plan);
+  const sourceIds = sourceIdsIn(plan);
   const ends = idsOf(stepsOf(plan.steps, 'move-slots').flatMap(({ source, target }) => [source, target]));
-  const all = (givers.length > 0 && folderOf(context)?.read(context.clock.nowMs())) || [];
+  const all = (sourceIds.length > 0 && folderOf(context)?.read(context.clock.nowMs())) || [];
   return all.filter(
     ({ holding, giverIds, mustSave }) =>
-      giverIds.some((id) => givers.includes(id)) ||
+      giverIds.some((id) => sourceIds.includes(id)) ||
       (mustSave && [holding.id, ...giverIds].some((id) => ends.includes(id))),
   );
 }
@@ -247,7 +251,7 @@ function lacksWrites({ view }: ClusterNode, { replicationId, offset }: Holding):
 }
 
 /** The IDs of the nodes from which the plan takes keys, replicas or files. */
-function giversIn({ steps }: Plan): string[] {
+function sourceIdsIn({ steps }: Plan): string[] {
   return [
     ...stepsOf(steps, 'move-slots').flatMap(({ source, formerIds = [] }) => [source.id, ...formerIds]),
     ...idsOf([...stepsOf(steps, 'take-over'), ...stepsOf(steps, 'failover')].map(({ master }) => master)),

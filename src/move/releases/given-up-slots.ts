@@ -30,19 +30,19 @@ export async function takeGivenUp(
   context: Means,
 ): Promise<void> {
   const client = context.pool.at(taker);
-  const givers = (await fetchNodes(client))
+  const sources = (await fetchNodes(client))
     .filter((line) => isMaster(line) && line.id !== taker.id && !isFailing(line))
-    .map((line) => ({ giver: peerOfLine(line), seen: new SlotSet(slots).within(line.slots) }))
+    .map((line) => ({ source: peerOfLine(line), seen: new SlotSet(slots).within(line.slots) }))
     .filter(({ seen }) => seen.size > 0);
-  if (givers.length === 0 || !hasBug(versionOf(await client.info('server')), 'doubts-slot-owners'))
+  if (sources.length === 0 || !hasBug(versionOf(await client.info('server')), 'doubts-slot-owners'))
     return take();
   const claims: [NodeClient, readonly number[]][] = [];
-  for (const { giver, seen } of givers) {
-    const node = context.pool.at(giver);
+  for (const { source, seen } of sources) {
+    const node = context.pool.at(source);
     // One that is down has given up nothing.
     const marked = await givenToOthers(node, taker, seen).catch(ifFailed([]));
     if (marked.length === 0) continue;
-    await claimAgain(giver, taker, marked, context);
+    await claimAgain(source, taker, marked, context);
     claims.push([node, marked]);
   }
   await take();
@@ -50,28 +50,33 @@ export async function takeGivenUp(
 }
 
 /** Without the slots of which it still has keys: clients would see these, and the loss of its claim would delete them. */
-async function givenToOthers(giver: NodeClient, taker: Peer, slots: SlotSet): Promise<number[]> {
-  const lines = await fetchNodes(giver, { timeoutMs: 1000, waitMs: 0 });
+async function givenToOthers(source: NodeClient, taker: Peer, slots: SlotSet): Promise<number[]> {
+  const lines = await fetchNodes(source, { timeoutMs: 1000, waitMs: 0 });
   const own = ownLineOf(lines);
   const others = lines.filter((line) => line !== own && line.id !== taker.id);
   const given = [...slots.within(others.flatMap((line) => line.slots))];
   if (!isMaster(own) || given.length === 0) return [];
-  const filled = await countKeysBySlot(giver, given);
+  const filled = await countKeysBySlot(source, given);
   return given.filter((slot) => !filled.has(slot));
 }
 
-async function claimAgain(giver: Peer, taker: Peer, slots: readonly number[], context: Means): Promise<void> {
-  const [giving, taking] = [context.pool.at(giver), context.pool.at(taker)];
+async function claimAgain(
+  source: Peer,
+  taker: Peer,
+  slots: readonly number[],
+  context: Means,
+): Promise<void> {
+  const [giving, taking] = [context.pool.at(source), context.pool.at(taker)];
   // Otherwise it would refuse MIGRATING, and serve the slots without their keys.
   const knowsTaker = (lines: readonly NodeLine[]) => isMaster(lines.find(({ id }) => id === taker.id));
-  await untilHeard([taker], giver, knowsTaker, context);
+  await untilHeard([taker], source, knowsTaker, context);
   await sendAtomically(giving, [
-    ...setSlots(slots, 'NODE', giver.id),
+    ...setSlots(slots, 'NODE', source.id),
     ...setSlots(slots, 'MIGRATING', taker.id),
   ]);
   // A node reads claims only if they differ from its view, and ignores those of importing slots.
   await sendAll(taking, [...setStable(slots), ['CLUSTER', 'DELSLOTS', ...slots]]);
   const areClaimed = (lines: readonly NodeLine[]) =>
     new SlotSet(slots).within(lines.flatMap((line) => line.slots)).size === slots.length;
-  await untilHeard([giver], taker, areClaimed, context);
+  await untilHeard([source], taker, areClaimed, context);
 }

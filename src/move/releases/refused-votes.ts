@@ -29,11 +29,11 @@ export async function isRefusedForEpoch(
   replica: NodeRef,
   pool: ClientPool,
 ): Promise<boolean> {
-  const { lines, marks } = await marksOf(master, replica, pool);
+  const { lines, flagged } = await failFlagsOf(master, replica, pool);
   return lacksVotes(
     lines,
     master.id,
-    marks.map(({ configEpoch }) => configEpoch),
+    flagged.map(({ configEpoch }) => configEpoch),
   );
 }
 
@@ -43,24 +43,24 @@ export async function hasMissedFirstSlot(
   replica: NodeRef,
   pool: ClientPool,
 ): Promise<boolean> {
-  const { marks } = await marksOf(master, replica, pool);
-  return marks.length > 0 && marks.every(({ slots }) => SlotSet.fromRanges(slots).size === 1);
+  const { flagged } = await failFlagsOf(master, replica, pool);
+  return flagged.length > 0 && flagged.every(({ slots }) => SlotSet.fromRanges(slots).size === 1);
 }
 
 /** The view of the replica, and the lines of those voters that list its master as failed and with slots. Throws a TribError. */
-async function marksOf(
+async function failFlagsOf(
   master: NodeRef,
   replica: NodeRef,
   pool: ClientPool,
-): Promise<{ readonly lines: readonly NodeLine[]; readonly marks: readonly NodeLine[] }> {
+): Promise<{ readonly lines: readonly NodeLine[]; readonly flagged: readonly NodeLine[] }> {
   const linesOf = (node: Peer) => fetchNodes(pool.at(node), { timeoutMs: 500 });
   const lines = await linesOf(replica);
   const voters = votersIn(lines).filter(({ id }) => id !== master.id);
   const views = await Promise.all(voters.map((voter) => linesOf(peerOfLine(voter)).catch(ifFailed([]))));
-  const marks = views
+  const flagged = views
     .flat()
     .filter(({ id, flags, slots }) => id === master.id && flags.includes('fail') && slots.length > 0);
-  return { lines, marks };
+  return { lines, flagged };
 }
 
 /** How often the replica has asked for votes. One whose data is too old never does. Throws a TribError. */

@@ -74,37 +74,39 @@ export function decoyAmong(
   ofSource: readonly NodeLine[],
   olderIds: readonly string[],
 ): DecoyOwner | undefined | 'not yet' {
-  const [giver, taker] = [step.source, step.target].map((end) => ofTarget.find(({ id }) => id === end.id));
-  if (giver === undefined || taker === undefined) return undefined;
+  const [source, taker] = [step.source, step.target].map((end) => ofTarget.find(({ id }) => id === end.id));
+  if (source === undefined || taker === undefined) return undefined;
   // Prefer a slot that does not move: an importing slot would not return.
   const moving = SlotSet.fromRanges(step.slots);
   const open = new Set(taker.importing.map((entry) => entry.slot));
   // Another move may be using a decoy on the target at present, so the source's own view counts.
-  const claimed = SlotSet.fromRanges(ofSource.find(({ id }) => id === giver.id)?.slots ?? []);
-  const slots = [...SlotSet.fromRanges(giver.slots)].filter(
+  const claimed = SlotSet.fromRanges(ofSource.find(({ id }) => id === source.id)?.slots ?? []);
+  const slots = [...SlotSet.fromRanges(source.slots)].filter(
     (candidate) => claimed.has(candidate) && !open.has(candidate),
   );
   const slot = slots.find((candidate) => !moving.has(candidate)) ?? slots.at(-1);
   // The target informs the source about the decoy's epoch if the source does not know it yet.
   const known = new Map(ofSource.map(({ id, configEpoch }) => [id, configEpoch]));
   const others = ofTarget.filter(
-    (line) => isMaster(line) && line.slots.length > 0 && ![giver.id, taker.id, ...olderIds].includes(line.id),
+    (line) =>
+      isMaster(line) && line.slots.length > 0 && ![source.id, taker.id, ...olderIds].includes(line.id),
   );
   const [third] = others
     .filter(
       (line) =>
         !isFailing(line) &&
         line.linkState === 'connected' &&
-        line.configEpoch !== giver.configEpoch &&
+        line.configEpoch !== source.configEpoch &&
         (known.get(line.id) ?? 0) >= line.configEpoch,
     )
     .sort((a, b) => a.configEpoch - b.configEpoch);
   // A target without slots would interpret the loss of one as a failover. Both nodes must agree about their slots.
-  const targetCanBeDecoy = taker.slots.length > 0 && sameSlots(giver, ofSource) && sameSlots(taker, ofSource);
+  const targetCanBeDecoy =
+    taker.slots.length > 0 && sameSlots(source, ofSource) && sameSlots(taker, ofSource);
   const owner = third ?? (others.length === 0 && targetCanBeDecoy ? taker : undefined);
   if (slot === undefined) return undefined;
   if (owner === undefined) return others.some((line) => !isFailing(line)) ? 'not yet' : undefined;
-  return { slot, owner, ownerHigher: owner.configEpoch >= giver.configEpoch };
+  return { slot, owner, ownerHigher: owner.configEpoch >= source.configEpoch };
 }
 
 function sameSlots(line: NodeLine, lines: readonly NodeLine[]): boolean {

@@ -18,8 +18,8 @@ import { findServed } from '../verdict/observe-migration.ts';
 /** It may be the source that has failed. */
 const sourceWithinMs = 200;
 
-/** `heirIds`: the nodes that may have replaced the target. False if the source is still handing over. Throws a TribError. */
-export async function endVainHandOver(source: NodeClient, heirIds: readonly string[]): Promise<boolean> {
+/** `promotedIds`: the nodes that may have replaced the target. False if the source is still handing over. Throws a TribError. */
+export async function endVainHandOver(source: NodeClient, promotedIds: readonly string[]): Promise<boolean> {
   // The successor has announced all its slots with its promotion. If these were among them, the export has ended.
   const lines = await fetchNodes(source);
   const running = await runningExports(source);
@@ -27,7 +27,7 @@ export async function endVainHandOver(source: NodeClient, heirIds: readonly stri
   const isInVain = ({ targetId }: SlotMigration): boolean =>
     lines.some((line) => line.id === targetId && isFailing(line) && line.slots.length === 0);
   // Valkey can only cancel all exports.
-  if (!running.every(isInVain) || !lines.some((line) => heirIds.includes(line.id) && isMaster(line)))
+  if (!running.every(isInVain) || !lines.some((line) => promotedIds.includes(line.id) && isMaster(line)))
     return false;
   const [reply] = await source.pipeline([cancelAllExports], { repeatable: true });
   // With a higher epoch, a source that still hands over would make the target yield too, and both would delete the keys.
@@ -45,12 +45,12 @@ export async function endVainHandOverAtOnce(
   if (!lost.signal.aborted || atomic?.dialect !== 'valkey') return;
   const handOvers = evidence.handOvers.filter(({ target }) => target.id === step.target.id);
   if (handOvers.length === 0 || (await findServed(handOvers, context)) !== undefined) return;
-  const heirIds = targetReplicas.flatMap(({ id }) => id ?? []);
+  const promotedIds = targetReplicas.flatMap(({ id }) => id ?? []);
   const quickPool = pool.withoutRetries();
   await within(
     clock,
     sourceWithinMs,
-    endVainHandOver(quickPool.at(step.source), heirIds).catch(ifFailed(false)),
+    endVainHandOver(quickPool.at(step.source), promotedIds).catch(ifFailed(false)),
   );
   quickPool.close();
 }

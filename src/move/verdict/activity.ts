@@ -1,4 +1,4 @@
-/** Asks the servers' statistics and offsets what clients can have done since a leg began. Changes nothing. */
+/** Asks the servers' statistics and offsets what clients can have done since an attempt began. Changes nothing. */
 
 import type { Context } from '../../context/context.ts';
 import { within } from '../../core/clock.ts';
@@ -6,8 +6,8 @@ import type { ShardChange } from '../../protocol/text/history.ts';
 import { isIntact, isSameRun, replicationIdsOf } from '../../protocol/text/history.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { askInfo, askWrites } from '../../survey/removals.ts';
-import type { Masters } from '../journal/leg.ts';
-import type { Leg, Witness } from '../journal/records.ts';
+import type { Masters } from '../journal/attempt.ts';
+import type { MoveAttempt, Witness } from '../journal/records.ts';
 import type { Activity } from './judge.ts';
 
 /** An atomic migration arrives as ordinary commands. These would count as removals. */
@@ -20,60 +20,61 @@ export const formerWithinMs = 500;
 type Asking = Pick<Context, 'pool' | 'clock'>;
 
 interface Failure {
-  readonly leg: Leg;
+  readonly attempt: MoveAttempt;
   readonly masters: Masters;
   readonly shown: { readonly change: ShardChange; readonly isCopyOfRestarted: boolean };
 }
 
 /** The statistics of a replica include the writes of its master. Those of a server that has restarted begin at 0. */
 export async function askActivity(failure: Failure, context: Asking): Promise<Activity> {
-  const { leg, masters, shown } = failure;
+  const { attempt, masters, shown } = failure;
   const { source, target, isGone } = masters;
   const [sourceInfo, info] = await Promise.all([askInfo(source), isGone ? undefined : askInfo(target)]);
-  const before = [leg.target, ...leg.targetReplicas].find((node) => isSameRun(node, info));
-  const isImporter = leg.engine === 'atomic' && before !== undefined;
+  const before = [attempt.target, ...attempt.targetReplicas].find((node) => isSameRun(node, info));
+  const isImporter = attempt.engine === 'atomic' && before !== undefined;
   const [here, there] = await Promise.all([
-    sourceInfo && askWrites(source, isSameRun(leg.source, sourceInfo) ? leg.source.counters : {}, sourceInfo),
+    sourceInfo &&
+      askWrites(source, isSameRun(attempt.source, sourceInfo) ? attempt.source.counters : {}, sourceInfo),
     info && askWrites(target, before?.counters ?? {}, info, isImporter ? ofAtomicImports : []),
   ]);
-  const isUnwritten = before !== undefined && endsAtCut(shown.change, leg, info);
+  const isUnwritten = before !== undefined && endsAtCut(shown.change, attempt, info);
   const { hasWrites, mayHaveCreated, mayHaveRemoved } = anyOf(
     there,
     await askBetweenFailures(failure, before, context),
   );
   const deletions = hasWrites && !isUnwritten ? 'deletions' : 'nothing';
-  const isContinuous = before !== undefined && isSameRun(leg.source, sourceInfo);
+  const isContinuous = before !== undefined && isSameRun(attempt.source, sourceInfo);
   return {
     mayHaveRemoved: !isContinuous || mayHaveRemoved || here?.mayHaveRemoved !== false,
     hasWrites: here?.hasWrites !== false || (hasWrites && !(isImporter && isUnwritten)),
-    isSourceUnchanged: here?.hasWrites === false && isIntact(leg.source, sourceInfo),
+    isSourceUnchanged: here?.hasWrites === false && isIntact(attempt.source, sourceInfo),
     sinceFailure: mayHaveCreated && !isUnwritten ? 'writes' : deletions,
   };
 }
 
 /** What clients wrote between two failures may have come in a snapshot. `master`: the present one, unless it has restarted. */
 async function askBetweenFailures(
-  { leg, shown }: Failure,
+  { attempt, shown }: Failure,
   master: Witness | undefined,
   context: Asking,
 ): Promise<Writes | undefined> {
   const { change, isCopyOfRestarted } = shown;
-  if (!isOfOtherStream(change, leg)) return noWrites;
+  if (!isOfOtherStream(change, attempt)) return noWrites;
   if (!isCopyOfRestarted) return master === undefined ? undefined : noWrites;
   // The statistics of the restarted target show it, if that is still the process which the master has followed.
-  const info = await askFormer(leg.target, context);
+  const info = await askFormer(attempt.target, context);
   const isSame = replicationIdsOf(info).includes(change.cut?.replicationId ?? '');
-  return info && isSame ? askWrites(context.pool.at(leg.target), {}, info) : undefined;
+  return info && isSame ? askWrites(context.pool.at(attempt.target), {}, info) : undefined;
 }
 
-/** True if the last failure that the master shows is not that of the leg's target, so that there may have been two. */
-export function isOfOtherStream(change: ShardChange, { target }: Leg): boolean {
+/** True if the last failure that the master shows is not that of the attempt's target, so that there may have been two. */
+export function isOfOtherStream(change: ShardChange, { target }: MoveAttempt): boolean {
   return change.cut !== undefined && change.cut.replicationId !== target.replicationId;
 }
 
-/** True if a promoted replica with this INFO has had no write since the failure of the leg's target. */
-function endsAtCut(change: ShardChange, leg: Leg, info: InfoFields | undefined): boolean {
-  if (change.cut === undefined || isOfOtherStream(change, leg) || info === undefined) return false;
+/** True if a promoted replica with this INFO has had no write since the failure of the attempt's target. */
+function endsAtCut(change: ShardChange, attempt: MoveAttempt, info: InfoFields | undefined): boolean {
+  if (change.cut === undefined || isOfOtherStream(change, attempt) || info === undefined) return false;
   return bytesWithoutWrite.includes((infoNumber(info, 'master_repl_offset') ?? -1) - change.cut.offset);
 }
 

@@ -104,7 +104,7 @@ function ofTarget(failure: OfTarget): Assessment {
 }
 
 /** A master deletes the keys of a slot at a higher claim, and a node that returns can spread one that nobody holds. */
-function ofOwners({ leg, slots }: OfOwners, journal: Journal): Assessment {
+function ofOwners({ attempt, slots }: OfOwners, journal: Journal): Assessment {
   const keys = sumOf(slots, (slot) => journal.get(slot)?.keys ?? 0);
   const doubt: Verdict = {
     is: 'unknown',
@@ -112,7 +112,7 @@ function ofOwners({ leg, slots }: OfOwners, journal: Journal): Assessment {
     slots: rangesOf(slots),
     keys,
     checked: ['counts'],
-    leg,
+    attempt,
   };
   return { ...leaveToResume(doubt), unclaimed: slots };
 }

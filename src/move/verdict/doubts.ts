@@ -39,7 +39,7 @@ interface Order {
 export class Gaps {
   readonly #connections = new Map<string, Order>();
 
-  /** In the order of the batches of each leg. */
+  /** In the order of the batches of each attempt. */
   add({ batch, found }: Pick<Sighting, 'batch' | 'found'>): void {
     const order = getOrAdd(
       this.#connections,

@@ -1,4 +1,4 @@
-/** Takes the batches and counts of legs from the journal, and has judge.ts compare them with the present masters. */
+/** Takes the batches and counts of attempts from the journal, and has judge.ts compare them with the present masters. */
 
 import type { Fate } from '../../protocol/text/history.ts';
 import {
@@ -15,7 +15,7 @@ import { nameOfKey } from '../../transfer/live/scope.ts';
 import { readBatches } from '../journal/batches.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { LeftEvidence } from '../journal/folder.ts';
-import type { Batch, Found, Leg } from '../journal/records.ts';
+import type { Batch, Found, MoveAttempt } from '../journal/records.ts';
 import { type Evident, Gaps, withDoubts } from './doubts.ts';
 import { isKeyAbsent, judgeCount, judgeKeys, mayBeWhole, type Sighting, Survivors } from './judge.ts';
 import { KeyFates } from './key-fates.ts';
@@ -34,7 +34,7 @@ export type Restore = (
   scene: Scene,
 ) => Promise<{ readonly fates: readonly Fate[]; readonly found: readonly Found[] }>;
 
-/** For legs between the same two shards, oldest first. Changes nothing, except through `restore`. Throws a TribError. */
+/** For attempts between the same two shards, oldest first. Changes nothing, except through `restore`. Throws a TribError. */
 export async function examine(
   scenes: readonly Scene[],
   evidence: Evidence,
@@ -43,7 +43,7 @@ export async function examine(
   const sum = new KeyFates();
   if (scenes.some(({ shown }) => shown.change.cut !== undefined)) sum.checked.add('offsets');
   const failed = scenes.filter(
-    ({ leg, shown }) => !keepsAllWrites(shown.change) || evidence.stateOf(leg).unclaimed.size > 0,
+    ({ attempt, shown }) => !keepsAllWrites(shown.change) || evidence.stateOf(attempt).unclaimed.size > 0,
   );
   for (const scene of failed) await addOldCopies(sum, scene, evidence);
   const survivors: Evident[] = [];
@@ -54,10 +54,10 @@ export async function examine(
     const last = evident.proven;
     const isProven = (batch: Batch, fate: Fate): boolean =>
       fate === 'unknown' && last.follow(batch, batch.keys.length - 1);
-    for await (const seen of sightings(scene.leg, scene, evidence, isProven)) {
+    for await (const seen of sightings(scene.attempt, scene, evidence, isProven)) {
       const sighting = withDoubts(seen, evident);
       const fates = judgeKeys(sighting, last);
-      const after = scene.leg.engine === 'durable' ? await restore?.(sighting, fates, scene) : undefined;
+      const after = scene.attempt.engine === 'durable' ? await restore?.(sighting, fates, scene) : undefined;
       addKeys(sum, { ...sighting, found: after?.found ?? sighting.found }, after?.fates ?? fates, scene);
     }
   }
@@ -67,9 +67,9 @@ export async function examine(
 
 /** Keys that were never sent can be back too, in the slots that the target serves. */
 async function addOldCopies(sum: KeyFates, scene: Scene, evidence: Evidence): Promise<void> {
-  const { leg, masters } = scene;
-  if (!scene.mayHaveOldCopies(leg)) return;
-  const served = [...evidence.stateOf(leg).slots].filter(
+  const { attempt, masters } = scene;
+  if (!scene.mayHaveOldCopies(attempt)) return;
+  const served = [...evidence.stateOf(attempt).slots].filter(
     (slot) => scene.isServed(slot) && !scene.isAway(slot),
   );
   for (const slot of (await countKeysBySlot(masters.target, served)).keys()) {
@@ -78,9 +78,9 @@ async function addOldCopies(sum: KeyFates, scene: Scene, evidence: Evidence): Pr
   }
 }
 
-/** Of all legs that went to the same run of the target. */
+/** Of all attempts that went to the same run of the target. */
 async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Evident> {
-  const { runId } = scene.leg.target;
+  const { runId } = scene.attempt.target;
   const failure = `${runId} ${replicationIdOf(scene.shown.targetInfo)}`;
   const byFailure = knownSurvivors.get(evidence) ?? new Map<string, Evident>();
   knownSurvivors.set(evidence, byFailure);
@@ -88,11 +88,11 @@ async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Evident> {
   if (known !== undefined) return known;
   const survivors = { proven: new Survivors(), apparent: new Survivors(), gaps: new Gaps() };
   // A lost claim takes whole slots, whenever their keys have arrived.
-  const legs = keepsAllWrites(scene.shown.change)
+  const attempts = keepsAllWrites(scene.shown.change)
     ? []
-    : evidence.legs.filter(({ target }) => isSameRun(target, scene.leg.target));
-  for (const leg of legs)
-    for await (const sighting of sightings(leg, scene, evidence, (_, fate) => fate === 'lost')) {
+    : evidence.attempts.filter(({ target }) => isSameRun(target, scene.attempt.target));
+  for (const attempt of attempts)
+    for await (const sighting of sightings(attempt, scene, evidence, (_, fate) => fate === 'lost')) {
       if (scene.isAway(sighting.batch.slot)) continue;
       survivors.proven.add(sighting);
       survivors.gaps.add(sighting);
@@ -102,34 +102,36 @@ async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Evident> {
   return survivors;
 }
 
-/** Looks up the batches of the leg that the readings do not show as kept. */
+/** Looks up the batches of the attempt that the readings do not show as kept. */
 async function* sightings(
-  leg: Leg,
+  attempt: MoveAttempt,
   scene: Scene,
   evidence: Evidence,
   skips: (batch: Batch, fate: Fate) => boolean,
 ): AsyncGenerator<Sighting> {
-  if (leg.engine === 'atomic') return;
-  const { position } = evidence.stateOf(leg);
+  if (attempt.engine === 'atomic') return;
+  const { position } = evidence.stateOf(attempt);
   let [waiting, keys]: [{ batch: Batch; fate: Fate }[], number] = [[], 0];
-  const isReloaded = scene.masters.target.id === leg.target.id;
-  const mayHaveOldCopies = scene.mayHaveOldCopies(leg);
+  const isReloaded = scene.masters.target.id === attempt.target.id;
+  const mayHaveOldCopies = scene.mayHaveOldCopies(attempt);
   const mayBeRefilled = transfersOf(scene.shown.targetInfo ?? new Map()).received > 0;
   const lookUp = async (): Promise<Sighting[]> => {
-    const found = await Promise.all(waiting.map(({ batch }) => find(batch, scene, evidence.seenOf(leg))));
+    const found = await Promise.all(waiting.map(({ batch }) => find(batch, scene, evidence.seenOf(attempt))));
     const activity = await scene.activity();
     return waiting.map(({ batch, fate }, index) => ({
       ...{ batch, fate, activity, isReloaded, mayHaveOldCopies, mayBeRefilled, found: found[index] ?? [] },
       isServed: scene.isServed(batch.slot),
       isElectedAgain:
-        isReloaded && scene.shown.change.cut !== undefined && isSameRun(leg.target, scene.shown.targetInfo),
-      mayBeWhole: (isReloaded || !evidence.isOwn(leg)) && mayBeWhole(batch, scene.shown.change),
-      mayHaveSavedEmpty: scene.shown.change.is === 'restarted empty' && !evidence.isOwn(leg),
-      isOfFailedRun: !isReloaded || isSameRun(leg.target, batch.to),
+        isReloaded &&
+        scene.shown.change.cut !== undefined &&
+        isSameRun(attempt.target, scene.shown.targetInfo),
+      mayBeWhole: (isReloaded || !evidence.isOwn(attempt)) && mayBeWhole(batch, scene.shown.change),
+      mayHaveSavedEmpty: scene.shown.change.is === 'restarted empty' && !evidence.isOwn(attempt),
+      isOfFailedRun: !isReloaded || isSameRun(attempt.target, batch.to),
     }));
   };
-  for await (const batch of readBatches(leg, evidence.batchesOf(leg))) {
-    const fate = fateOf(batch, leg, scene, evidence);
+  for await (const batch of readBatches(attempt, evidence.batchesOf(attempt))) {
+    const fate = fateOf(batch, attempt, scene, evidence);
     if (fate === 'kept' || batch.position < position || batch.keys.length === 0 || skips(batch, fate))
       continue;
     waiting.push({ batch, fate });
@@ -160,7 +162,7 @@ async function find(
 /** The readings say what the target's shard has received. They decide only while that also has the slot. */
 function fateOf(
   batch: Pick<Batch, 'slot' | 'from' | 'to'>,
-  leg: Leg,
+  attempt: MoveAttempt,
   scene: Scene,
   evidence: Evidence,
 ): Fate {
@@ -170,8 +172,8 @@ function fateOf(
   const fate = isBeyondRestart ? 'lost' : fateOfWrites(batch, change);
   if (fate === 'lost' && scene.isAway(batch.slot)) return 'unknown';
   // A master deletes the keys of a slot that it loses, and so can a replica that has missed the end of an atomic migration.
-  const deletes = leg.engine === 'atomic' || isIntact(leg.target, targetInfo);
-  return fate === 'kept' && deletes && evidence.stateOf(leg).unclaimed.has(batch.slot) ? 'unknown' : fate;
+  const deletes = attempt.engine === 'atomic' || isIntact(attempt.target, targetInfo);
+  return fate === 'kept' && deletes && evidence.stateOf(attempt).unclaimed.has(batch.slot) ? 'unknown' : fate;
 }
 
 function addKeys(sum: KeyFates, sighting: Sighting, fates: readonly Fate[], scene: Scene): void {
@@ -191,7 +193,7 @@ function addKeys(sum: KeyFates, sighting: Sighting, fates: readonly Fate[], scen
     copies.keys++;
     copies.isExact &&= found[index] === 'absent';
     copies.mayBeDeleted ||= mayBeDeleted(sighting, fate);
-    copies.oldestMs = Math.min(copies.oldestMs, batch.begunMs ?? scene.leg.begunMs);
+    copies.oldestMs = Math.min(copies.oldestMs, batch.begunMs ?? scene.attempt.begunMs);
   }
 }
 
@@ -209,17 +211,18 @@ export function mayBeDeleted({ activity, isServed, mayHaveSavedEmpty }: Sighting
 }
 
 async function addCounts(sum: KeyFates, scene: Scene, evidence: Evidence): Promise<void> {
-  const { leg } = scene;
-  const at = (offset: number | undefined) => (offset === undefined ? undefined : { ...leg.target, offset });
+  const { attempt } = scene;
+  const at = (offset: number | undefined) =>
+    offset === undefined ? undefined : { ...attempt.target, offset };
   const atRisk = evidence
-    .unnamedOf(leg)
+    .unnamedOf(attempt)
     // The source keeps all keys of an atomic migration until its end.
-    .filter(({ slot }) => leg.engine !== 'atomic' || scene.stateOf(slot) !== 'stable')
+    .filter(({ slot }) => attempt.engine !== 'atomic' || scene.stateOf(slot) !== 'stable')
     .map((entry) => ({
       entry,
       fate: fateOf(
         { slot: entry.slot, from: at(entry.fromOffset), to: at(entry.toOffset) },
-        leg,
+        attempt,
         scene,
         evidence,
       ),

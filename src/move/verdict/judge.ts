@@ -19,10 +19,10 @@ export function mayBeWhole({ from, to, keys }: Batch, { cut }: ShardChange): boo
 
 /** What clients can have done. Only its absence proves anything, so it never says how much. */
 export interface Activity {
-  /** On either shard, since the leg began. Expiries and evictions count. */
+  /** On either shard, since the attempt began. Expiries and evictions count. */
   readonly mayHaveRemoved: boolean;
   readonly hasWrites: boolean;
-  /** The source has neither failed nor got a write since the leg began. */
+  /** The source has neither failed nor got a write since the attempt began. */
   readonly isSourceUnchanged?: boolean;
   /** On the present master of the target's shard, since the failure. */
   readonly sinceFailure: 'nothing' | 'deletions' | 'writes';
@@ -97,11 +97,11 @@ export const runOfKeys = 8;
 
 /** The last keys that have survived the failure of one run of a target. All that arrived before them were kept. */
 export class Survivors {
-  /** Only one connection, which serves one leg and database, has an order of its own. */
+  /** Only one connection, which serves one attempt and database, has an order of its own. */
   readonly #connections = new Map<string, { last: number; equal: number }>();
   #begunMs = Number.NEGATIVE_INFINITY;
 
-  /** In the order of the batches of each leg. */
+  /** In the order of the batches of each attempt. */
   add({ batch, found, activity, isServed, isOfFailedRun, mayHaveOldCopies }: Sighting): void {
     if (!batch.isSent || !isOfFailedRun || mayHaveOldCopies === true) return;
     const isUntouched = activity.sinceFailure !== 'writes' || !isServed;

@@ -6,7 +6,7 @@ import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { ShardChange } from '../../protocol/text/history.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
-import type { HandOver, Holding, Leg } from '../journal/records.ts';
+import type { HandOver, Holding, MoveAttempt } from '../journal/records.ts';
 import type { TargetFailure } from './verdict.ts';
 
 export type Observation = OfTarget | OfOwners | OfMaster | OfMigration | OfElection;
@@ -23,7 +23,7 @@ export interface OfTarget extends TargetFailure {
 /** Moved slots have no owner, and no master has keys in them, although their target has not failed. */
 export interface OfOwners {
   readonly of: 'owners';
-  readonly leg: Leg;
+  readonly attempt: MoveAttempt;
   readonly slots: readonly number[];
 }
 

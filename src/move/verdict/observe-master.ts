@@ -33,11 +33,11 @@ export async function observeMaster(
   if (!isUnsaved && fateOfWrites({ to: before }, changeOf(before, info)) === 'kept') return 'complete';
   const quickPool = pool.withoutRetries();
   const topology = await survey(quickPool, [before.address]).finally(() => quickPool.close());
-  const heirs = before.replicas
+  const promoted = before.replicas
     .flatMap(({ id }) => nodeById(topology, id) ?? [])
     .filter(({ role }) => role === 'master');
-  if (isSafelyReplaced(before, info, heirs, evidence)) return 'replaced';
-  if (info.get('loading') === '1' && heirs.length === 0)
+  if (isSafelyReplaced(before, info, promoted, evidence)) return 'replaced';
+  if (info.get('loading') === '1' && promoted.length === 0)
     return observeMaster(before, await infoOnceLoaded(pool.at(before)), context);
   const found = await countWherever(before, evidence, topology, pool);
   if (found === undefined) return undefined;
@@ -63,11 +63,11 @@ export function restartOfUnsaved(before: Holding, info: InfoFields, found: numbe
 function isSafelyReplaced(
   { id, replicationId }: Holding,
   info: InfoFields,
-  heirs: readonly ClusterNode[],
+  promoted: readonly ClusterNode[],
   evidence: Evidence,
 ): boolean {
-  if (heirs.length === 0) return info.get('role') === 'slave';
-  const streams = heirs.flatMap(({ view }) => view?.replication.former?.id ?? []);
+  if (promoted.length === 0) return info.get('role') === 'slave';
+  const streams = promoted.flatMap(({ view }) => view?.replication.former?.id ?? []);
   return !evidence.returnedIds.has(id) || streams.length === 0 || streams.includes(replicationId);
 }
 
@@ -79,10 +79,10 @@ function slotsAtRestart(
 ): SlotRange[] {
   if (isReturn === true) return [...slots];
   const owners = slotOwners(topology);
-  const legs = evidence.allLegs.filter(({ source }) => source.id === id);
+  const attempts = evidence.allAttempts.filter(({ source }) => source.id === id);
   const hadMoved = (slot: number): boolean =>
     owners[slot]?.id !== id &&
-    isSameRun({ runId }, legs.findLast((leg) => evidence.stateOf(leg).slots.has(slot))?.source);
+    isSameRun({ runId }, attempts.findLast((attempt) => evidence.stateOf(attempt).slots.has(slot))?.source);
   const kept = [...SlotSet.fromRanges(slots)].filter((slot) => !hadMoved(slot));
   return kept.length === 0 ? [...slots] : rangesOf(kept);
 }

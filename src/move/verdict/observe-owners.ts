@@ -7,30 +7,35 @@ import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { survey } from '../../survey/survey.ts';
 import type { MoveContext } from '../context.ts';
-import type { Leg } from '../journal/records.ts';
+import type { MoveAttempt } from '../journal/records.ts';
 import type { OfOwners } from './observation.ts';
-import { failedLegs } from './observe-target.ts';
+import { failedAttempts } from './observe-target.ts';
 
 const answering = { timeoutMs: 1000, waitMs: 0 };
 
 /** Undefined if there are none. Throws a TribError. */
-export async function observeOwners(leg: Leg, context: MoveContext): Promise<OfOwners | undefined> {
+export async function observeOwners(
+  attempt: MoveAttempt,
+  context: MoveContext,
+): Promise<OfOwners | undefined> {
   const { evidence, pool } = context;
-  const ends = (await fetchNodes(pool.at(leg.target), answering)).filter(({ id }) =>
-    [leg.source.id, leg.target.id].includes(id),
+  const ends = (await fetchNodes(pool.at(attempt.target), answering)).filter(({ id }) =>
+    [attempt.source.id, attempt.target.id].includes(id),
   );
   const owned = SlotSet.fromRanges(ends.flatMap(({ slots }) => slots));
-  const elsewhere = [...evidence.stateOf(leg).slots].filter((slot) => {
+  const elsewhere = [...evidence.stateOf(attempt).slots].filter((slot) => {
     const entry = evidence.get(slot);
-    return !owned.has(slot) && entry?.legId === leg.id && entry.keys > 0;
+    return !owned.has(slot) && entry?.legId === attempt.id && entry.keys > 0;
   });
-  if (elsewhere.length === 0 || (await failedLegs([leg], context)).length > 0) return undefined;
+  if (elsewhere.length === 0 || (await failedAttempts([attempt], context)).length > 0) return undefined;
   const quickPool = pool.withoutRetries();
-  const topology = await survey(quickPool, [leg.target.address], answering).finally(() => quickPool.close());
+  const topology = await survey(quickPool, [attempt.target.address], answering).finally(() =>
+    quickPool.close(),
+  );
   const owners = slotOwners(topology);
   const ownerless = elsewhere.filter((slot) => owners[slot] === undefined);
   const masters = ownerless.length === 0 ? [] : mastersOf(topology).filter(isUp);
   const counts = await Promise.all(masters.map((node) => countKeysBySlot(pool.at(node), ownerless)));
   const slots = ownerless.filter((slot) => counts.every((ofMaster) => !ofMaster.has(slot)));
-  return slots.length === 0 ? undefined : { of: 'owners', leg, slots };
+  return slots.length === 0 ? undefined : { of: 'owners', attempt, slots };
 }

@@ -1,4 +1,4 @@
-/** Finds the legs whose targets have failed, and the present masters of their shards. Changes nothing. */
+/** Finds the attempts whose targets have failed, and the present masters of their shards. Changes nothing. */
 
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
@@ -13,9 +13,9 @@ import { fetchOwnNode, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { MoveContext } from '../context.ts';
 import type { Ends } from '../ends.ts';
+import type { Masters } from '../journal/attempt.ts';
 import type { Evidence } from '../journal/evidence.ts';
-import type { Masters } from '../journal/leg.ts';
-import type { Leg, Witness } from '../journal/records.ts';
+import type { MoveAttempt, Witness } from '../journal/records.ts';
 import { isTaken } from '../protocol.ts';
 import type { KeyFates } from './key-fates.ts';
 import type { OfTarget } from './observation.ts';
@@ -24,54 +24,62 @@ import type { TargetFailure } from './verdict.ts';
 
 const answering = { timeoutMs: 1000 };
 
-/** Those of the legs that have gone to the shard of this target, and need a verdict. */
-export function failedIn({ step, targetInfo }: Ends, legs: readonly Leg[], { evidence }: MoveContext): Leg[] {
+/** Those of the attempts that have gone to the shard of this target, and need a verdict. */
+export function failedIn(
+  { step, targetInfo }: Ends,
+  attempts: readonly MoveAttempt[],
+  { evidence }: MoveContext,
+): MoveAttempt[] {
   const isMember = ({ id }: NodeRef): boolean =>
     id === step.target.id || step.formerIds?.includes(id) === true;
-  return legs.filter(
-    (leg) =>
-      [leg.target, ...leg.targetReplicas].some(isMember) &&
+  return attempts.filter(
+    (attempt) =>
+      [attempt.target, ...attempt.targetReplicas].some(isMember) &&
       // The former masters of a step include those of its source.
-      [leg.source, ...leg.sourceReplicas].every(({ id }) => id !== step.target.id) &&
-      needsVerdict(leg, targetInfo, evidence),
+      [attempt.source, ...attempt.sourceReplicas].every(({ id }) => id !== step.target.id) &&
+      needsVerdict(attempt, targetInfo, evidence),
   );
 }
 
-function needsVerdict(leg: Leg, targetInfo: InfoFields | undefined, evidence: Evidence): boolean {
-  if (evidence.unresolved.has(leg.id)) return false;
-  return !isIntact(leg.target, targetInfo) || evidence.stateOf(leg).unclaimed.size > 0;
+function needsVerdict(attempt: MoveAttempt, targetInfo: InfoFields | undefined, evidence: Evidence): boolean {
+  if (evidence.unresolved.has(attempt.id)) return false;
+  return !isIntact(attempt.target, targetInfo) || evidence.stateOf(attempt).unclaimed.size > 0;
 }
 
-export function byShards(legs: readonly Leg[]): [Leg, ...Leg[]][] {
-  return [...groupBy(legs, ({ source, target }) => `${source.id} ${target.id}`).values()] as [
-    Leg,
-    ...Leg[],
+export function byShards(attempts: readonly MoveAttempt[]): [MoveAttempt, ...MoveAttempt[]][] {
+  return [...groupBy(attempts, ({ source, target }) => `${source.id} ${target.id}`).values()] as [
+    MoveAttempt,
+    ...MoveAttempt[],
   ][];
 }
 
 /** The present masters of its shards. Undefined while the target is down, until a repair has given it up. */
-export function mastersOf(leg: Leg, topology: Topology, pool: ClientPool): Masters | undefined {
+export function mastersOf(attempt: MoveAttempt, topology: Topology, pool: ClientPool): Masters | undefined {
   const shards = [
-    { master: leg.source, replicas: leg.sourceReplicas },
-    { master: leg.target, replicas: leg.targetReplicas },
+    { master: attempt.source, replicas: attempt.sourceReplicas },
+    { master: attempt.target, replicas: attempt.targetReplicas },
   ];
   const now = (witness: Witness, replicas: readonly NodeRef[]): NodeRef => {
     const node = nodeById(topology, witness.id);
     // A master that has just returned may not know yet that its replica has all its slots.
     const isDeposed = node !== undefined && node.slotCount > 0 && !ownsSlots(node, topology);
-    const heir = replicas
+    const promoted = replicas
       .flatMap(({ id }) => nodeById(topology, id) ?? [])
       .find((one) => isDeposed && isPromotedOver(one, node));
     const { id, address, busPort } = masterNow(witness, topology, shards);
-    const found = heir ?? nodeById(topology, id);
+    const found = promoted ?? nodeById(topology, id);
     return found?.view === undefined ? { id, address, busPort } : refTo(found);
   };
-  const [giver, target] = [now(leg.source, leg.sourceReplicas), now(leg.target, leg.targetReplicas)];
+  const [ofSource, target] = [
+    now(attempt.source, attempt.sourceReplicas),
+    now(attempt.target, attempt.targetReplicas),
+  ];
   // A master without slots follows the one that has taken them.
   const source =
-    giver.id === target.id && [leg.target, ...leg.targetReplicas].some(({ id }) => id === target.id)
-      ? leg.source
-      : giver;
+    ofSource.id === target.id &&
+    [attempt.target, ...attempt.targetReplicas].some(({ id }) => id === target.id)
+      ? attempt.source
+      : ofSource;
   const node = nodeById(topology, target.id);
   const isGone = node?.view === undefined || node.role !== 'master' || target.id === source.id;
   if (
@@ -84,11 +92,11 @@ export function mastersOf(leg: Leg, topology: Topology, pool: ClientPool): Maste
 }
 
 /** Those that need a verdict. */
-export async function failedLegs(
-  legs: readonly Leg[],
+export async function failedAttempts(
+  attempts: readonly MoveAttempt[],
   { evidence, pool }: Pick<MoveContext, 'evidence' | 'pool'>,
-): Promise<Leg[]> {
-  const targets = new Map(legs.map(({ target }) => [target.id, pool.at(target)]));
+): Promise<MoveAttempt[]> {
+  const targets = new Map(attempts.map(({ target }) => [target.id, pool.at(target)]));
   const infos = new Map(
     await Promise.all(
       Array.from(
@@ -98,23 +106,23 @@ export async function failedLegs(
       ),
     ),
   );
-  return legs.filter((leg) =>
-    needsVerdict(leg, pool.directory.unlessCutOff(infos.get(leg.target.id)), evidence),
+  return attempts.filter((attempt) =>
+    needsVerdict(attempt, pool.directory.unlessCutOff(infos.get(attempt.target.id)), evidence),
   );
 }
 
-/** `files`: says where copies of --durable were set aside, if all legs have copies. Throws a TribError. */
+/** `files`: says where copies of --durable were set aside, if all attempts have copies. Throws a TribError. */
 export async function observeTarget(
   scene: Scene,
   fates: KeyFates,
   files: (master: NodeRef) => string[],
   context: MoveContext,
 ): Promise<OfTarget> {
-  const { leg, masters, shown } = scene;
+  const { attempt, masters, shown } = scene;
   const master = masters.step[masters.isGone === true ? 'source' : 'target'];
   const oldCopies = await countOldCopies(fates, scene);
   const setAside = (oldCopies === 0 && files(master).join('\n')) || undefined;
-  const failure = { leg, change: shown.change, master, fates, oldCopies, setAside };
+  const failure = { attempt, change: shown.change, master, fates, oldCopies, setAside };
   const mayReturn = lacksCopies(failure) && (await mayReturnWithKeys(scene, context));
   const holder =
     lacksCopies(failure) && !mayReturn ? await promotedHolderOf(fates, scene, context) : undefined;
@@ -126,17 +134,17 @@ export function lacksCopies({ fates, setAside }: TargetFailure): boolean {
   return fates.missing > 0 && fates.copies.keys === 0 && setAside === undefined;
 }
 
-export function isCutOff({ target }: Leg, { pool }: MoveContext): boolean {
+export function isCutOff({ target }: MoveAttempt, { pool }: MoveContext): boolean {
   return pool.directory.cutOff.has(target.replicationId);
 }
 
-async function mayReturnWithKeys({ leg, shown }: Scene, context: MoveContext): Promise<boolean> {
-  if (!context.evidence.isOwn(leg) || leg.engine !== 'migrate') return false;
-  if (!isCutOff(leg, context)) {
+async function mayReturnWithKeys({ attempt, shown }: Scene, context: MoveContext): Promise<boolean> {
+  if (!context.evidence.isOwn(attempt) || attempt.engine !== 'migrate') return false;
+  if (!isCutOff(attempt, context)) {
     const { views, targetInfo = new Map() } = shown;
     const [successor, former] = [
       ownLineOf(views.target),
-      views.target.find(({ id }) => id === leg.target.id),
+      views.target.find(({ id }) => id === attempt.target.id),
     ];
     return (
       former !== successor &&
@@ -145,16 +153,16 @@ async function mayReturnWithKeys({ leg, shown }: Scene, context: MoveContext): P
       hasAppendOnlyFile(targetInfo)
     );
   }
-  const own = await fetchOwnNode(context.pool.at(leg.target), answering).catch(ifFailed(undefined));
+  const own = await fetchOwnNode(context.pool.at(attempt.target), answering).catch(ifFailed(undefined));
   return isMaster(own) && own.slots.length === 0;
 }
 
 async function promotedHolderOf(
   fates: KeyFates,
-  { leg, masters, shown }: Scene,
+  { attempt, masters, shown }: Scene,
   { pool }: MoveContext,
 ): Promise<NodeRef | undefined> {
-  const promoted = leg.targetReplicas.filter(
+  const promoted = attempt.targetReplicas.filter(
     ({ id }) => id !== masters.step.target.id && isMaster(shown.views.target.find((line) => line.id === id)),
   );
   const [holder] = await filterAsync(promoted, async (node) => {
@@ -168,8 +176,11 @@ async function promotedHolderOf(
 }
 
 /** Of missing keys, on a source that has restarted too. */
-async function countOldCopies({ slots }: KeyFates, { leg, masters, shown, stateOf }: Scene): Promise<number> {
-  if (!hasRestarted(leg.source, shown.sourceInfo)) return 0;
+async function countOldCopies(
+  { slots }: KeyFates,
+  { attempt, masters, shown, stateOf }: Scene,
+): Promise<number> {
+  if (!hasRestarted(attempt.source, shown.sourceInfo)) return 0;
 
   const moved = [...slots].filter((slot) => isTaken(stateOf(slot)));
   return moved.length === 0 ? 0 : sumOf((await countKeysBySlot(masters.source, moved)).values());

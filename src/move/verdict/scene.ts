@@ -1,4 +1,4 @@
-/** Asks the present masters what has become of a leg's target, and looks for its keys. Changes nothing. */
+/** Asks the present masters what has become of an attempt's target, and looks for its keys. Changes nothing. */
 
 import { type Command, ifFailed, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
@@ -20,9 +20,9 @@ import { askInfo, fullInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { refuseAny } from '../../transfer/slot-commands.ts';
 import { EndChanged } from '../ends.ts';
-import type { Masters } from '../journal/leg.ts';
+import type { Masters } from '../journal/attempt.ts';
 import type { Batch, Found, JournalKey } from '../journal/records.ts';
-import { type Leg, membersOf, type Witness } from '../journal/records.ts';
+import { type MoveAttempt, membersOf, type Witness } from '../journal/records.ts';
 import { isHalfMoved, type Move, readStates, type SlotState, type Views } from '../protocol.ts';
 import { askActivity, askFormer, formerWithinMs, isOfOtherStream } from './activity.ts';
 import type { Activity } from './judge.ts';
@@ -59,25 +59,26 @@ export async function askChange(
 }
 
 export class Scene {
-  readonly leg: Leg;
+  readonly attempt: MoveAttempt;
   readonly masters: Masters;
   readonly shown: Shown;
   readonly stateOf: (slot: number) => SlotState;
   readonly #context: Looking;
 
-  private constructor(leg: Leg, masters: Masters, shown: Shown, context: Looking) {
-    this.leg = leg;
+  private constructor(attempt: MoveAttempt, masters: Masters, shown: Shown, context: Looking) {
+    this.attempt = attempt;
     this.masters = masters;
     this.shown = shown;
     // A replica may have been the master for a moment.
-    const formerIds = [...idsOf(membersOf(leg)), ...(masters.step.formerIds ?? [])];
+    const formerIds = [...idsOf(membersOf(attempt)), ...(masters.step.formerIds ?? [])];
     const move = { ...masters.step, formerIds };
-    this.stateOf = leg.isReturn === true ? statesOfReturn(move, shown.views) : readStates(move, shown.views);
+    this.stateOf =
+      attempt.isReturn === true ? statesOfReturn(move, shown.views) : readStates(move, shown.views);
     this.#context = context;
   }
 
   /** Throws a TribError if the target does not answer, unless it `isGone`. */
-  static async of(leg: Leg, masters: Masters, context: Looking): Promise<Scene> {
+  static async of(attempt: MoveAttempt, masters: Masters, context: Looking): Promise<Scene> {
     const { source, target, isGone = false } = masters;
     const [sourceInfo, targetInfo, ofSource, ofTarget] = await Promise.all([
       askInfo(source),
@@ -85,13 +86,13 @@ export class Scene {
       fetchNodes(source, { repeatable: true, waitMs: 0 }).catch(ifFailed([])),
       isGone ? [] : fetchNodes(target),
     ]);
-    const change = await askChange(leg.target, target, targetInfo, context);
+    const change = await askChange(attempt.target, target, targetInfo, context);
     const views = { source: ofSource, target: ofTarget };
     const isCopyOfRestarted =
-      target.id !== leg.target.id &&
-      isOfOtherStream(change, leg) &&
-      !isSameRun(leg.target, await askFormer(leg.target, context));
-    return new Scene(leg, masters, { views, sourceInfo, targetInfo, change, isCopyOfRestarted }, context);
+      target.id !== attempt.target.id &&
+      isOfOtherStream(change, attempt) &&
+      !isSameRun(attempt.target, await askFormer(attempt.target, context));
+    return new Scene(attempt, masters, { views, sourceInfo, targetInfo, change, isCopyOfRestarted }, context);
   }
 
   /** What a master shows while it fails too proves nothing. Throws an EndChanged then, or another TribError. */
@@ -102,8 +103,8 @@ export class Scene {
       throw new EndChanged(`${formatAddress(target.address)} has failed over or restarted.`);
   }
 
-  /** True if the target has restarted from a snapshot, which may be from a time when it had the slots of the leg before. */
-  mayHaveOldCopies({ target, isReturn }: Leg): boolean {
+  /** True if the target has restarted from a snapshot, which may be from a time when it had the slots of the attempt before. */
+  mayHaveOldCopies({ target, isReturn }: MoveAttempt): boolean {
     const { targetInfo, change, isCopyOfRestarted } = this.shown;
     if (targetInfo === undefined || hasAppendOnlyFile(targetInfo) || change.is === 'restarted empty')
       return false;
@@ -120,7 +121,7 @@ export class Scene {
 
   /** True if the keys of the batch may have left the target before it failed. Then clients may have deleted them elsewhere. */
   mayHaveLeft(batch: Batch): boolean {
-    const { source } = this.leg;
+    const { source } = this.attempt;
     const { sourceInfo, change } = this.shown;
     if (!this.isAway(batch.slot) || this.masters.isGone === true) return false;
     if (this.stateOf(batch.slot) === 'foreign') return fateOfWrites(batch, change) !== 'lost';
@@ -134,7 +135,9 @@ export class Scene {
   isServed(slot: number): boolean {
     const { change, sourceInfo } = this.shown;
     const isOnlyFailure =
-      change.cut !== undefined && !isOfOtherStream(change, this.leg) && isIntact(this.leg.source, sourceInfo);
+      change.cut !== undefined &&
+      !isOfOtherStream(change, this.attempt) &&
+      isIntact(this.attempt.source, sourceInfo);
     return !(isOnlyFailure && ['importing', 'half-open'].includes(this.stateOf(slot)));
   }
 
@@ -153,7 +156,7 @@ export class Scene {
   /** The source is asked first, so that a MIGRATE which is still queued cannot hide a key from both. */
   async find({ slot, database, keys, isSent }: Batch): Promise<Found[]> {
     const { sourceInfo } = this.shown;
-    const isShared = this.leg.isReturn === true || isHalfMoved(this.stateOf(slot));
+    const isShared = this.attempt.isReturn === true || isHalfMoved(this.stateOf(slot));
     // Such a source would crash on an expired key.
     const mayAsk = isShared && sourceInfo !== undefined && !crashesAtExpiry(sourceInfo);
     const times = await this.send(
@@ -164,7 +167,7 @@ export class Scene {
     const replies = await this.send(this.holderOf(slot)?.in(database), questions);
     const nowMs = this.#context.clock.nowMs();
     // A source that has not failed has deleted each key that the target has acknowledged.
-    const isDeleted = isSent && isIntact(this.leg.source, sourceInfo);
+    const isDeleted = isSent && isIntact(this.attempt.source, sourceInfo);
     return keys.map((key, index) => {
       const time = times[2 * index + 1];
       if (typeof time === 'number' && time !== -2) return isDeleted ? 'elsewhere' : 'on the source';

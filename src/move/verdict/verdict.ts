@@ -5,12 +5,12 @@ import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { ShardChange } from '../../protocol/text/history.ts';
-import type { HandOver, Holding, Leg } from '../journal/records.ts';
+import type { HandOver, Holding, MoveAttempt } from '../journal/records.ts';
 import type { KeyFates } from './key-fates.ts';
 
 /** What trib has seen of the failure of a target. */
 export interface TargetFailure {
-  readonly leg: Leg;
+  readonly attempt: MoveAttempt;
   readonly change: ShardChange;
   /** Its present master, or the source if it is gone. */
   readonly master: NodeRef;
@@ -24,7 +24,7 @@ export interface TargetFailure {
 type Cause =
   | { readonly cause: 'target-failed' | 'keys-on-former-target'; readonly failure: TargetFailure }
   | { readonly cause: 'keys-on-former-replica'; readonly failure: TargetFailure; readonly holder: NodeRef }
-  | { readonly cause: 'slots-without-owner'; readonly leg: Leg }
+  | { readonly cause: 'slots-without-owner'; readonly attempt: MoveAttempt }
   | {
       readonly cause: 'master-restarted' | 'master-silent';
       readonly master: Holding;

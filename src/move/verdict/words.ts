@@ -7,7 +7,7 @@ import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatRanges, nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Damage, HandOver, Holding, Leg, Witness } from '../journal/records.ts';
+import type { Damage, HandOver, Holding, MoveAttempt, Witness } from '../journal/records.ts';
 import type { KeyFates } from './key-fates.ts';
 import type { TargetFailure, Verdict } from './verdict.ts';
 
@@ -29,7 +29,7 @@ function wordsOf(verdict: Verdict, slots: string): Words {
 function ofTarget(verdict: Extract<Verdict, { failure: unknown }>, slots: string): Words {
   const { failure } = verdict;
   const { fates, change } = failure;
-  const [former, master] = [nameOfRef(failure.leg.target), nameOfRef(failure.master)];
+  const [former, master] = [nameOfRef(failure.attempt.target), nameOfRef(failure.master)];
   const lack = `${master} lacks ${counted(verdict.keys, 'moved key')} of ${slots}. They may be lost`;
   if (verdict.cause === 'keys-on-former-replica')
     return [
@@ -50,9 +50,9 @@ function ofTarget(verdict: Extract<Verdict, { failure: unknown }>, slots: string
   ];
 }
 
-function describeChange({ leg, change, master }: TargetFailure): string {
+function describeChange({ attempt, change, master }: TargetFailure): string {
   if (change.is === 'gone') return 'is no longer a master of the cluster';
-  if (master.id !== leg.target.id) return `was replaced by ${nameOfRef(master)}`;
+  if (master.id !== attempt.target.id) return `was replaced by ${nameOfRef(master)}`;
   if (change.is === 'unchanged') return 'had lost its claim to these slots';
   if (change.is === 'changed more than once') return 'has been a replica since';
   return change.is === 'restarted empty' ? 'has restarted without data' : 'has restarted';
@@ -72,17 +72,17 @@ function ofKeys({ is, keys }: Verdict, slots: string, event: string, fates?: Key
   return `trib cannot tell whether keys were lost in ${slots}: ${event}. ${seen}`;
 }
 
-function ofOwners({ leg, keys }: Extract<Verdict, { leg: unknown }>, slots: string): Words {
-  const target = nameOfRef(leg.target);
+function ofOwners({ attempt, keys }: Extract<Verdict, { attempt: unknown }>, slots: string): Words {
+  const target = nameOfRef(attempt.target);
   const what = `${target} has lost its claim to ${slots}, and no master that answers has their keys`;
-  return leg.engine === 'durable'
+  return attempt.engine === 'durable'
     ? [
         `${what}.`,
         `This machine has copies. Run ${advice`trib fix ${target}`}, and then ${advice`trib resume ${target}`}.`,
       ]
     : [
         `About ${counted(keys, 'moved key')} may be lost: ${what}.`,
-        `Copy ${fileOf(leg.source)} now, and those of its replicas. Then ${advice`trib fix ${target}`} gives the slots an owner, and names the missing keys.`,
+        `Copy ${fileOf(attempt.source)} now, and those of its replicas. Then ${advice`trib fix ${target}`} gives the slots an owner, and names the missing keys.`,
       ];
 }
 
@@ -151,12 +151,12 @@ function ofMigration(
 }
 
 function whereToLook(
-  { leg, master, oldCopies }: TargetFailure,
+  { attempt, master, oldCopies }: TargetFailure,
   slots: readonly SlotRange[],
   isLost: boolean,
 ): string {
-  const source = nameOfRef(leg.source);
-  const replicas = leg.targetReplicas.filter(({ id }) => id !== master.id);
+  const source = nameOfRef(attempt.source);
+  const replicas = attempt.targetReplicas.filter(({ id }) => id !== master.id);
   return [
     ...(oldCopies === 0
       ? []
@@ -164,11 +164,11 @@ function whereToLook(
           `${source} has restarted too, and has old copies of ${counted(oldCopies, 'key')} of these slots in memory. Bring those back with ${advice`trib fix ${source} --search-multiple-owners`}, and then run ${advice`trib resume ${source}`}.`,
         ]),
     'A copy may still be in:',
-    `  - ${fileOf(leg.source)}, or that of its replicas, until the next save`,
+    `  - ${fileOf(attempt.source)}, or that of its replicas, until the next save`,
     `  - an append only file of ${source} or its replicas, until the next rewrite; it has their deletion too`,
-    ...(leg.target.id === master.id
+    ...(attempt.target.id === master.id
       ? []
-      : [`  - ${fileOf(leg.target)}, or its append only file, until it rejoins`]),
+      : [`  - ${fileOf(attempt.target)}, or its append only file, until it rejoins`]),
     ...replicas.map((replica) => `  - the replica ${nameOfRef(replica)}, until it synchronizes again`),
     '  - your backups',
     `Copy such a file now. ${restoreAdvice(master, slots, isLost)}`,
@@ -192,7 +192,7 @@ export function describeUnseenEnd({ target, slots }: HandOver, isJournaled: bool
 }
 
 /** For the moment at which a loss is found. The move goes on, and may take long. */
-export function copyFilesNow({ source, target }: Leg, isTargetCutOff: boolean): string {
+export function copyFilesNow({ source, target }: MoveAttempt, isTargetCutOff: boolean): string {
   const save = inMessage(redisCli(target, '--rdb', 'FILE'));
   const what = isTargetCutOff
     ? `${nameOfRef(target)} is cut off, and can delete its keys when it rejoins. Save them now: ${save}`
@@ -201,8 +201,8 @@ export function copyFilesNow({ source, target }: Leg, isTargetCutOff: boolean): 
 }
 
 /** The same for a target that has restarted between two runs. */
-export function copyFilesOfGivers(givers: readonly NodeRef[]): string {
-  return `Moved keys may be missing; the details follow at the end. Copy the RDB file of ${givers.map(nameOfRef).join(' and ')} now: the next save overwrites it.`;
+export function copyFilesOfSources(sources: readonly NodeRef[]): string {
+  return `Moved keys may be missing; the details follow at the end. Copy the RDB file of ${sources.map(nameOfRef).join(' and ')} now: the next save overwrites it.`;
 }
 
 function fileOf(node: Witness): string {

@@ -10,7 +10,7 @@ import { type TribEvent, warning } from '../../context/events.ts';
 import { groupBy, sumOf } from '../../core/collections.ts';
 import type { LeftEvidence } from '../../move/journal/folder.ts';
 import { slotsOf } from '../../move/journal/left.ts';
-import { legsIn } from '../../move/journal/records.ts';
+import { attemptsIn } from '../../move/journal/records.ts';
 import { oldCopiesWarning } from '../../move/recovery/hidden-keys.ts';
 import { findPossibleCopies } from '../../move/recovery/possible-copies.ts';
 import type { DeleteOldCopies } from '../../plan/steps/recovery.ts';
@@ -31,12 +31,15 @@ export async function askOldCopies(
   left: readonly LeftEvidence[],
 ): Promise<OldCopies[]> {
   const claimants = claimantsBySlot(topology);
-  // A leg that was continued is in its journal twice.
+  // An attempt that was continued is in its journal twice.
   const journal = left.flatMap((one) =>
-    Array.from(new Map(legsIn(one.records).map((leg) => [leg.id, leg])).values(), (leg) => ({
-      leg,
-      slots: slotsOf(one, leg.id),
-    })),
+    Array.from(
+      new Map(attemptsIn(one.records).map((attempt) => [attempt.id, attempt])).values(),
+      (attempt) => ({
+        attempt,
+        slots: slotsOf(one, attempt.id),
+      }),
+    ),
   );
   const masterOf = async (own: ClusterNode) => ({
     own,

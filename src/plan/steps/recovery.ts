@@ -9,7 +9,7 @@ export interface PutBack {
   readonly kind: 'put-back';
   /** The master that lacks the keys. */
   readonly node: NodeRef;
-  /** The legs of the journal whose copies it may use. */
+  /** The attempts of the journal whose copies it may use. */
   readonly legIds: readonly string[];
   readonly keys: number;
   /** False if the master does not show them yet. Then `keys` is an upper limit. */

@@ -55,8 +55,8 @@ export async function untilHeard(
 }
 
 function choiceFor({ replica, master }: Failover): string {
-  const [heir, owner] = [nameOfRef(replica), nameOfRef(master)];
-  return `When they meet again, ${heir} takes the shard, which undoes all later writes on ${owner}. See ${advice`trib check ${owner}`}. If most nodes still follow ${owner}, CLUSTER BUMPEPOCH there keeps its writes, and undoes those on ${heir} instead.`;
+  const [promoted, owner] = [nameOfRef(replica), nameOfRef(master)];
+  return `When they meet again, ${promoted} takes the shard, which undoes all later writes on ${owner}. See ${advice`trib check ${owner}`}. If most nodes still follow ${owner}, CLUSTER BUMPEPOCH there keeps its writes, and undoes those on ${promoted} instead.`;
 }
 
 async function isSilent({ replica }: Failover, context: StepContext): Promise<boolean> {
@@ -77,10 +77,10 @@ export async function hasWrittenSince(
   { replica, master }: Failover,
   { pool }: StepContext,
 ): Promise<boolean> {
-  const [heir, former] = await Promise.all(
+  const [promoted, former] = await Promise.all(
     [replica, master].map((node) => pool.at(node).info('replication', answering).catch(ifFailed(undefined))),
   );
-  if (heir === undefined || former === undefined) return false;
-  const cut = cutOf(heir);
+  if (promoted === undefined || former === undefined) return false;
+  const cut = cutOf(promoted);
   return cut === undefined ? cutOf(former) !== undefined : !hasNothingBeyond(cut, former);
 }

@@ -11,7 +11,7 @@ import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchNodes, replicasIn } from '../../survey/cluster-nodes.ts';
 import { askInfo, countersOf, fullInfo, transfersOf } from '../../survey/removals.ts';
-import type { Leg, Witness } from './records.ts';
+import type { MoveAttempt, Witness } from './records.ts';
 
 /** A replica that hangs must not delay the move. */
 const replicasWithinMs = 200;
@@ -26,11 +26,11 @@ export interface Masters {
 }
 
 /** Throws a TribError if the target does not answer. */
-export async function beginLeg(
+export async function beginAttempt(
   { step, source, target }: Masters,
-  engine: Leg['engine'],
+  engine: MoveAttempt['engine'],
   { pool, clock, random }: Context,
-): Promise<Leg> {
+): Promise<MoveAttempt> {
   const [ofSource, ofTarget, lines] = await Promise.all([
     askWitness(source, step.source).catch(ifFailed(undefined)),
     askWitness(target, step.target),
