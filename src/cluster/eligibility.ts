@@ -10,7 +10,7 @@ import { isGettingCopy } from './sync-failure.ts';
 import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from './topology.ts';
 
 const noFailover = 'cluster-replica-no-failover';
-export const pingPeriod = 'repl-ping-replica-period';
+const pingPeriod = 'repl-ping-replica-period';
 
 /** Settings that decide it, beside those that all nodes should share. */
 export const failoverSettings = [noFailover, pingPeriod] as const;

@@ -17,7 +17,7 @@ import { migrationLists } from '../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../protocol/text/slot-migrations.ts';
 import { parseMigrations } from '../protocol/text/slot-migrations.ts';
 import { fetchNodes } from '../survey/cluster-nodes.ts';
-import type { Context } from './context.ts';
+import type { TribEvent } from './events.ts';
 import { note } from './events.ts';
 
 /** A node that hangs counts as unreachable. */
@@ -101,7 +101,7 @@ export class Observer {
    * A machine that fails closes no connection. So while a request is overdue, this asks the members in turn for their FAIL flags.
    * The directory reads them from the reply, and ends the wait where that is safe (client/liveness.ts).
    */
-  watchFailFlags(members: readonly Peer[], emit: Context['emit']): Watch {
+  watchFailFlags(members: readonly Peer[], emit: (event: TribEvent) => void): Watch {
     const { directory } = this.pool;
     const toldIds = new Set<string>();
     const tell = (lines: Answers['view']): void => {

@@ -10,7 +10,6 @@ import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
 import { secondsMissed } from '../../cluster/copy-age.ts';
-import { pingPeriod } from '../../cluster/eligibility.ts';
 import type { AddedSteps } from '../../context/added-steps.ts';
 import type { Outcome } from '../../context/context.ts';
 import { note, warning } from '../../context/events.ts';
@@ -44,7 +43,6 @@ const pauseMs = 50;
 const answering = { timeoutMs: 500 };
 /** After the FAIL flag, an election takes about a second. */
 const electedWithinMs = 5000;
-const defaultPingSeconds = 10;
 
 const reasons = {
   restart: 'has restarted without its latest keys',
@@ -238,18 +236,13 @@ export class Promotions {
   }
 
   /** The rule `best-copy` of the preflight, which no flag waives here: an old replica would bring deleted keys back. */
-  async #whyNot({ seenMs }: Watched, { replica, info }: Follower): Promise<string | undefined> {
-    const { moveOptions, clock, pool } = this.#context;
+  #whyNot({ seenMs }: Watched, { info }: Follower): string | undefined {
+    const { moveOptions, clock } = this.#context;
     if (moveOptions.noPromote === true) return 'you gave --no-promote';
     const goneSeconds = (clock.monotonicMs() - seenMs) / 1000;
-    const { downSeconds, silentSeconds = 0 } = replicationIn(info);
+    const { downSeconds = 0 } = replicationIn(info);
     if (downSeconds === -1) return 'it has had no link to its master, so its data may be of any age';
-    let missed = secondsMissed(downSeconds ?? silentSeconds, goneSeconds);
-    // A link that is up is silent between two PINGs of an idle master.
-    if (missed > 0 && downSeconds === undefined) {
-      const period = (await askSettings(pool.at(replica), [pingPeriod]))?.get(pingPeriod);
-      missed = secondsMissed(silentSeconds - Number(period ?? defaultPingSeconds), goneSeconds);
-    }
+    const missed = secondsMissed(downSeconds, goneSeconds);
     return missed === 0
       ? undefined
       : `it has missed ${missed} s of writes or more, so deleted keys would be back`;
@@ -271,7 +264,7 @@ export class Promotions {
       { replica, master: seen },
     ] = [watched, follower];
     const [event, name] = [`${nameOfRef(master)} ${reasons[reason]}.`, nameOfRef(replica)];
-    const objection = await this.#whyNot(watched, follower);
+    const objection = this.#whyNot(watched, follower);
     if (!this.#watched.has(watched.runId)) return;
     if (objection !== undefined) {
       watched.isUndecided = false;
@@ -296,7 +289,7 @@ export class Promotions {
     this.#elections.push(electing);
     const lines = (await electing) ?? [];
     const own = ownLineOf(lines);
-    if (own === undefined) return;
+    if (own === undefined) return finish && emit(warning(`trib has not seen ${name} become a master.`));
     finish?.('done');
     watched.isDeposed = true;
     if (seen?.slots.length === 0) this.strays.push(master);

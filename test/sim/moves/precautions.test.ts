@@ -45,10 +45,11 @@ describe('A replica is elected', () => {
   });
 
   it('not if it has been without its master for long, whatever the flags', async () => {
-    const { target, move } = await start();
+    const { cluster, target, move } = await start();
     await target.call('SET', keyOf(6000, 0), 'revoked');
     await world().sleep(100);
-    target.stallReplication();
+    await cluster.replicasOf(target)[0]?.call('CONFIG', 'SET', 'masterauth', 'outdated');
+    await target.call('CLIENT', 'KILL', 'TYPE', 'replica');
     await target.call('DEL', keyOf(6000, 0));
     await world().sleep(20_000);
     const flags = ['--ignore-lagging-replicas', '--allow-data-loss'];

@@ -1,5 +1,7 @@
 /** A roll-back moves keys too, so a failure of their owner gets the same care and the same verdict. */
 import { expect, it } from 'vitest';
+import { rollBack as runRollBack } from '../../../src/steps/roll-back.ts';
+import { stepContext, testPool } from '../../helpers/fakes/step-context.ts';
 import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
 import type { Child } from '../world/world.ts';
@@ -142,4 +144,23 @@ it('It does not return keys again with which the former target restarts', async 
     [await owner.call('DBSIZE'), await target.call('DBSIZE'), cluster.whyNotWhole],
     resumed.text,
   ).toEqual([79, 0, undefined]);
+});
+
+it('No key returns to an owner that has just given way to its replica', async () => {
+  const { owner, target } = await halfMoved();
+  const refOf = ({ id, port }: Server) => ({
+    id,
+    address: { host: '127.0.0.1', port },
+    busPort: port + 10_000,
+  });
+  const context = stepContext(testPool());
+  context.failovers.deposes = async ({ id }) => id === owner.id;
+  const step = {
+    kind: 'roll-back',
+    source: refOf(target),
+    target: refOf(owner),
+    slots: [{ first: 0, last: 3 }],
+  } as const;
+  await expect(runRollBack(step, context)).rejects.toThrow('has failed over');
+  expect(await target.call('DBSIZE')).toBe(60);
 });
