@@ -1,6 +1,6 @@
 /**
- * Resets a node that has left the cluster with CLUSTER RESET SOFT, which deletes the data of a replica, and
- * disconnects its clients. Source: redis-cli.c clusterManagerCommandDeleteNode.
+ * Resets a node that has left the cluster with CLUSTER RESET, which deletes the data of a replica. Then disconnects its
+ * clients and empties its files. Source: redis-cli.c clusterManagerCommandDeleteNode.
  */
 
 import { ConnectionLost, ifThrown, ReplyError, refusal } from '../client/command.ts';
@@ -12,10 +12,8 @@ import { TribError } from '../core/errors.ts';
 import { untilTrimmed } from '../move/atomic/tasks.ts';
 import type { MoveContext } from '../move/context.ts';
 import type { NodeRef } from '../plan/plan.ts';
-import type { Reset } from '../plan/steps/reset.ts';
+import { type Reset, resetModeOf } from '../plan/steps/reset.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { hasTrait } from '../protocol/text/releases.ts';
-import { versionFrom } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { displacementOf, presenceOf } from '../survey/presence.ts';
 import { killCommands, noteConnectedClients } from './disconnect-clients.ts';
@@ -50,12 +48,7 @@ export async function reset({ node }: Reset, context: MoveContext): Promise<Outc
     );
   }
   await untilCopyIsSpare(node, view.lines, context, context.received);
-  // Servers that gossip forgotten nodes would refuse the old node ID for 60 s.
-  const command = [
-    'CLUSTER',
-    'RESET',
-    hasTrait(versionFrom(view), 'gossips-forgotten-nodes') ? 'HARD' : 'SOFT',
-  ];
+  const command = ['CLUSTER', 'RESET', resetModeOf(view)];
   const client = context.pool.at(node);
   // Pipelined, so that no client gets the node's slot map, which is empty now: ioredis would drop all its connections
   // and fail pending commands.

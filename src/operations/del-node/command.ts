@@ -16,7 +16,7 @@ export class DelNode extends TribCommand {
   static override group = { name: 'nodes', position: 3 } as const;
   static override summary = 'Remove a node from a cluster.';
   static override description =
-    'The other nodes forget the node, and the node is reset. Its replicas are assigned to other masters, those with the fewest replicas first. Its process keeps running, and you can stop it. A node that is down can be removed if it has no slots.\n\nA master with slots is refused. If it has a replica, promote that first with trib failover: no key has to move. --drain moves the slots to the other masters instead. To put a new node in its place, use trib replace-node.\n\nReturns when no other node knows the removed one.';
+    'The other nodes forget the node, and the node is reset: it also disconnects its clients and empties its data file. Its replicas are assigned to other masters, those with the fewest replicas first. Its process keeps running, and you can stop it. A node that is down can be removed if it has no slots.\n\nA master with slots is refused. If it has a replica, promote that first with trib failover: no key has to move. --drain moves the slots to the other masters instead. To put a new node in its place, use trib replace-node.\n\nReturns when no other node knows the removed one.';
   static override usage = 'del-node HOST:PORT NODE [--drain]';
   static override examples = [
     '<%= config.bin %> del-node 127.0.0.1:7000 8f30',

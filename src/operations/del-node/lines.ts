@@ -5,20 +5,22 @@ import { movedText } from '../../cli/views/plan-lines.ts';
 import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { describeStep, type Step } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
+import { resetModeOf } from '../../plan/steps/reset.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 
-/** Steps that affect other nodes than the removed one. */
-const otherSteps: readonly Step['kind'][] = ['move-slots', 'replicate'];
+/** Steps that do more than the lines of redis-cli say. */
+const otherSteps: readonly Step['kind'][] = ['move-slots', 'replicate', 'reset'];
 
 export const output: Output = {
   pipe: {
-    planned(plan, { seed }) {
+    planned(plan, topology) {
       const leaving = stepsOf(plan.steps, 'forget')[0];
       const others = plan.steps.filter(({ kind }) => otherSteps.includes(kind));
       return [
-        `>>> Removing node ${leaving?.id} from cluster ${formatAddress(seed)}`,
+        `>>> Removing node ${leaving?.id} from cluster ${formatAddress(topology.seed)}`,
         ...others.map((step) => `    ${describeStep(step)}`),
+        ...notesOf(plan.steps, topology).map((text) => `    ${text}`),
       ];
     },
     stepStarted(step) {
@@ -28,6 +30,7 @@ export const output: Output = {
         case 'forget':
           return ['>>> Sending CLUSTER FORGET messages to the cluster...'];
         case 'reset':
+          // Scripts look for this line, also where the plan has announced a hard reset.
           return ['>>> Sending CLUSTER RESET SOFT to the deleted node.'];
         default:
           return undefined;
@@ -40,10 +43,25 @@ export const output: Output = {
       heading: `Remove ${stepsOf(steps, 'forget')[0]?.name ?? 'a node'} from the cluster`,
       steps: 'if-several',
       warnings: risksOf(steps, topology),
+      notes: notesOf(steps, topology),
     }),
     ending: (event) => `Removed the node${event.slots > 0 ? `, after moving ${movedText(event)}` : ''} in`,
   },
 };
+
+/** The commands that the steps do not name. */
+function notesOf(steps: readonly Step[], topology: Topology): string[] {
+  const hardResets = stepsOf(steps, 'reset').filter(({ node }) => {
+    const view = nodeById(topology, node.id)?.view;
+    return view !== undefined && resetModeOf(view) === 'HARD';
+  });
+  return [
+    'The other nodes get CLUSTER FORGET and CLUSTER SAVECONFIG.',
+    ...hardResets.map(
+      ({ node }) => `${nameOfRef(node)} gets CLUSTER RESET HARD instead of SOFT, and so a new node ID.`,
+    ),
+  ];
+}
 
 /** What the operator should know before a node is removed. */
 function risksOf(steps: readonly Step[], topology: Topology): string[] {

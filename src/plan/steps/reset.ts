@@ -1,4 +1,7 @@
 /** Plans the step that resets a node which has left the cluster. */
+import type { NodeView } from '../../cluster/topology.ts';
+import { hasTrait } from '../../protocol/text/releases.ts';
+import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys, leavesNoTrace, nodeIfBlank } from './traits.ts';
 
@@ -7,9 +10,15 @@ export interface Reset {
   readonly node: NodeRef;
 }
 
+/** Servers that gossip forgotten nodes would refuse the old node ID for 60 s. */
+export function resetModeOf(view: NodeView): 'HARD' | 'SOFT' {
+  return hasTrait(versionFrom(view), 'gossips-forgotten-nodes') ? 'HARD' : 'SOFT';
+}
+
 export const resetKind: StepKind<Reset> = {
   schema: ({ node }) => ({ node }),
-  describe: ({ node }) => `make ${nameOfRef(node)} forget the cluster (CLUSTER RESET)`,
+  describe: ({ node }) =>
+    `reset ${nameOfRef(node)} (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF)`,
   // The cluster no longer lists the node, so a survey cannot show whether it answers.
   needs: nodeIfBlank,
   rights: ({ node }) => on([node], 'cluster|reset'),

@@ -125,6 +125,18 @@ describe('the plan to remove a node', () => {
     expect(removal(5)).not.toContain('!');
   });
 
+  it.each([
+    ['7.0.15', false],
+    ['7.2.4', true],
+  ])('names the commands that Redis %s gets, in a pipe too', (version, isHard) => {
+    const topology = topologyOf(members.map(({ number }) => ({ ...viewOf(number, members), version })));
+    const plan = planDelNode(topology, { nodeId: idOf(5), drain: false, options: defaultMoveOptions });
+    for (const text of [removal(5, topology), String(delNodeOutput.pipe?.planned?.(plan, topology))]) {
+      expect(text).toMatch(/RESET.*KILL.*SAVE.*BGREWRITEAOF.*SAVECONFIG/s);
+      expect(text.includes('RESET HARD')).toBe(isHard);
+    }
+  });
+
   it('warns if the node cannot be reset', () => {
     const silence = { address: { host: '127.0.0.1', port: 7005 }, reason: 'connection refused' };
     const views = [1, 2, 3, 4].map((number) => viewOf(number, members));

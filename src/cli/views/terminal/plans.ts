@@ -50,8 +50,6 @@ export function stepText(step: Step): string {
       return `copy the data of ${nameOfRef(step.master)} to ${nameOfRef(step.node)} and promote it`;
     case 'forget':
       return `remove ${step.name} from the cluster`;
-    case 'reset':
-      return `reset ${nameOfRef(step.node)}`;
     default:
       return describeStep(step).replace(/\d+(?:-\d+)?(?:,\d+(?:-\d+)?){5,}/g, shortList);
   }
