@@ -37,13 +37,18 @@ async function startStopped(name: 'durable' | 'lost' | 'open' | 'unsaved') {
   const [state, env] = [join(copy, 'state/trib'), { XDG_STATE_HOME: join(copy, 'state') }];
   const moves = join(state, 'moves');
   if (existsSync(moves)) replaceIn(moves, '/COPY', join(copy, '..'));
+  const plan = readdirSync(state).find((name) => name.endsWith('.json')) ?? '';
+  // At the recorded rate, each resume would take 7 s.
+  const text = readFileSync(join(state, plan), 'utf8');
+  writeFileSync(join(state, plan), text.replace(/"keysPerSecond": ?\d+/, '"keysPerSecond": 5000'));
   await startNodes(clusterIn(copy));
   const resume = ['resume', `127.0.0.1:${ports[0]}`, '--yes'];
   return {
     copy,
     state,
+    plan,
     moves,
-    apply: (plan: string) => output(['apply', join(copyOf('bf9fffb/plans'), plan), '--yes'], env),
+    apply: (file: string) => output(['apply', join(copyOf('bf9fffb/plans'), file), '--yes'], env),
     async expectResumed(format: 'json' | 'events') {
       await expectFields(`resume.${format}`, await output([...resume, `--${format}`], env));
       expect(await ask(1, 'CLUSTER', 'NODES')).toMatch(/myself.* connected 0-3999 /);
@@ -95,10 +100,9 @@ it('resume finishes it after a restart too; a plan with noSave then removes a no
 });
 
 it('resume tells of the keys that a target had not saved', async () => {
-  const { state, expectLoss } = await startStopped('unsaved');
+  const { state, plan, expectLoss } = await startStopped('unsaved');
   // The record and the plan count for 24 hours.
   replaceIn(join(state, 'unsaved'), /"atMs":\d+/g, `"atMs":${Date.now()}`);
-  const plan = readdirSync(state).find((name) => name.endsWith('.json')) ?? '';
   const now = new Date().toISOString().replaceAll(/[:.]/g, '-');
   renameSync(join(state, plan), join(state, plan.replace(/^[^.]+/, now)));
   await expectLoss(28);
