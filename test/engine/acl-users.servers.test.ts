@@ -1,4 +1,4 @@
-/** Runs the commands as exactly the users that docs/safety.md defines. */
+/** Runs the commands as exactly the users that docs/rights.md defines. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { signalled, trib } from '../helpers/programs/run.ts';
 import { allEngines, describeOn, isRedis6, on } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
-const page = readFileSync(join(import.meta.dirname, '../../docs/safety.md'), 'utf8');
+const page = readFileSync(join(import.meta.dirname, '../../docs/rights.md'), 'utf8');
 const definitions = [...page.matchAll(/^ACL SETUSER .*/gm)].map(([line]) => line.split(' '));
 
 describeOn(
