@@ -3,13 +3,13 @@
  * of the cluster no longer holds. It sends nothing more under this claim. A move can take a new one (engine/stalls/).
  */
 
-import { type Commands, ifFailed, type Reply } from '../../client/command.ts';
+import { type Commands, GaveUp, ifFailed, type Reply } from '../../client/command.ts';
 import type { Connection } from '../../client/connection.ts';
 import type { Gate } from '../../client/directory.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { Timer } from '../../core/clock.ts';
-import { TribError } from '../../core/errors.ts';
+import type { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { SlotConnections } from './late-commands.ts';
 import { expiryMs } from './named-connections.ts';
@@ -19,6 +19,8 @@ const leaseMs = expiryMs - 1000;
 const everyMs = 500;
 /** The nodes of the plan may have failed together. While any other answers, rivals find the run there. */
 const askOthersAfterMs = 1500;
+/** By then the others have not answered either. */
+const stallMs = askOthersAfterMs + 2 * everyMs;
 const mostWitnesses = 12;
 const replyTimeoutMs = 2000;
 
@@ -36,6 +38,7 @@ export class Lease implements Gate {
   /** When the last request was sent that has got a reply. Monotonic time stands still while a laptop sleeps. */
   #renewed: { readonly monotonicMs: number; readonly nowMs: number };
   #expiry: TribError | undefined;
+  #stallEndMs = Number.NEGATIVE_INFINITY;
   #isReleased = false;
 
   constructor(witnesses: readonly Peer[], pool: ClientPool, jobId: string) {
@@ -54,17 +57,25 @@ export class Lease implements Gate {
 
   /** Once it is set, it stays. */
   get expiry(): TribError | undefined {
-    if (this.#expiry === undefined && !this.#isReleased && this.#silentMs >= leaseMs) {
-      this.#expiry = new TribError(
-        'timeout',
+    if (this.#expiry === undefined && !this.#isReleased && this.#silentMs >= leaseMs)
+      this.end(
         `trib was suspended, or has reached no node for ${leaseMs / 1000} s. It has stopped, because another run may have changed the cluster meanwhile.`,
-        { hint: 'Its temporary settings may still be in place.' },
       );
-      // The kernel would deliver unanswered commands when the network returns, and idle connections may not have survived.
-      for (const connection of this.#connections) if (!connection.closed) connection.withdraw();
-      this.#ended.abort();
-    }
     return this.#expiry;
+  }
+
+  /** Returns the error with which requests fail from now on. */
+  end(message: string): TribError {
+    this.#expiry = new GaveUp('timeout', message, { hint: 'Its temporary settings may still be in place.' });
+    // The kernel would deliver unanswered commands when the network returns, and idle connections may not have survived.
+    for (const connection of this.#connections) if (!connection.closed) connection.withdraw();
+    this.#ended.abort();
+    return this.#expiry;
+  }
+
+  /** True if a stall that the claim has outlasted has ended since this monotonic time. Requests may have timed out in it. */
+  hasStalledSince(sinceMs: number): boolean {
+    return this.#stallEndMs >= sinceMs;
   }
 
   /** Like `expiry`, but during a silence it waits until a node answers or the claim expires. */
@@ -89,6 +100,7 @@ export class Lease implements Gate {
     this.onRequest?.(commands);
     const replies = await connection.send(commands, timeoutMs);
     this.onRequest?.(commands, replies);
+    if (this.#silentMs >= stallMs) this.#stallEndMs = this.#now().monotonicMs;
     if (this.expiry === undefined && sent.monotonicMs > this.#renewed.monotonicMs) this.#renewed = sent;
     return replies;
   }

@@ -6,7 +6,7 @@
  * The run keeps its journal, guards and tally, so one account covers all its keys.
  */
 
-import { asFailure, ifFailed } from '../../client/command.ts';
+import { asFailure, ifFailed, isTemporary } from '../../client/command.ts';
 import { ClientPool } from '../../client/pool.ts';
 import { answeringNodes, type Topology } from '../../cluster/topology.ts';
 import { joinLimits, stillWaiting } from '../../context/context.ts';
@@ -45,6 +45,8 @@ const moving: readonly PlanOperation[] = ['reshard', 'rebalance', 'drain', 'del-
 const settings: readonly Step['kind'][] = ['replica-failover', 'replica-migration'];
 /** These come from replies. Whatever else a run concludes without its claim is due to its own silence. */
 const facts: readonly TribEvent['type'][] = ['keys-moved', 'slot-moved'];
+/** A plan ends within this time after the failure of a step. */
+const cleanUpMs = 5000;
 const connectTimeoutMs = 5000;
 const ping = { timeoutMs: 2000, waitMs: 0 };
 
@@ -78,7 +80,7 @@ export class Stalls {
       const failure = await execute(rest, { ...this.#context, emit, signal }).catch(
         (error: unknown) => error,
       );
-      const expiry = await this.#expiry();
+      const expiry = (await this.#expiry()) ?? this.#endIfStalled(failure);
       if (expiry === undefined) return failure;
       rest = await this.#goOn(expiry);
     }
@@ -88,14 +90,15 @@ export class Stalls {
   async *read<Result>(work: () => AsyncGenerator<TribEvent, Result>): AsyncGenerator<TribEvent, Result> {
     for (;;) {
       const events: TribEvent[] = [];
+      const beginMs = this.#context.clock.monotonicMs();
       const reading = collect(work(), events);
       await Promise.allSettled([reading]);
       const expiry = await this.#expiry();
-      if (expiry === undefined) {
+      if (expiry !== undefined) await this.#goOn(expiry);
+      else if (!this.#hasStalledSince(beginMs)) {
         yield* events;
         return reading;
       }
-      await this.#goOn(expiry);
     }
   }
 
@@ -103,6 +106,17 @@ export class Stalls {
   async #expiry(): Promise<TribError | undefined> {
     const { lease } = this.#run.claim;
     return this.#isMove ? lease?.expiryAfterSilence() : lease?.expiry;
+  }
+
+  #hasStalledSince(sinceMs: number): boolean {
+    return this.#isMove && this.#run.claim.lease?.hasStalledSince(sinceMs) === true;
+  }
+
+  /** A shorter stall takes the same path if it has made the move fail. */
+  #endIfStalled(failure: unknown): TribError | undefined {
+    const isOfStall =
+      isTemporary(failure) && this.#hasStalledSince(this.#context.clock.monotonicMs() - cleanUpMs);
+    return isOfStall ? this.#run.claim.lease?.end(failure.message) : undefined;
   }
 
   /** Returns the rest of the plan under a new claim. */

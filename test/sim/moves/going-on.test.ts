@@ -29,6 +29,14 @@ async function stalled(args: string[], stall: typeof suspend, ...requests: RegEx
   return eventsIn((await child.exited).stdout);
 }
 
+/** The next step begins with a survey, which waits for a second. */
+async function cutAfterReply(child: Child): Promise<void> {
+  await whenArrives(
+    (to) => to.owner === child.owner,
+    () => cutLink(child, 6000),
+  );
+}
+
 function expectOneRun(events: readonly TribEvent[], { slots = 4, keys = 80, stalls = 1 } = {}): void {
   const of = (type: TribEvent['type']) => events.filter((event) => event.type === type);
   expect(events.at(-1), JSON.stringify(events.at(-1))).toMatchObject({ ok: true, slots, keys });
@@ -59,6 +67,14 @@ describe('After a stall, a move goes on', () => {
     const args = ['del-node', target.address, leaver.id, '--drain'];
     expectOneRun(await stalled(args, suspend, batch, /\nFORGET\r/), { stalls: 2 });
     expect(await target.call('CLUSTER', 'NODES')).not.toMatch(new RegExp(`nofailover|${leaver.id}`));
+  });
+
+  it('if requests have timed out before its claim expires', async () => {
+    const { cluster, run, target } = await start({ count: 8 });
+    const leaver = cluster.all[3] ?? target;
+    await run('reshard', '--range=0-3', '--to', leaver.address, '--yes');
+    const args = ['drain', target.address, leaver.id];
+    expectOneRun(await stalled(args, cutAfterReply, /migration\r\n\$2\r\nno\r/));
   });
 
   it('in resume, which counts only its own keys', async () => {
