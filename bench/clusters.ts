@@ -1,8 +1,7 @@
 /** Starts the clusters for the benchmarks: masters of redis-server with known keys. */
 
 import { SlotSet } from '../src/protocol/slots/slot-set.ts';
-import { parseNodes } from '../src/protocol/text/nodes.ts';
-import { ownLineOf } from '../src/survey/cluster-nodes.ts';
+import { ownLineOf, parseNodes } from '../src/protocol/text/nodes.ts';
 import { RawConnection } from '../test/helpers/clients/raw-connection.ts';
 import { slotTags } from '../test/helpers/data/slot-tags.ts';
 import { redisCli } from '../test/helpers/programs/run.ts';

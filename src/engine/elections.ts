@@ -14,8 +14,8 @@ import { isOfOtherShard } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { distinctNodes, type NodeRef } from '../plan/steps/step-kind.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
+import { ownLineOf } from '../protocol/text/nodes.ts';
 import { noFailover, setBack } from '../steps/temporary-settings.ts';
-import { ownLineOf } from '../survey/cluster-nodes.ts';
 
 /** If no election can be expected, this is the time for a supervisor to start the masters again. */
 const withoutElectionMs = 10_000;

@@ -27,7 +27,7 @@ import { followStep, mastersIn, stepsOf } from '../plan/steps/kinds.ts';
 import { distinctNodes, idsOf, refTo } from '../plan/steps/step-kind.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
-import { isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
+import { isMaster, ownLineOf } from '../protocol/text/nodes.ts';
 import { presenceOf } from '../survey/presence.ts';
 import { survey } from '../survey/survey.ts';
 import { surveyAfterElections, watchBarredReplicas } from './elections.ts';

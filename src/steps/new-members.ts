@@ -15,8 +15,8 @@ import { type NodeRef, nameOfRef, type PlanOperation } from '../plan/plan.ts';
 import { isOfOtherShard, nodesOfShard, shardsIn } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
+import { ownLineOf } from '../protocol/text/nodes.ts';
 import { askNode } from '../survey/ask-node.ts';
-import { ownLineOf } from '../survey/cluster-nodes.ts';
 import { askFailedIds } from '../survey/presence.ts';
 import { watchCopy } from './copy-progress.ts';
 

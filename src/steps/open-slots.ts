@@ -8,7 +8,8 @@ import { warnOfHiddenKeys } from '../move/recovery/hidden-keys.ts';
 import { type CloseOnReplica, type CloseSlots, nameOfRef, type OpenSlots } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { OpenSlot } from '../protocol/text/nodes.ts';
-import { fetchOwnNode, isMaster } from '../survey/cluster-nodes.ts';
+import { isMaster } from '../protocol/text/nodes.ts';
+import { fetchOwnNode } from '../survey/cluster-nodes.ts';
 import { sendAll } from '../transfer/slot-commands.ts';
 
 /** Skips slots that the source no longer owns. */

@@ -33,16 +33,10 @@ import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { readingOf } from '../protocol/text/history.ts';
 import { hasAppendOnlyFile, type InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
+import { isMaster, ownLineOf, ownsAll } from '../protocol/text/nodes.ts';
 import { replicatesSetSlot } from '../protocol/text/server-replies.ts';
 import { askSettings } from '../survey/ask-settings.ts';
-import {
-  fetchNodes,
-  fetchOwnNode,
-  isMaster,
-  ownLineOf,
-  ownsAll,
-  replicasIn,
-} from '../survey/cluster-nodes.ts';
+import { fetchNodes, fetchOwnNode, replicasIn } from '../survey/cluster-nodes.ts';
 import { countKeysBySlot } from '../survey/slot-keys.ts';
 import { SizeGuard } from '../transfer/migrate/size-guard.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';

@@ -16,7 +16,8 @@ import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
-import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
+import { isMaster, ownLineOf } from '../protocol/text/nodes.ts';
+import { fetchNodes } from '../survey/cluster-nodes.ts';
 
 const answering = { timeoutMs: 2000 };
 

@@ -32,6 +32,7 @@ import {
 } from '../protocol/text/info.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
+import { ownLineOf } from '../protocol/text/nodes.ts';
 import {
   isBundledNode,
   isClusterDisabledError,
@@ -41,7 +42,7 @@ import {
   versionText,
 } from '../protocol/text/server-replies.ts';
 import { noteAddress } from './addresses.ts';
-import { fetchNodes, ownLineOf } from './cluster-nodes.ts';
+import { fetchNodes } from './cluster-nodes.ts';
 import { migrationQuestions, readMigrations } from './migrations.ts';
 import { failedSecondsIn, hasBusTraffic, loadedPercentIn, notClustered } from './outage.ts';
 import {

@@ -1,10 +1,10 @@
 /** Queries CLUSTER NODES of one node. */
+
 import type { NodeClient, RequestOptions } from '../client/node-client.ts';
 import { peerOfLine } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import type { NodeRef } from '../plan/steps/step-kind.ts';
-import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';
+import { type NodeLine, ownLineOf, parseNodes } from '../protocol/text/nodes.ts';
 
 export const clusterNodes = ['CLUSTER', 'NODES'] as const;
 
@@ -20,20 +20,12 @@ export async function fetchNodes(
   return lines;
 }
 
-export function ownLineOf(lines: readonly NodeLine[]): NodeLine | undefined {
-  return lines.find(({ flags }) => flags.includes('myself'));
-}
-
 /** The node's own line. Throws a TribError. */
 export async function fetchOwnNode(
   client: NodeClient,
   options?: RequestOptions,
 ): Promise<NodeLine | undefined> {
   return ownLineOf(await fetchNodes(client, options));
-}
-
-export function isMaster(line: NodeLine | undefined): line is NodeLine {
-  return line?.flags.includes('master') === true && !line.flags.includes('handshake');
 }
 
 /** The replicas of a master in these lines, at the addresses where trib reaches them. */
@@ -45,10 +37,4 @@ export function replicasIn(
   return lines
     .filter(({ masterId, flags }) => masterId === master.id && !flags.includes('noaddr'))
     .map((line) => ({ id: line.id, address: pool.addressOf(peerOfLine(line)), busPort: line.busPort }));
-}
-
-/** True if the lines assign all these slots to the node. */
-export function ownsAll(lines: readonly NodeLine[], nodeId: string, slots: Iterable<number>): boolean {
-  const owned = SlotSet.fromRanges(lines.find(({ id }) => id === nodeId)?.slots ?? []);
-  return [...slots].every((slot) => owned.has(slot));
 }

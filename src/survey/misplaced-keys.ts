@@ -11,7 +11,8 @@ import { filterAsync, sumOf } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { infoKeyCount } from '../protocol/text/info.ts';
-import { fetchOwnNode, isMaster } from './cluster-nodes.ts';
+import { isMaster } from '../protocol/text/nodes.ts';
+import { fetchOwnNode } from './cluster-nodes.ts';
 import { countKeys, countKeysBySlot } from './slot-keys.ts';
 
 /** Each costs a command for every slot. */

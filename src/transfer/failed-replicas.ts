@@ -7,8 +7,9 @@ import type { NodeClient } from '../client/node-client.ts';
 import { getOrAdd } from '../core/collections.ts';
 import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
 import { parseInfo, replicaLinks } from '../protocol/text/info.ts';
+import { ownLineOf } from '../protocol/text/nodes.ts';
 import { askNodeTimeoutMs } from '../survey/ask-settings.ts';
-import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
+import { fetchNodes } from '../survey/cluster-nodes.ts';
 
 /** A replica that works acknowledges each second. */
 const silentSeconds = 2;

@@ -111,7 +111,7 @@ function itemOf(event: TribEvent): [ListName, object] | undefined {
     case 'node-restarted':
       return ['restarted', { id: event.id, ...event.node, server: event.server, keys: event.keys }];
     case 'note':
-      return ['notes', { severity: event.severity, message: event.message }];
+      return ['notes', withoutType(event)];
     case 'keys-differ': {
       const { slot, database, keys, nodes } = event;
       return ['differing', { slot, database, keys, nodes: nodes.map(formatAddress) }];

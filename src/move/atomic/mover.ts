@@ -16,6 +16,7 @@ import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
+import { ownsAll } from '../../protocol/text/nodes.ts';
 import { isPermanentRefusal, mayHaveLostWrites, migrationLists } from '../../protocol/text/server-replies.ts';
 import {
   isConnecting,
@@ -24,7 +25,7 @@ import {
   parseMigrations,
   type SlotMigration,
 } from '../../protocol/text/slot-migrations.ts';
-import { fetchNodes, ownsAll } from '../../survey/cluster-nodes.ts';
+import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged, type Ends, refuseRestarted } from '../ends.ts';
 import type { HandOver, MoveAttempt } from '../journal/records.ts';

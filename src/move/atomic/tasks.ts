@@ -13,6 +13,7 @@ import { TribError } from '../../core/errors.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
+import { isMaster } from '../../protocol/text/nodes.ts';
 import { migrationLists, versionOf } from '../../protocol/text/server-replies.ts';
 import {
   isHandingOver,
@@ -23,7 +24,7 @@ import {
   parseMigrations,
   type SlotMigration,
 } from '../../protocol/text/slot-migrations.ts';
-import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
+import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import type { Ends } from '../ends.ts';
 
 export type TaskEnds = Pick<Ends, 'source' | 'target'>;

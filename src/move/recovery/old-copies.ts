@@ -19,7 +19,8 @@ import { nameSlots, rangesOf, type SlotRange, SlotSet } from '../../protocol/slo
 import { isIntact, isSameRun } from '../../protocol/text/history.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { fetchOwnNode, isMaster } from '../../survey/cluster-nodes.ts';
+import { isMaster } from '../../protocol/text/nodes.ts';
+import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { databasesOf } from '../../survey/databases.ts';
 import { askInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot, keysIn, listKeys } from '../../survey/slot-keys.ts';

@@ -29,11 +29,12 @@ import {
 } from '../../protocol/text/history.ts';
 import { type InfoFields, infoKeyCount } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { ownLineOf } from '../../protocol/text/nodes.ts';
 import { hasBug, hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { replicationIn } from '../../survey/ask-node.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
-import { fetchNodes, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import type { MoveContext } from '../context.ts';
 import { countVoteRequests, hasMissedFirstSlot, isRefusedForEpoch } from '../releases/refused-votes.ts';
 import { elect, electAfterRestart } from './force-election.ts';

@@ -10,7 +10,8 @@ import type { NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
+import { isMaster } from '../../protocol/text/nodes.ts';
+import { fetchNodes } from '../../survey/cluster-nodes.ts';
 
 /** `lines`: the view of the replica. `epochs`: that of its master, for each voter that has answered. Pure. */
 export function lacksVotes(lines: readonly NodeLine[], masterId: string, epochs: readonly number[]): boolean {

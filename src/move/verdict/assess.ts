@@ -8,9 +8,9 @@
 import { sumOf } from '../../core/collections.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { fateOfWrites } from '../../protocol/text/history.ts';
+import { isMaster, ownLineOf, ownsAll } from '../../protocol/text/nodes.ts';
 import { hasLostSlotsAfterFailure, mayHaveLostWrites } from '../../protocol/text/server-replies.ts';
 import { isUnderWay } from '../../protocol/text/slot-migrations.ts';
-import { isMaster, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
 import type { Damage, HandOver } from '../journal/records.ts';
 import type { JournalState } from '../journal/state.ts';
 import type {

@@ -3,7 +3,7 @@
  * Source: https://redis.io/commands/cluster-nodes, Redis cluster.c clusterGenNodeDescription and clusterLoadConfig.
  */
 
-import { formatRange, isSlot, type SlotRange } from '../slots/slot-set.ts';
+import { formatRange, isSlot, type SlotRange, SlotSet } from '../slots/slot-set.ts';
 
 export type NodeFlag =
   | 'myself'
@@ -164,4 +164,18 @@ function openSlotWords({ migrating, importing }: NodeLine): string[] {
     ...importing.map(({ slot, nodeId }) => ({ slot, word: `[${slot}-<-${nodeId}]` })),
   ];
   return words.sort((a, b) => a.slot - b.slot).map(({ word }) => word);
+}
+
+export function ownLineOf(lines: readonly NodeLine[]): NodeLine | undefined {
+  return lines.find(({ flags }) => flags.includes('myself'));
+}
+
+export function isMaster(line: NodeLine | undefined): line is NodeLine {
+  return line?.flags.includes('master') === true && !line.flags.includes('handshake');
+}
+
+/** True if the lines assign all these slots to the node. */
+export function ownsAll(lines: readonly NodeLine[], nodeId: string, slots: Iterable<number>): boolean {
+  const owned = SlotSet.fromRanges(lines.find(({ id }) => id === nodeId)?.slots ?? []);
+  return [...slots].every((slot) => owned.has(slot));
 }

@@ -8,7 +8,8 @@ import { setSlots } from '../../move/protocol.ts';
 import type { AnnounceSlots, NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { isMaster, ownLineOf } from '../../protocol/text/nodes.ts';
+import { fetchNodes, fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { introduce } from '../../transfer/meets.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
 

@@ -18,9 +18,10 @@ import type { DropClaim, TakeSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { isMaster, ownLineOf, ownsAll } from '../../protocol/text/nodes.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
-import { fetchNodes, fetchOwnNode, isMaster, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
+import { fetchNodes, fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
 
 /**

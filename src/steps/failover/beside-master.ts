@@ -15,7 +15,7 @@ import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
 import { replicationIdOf } from '../../protocol/text/history.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
-import { ownLineOf } from '../../survey/cluster-nodes.ts';
+import { ownLineOf } from '../../protocol/text/nodes.ts';
 import { answering, linesOf } from './opinions.ts';
 import { hasWrittenSince } from './unheard.ts';
 

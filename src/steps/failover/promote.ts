@@ -25,10 +25,10 @@ import type { NodeRef } from '../../plan/plan.ts';
 import type { Failover, FailoverWay } from '../../plan/steps/failover.ts';
 import { failoverCommand } from '../../plan/steps/failover.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { isMaster } from '../../protocol/text/nodes.ts';
 import { isMasterAlready, isMasterAway } from '../../protocol/text/server-replies.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
-import { isMaster } from '../../survey/cluster-nodes.ts';
 import { isBesideMaster, refuseStalledReplica, warnUnlessHeard } from './beside-master.ts';
 
 /**

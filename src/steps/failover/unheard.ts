@@ -12,7 +12,7 @@ import { poll } from '../../core/poll.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
 import { cutOf, hasNothingBeyond } from '../../protocol/text/history.ts';
-import { ownLineOf } from '../../survey/cluster-nodes.ts';
+import { ownLineOf } from '../../protocol/text/nodes.ts';
 import { presenceOf } from '../../survey/presence.ts';
 import { answering, askOpinions, linesOf } from './opinions.ts';
 

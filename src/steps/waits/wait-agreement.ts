@@ -24,8 +24,8 @@ import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
+import { ownLineOf } from '../../protocol/text/nodes.ts';
 import { askNode } from '../../survey/ask-node.ts';
-import { ownLineOf } from '../../survey/cluster-nodes.ts';
 import { askFailedIds } from '../../survey/presence.ts';
 import { introduce } from '../../transfer/meets.ts';
 

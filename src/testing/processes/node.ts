@@ -10,8 +10,8 @@ import type { RunningNode } from '../../local/start.ts';
 import { failover } from '../../operations/failover/run.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { ownLineOf } from '../../protocol/text/nodes.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
-import { ownLineOf } from '../../survey/cluster-nodes.ts';
 import { type ClusterReport, type RestartOptions, restartOptions, TestNode } from '../node.ts';
 import type { Processes } from './processes.ts';
 

@@ -10,7 +10,7 @@ import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { isMaster, ownLineOf } from '../../protocol/text/nodes.ts';
 import { surveySeed } from '../../survey/survey.ts';
 import { askMaster, type View } from './ask-master.ts';
 import { type Layout, positionIn, type Shard } from './shard.ts';
