@@ -100,6 +100,10 @@ const searches = {
     env: { TRIB_NETWORKS: 'all' },
     vitest: ['test/e2e/networks/every-command.'],
   },
+  ordinary: {
+    does: 'lets up to three ordinary events happen before, during and after each of 500 moves, and looks for false alarms',
+    args: '[RUNS [SEED [logs|packets|twice]]]',
+  },
   outages: {
     does: 'causes one to three faults, follows the advice of trib check, and counts the keys',
     args: '[RUNS [SEED]]',

@@ -49,6 +49,7 @@ export const slow: readonly string[] = [
     'misplaced-keys',
     'missed-claims',
     'old-copies',
+    'ordinary/',
     'rare-cases',
     'recovery',
     'restarts',

@@ -111,8 +111,9 @@ export class Application {
     await Promise.all(this.#underWay.values());
   }
 
-  excuse(isLost: (write: Write) => boolean): void {
-    for (const write of [...this.#writes.values()].flat()) if (isLost(write)) write.isSafe = false;
+  excuse(isLost: (write: Write, key: string) => boolean): void {
+    for (const [key, writes] of this.#writes)
+      for (const write of writes) if (isLost(write, key)) write.isSafe = false;
   }
 
   /** The keys whose whole value a later write has replaced. A loss before that leaves no trace. Call it before `findHarm`. */

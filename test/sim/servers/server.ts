@@ -1,6 +1,7 @@
 /** A simulated server on a machine of its own. After a crash it has only what was in its files. */
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { ConnectionLost, ifThrown } from '../../../src/client/command.ts';
 import type { NodeOptions } from '../../../src/node/node.ts';
 import { InProcessNode, type InProcessNodeOptions } from '../../../src/testing/in-process/node.ts';
 import type { SimSocket } from '../world/socket.ts';
@@ -80,13 +81,19 @@ export class Server extends InProcessNode {
     this.dropStalled();
   }
 
+  /** SHUTDOWN, which waits for the replicas and saves. */
+  async shutDown(): Promise<void> {
+    await this.send([['SHUTDOWN']]).catch(ifThrown(ConnectionLost, undefined));
+    await this.crash();
+  }
+
   /** Its connections stay open and silent, and only what was synced is on the disk. */
   cutPower(): void {
     this.#afterCrash = this.#readDisk(true);
     this.pause();
   }
 
-  /** Starts it after `crash` or `cutPower`. `without`: what is gone from its disk. */
+  /** Starts it after `shutDown`, `crash` or `cutPower`. `without`: what is gone from its disk. */
   async boot({ without }: { without?: 'data' | 'all files' } = {}): Promise<void> {
     const { files, nodesConf } = this.#afterCrash as Disk;
     await this.kill();

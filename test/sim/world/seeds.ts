@@ -53,8 +53,12 @@ export async function trySeedTwice(scenario: Scenario, seed: number): Promise<Co
  * The program of a search, whose arguments are `[RUNS [SEED [logs|packets|twice]]]`. One run prints its trace, on request
  * with the logs of the nodes or every packet. "twice" also compares two runs of each seed.
  */
-export async function searchSeeds(scenario: Scenario, defaultRuns: number): Promise<void> {
-  const [runs = defaultRuns, firstSeed = Date.now() % 1_000_000] = process.argv.slice(2, 4).map(Number);
+export async function searchSeeds(
+  scenario: Scenario,
+  defaultRuns: number,
+  defaultSeed = Date.now() % 1_000_000,
+): Promise<void> {
+  const [runs = defaultRuns, firstSeed = defaultSeed] = process.argv.slice(2, 4).map(Number);
   const mode = process.argv[4];
   const { stdout } = process;
   const print = (line: string): void => void stdout.write(`${line}\n`);
