@@ -153,16 +153,28 @@ class Story {
     return event;
   }
 
-  /** An operator may leave a move unfinished if no slot is open. */
+  /** Failovers of Redis close open slots, which hides the keys that have moved. */
+  get #isHalfMoved(): boolean {
+    const { cluster, application } = this.#day;
+    const hidesKeys = cluster.masters.some((node) =>
+      [...application.keysOn([node])].some((key) => !cluster.ownersOf(keySlot(key)).includes(node)),
+    );
+    return hidesKeys || cluster.whyNotWhole !== undefined;
+  }
+
+  /** An operator may leave a move unfinished if no slot is half moved. */
   async #finish(): Promise<void> {
     const day = this.#day;
     const { world, cluster } = day;
     const { code } = await day.exited;
     if (code !== 0) {
-      if (code !== 1 && cluster.whyNotWhole === undefined && world.random.below(3) > 0) return;
+      if (code !== 1 && !this.#isHalfMoved && world.random.below(3) > 0) return;
       const command = world.pick(['resume', 'resume', 'fix'] as const);
       day.takeUp(command);
-      if ((await day.exited).code === 1 || command === 'fix') return;
+      const exit = await day.exited;
+      if (this.#isHalfMoved)
+        day.faults.push(`trib ${command}: slots stay half moved, exit code ${exit.code}`);
+      if (exit.code === 1 || command === 'fix') return;
     }
     const isMoved = (slot: number): boolean =>
       (this.#command === 'reshard' ? [1] : [0, 1, 2]).some(
