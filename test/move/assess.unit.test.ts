@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
 import { Evidence } from '../../src/move/journal/evidence.ts';
-import type { HandOver, Holding } from '../../src/move/journal/records.ts';
+import type { HandOver, Holding, MoveAttempt } from '../../src/move/journal/records.ts';
 import { assess } from '../../src/move/verdict/assess.ts';
+import { KeyFates } from '../../src/move/verdict/key-fates.ts';
 import type { Observation, OfMaster } from '../../src/move/verdict/observation.ts';
 import { observeMigration } from '../../src/move/verdict/observe-migration.ts';
+import type { ShardChange } from '../../src/protocol/text/history.ts';
 
 const slots = [{ first: 0, last: 9 }];
 const node = (letter: string) => ({
@@ -69,4 +71,24 @@ describe('After a failover of the source, an import of Redis', () => {
     const pool = { at: () => client, directory: { replaced: new Set([source.id]) } } as unknown as ClientPool;
     expect(rulingOn(await observeMigration(handOver, false, pool))).toBe(ruling);
   });
+});
+
+it.each<[string, ShardChange['is'], Partial<KeyFates>, string]>([
+  ['has restarted', 'restarted without history', {}, 'go on'],
+  ['has had a rolling restart', 'changed more than once', {}, 'go on'],
+  ['was replaced after a crash', 'promoted', {}, 'unknown target-failed 0, go on'],
+  ['had got only one key', 'restarted without history', { examined: 1 }, 'unknown target-failed 0, go on'],
+  ['shows an older offset', 'restarted', { hasSignOfLoss: true }, 'unknown target-failed 0, go on'],
+  [
+    'may have old copies',
+    'restarted without history',
+    { mayHaveOldCopies: true },
+    'unknown target-failed 0, go on',
+  ],
+])('Beside writing clients, all keys are on a target that %s', (_, is, given, ruling) => {
+  const fates = Object.assign(new KeyFates(), { examined: 100 }, given);
+  fates.add('unknown', 7, 0);
+  const attempt = { engine: 'migrate', target: { ...target, ...reading } } as MoveAttempt;
+  const usual = { attempt, master: target, oldCopies: 0, mayReturnWithKeys: false, holder: undefined };
+  expect(rulingOn({ of: 'target', change: { is }, fates, ...usual })).toBe(ruling);
 });

@@ -2,7 +2,7 @@
 
 import { slotsInDoubt } from '../../cluster/slot-facts.ts';
 import type { Topology } from '../../cluster/topology.ts';
-import { slotOwners } from '../../cluster/topology.ts';
+import { nodeById, slotOwners } from '../../cluster/topology.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
@@ -79,4 +79,14 @@ export async function isEndedByAnother(
   const wasUnsent = ({ slot, keys, fromOffset }: Entry): boolean =>
     !moved.has(slot) && fromOffset === undefined && (sent.get(slot) ?? 0) < keys;
   return entries.every(hasLeft) && entries.some(wasUnsent);
+}
+
+/** The slots that the run has begun to move with MIGRATE, and that the shard of their source still owns. */
+export function slotsLeftOnSource(left: LeftEvidence, topology: Topology): SlotSet {
+  const slots = new SlotSet();
+  for (const { id, engine, source, sourceReplicas } of attemptsIn(left.records)) {
+    const owned = [source, ...sourceReplicas].flatMap((node) => nodeById(topology, node.id)?.slots ?? []);
+    if (engine !== 'atomic') slots.addAll(slotsOf(left, id).within(owned));
+  }
+  return slots;
 }

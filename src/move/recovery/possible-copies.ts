@@ -46,7 +46,14 @@ export async function findPossibleCopies(
   const hidden: HiddenKeys[] = [];
   for (const [slot, keys] of await countKeysBySlot(holder.client, unknown))
     hidden.push({ slot, keys, shared: await countShared(holder.client, owner.client, slot, keys) });
-  if (isSuspect || hidden.length === 0) return hidden;
+  // Failovers of both shards close the slots of an unfinished move. Of old copies, the owner would have some too.
+  const isSent = ({ slot, shared }: HiddenKeys): boolean =>
+    shared === 0 &&
+    journal.some(
+      ({ attempt, slots }) => slots.has(slot) && isOfTarget(holder, attempt) && !isOfTarget(owner, attempt),
+    );
+  if (hidden.every(isSent)) return [];
+  if (isSuspect) return hidden;
   if (sumOf(hidden, ({ keys }) => keys) > (await askArrivals(holder.client))) return hidden;
   // A key that has moved is gone from its source, unless that has failed in the middle of a MIGRATE.
   return hidden.some(({ shared }) => shared > 0)
@@ -77,7 +84,7 @@ function isWatched({ own, info }: Master, attempt: MoveAttempt): boolean {
   return witnesses.some((node) => node.id === own.id && isSameRun(node, info));
 }
 
-/** Then the shard of the target has split, and the holder has replicated its keys from their owner. */
+/** If that holds for the owner, the shard of the target has split, and the holder has replicated its keys from their owner. */
 function isOfTarget({ own }: Master, attempt: MoveAttempt): boolean {
   return (
     attempt.isReturn !== true && [attempt.target, ...attempt.targetReplicas].some(({ id }) => id === own.id)

@@ -76,6 +76,12 @@ export class Restorer {
     return { fates: after, found: found.map((place) => (place === 'absent' ? 'present' : place)) };
   };
 
+  /** For keys that clients have only changed. */
+  dropFiles(): void {
+    this.#context.evidence.folder?.remove(Array.from(this.#files.values(), ({ path }) => path));
+    this.#files.clear();
+  }
+
   /** Tells the operator what was done. */
   end({ step, isGone }: Masters): void {
     const { emit } = this.#context;

@@ -15,6 +15,7 @@ import { cutOf } from '../../protocol/text/history.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { isMaster, ownLineOf } from '../../protocol/text/nodes.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
+import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import { sendAll } from '../../transfer/slot-commands.ts';
 import { untilNoneHandsOver } from '../atomic/dialects.ts';
 import { clearEarlierTasks } from '../atomic/tasks.ts';
@@ -49,6 +50,7 @@ export async function recover(
   await refuseWhileFormerServes(ends, views, states, context);
   const doubtful = thoseInDoubt(await possibleCopiesOf(ends, views, states, context));
   for (const { slot } of doubtful) states.delete(slot);
+  for (const slot of await closedWithKeys(ends, states, context)) states.set(slot, 'half-open');
   const drive = async (...from: SlotState[]): Promise<void> => {
     const slots = Array.from(states, ([slot, state]) => ({ slot, state }));
     await new Driver({ ends, from }, context).drive(slots);
@@ -110,6 +112,21 @@ export async function recover(
       : [];
   for (const [slot, state] of states) if (state === 'released' || held.includes(slot)) states.delete(slot);
   return held;
+}
+
+/** The slots that failovers have closed on both masters, although keys had moved. The target shows these only while it imports them. */
+async function closedWithKeys(
+  ends: Ends,
+  states: ReadonlyMap<number, SlotState>,
+  context: MoveContext,
+): Promise<number[]> {
+  const { evidence } = context;
+  const closed = failedIn(ends, evidence.attempts, context)
+    .filter(({ engine }) => engine !== 'atomic')
+    .flatMap((attempt) =>
+      [...evidence.stateOf(attempt).slots].filter((slot) => states.get(slot) === 'stable'),
+    );
+  return closed.length === 0 ? [] : [...(await countKeysBySlot(ends.target, closed)).keys()];
 }
 
 /** No epoch of a source is raised while it hands over: see releases/vain-hand-over.ts. */

@@ -19,7 +19,7 @@ import type { Evidence } from '../journal/evidence.ts';
 import type { HandOver, MoveAttempt } from '../journal/records.ts';
 import type { SlotState } from '../protocol.ts';
 import { isTaken } from '../protocol.ts';
-import { assess } from '../verdict/assess.ts';
+import { assess, looksLikeCleanRestart } from '../verdict/assess.ts';
 import { examine } from '../verdict/examine.ts';
 import { observeMaster } from '../verdict/observe-master.ts';
 import { observeMigration } from '../verdict/observe-migration.ts';
@@ -108,6 +108,11 @@ function reviewTarget(
     // The copies can take gigabytes, so each batch is put back as it is looked up.
     const restorer = new Restorer(context);
     const fates = await examine(scenes, evidence, restorer.restore)
+      .then((found) => {
+        if (looksLikeCleanRestart({ attempt: scene.attempt, change: scene.shown.change, fates: found }))
+          restorer.dropFiles();
+        return found;
+      })
       .finally(() => restorer.end(masters))
       .catch(evidence.unreadable);
     await scene.refuseChanged();

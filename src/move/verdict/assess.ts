@@ -7,6 +7,7 @@
 
 import { sumOf } from '../../core/collections.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { ShardChange } from '../../protocol/text/history.ts';
 import { fateOfWrites } from '../../protocol/text/history.ts';
 import { isMaster, ownLineOf, ownsAll } from '../../protocol/text/nodes.ts';
 import { hasLostSlotsAfterFailure, mayHaveLostWrites } from '../../protocol/text/server-replies.ts';
@@ -94,6 +95,7 @@ function ofTarget(failure: OfTarget): Assessment {
   });
   return firstOf(
     [
+      [looksLikeCleanRestart(failure), harmless],
       // Only a run whose plan says so puts the copies of --durable back.
       [fates.copies.keys > 0, leaveToResume(...verdicts)],
       [mayReturnWithKeys, leaveToResume(...elsewhere)],
@@ -101,6 +103,27 @@ function ofTarget(failure: OfTarget): Assessment {
     ],
     goOn(...verdicts),
   );
+}
+
+/** Clients could have created each of fewer keys anew, or refilled each of fewer slots. */
+const enoughExamined = 4;
+
+/** No server shows whether it was shut down cleanly. It is taken to have been if all that was sent is there. */
+export function looksLikeCleanRestart({
+  attempt,
+  change,
+  fates,
+}: Pick<OfTarget, 'attempt' | 'change' | 'fates'>): boolean {
+  if (fates.hasSignOfLoss || fates.mayHaveOldCopies) return false;
+  // Then only a batch that spans the snapshot is in question.
+  if (
+    change.is === 'restarted' &&
+    change.cut?.replicationId === attempt.target.replicationId &&
+    attempt.engine !== 'atomic'
+  )
+    return true;
+  const restarts: ShardChange['is'][] = ['restarted', 'restarted without history', 'changed more than once'];
+  return restarts.includes(change.is) && fates.examined >= enoughExamined;
 }
 
 /** A master deletes the keys of a slot at a higher claim, and a node that returns can spread one that nobody holds. */

@@ -57,6 +57,10 @@ export async function examine(
     for await (const seen of sightings(scene.attempt, scene, evidence, isProven)) {
       const sighting = withDoubts(seen, evident);
       const fates = judgeKeys(sighting, last);
+      sum.examined += fates.length;
+      sum.hasSignOfLoss ||= fates.some(
+        (fate, index) => fate !== 'kept' && (seen.fate === 'lost' || seen.found[index] !== 'present'),
+      );
       const after = scene.attempt.engine === 'durable' ? await restore?.(sighting, fates, scene) : undefined;
       addKeys(sum, { ...sighting, found: after?.found ?? sighting.found }, after?.fates ?? fates, scene);
     }
@@ -237,5 +241,7 @@ async function addCounts(sum: KeyFates, scene: Scene, evidence: Evidence): Promi
     const found = (counts.get(entry.slot) ?? 0) + sum.missingIn(entry.slot);
     const { fate, missing } = judgeCount(entry, ofReadings, found, activity);
     sum.add(fate, entry.slot, missing);
+    sum.examined++;
+    sum.hasSignOfLoss ||= missing > 0 || ofReadings === 'lost';
   }
 }

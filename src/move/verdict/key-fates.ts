@@ -19,6 +19,10 @@ interface Share {
 export class KeyFates {
   /** False if clients may have changed the keys that were counted. */
   isExact = true;
+  /** A key was absent or out of place, a slot had too few, or the offsets show a lost write. */
+  hasSignOfLoss = false;
+  /** The keys that were looked up, and the slots that were counted. */
+  examined = 0;
   readonly checked = new Set<Check>();
   /** A master has refused to show some of them. */
   hasUnseen = false;

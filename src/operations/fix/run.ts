@@ -30,7 +30,7 @@ import { runPlan } from '../../engine/run-plan.ts';
 import { outageWaitMs } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { LeftEvidence } from '../../move/journal/folder.ts';
-import { slotsOf } from '../../move/journal/left.ts';
+import { slotsLeftOnSource, slotsOf } from '../../move/journal/left.ts';
 import { leftEvidence } from '../../move/journal/open.ts';
 import { recoverySteps, refuseRollBackBeforePutBack } from '../../move/recovery/earlier-runs.ts';
 import { defaultMoveOptions, type MoveOptions, type Plan, plainPlan, type Step } from '../../plan/plan.ts';
@@ -121,6 +121,8 @@ class Repair {
   #approved: Topology | undefined;
   /** Those without a journal, which the last round has not gathered. */
   #oldCopies: readonly OldCopies[] = [];
+  /** Those that an unfinished move has opened. Failovers can have closed them, with keys on both masters. */
+  readonly #journaled = new SlotSet();
   #slots = 0;
   #keys = 0;
 
@@ -135,6 +137,7 @@ class Repair {
       const diagnosis = await this.#diagnose();
       const { topology, findings } = diagnosis;
       const left = this.#evidenceBeside(diagnosis);
+      for (const one of left) this.#journaled.addAll(slotsLeftOnSource(one, topology));
       const copies = await this.#oldCopiesIn(diagnosis, left);
       this.#oldCopies = copies.notGathered;
       yield { type: 'checked', topology, findings: findings.map((one) => this.#advised(one, diagnosis)) };
@@ -172,6 +175,10 @@ class Repair {
     );
   }
 
+  get #wereOpen(): SlotSet {
+    return new SlotSet([...this.#journaled, ...(this.#approved?.nodes.flatMap(openSlotsOf) ?? [])]);
+  }
+
   #bare({ seed }: Topology): Plan {
     return plainPlan('fix', seed, [], this.#context.moveOptions);
   }
@@ -189,7 +196,7 @@ class Repair {
     );
     // Keys in slots that are in order stay where they are, unless a flag is given.
     const slots = deleteOldCopies ? slotsWithStrays(topology, facts) : slotsInDoubt(topology);
-    for (const slot of this.#approved?.nodes.flatMap(openSlotsOf) ?? []) slots.add(slot);
+    slots.addAll(this.#wereOpen);
     for (const slot of [...moving.slots, ...SlotSet.fromRanges(deletions.flatMap((step) => step.slots))])
       slots.delete(slot);
     const unjournaled = await askOldCopies(pool, diagnosis, slots, left);
@@ -251,7 +258,7 @@ class Repair {
       withUnreachable: this.#context.withUnreachable ?? false,
       rollBack: this.#context.rollBack ?? false,
       options: this.#context.moveOptions ?? defaultMoveOptions,
-      wereOpen: new SlotSet(this.#approved?.nodes.flatMap(openSlotsOf)),
+      wereOpen: this.#wereOpen,
       leave: new SlotSet([...this.#left, ...moving.slots, ...ofOldCopies]),
     };
   }

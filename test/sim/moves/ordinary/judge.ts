@@ -44,6 +44,9 @@ export function faultOf(exit: Exit, facts: ReadonlySet<Fact>): string | undefine
         : [],
     ),
   ];
+  const failures = accounts.flatMap((account) => account.failures ?? []);
+  if (failures.some(({ cause }) => cause === 'target-failed') && failures.every(({ keys }) => keys === 0))
+    return `doubt without a missing key: ${doubt}`;
   const mayDoubt =
     (facts.has('keys removed') && facts.has('statistics lost')) ||
     (facts.has('several keys in one DEL') && exit.code !== exitCodes.failed);

@@ -172,6 +172,9 @@ class Story {
       const command = world.pick(['resume', 'resume', 'fix'] as const);
       day.takeUp(command);
       const exit = await day.exited;
+      // After a doubt, a drain stops once before its last slot, so that the operator can copy the files of the source.
+      if (exit.stdout.includes('would overwrite the files')) day.takeUp('resume');
+      await day.exited;
       if (this.#isHalfMoved)
         day.faults.push(`trib ${command}: slots stay half moved, exit code ${exit.code}`);
       if (exit.code === 1 || command === 'fix') return;
