@@ -100,7 +100,11 @@ export function masterNow(node: NodeRef, topology: Topology, shards: readonly Sh
   if (found?.role === 'master' && (found.view !== undefined || ownsSlots(found, topology))) return node;
   // A master without slots follows the master that took its last one: that is not a failover.
   const leadsAnother = (id: string): boolean =>
-    !isMember(id) && shards.some(({ master }) => master.id === id);
+    !isMember(id) &&
+    shards.some(
+      ({ master, replicas }) =>
+        master.id === id || (idsOf(replicas).includes(id) && nodeById(topology, master.id)?.masterId === id),
+    );
   const [leader] = topology.nodes
     .filter(({ role, view, slotCount }) => role === 'master' && view !== undefined && slotCount > 0)
     .filter(

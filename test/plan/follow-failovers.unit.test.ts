@@ -4,7 +4,7 @@ import { planDelNode } from '../../src/operations/del-node/plan.ts';
 import { planDrain } from '../../src/operations/drain/plan.ts';
 import { planReplaceNode } from '../../src/operations/replace-node/plan.ts';
 import { whyStale } from '../../src/plan/assess.ts';
-import { followFailovers } from '../../src/plan/follow-failovers.ts';
+import { followFailovers, successionsIn } from '../../src/plan/follow-failovers.ts';
 import { defaultMoveOptions, describeStep, type Plan } from '../../src/plan/plan.ts';
 import { parsePlan, serialisePlan } from '../../src/plan/plan-file.ts';
 import { withShards } from '../../src/plan/shards.ts';
@@ -72,6 +72,16 @@ describe('A plan after failovers', () => {
     );
     expect(followFailovers(drain, topology).steps).toEqual(drain.steps);
     expect(whyStale(drain, topology)).toEqual([]);
+  });
+
+  it('nor the promoted replica of that master', () => {
+    const topology = now(
+      ...[1, 3, 4].map((number) => ({ number, replicaOf: 6 })),
+      { number: 2, slots: '2731-10922' },
+      { number: 5, replicaOf: 2 },
+      { number: 6, slots: '0-2730 10923-16383', epoch: 9 },
+    );
+    expect(successionsIn(drain.steps, drain, topology).map(({ former }) => former.id)).toEqual([idOf(3)]);
   });
 
   it('still removes the leaving node, and gives its replicas other masters', () => {
