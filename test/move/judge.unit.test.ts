@@ -47,6 +47,12 @@ it.each([
   ],
   ['one whose master has written more', promoted, { former: former('slave', '150') }, cut],
   ['one whose master can still write', promoted, { former: former('master', '100') }, cut],
+  [
+    'one that was told to replace a master which has restarted since',
+    new Map([...promoted, ['cmdstat_cluster|failover', 'calls=1,usec=9']]),
+    { former: restarted('5') },
+    { ...cut, is: 'changed more than once' },
+  ],
   ['one that has restarted since', restarted('5'), silent, { is: 'changed more than once' }],
   [
     'the same master after a failback',

@@ -6,7 +6,7 @@
  * report where that end begins: the stream that they continue is master_replid2, and the first byte that they lack is
  * second_repl_offset. The last byte that they have is called the cut.
  */
-import { hasAppendOnlyFile, type InfoFields, infoNumber } from './info.ts';
+import { commandStats, hasAppendOnlyFile, type InfoFields, infoNumber } from './info.ts';
 
 /** A point in a replication stream. */
 export interface Cut {
@@ -117,6 +117,9 @@ export function changeOf(
   if (replaced === undefined || cut?.replicationId !== before.replicationId)
     return { is: 'changed more than once', cut };
   const { former } = replaced;
+  // A rolling restart fails a master over before it restarts it, which erases the proof of a planned failover.
+  if (hasRestarted(before, former) && commandStats(master).has('cluster|failover'))
+    return { is: 'changed more than once', cut };
   // One that still takes itself for the master may yet acknowledge a MIGRATE.
   const follows = former !== undefined && isSameRun(before, former) && former.get('role') !== 'master';
   return follows && hasNothingBeyond(cut, former)
