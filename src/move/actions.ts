@@ -88,6 +88,7 @@ export function takeEmptySlots(
     const { counts, askedAgain } = await keysLeft(source, slots, answers);
     const empty = slots.filter((_, index) => counts[index] === 0);
     if (empty.length === 0) return counts;
+    context.evidence.setTaking(new SlotSet(empty).ranges());
     const views = askedAgain
       ? await fetchViews(ends)
       : { source: parseNodes(String(answers.at(-1))), target: targetLines };

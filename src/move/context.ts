@@ -4,4 +4,6 @@ import type { Evidence } from './journal/evidence.ts';
 
 export interface MoveContext extends StepContext {
   readonly evidence: Evidence;
+  /** Gives restarted nodes the temporary settings of the plan again. */
+  readonly renewSettings?: () => Promise<void>;
 }

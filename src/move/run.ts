@@ -52,7 +52,7 @@ export async function moveSlots(given: MoveSlots, context: MoveContext): Promise
     });
     if (outcome === 'again') return attempt(step, own);
     if (typeof outcome !== 'string') return outcome;
-    context.evidence.setMoved(step.slots);
+
     // These have changed their owner during a failure, when nobody saw it happen.
     for (const [slot, keys] of unreported) emit(slotMoved(step, slot, keys));
     return outcome;
@@ -110,6 +110,7 @@ async function moveBetween(
     closeEnds(ends);
   });
   try {
+    await context.renewSettings?.();
     const handOvers = context.evidence.handOvers.filter(({ target }) => target.id === step.target.id);
     await reviewMigrations(context, { handOvers });
     const states = unfinishedSlots(step, views);

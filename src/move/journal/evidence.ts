@@ -124,8 +124,8 @@ export class Evidence extends JournalState {
     return this.#seen.get(id);
   }
 
-  setMoved(slots: readonly SlotRange[]): void {
-    this.#addBesideAttempts({ type: 'moved', slots });
+  setTaking(slots: readonly SlotRange[]): void {
+    this.#addBesideAttempts({ type: 'taking', slots });
   }
 
   setLeftovers(slot: number, keys: readonly Leftover[]): void {

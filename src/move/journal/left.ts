@@ -49,8 +49,8 @@ export async function readEvidence(folder: EvidenceFolder, left: readonly LeftEv
 }
 
 /**
- * True if somebody else has finished or undone the move: no slot is open, and either all have left their sources although the run
- * had not sent all keys, or all are back although it had sent some. Throws the errors of the system.
+ * True if somebody else has finished or undone the move: no slot is open, and those that the run has begun are all back, or have all left
+ * their sources, one of them without its command. Throws the errors of the system.
  */
 export async function isEndedByAnother(
   left: LeftEvidence,
@@ -73,12 +73,16 @@ export async function isEndedByAnother(
     [attemptOf(entry).source, ...attemptOf(entry).sourceReplicas].every(
       ({ id }) => id !== owners[entry.slot]?.id,
     );
-  const moved = SlotSet.fromRanges(
-    left.records.flatMap((record) => (record.type === 'moved' ? record.slots : [])),
+  const taken = SlotSet.fromRanges(
+    left.records.flatMap((record) => (record.type === 'taking' ? record.slots : [])),
   );
-  const wasUnsent = ({ slot, keys, fromOffset }: Entry): boolean =>
-    !moved.has(slot) && fromOffset === undefined && (sent.get(slot) ?? 0) < keys;
-  return entries.every(hasLeft) && entries.some(wasUnsent);
+  // trib 0.5 did not record that. An atomic migration that has begun ends by itself.
+  const wasUnfinished = ({ slot, keys, fromOffset }: Entry): boolean =>
+    fromOffset === undefined && (taken.size > 0 ? !taken.has(slot) : (sent.get(slot) ?? 0) < keys);
+  return (
+    entries.every((entry) => hasLeft(entry) || !sent.get(entry.slot)) &&
+    entries.filter(hasLeft).some(wasUnfinished)
+  );
 }
 
 /** The slots that the run has begun to move with MIGRATE, and that the shard of their source still owns. */

@@ -146,8 +146,8 @@ export type EvidenceRecord =
   | { readonly type: 'slots'; readonly legId: string; readonly slots: readonly SlotEvidence[] }
   /** The source had let go of these slots, but the target did not claim them. */
   | { readonly type: 'unclaimed'; readonly slots: readonly SlotRange[] }
-  /** The run has seen these slots reach their target. */
-  | { readonly type: 'moved'; readonly slots: readonly SlotRange[] }
+  /** The target is about to take these slots after MIGRATE. */
+  | { readonly type: 'taking'; readonly slots: readonly SlotRange[] }
   /** Replaces earlier records of this slot. */
   | { readonly type: 'leftovers'; readonly slot: number; readonly keys: readonly Leftover[] }
   /** Replaces an earlier record of this migration. */
@@ -241,7 +241,7 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
     v.object({ type: v.literal('holdings'), holdings: v.array(holdingSchema()) }),
     v.object({ type: v.literal('slots'), legId: text, slots: v.array(slot) }),
     v.object({ type: v.literal('unclaimed'), slots }),
-    v.object({ type: v.literal('moved'), slots }),
+    v.object({ type: v.literal('taking'), slots }),
     v.object({ type: v.literal('leftovers'), slot: count, keys: v.array(v.tuple([count, v.string()])) }),
     v.object({ type: v.literal('hand-over'), handOver }),
     v.object({ type: v.literal('hand-over-ended'), id: text }),

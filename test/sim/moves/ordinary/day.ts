@@ -1,5 +1,7 @@
 /** A cluster with its application, and an operator who moves a few slots. */
+
 import { join } from 'node:path';
+import { SlotSet } from '../../../../src/protocol/slots/slot-set.ts';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
 import { Application } from '../../servers/application.ts';
 import type { Cluster } from '../../servers/cluster.ts';
@@ -20,6 +22,8 @@ export class Day {
   readonly isBusy: boolean;
   readonly facts = new Set<Fact>();
   readonly faults: string[] = [];
+  /** A promoted replica of a source can serve open slots without their moved keys. trib can only warn of that. */
+  readonly revivedSlots = new SlotSet();
   /** Keys in the moving slots that only events remove. */
   readonly spareKeys = slots.flatMap((slot) =>
     ['a', 'b'].map((name) => `spare:${name}:{${slotTags()[slot]}}`),
@@ -91,6 +95,8 @@ export class Day {
     const exited = child.exited.then((exit) => {
       if (this.application.deletionCount > this.#deletionsBefore)
         facts.add('keys removed').add('several keys in one DEL');
+      for (const event of eventsOf(exit))
+        if (event.type === 'note') this.revivedSlots.addAll(SlotSet.fromRanges(event.revivedSlots ?? []));
       const fault = faultOf(exit, facts);
       if (fault !== undefined) this.faults.push(`trib ${command}: ${fault}`);
       // A signal can come after the end of its work.

@@ -214,7 +214,9 @@ class Story {
       cluster.ownersOf(keySlot(key))[0]?.parts.databases[0]?.peek(key) === undefined;
     faults.push(
       ...application.failures,
-      ...(await application.findHarm()).map(({ text }) => `harm: ${text}`),
+      ...(await application.findHarm())
+        .filter(({ kind, slot }) => kind !== 'back' || !this.#day.revivedSlots.has(slot))
+        .map(({ text }) => `harm: ${text}`),
       ...spareKeys.filter(isMissing).map((key) => `harm: ${key} is missing`),
     );
   }
