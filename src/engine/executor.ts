@@ -93,7 +93,11 @@ export async function execute(
 ): Promise<void> {
   const pieces = inPieces(plan);
   const changed = new TemporarySettings();
-  const context = { ...base, failovers: new MasterTracker(plan, base, seen) };
+  const context = {
+    ...base,
+    failovers: new MasterTracker(plan, base, seen),
+    renewSettings: () => changed.renew(base),
+  };
   for (const master of base.evidence.holdings.filter(({ id }) => volatileIds.includes(id)))
     context.failovers.protect({ master, replicas: master.replicas }, master.runId, new SlotSet());
   try {

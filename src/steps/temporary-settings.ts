@@ -38,6 +38,16 @@ export class TemporarySettings {
     return result;
   }
 
+  /** A node forgets the setting when it restarts, and would then follow the last slot of its shard. Throws a TribError. */
+  async renew(context: Context): Promise<void> {
+    const restarted = [...this.#changed['replica-migration'].values()].filter(({ id }) =>
+      context.pool.directory.restarted.has(id),
+    );
+    for (const node of restarted)
+      if ((await presenceOf(node, context)) === 'there')
+        await setUnlessAbsent(node, allowMigration, 'no', context);
+  }
+
   /** Restores all settings that no step has restored. */
   async setBack(context: StepContext): Promise<void> {
     const take = (kind: SettingStep['kind']): NodeRef[] => {

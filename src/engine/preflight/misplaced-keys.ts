@@ -11,7 +11,7 @@ import { type ClusterNode, nameOfNode } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
-import { indexBeforeMoves } from '../../plan/hold-followers.ts';
+import { emptiedShards, indexBeforeMoves } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -22,10 +22,11 @@ import { countKeys } from '../../survey/slot-keys.ts';
 import type { Facts, MisplacedKeys } from './facts.ts';
 import { type Rule, refusedUnless, unknown, warning } from './rule.ts';
 
-/** Searches the masters that the plan would turn into replicas. Only reads. */
+/** Searches the masters that give away all their slots. Only reads. */
 export async function askMisplacedKeys(facts: Facts, pool: ClientPool): Promise<MisplacedKeys[]> {
+  const emptiedIds = emptiedShards(facts.plan.steps, facts.topology).map(({ emptiedId }) => emptiedId);
   const counting = answeringMasters(facts.topology)
-    .filter((master) => master.view?.keyCount !== 0 && followsLastSlot(master, facts))
+    .filter((master) => master.view?.keyCount !== 0 && emptiedIds.includes(master.id))
     .map(async (master) => ({
       master,
       keys: await countMisplaced(master, facts.plan, pool).catch(ifFailed(undefined)),
@@ -42,7 +43,8 @@ async function countMisplaced(master: ClusterNode, { steps }: Plan, pool: Client
     ...stepsOf(steps.slice(0, indexBeforeMoves(steps)), 'gather-keys'),
   ];
   const moving = carrying.flatMap(({ source, slots }) => (source.id === master.id ? slots : []));
-  const others = SlotSet.fromRanges([...master.slots, ...moving]).complement();
+  const old = stepsOf(steps, 'delete-old-copies').flatMap(({ slots }) => slots);
+  const others = SlotSet.fromRanges([...master.slots, ...moving, ...old]).complement();
   return sumOf(await countKeys(pool.at(master), [...others]));
 }
 
@@ -63,6 +65,14 @@ export const misplacedKeysRule: Rule = {
         );
       const found = `${name} has ${counted(keys, 'key')} of slots that it does not own`;
       const remedy = `To move them to the owners of their slots: ${advice`trib fix ${seedsOf(facts.topology)} --search-multiple-owners`}.`;
+      if (
+        stepsOf(facts.plan.steps, 'reset').some(({ node }) => node.id === master.id) &&
+        !followsLastSlot(master, facts)
+      )
+        return warning(
+          `${found}. Unless you move them first, it leaves the cluster with them, and is not reset.`,
+          remedy,
+        );
       if (!followsLastSlot(master, facts))
         return warning(`${found}. To keep them, it stays a master without slots.`, remedy);
       return refusedUnless(

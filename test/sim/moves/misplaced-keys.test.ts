@@ -14,13 +14,16 @@ simulated();
 
 /** Adds a master with slots 1 and 2. `misplace` leaves it the only copy of a key of slot 0. */
 async function startSmallMaster(version: Settings['version']) {
-  const { cluster, source, target, run, runAt } = await start({ version, spares: 2 });
+  const { cluster, source, target, run, runAt, disturb } = await start({ version, spares: 2 });
   const [small, replica] = cluster.all.slice(-2) as [Server, Server];
   await runAt(small, 'add-node', source.address);
   await runAt(replica, 'add-node', source.address, '--replica', '--master-id', small.address);
   await run('reshard', '--range=1-2', '--to', small.address, '--yes');
   return {
     small,
+    replica,
+    run,
+    disturb,
     async misplace() {
       await small.call('CLUSTER', 'SETSLOT', 0, 'IMPORTING', source.id);
       await source.call('MIGRATE', '127.0.0.1', small.port, keyOf(0, 0), 0, 5000);
@@ -71,4 +74,18 @@ it('If it cannot stay a master, the move needs --allow-data-loss', async () => {
     code: 0,
     text: expect.stringContaining('It deletes them'),
   });
+});
+
+it.each(['restart', 'failover'])('A drain keeps them through a %s of that master', async (event) => {
+  const { small, replica, misplace, run, disturb } = await startSmallMaster('redis-7.0');
+  await misplace();
+  expect((await run('del-node', small.address, '--drain', '--dry-run')).text).toContain(
+    'Unless you move them first',
+  );
+  await disturb(['drain', small.address], 1, () =>
+    event === 'restart' ? small.shutDown().then(() => small.boot()) : replica.failover(),
+  );
+  await (currentWorld() as World).sleep(1000);
+  const keeper = event === 'restart' ? small : replica;
+  expect([keeper.role, await keeper.call('DBSIZE')]).toEqual(['master', 1]);
 });
