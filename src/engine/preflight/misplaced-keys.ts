@@ -7,7 +7,7 @@ import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
-import { type ClusterNode, nameOfNode } from '../../cluster/topology.ts';
+import { type ClusterNode, nameOfNode, nodeById } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
@@ -22,9 +22,15 @@ import { countKeys } from '../../survey/slot-keys.ts';
 import type { Facts, MisplacedKeys } from './facts.ts';
 import { type Rule, refusedUnless, unknown, warning } from './rule.ts';
 
-/** Searches the masters that give away all their slots. Only reads. */
+/** Searches the masters that give away all their slots, or leave the cluster. Only reads. */
 export async function askMisplacedKeys(facts: Facts, pool: ClientPool): Promise<MisplacedKeys[]> {
-  const emptiedIds = emptiedShards(facts.plan.steps, facts.topology).map(({ emptiedId }) => emptiedId);
+  const { steps } = facts.plan;
+  const emptiedIds = [
+    ...emptiedShards(steps, facts.topology).map(({ emptiedId }) => emptiedId),
+    ...stepsOf(steps, 'reset').flatMap(({ node }) =>
+      nodeById(facts.topology, node.id)?.slotCount === 0 ? node.id : [],
+    ),
+  ];
   const counting = answeringMasters(facts.topology)
     .filter((master) => master.view?.keyCount !== 0 && emptiedIds.includes(master.id))
     .map(async (master) => ({

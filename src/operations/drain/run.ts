@@ -53,6 +53,8 @@ function whatFollows(before: Topology, now: Topology, id: string): string[] {
     const masterId = node?.masterId;
     if (node === undefined || masterId === undefined || masterId === nodeById(before, nodeId)?.masterId)
       return [];
+    // A failover within the drained shard.
+    if (nodeById(now, masterId)?.slotCount === 0) return [];
     const name = nameOfNode(node);
     return [
       `${name} became a replica of ${nameOfId(now, masterId)}, which took the last slot of ${nodeId === id ? 'the node' : 'its master'} (cluster-allow-replica-migration).`,

@@ -88,4 +88,6 @@ it.each(['restart', 'failover'])('A drain keeps them through a %s of that master
   await (currentWorld() as World).sleep(1000);
   const keeper = event === 'restart' ? small : replica;
   expect([keeper.role, await keeper.call('DBSIZE')]).toEqual(['master', 1]);
+  if (event === 'failover')
+    expect((await run('del-node', keeper.address, '--dry-run')).text).toContain('Unless you move them first');
 });
