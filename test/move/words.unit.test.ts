@@ -12,7 +12,7 @@ const messagesOf = (verdict: KeyFates): string[] =>
   assess(new Evidence(), {
     of: 'target',
     attempt,
-    change: { is: 'restarted' },
+    change: { is: 'promoted' },
     master: attempt.target,
     fates: verdict,
     oldCopies: 0,

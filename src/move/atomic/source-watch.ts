@@ -5,13 +5,13 @@
  */
 
 import { isFailing } from '../../cluster/merge.ts';
+import type { Watch } from '../../context/observer.ts';
 import type { TribError } from '../../core/errors.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { hasRestarted } from '../../protocol/text/history.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasEndedPause } from '../../protocol/text/server-replies.ts';
 import { isStuck, type SlotMigration } from '../../protocol/text/slot-migrations.ts';
-import type { Watch } from '../../context/observer.ts';
 import type { MoveContext } from '../context.ts';
 import { EndChanged, type Ends } from '../ends.ts';
 import { stalledHandOver } from './failure.ts';

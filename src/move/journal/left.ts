@@ -12,7 +12,7 @@ import { readBatches } from './batches.ts';
 import { Evidence } from './evidence.ts';
 import type { EvidenceFolder, LeftEvidence } from './folder.ts';
 import type { MoveAttempt } from './records.ts';
-import { attemptsIn } from './records.ts';
+import { attemptsIn, damageIn } from './records.ts';
 import type { Entry } from './state.ts';
 
 /** Those of all attempts, or of one. */
@@ -57,6 +57,8 @@ export async function isEndedByAnother(
   folder: EvidenceFolder,
   topology: Topology,
 ): Promise<boolean> {
+  // A repair on this machine closes the slots whose keys are lost.
+  const hasVerdict = damageIn(left.records).some(({ keys }) => keys > 0);
   const evidence = await readEvidence(folder, [left]);
   const [owners, open] = [slotOwners(topology), slotsInDoubt(topology)];
   const entries = [...slotsOf(left)].flatMap((slot) => evidence.get(slot) ?? []);
@@ -68,7 +70,7 @@ export async function isEndedByAnother(
       sent.set(slot, (sent.get(slot) ?? 0) + keys.length);
   // A failover or a restart of the source can close its slots too.
   if (entries.every((entry) => isSameRun(attemptOf(entry).source, owners[entry.slot]?.view)))
-    return sent.size > 0;
+    return sent.size > 0 && !hasVerdict;
   const hasLeft = (entry: Entry): boolean =>
     [attemptOf(entry).source, ...attemptOf(entry).sourceReplicas].every(
       ({ id }) => id !== owners[entry.slot]?.id,
@@ -78,7 +80,8 @@ export async function isEndedByAnother(
   );
   // trib 0.5 did not record that. An atomic migration that has begun ends by itself.
   const wasUnfinished = ({ slot, keys, fromOffset }: Entry): boolean =>
-    fromOffset === undefined && (taken.size > 0 ? !taken.has(slot) : (sent.get(slot) ?? 0) < keys);
+    fromOffset === undefined &&
+    (taken.size > 0 || hasVerdict ? !taken.has(slot) : (sent.get(slot) ?? 0) < keys);
   return (
     entries.every((entry) => hasLeft(entry) || !sent.get(entry.slot)) &&
     entries.filter(hasLeft).some(wasUnfinished)

@@ -58,10 +58,10 @@ export function blockedByUnfinished(missingKeys: number, topology: Topology): Tr
   const lacks = missingKeys > 0 ? counted(missingKeys, 'moved key') : 'its latest writes';
   return new TribError(
     'unsafe',
-    `The target of an unfinished move has restarted or failed over since, and lacks ${lacks}.`,
+    `A shard of an unfinished move has restarted or failed over, and lacks ${lacks}.`,
     {
       hint: [
-        `Nothing was changed. This says whether they are lost and where copies may be, and finishes the move: ${advice`trib resume ${seedsOf(topology)}`}`,
+        `Nothing was changed. Copy the RDB or append only file of its source first. Then this says whether they are lost, and finishes the move: ${advice`trib resume ${seedsOf(topology)}`}`,
         `If you have given up that move, and miss no keys: ${advice`trib resume ${seedsOf(topology)} --forget`}`,
       ].join('\n'),
     },

@@ -277,3 +277,8 @@ export function handOversIn(records: readonly EvidenceRecord[]): HandOver[] {
 export function membersOf({ source, target, sourceReplicas, targetReplicas }: MoveAttempt): NodeRef[] {
   return [source, target, ...sourceReplicas, ...targetReplicas];
 }
+
+/** All verdicts so far, reported or not. */
+export function damageIn(records: readonly EvidenceRecord[]): Damage[] {
+  return records.flatMap((record) => (record.type === 'damage' ? record.damage : []));
+}

@@ -22,6 +22,7 @@ import { isEndedByAnother, isOfPlan, readEvidence, slotsOf } from '../journal/le
 import { blockedByUnfinished, folderOf, leftEvidence, unfinishedMove } from '../journal/open.ts';
 import {
   attemptsIn,
+  damageIn,
   handOversIn,
   holdingsIn,
   type Leftover,
@@ -99,7 +100,7 @@ function inheritLeftovers(others: readonly LeftEvidence[], plan: Plan, evidence:
 }
 
 /** True if the plan moves slots of the evidence again, and nothing has failed since: then no later run has a use for it. */
-export function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology): boolean {
+function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology): boolean {
   const stands = ({ id, runId, replicationId }: Witness): boolean => {
     const { role, view } = nodeById(topology, id) ?? {};
     const isSameStream = view?.replication.id === replicationId || view?.replication.former === undefined;
@@ -144,7 +145,13 @@ export async function* refuseBesideUnfinished(
     (one) => isRepeated || movesSlots(one) || emptiesSource(plan, one, topology),
   );
   const { lostKeys, missingKeys } = await recoverySteps(atStake, plan, topology, context);
-  if ((isRepeated ? lostKeys : missingKeys) > 0) throw blockedByUnfinished(missingKeys, topology);
+  // After a verdict the journal goes on from what was left, so that loss no longer shows.
+  const judged = sumOf(
+    atStake.flatMap(({ records }) => damageIn(records)),
+    ({ keys }) => keys,
+  );
+  if ((isRepeated ? lostKeys : missingKeys + judged) > 0)
+    throw blockedByUnfinished(missingKeys + judged, topology);
   const { deletions } = await recoverySteps(left.filter(movesSlots), plan, topology, context);
   const revived = deletions.filter(({ node, slots, keys }) =>
     moves.some(

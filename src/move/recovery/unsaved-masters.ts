@@ -167,8 +167,10 @@ export async function refuseBesideUnsaved(plan: Plan, topology: Topology, contex
     const isAtStake =
       one.giverIds.some((id) => erasedIds.includes(id)) ||
       slotsOfPlan(plan).within(one.planned ?? one.latest?.slots ?? []).size > 0;
-    const lack =
-      isAtStake && !isResumed(one, plan, context) ? await askLack(one, topology, context.pool) : undefined;
+    if (!isAtStake || isResumed(one, plan, context)) continue;
+    const judged = sumOf(one.reported, ({ keys }) => keys);
+    if (judged > 0) throw blockedByUnfinished(judged, topology);
+    const lack = await askLack(one, topology, context.pool);
     if (lack?.isEvident === true) throw blockedByUnfinished(lack.missing, topology);
   }
 }

@@ -211,6 +211,19 @@ it('del-node of the source is refused until the move is forgotten, also without 
   expect((await scene.remove()).code).toBe(0);
 });
 
+it('A loss that was reported still blocks the removal of the source, also after fix', async () => {
+  const { source, target, run, disturb, barReplica } = await start();
+  await barReplica();
+  await disturb(['reshard', '--range=0-3', '--to', target.address], 5, async (trib) => trib.kill('SIGKILL'));
+  await world().sleep(100);
+  await target.crash().then(() => target.boot());
+  await world().sleep(10_000);
+  const remove = () => run('del-node', source.address, '--drain', '--dry-run');
+  expect([(await run('fix', '--yes')).code, await remove()]).toEqual([1, refusal]);
+  await run('resume', '--yes');
+  expect((await remove()).code).toBe(0);
+});
+
 it('Another command that takes the slots of the source has the first target save too', async () => {
   const scene = await stopped();
   const keys = await scene.target.call('DBSIZE');
