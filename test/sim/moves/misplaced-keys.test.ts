@@ -89,5 +89,7 @@ it.each(['restart', 'failover'])('A drain keeps them through a %s of that master
   const keeper = event === 'restart' ? small : replica;
   expect([keeper.role, await keeper.call('DBSIZE')]).toEqual(['master', 1]);
   if (event === 'failover')
-    expect((await run('del-node', keeper.address, '--dry-run')).text).toContain('Unless you move them first');
+    expect((await run('del-node', keeper.address, '--drain', '--dry-run')).text).toContain(
+      'Unless you move them first',
+    );
 });

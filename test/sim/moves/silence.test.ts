@@ -179,7 +179,7 @@ it('After a failure of the source, fix warns of deleted keys, and does not advis
   const { code, text } = await run('fix', '--yes');
   expect([code, text]).toEqual([
     1,
-    expect.stringMatching(/it is back.*del KEY.*migrate .* KEY 0 5000 replace/s),
+    expect.stringMatching(/it can be back.*del KEY.*migrate .* KEY 0 5000 replace/s),
   ]);
   expect(text).not.toMatch(/trib fix.*--replace/);
 });
