@@ -1,9 +1,7 @@
 /** Words the commands that continue an operation which has ended early. Pure. */
 
-import { seedsOf } from '../cluster/remedy.ts';
-import { commandLine } from '../core/advice.ts';
+import { commandLine, inMessage } from '../core/advice.ts';
 import { SOURCE_PASSWORD } from '../core/password-variables.ts';
-import type { Plan } from '../plan/plan.ts';
 import type { Session } from './session.ts';
 
 /**
@@ -11,23 +9,23 @@ import type { Session } from './session.ts';
  * the plan could not be saved.
  */
 export function commandToContinue(
-  plan: Plan,
+  seeds: string,
   planFile: string | undefined,
   flags: readonly string[],
   journalCommand: 'resume' | 'fix' = 'resume',
 ): string {
   return planFile === undefined
-    ? commandLine`trib ${journalCommand} ${seedsOf(plan)} --yes ${flags}`
+    ? commandLine`trib ${journalCommand} ${seeds} --yes ${flags}`
     : commandLine`trib apply ${planFile} --yes ${flags}`;
 }
 
 /** `aim`: "To continue" */
-export function howLines(aim: string, commands: readonly string[], session: Session): string[] {
-  if (commands.length === 0) return [];
+export function howLines(aim: string, command: string | undefined, session: Session): string[] {
+  if (command === undefined) return [];
   const passwords = [
     ...(session.sides.cluster.password === undefined ? [] : ['REDISCLI_AUTH']),
     ...(session.sides.source?.password === undefined ? [] : [SOURCE_PASSWORD]),
   ];
   const needs = passwords.length === 0 ? '' : `, set ${passwords.join(' and ')} and run`;
-  return [`${aim}${needs}:`, `  ${commands.join(' && \\\n  ')}`];
+  return [`${aim}${needs}:\n  ${inMessage(command)}`];
 }

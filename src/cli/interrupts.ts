@@ -61,8 +61,8 @@ interface InterruptsOptions {
   /** Those of the operation, if it has its own. */
   readonly texts: StopTexts | undefined;
   readonly show: (text: string) => void;
-  /** Lines that show how to continue after an immediate exit; empty if nothing is left. */
-  readonly howToContinue: () => readonly string[];
+  /** Prints the ending before a second signal ends the process. */
+  readonly showEnd: (message: string) => void;
   /** Called before a signal ends the process at once. */
   readonly beforeExit?: (name: SignalName) => void;
 }
@@ -120,7 +120,7 @@ export class Interrupts {
     }
     // The kernel and the shell both send SIGHUP when a terminal is closed: it must not count as a second signal.
     if (name === 'SIGHUP') return;
-    this.#options.show([this.#texts.stopped, ...this.#options.howToContinue()].join('\n'));
+    this.#options.showEnd(this.#texts.stopped);
     this.#exit(name);
   }
 

@@ -7,6 +7,9 @@ import { type ErrorCode, exitCodes, messageOf, TribError } from '../core/errors.
 import { escapeJsonControls } from '../core/escape.ts';
 import { messageWithAccess, plainMessage, type Sides } from './advised-access.ts';
 import type { Dialect } from './dialects/dialect.ts';
+import { seeCluster } from './endings/completed.ts';
+import type { RunState } from './endings/ending.ts';
+import { arrange, nothingChanged } from './endings/ending.ts';
 import { eventHead } from './event-head.ts';
 import type { OutputMode } from './session.ts';
 import { areStreamsJoined, documentText, writeError } from './standard-streams.ts';
@@ -18,15 +21,19 @@ export interface Failure {
   readonly hint: string | undefined;
   /** Further fields of the JSON document. */
   readonly fields?: object | undefined;
+  /** Present if the command changes a cluster. */
+  readonly state?: RunState | undefined;
 }
 
 const maxUnexpectedLength = 300;
 
-const fieldsOfErrors = new WeakMap<TribError, object | undefined>();
+type Details = Pick<Failure, 'fields' | 'state'>;
 
-/** Returns the error, whose JSON document then has these fields too. */
-export function withFields(error: unknown, fields: object | undefined): unknown {
-  if (error instanceof TribError) fieldsOfErrors.set(error, fields);
+const detailsOfErrors = new WeakMap<Error, Details>();
+
+/** Returns the error, whose report then has these too. */
+export function withDetails(error: unknown, details: Details): unknown {
+  if (error instanceof Error) detailsOfErrors.set(error, details);
   return error;
 }
 
@@ -38,16 +45,19 @@ export function failureOf(error: unknown, secrets: readonly string[], sides?: Si
   };
   if (error instanceof TribError) {
     const { code, message, hint } = error;
-    return { code, message: clean(message), hint: hint && clean(hint), fields: fieldsOfErrors.get(error) };
+    const isRefusal = code === 'unsafe' && hint?.startsWith(nothingChanged) === true;
+    const state = isRefusal ? { data: nothingChanged, progress: [], keyNames: [] } : undefined;
+    return { code, message: clean(message), hint: hint && clean(hint), state, ...detailsOfErrors.get(error) };
   }
   // inquirer throws this after Ctrl-C in a prompt.
   if (error instanceof Error && error.name === 'ExitPromptError') {
-    return { code: 'interrupted', message: 'Nothing was changed.', hint: undefined };
+    return { code: 'interrupted', message: nothingChanged, hint: undefined };
   }
   // Further lines can be a stack or source code.
   const [line = ''] = redact(messageOf(error), secrets).trim().split('\n', 1);
   const message = `Unexpected error: ${line.slice(0, maxUnexpectedLength)}`;
-  return { code: 'failed', message, hint: undefined };
+  const state = error instanceof Error ? detailsOfErrors.get(error)?.state : undefined;
+  return { code: 'failed', message, hint: state && clean(seeCluster('HOST:PORT')), state };
 }
 
 /** Prints the failure and sets the exit code. */
@@ -56,13 +66,11 @@ export async function reportFailure(failure: Failure, mode: OutputMode, dialect?
   process.exitCode = exitCode;
   if (mode !== 'human') return writeFailureData(failure, mode, exitCode);
   if (dialect !== undefined) writeRefusal(failure, dialect);
-  const [message, hint] = [plainMessage(failure.message), failure.hint && plainMessage(failure.hint)];
-  if (process.stderr.isTTY === true && process.stderr.columns !== 0) {
-    const { failureLines } = await import('./views/terminal/failure.ts');
-    writeError(`${failureLines(failure.code, failure.message, failure.hint).join('\n')}\n`);
-  } else {
-    writeError(`${message}\n${hint === undefined ? '' : `${hint}\n`}`);
-  }
+  const { writeEnding, writeMessage } = await import('./endings/write.ts');
+  const { code, message, hint = '', state } = failure;
+  const mark = code === 'interrupted' ? undefined : 'error';
+  if (state === undefined) writeMessage(hint === '' ? message : `${message}\n${hint}`, mark);
+  else writeEnding(arrange(message, hint, state), state.keyNames, mark);
 }
 
 /** Ends the output of --json or --events. */

@@ -2,21 +2,29 @@
 
 import { seedsOf } from '../cluster/remedy.ts';
 import type { Topology } from '../cluster/topology.ts';
+import { answeringNodes, nameOfNode } from '../cluster/topology.ts';
 import type { Finished, TribEvent } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
-import { advice } from '../core/advice.ts';
+import { advice, commandLine, inMessage, replaceAdvice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { isCausedBy, TribError } from '../core/errors.ts';
 import { AtomicMigrationFailed } from '../move/atomic/failure.ts';
 import { leavesEvidence } from '../move/journal/open.ts';
-import { MoveStopped } from '../move/stop.ts';
+import { MoveStopped, noOpenSlot } from '../move/stop.ts';
 import type { Plan, Step } from '../plan/plan.ts';
+import { countMovedSlots } from '../plan/slots-of-plan.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { KeysDiffer } from '../transfer/keys-differ.ts';
+import { KeysDiffer, keysOfSlots } from '../transfer/keys-differ.ts';
 import { KeysStay } from '../transfer/stuck-slot.ts';
 import { commandWithAccess } from './advised-access.ts';
 import { commandToContinue, howLines } from './continuation.ts';
+import type { Words } from './endings/completed.ts';
+import { seeCluster, wordsOfShortfall, wordsOfSuccess } from './endings/completed.ts';
+import type { DataFacts } from './endings/data.ts';
+import type { RunState } from './endings/ending.ts';
+import { nothingChanged } from './endings/ending.ts';
+import { Observed } from './endings/observed.ts';
 import type { Journal } from './journal.ts';
 import { isWorthResuming, slotsAtTarget, slotsLeft, stepsLeft } from './left-of-plan.ts';
 import type { Session } from './session.ts';
@@ -25,10 +33,14 @@ import type { StopTexts } from './views/output.ts';
 /** A move that could still ask both masters has said which slots are open. */
 const namingOpenSlots = [MoveStopped, KeysDiffer, KeysStay, AtomicMigrationFailed];
 
+const allMoved = 'All slots have moved, so do not repeat the reshard.';
+const mayBeOpen = 'Slots may still be open.';
+
 export class RunRecord {
   readonly #session: Session;
   readonly #journal: Journal;
   readonly #texts: StopTexts | undefined;
+  readonly #observed = new Observed();
   readonly #moved = new SlotSet();
   /** Slots that an earlier run of the plan moved. */
   #movedBefore = new SlotSet();
@@ -38,6 +50,10 @@ export class RunRecord {
   #plan: Plan | undefined;
   /** False for a plan from a file. */
   readonly #isOwnPlan: boolean;
+  /** As it was last surveyed. */
+  #cluster: Topology | undefined;
+  /** The journal had an unfinished move of this cluster when the plan was made. */
+  #hadEvidence = false;
   #began = false;
   #hasMoved = false;
   #finished: Finished | undefined;
@@ -51,9 +67,12 @@ export class RunRecord {
   }
 
   saw(event: TribEvent): void {
+    this.#observed.saw(event);
+    if ('topology' in event) this.#cluster = event.topology;
     switch (event.type) {
       case 'planned':
         this.#plan = event.plan;
+        this.#hadEvidence ||= this.#hasEvidence;
         this.#finishedSteps.clear();
         this.#topology = event.topology;
         this.#movedBefore = slotsAtTarget(event.plan, event.topology);
@@ -97,13 +116,13 @@ export class RunRecord {
   }
 
   /** Lines with the command that continues; empty if nothing is left. */
-  howToContinue(left: readonly Step[], aim = 'To continue'): string[] {
+  #howToContinue(left: readonly Step[], aim = 'To continue'): string[] {
     const repeat = this.#texts?.repeat;
     if (repeat !== undefined && this.#plan !== undefined) return [repeat.how(this.#plan)];
-    return howLines(aim, this.commandsToContinue(left), this.#session);
+    return howLines(aim, this.#commandsFor(left)[0], this.#session);
   }
 
-  whatIsLeft(left: readonly Step[]): string {
+  #whatIsLeft(left: readonly Step[]): string {
     if (this.#texts?.repeat !== undefined) return this.#texts.repeat.whatIsLeft;
     const slots = slotsLeft(left, new SlotSet([...this.#movedBefore, ...this.#moved]));
     if (slots > 0) return `Stopped: ${counted(this.#moved.size, 'slot')} moved, ${slots} left.`;
@@ -122,12 +141,12 @@ export class RunRecord {
     const file = this.planFile;
     if (file === undefined) {
       const isMove = left.some(({ kind }) => kind === 'move-slots');
-      return isMove ? [commandToContinue(plan, undefined, flags, 'fix')] : [];
+      return isMove ? [commandToContinue(this.#seeds(), undefined, flags, 'fix')] : [];
     }
     // With --yes, resume takes the latest plan for the cluster.
     const isLatest =
       this.#journal.holds(file) && this.#journal.others(file, plan).every((other) => other.file < file);
-    return [commandToContinue(plan, isLatest ? undefined : file, flags)];
+    return [commandToContinue(seedsOf(plan), isLatest ? undefined : file, flags)];
   }
 
   /** `trib resume` finds nothing to do if only waits are left, unless a cluster has not formed or moved keys are unchecked. */
@@ -136,45 +155,128 @@ export class RunRecord {
     if (plan === undefined || left.length === 0) return false;
     if (left.some(isWorthResuming) || plan.operation === 'create') return true;
     // A resumed plan no longer has the moves that are done.
-    return (
-      (leavesEvidence(plan) || !this.#isOwnPlan) && this.#journal.hasEvidenceOf(this.#topology?.nodes ?? [])
+    return (leavesEvidence(plan) || !this.#isOwnPlan) && this.#hasEvidence;
+  }
+
+  /** The ending after a signal. `message`: what an exit at once leaves behind. */
+  stopped(left: readonly Step[], message = this.#whatIsLeft(left)): Words {
+    return { message, hint: this.#howToContinue(left)[0] ?? seeCluster(this.#seeds()) };
+  }
+
+  /** The ending of a run without an error; undefined for a plain success. */
+  completed(): Words | undefined {
+    const [observed, finished] = [this.#observed, this.#finished];
+    if (finished?.outcome !== 'done') return undefined;
+    if (!finished.ok) return wordsOfShortfall(observed, this.#seeds());
+    const isEventful = observed.isEventful || this.#earlierMove === 'checked';
+    if (!isEventful || finished.operation === 'sync') return undefined;
+    const words = wordsOfSuccess(observed, this.#seeds());
+    // A repair finishes only the open slots of a move.
+    const hasRest =
+      finished.operation === 'fix' &&
+      this.#plan !== undefined &&
+      this.#journal.others(this.planFile ?? '', this.#plan).some(({ plan }) => countMovedSlots(plan) > 0);
+    return hasRest ? { ...words, hint: this.#howToResume } : words;
+  }
+
+  get state(): RunState {
+    return {
+      data: this.#observed.describeData(this.#plan, this.#earlierMove),
+      progress: [allMoved, mayBeOpen, noOpenSlot, this.#whatIsLeft(this.left)],
+      keyNames: [...this.#observed.keyNames],
+    };
+  }
+
+  get hasBegun(): boolean {
+    return this.#began;
+  }
+
+  get #hasEvidence(): boolean {
+    return this.#journal.hasEvidenceOf(this.#cluster?.nodes ?? []);
+  }
+
+  get #earlierMove(): DataFacts['earlierMove'] {
+    if (this.#hasEvidence) return 'unchecked';
+    const isJudge = !this.#isOwnPlan || this.#plan?.operation === 'fix';
+    return this.#hadEvidence && isJudge && this.#finished?.ok === true ? 'checked' : undefined;
+  }
+
+  get #howToResume(): string {
+    return `To finish the move that was interrupted: ${advice`trib resume ${this.#seeds()}`}`;
+  }
+
+  /** Those of the run, with another node if the first may be down. `trouble`: a message that can name further such nodes. */
+  #seeds(trouble = ''): string {
+    const cluster = this.#cluster;
+    if (cluster === undefined) return 'HOST:PORT';
+    const isSound = (name: string): boolean => !this.#observed.troubled.has(name) && !trouble.includes(name);
+    const given = this.#plan ?? cluster;
+    if (seedsOf(given).split(',').some(isSound)) return seedsOf(given);
+    return seedsOf(
+      given,
+      answeringNodes(cluster)
+        .filter((node) => isSound(nameOfNode(node)))
+        .slice(0, 1),
     );
   }
 
   /** Adds what is left and how to continue to an error that ended the operation early. */
   explain(error: unknown): unknown {
-    const plan = this.#plan;
-    if (!(error instanceof TribError) || plan === undefined || !this.#began) return error;
-    // A plan for servers outside a cluster is not kept.
-    if (this.#topology !== undefined && isBlank(this.#topology)) return error;
+    if (!(error instanceof TribError)) return error;
+    if (error instanceof KeysDiffer)
+      for (const name of keysOfSlots(error.found)) this.#observed.keyNames.add(name);
+    // The hint of a refused connection is for a wrong address.
+    const own =
+      this.#began && error.code === 'connect' && error.hint?.endsWith('?') ? [] : (error.hint ?? []);
+    const lines = [own, this.#began ? this.#afterStop(error) : this.#afterRefusal(error)].flat();
+    const { progress } = this.state;
+    const hasStep = lines.some((line) => !progress.includes(line) && line !== nothingChanged);
+    const seeds = this.#seeds(error.code === 'connect' ? error.message : '');
+    if (!hasStep && this.#began) lines.push(seeCluster(seeds));
+    // The node that the operator has named may be the one that has failed.
+    const usual = this.#plan && [commandLine`trib check`, commandLine`trib check ${seedsOf(this.#plan)}`];
+    const hint = replaceAdvice(lines.join('\n'), (line) =>
+      usual?.includes(line) ? advice`trib check ${seeds}` : inMessage(line),
+    );
+    return hint === (error.hint ?? '')
+      ? error
+      : new TribError(error.code, error.message, { hint, cause: error });
+  }
+
+  /** An unfinished move is the likely cause, and `trib fix` would finish only its open slots. */
+  #afterRefusal({ message, hint = '' }: TribError): string[] {
+    const isNamed = `${message} ${hint}`.includes('trib resume');
+    return this.#isOwnPlan && this.#hasEvidence && !isNamed ? [this.#howToResume] : [];
+  }
+
+  #afterStop(error: TribError): string[] {
     const { left } = this;
+    // A plan for servers outside a cluster is not kept.
+    if (this.#topology !== undefined && isBlank(this.#topology)) return [];
     // The same command would move further slots.
-    if (left.length === 0 && plan.operation === 'reshard')
-      return withHint(error, ['All slots have moved, so do not repeat the reshard.']);
-    if (left.length === 0 || (this.#texts?.repeat !== undefined && error.code === 'unsafe')) return error;
+    if (left.length === 0 && this.#plan?.operation === 'reshard') return [allMoved];
+    if (left.length === 0 || (this.#texts?.repeat !== undefined && error.code === 'unsafe')) return [];
     // The plan no longer fits the cluster, so it cannot be resumed.
     const isOutdated = isCausedBy(error, [Conflict]);
+    const aim =
+      error.code === 'connect' && this.#hasMoved
+        ? 'Do not start a failed master again yet. To continue, or to see what that needs'
+        : 'To continue once the cause is removed';
     const isMoving = this.#hasMoved && slotsLeft(left, this.#movedBefore) > 0;
-    const isUnknown = isMoving && !isOutdated && !isCausedBy(error, namingOpenSlots);
-    return withHint(error, [
-      isUnknown ? `Slots may still be open; see ${advice`trib check ${seedsOf(plan)}`}` : undefined,
-      ...this.#howToReplace(error, plan),
-      this.whatIsLeft(left),
-      ...(isOutdated ? [] : this.howToContinue(left, 'To continue once the cause is removed')),
-    ]);
+    return [
+      ...(isMoving && !isOutdated && !isCausedBy(error, namingOpenSlots) ? [mayBeOpen] : []),
+      ...this.#howToReplace(error),
+      this.#whatIsLeft(left),
+      ...(isOutdated ? [] : this.#howToContinue(left, aim)),
+    ];
   }
 
   /** "trib resume" alone would find the same conflict again. */
-  #howToReplace(error: TribError, plan: Plan): string[] {
-    const { isTerminal, sides } = this.#session;
+  #howToReplace(error: TribError): string[] {
     const isMove = this.left.some(({ kind }) => kind === 'move-slots');
-    if (!isTerminal || !isMove || !(error instanceof KeysDiffer) || !error.mayReplace) return [];
-    const fix = commandWithAccess(commandToContinue(plan, undefined, ['--replace'], 'fix'), sides);
-    return howLines('To keep the values of the source', [fix], this.#session);
+    if (!this.#session.isTerminal || !isMove || !(error instanceof KeysDiffer) || !error.mayReplace)
+      return [];
+    const fix = commandToContinue(this.#seeds(), undefined, ['--replace'], 'fix');
+    return howLines('To keep the values of the source', fix, this.#session);
   }
-}
-
-function withHint(error: TribError, lines: readonly (string | undefined)[]): TribError {
-  const hint = [error.hint, ...lines].filter((line) => line !== undefined).join('\n');
-  return new TribError(error.code, error.message, { hint, cause: error });
 }

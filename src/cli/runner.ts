@@ -11,31 +11,38 @@ import type { SeededOptions } from '../context/options.ts';
 import { Pace } from '../context/throttle/pace.ts';
 import { systemClock } from '../core/clock.ts';
 import { roughly } from '../core/duration.ts';
-import { exitCodes, messageOf } from '../core/errors.ts';
+import { exitCodes, messageOf, TribError } from '../core/errors.ts';
 import { outsiderWarnings } from '../engine/listed-outsiders.ts';
 import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { messageWithAccess, plainMessage } from './advised-access.ts';
+import { messageWithAccess } from './advised-access.ts';
 import { Asker } from './ask.ts';
 import { EarlierRuns } from './earlier-runs.ts';
+import type { Words } from './endings/completed.ts';
+import { arrange } from './endings/ending.ts';
+import { writeEnding, writeMessage } from './endings/write.ts';
 import { approvesAll } from './environment.ts';
 import { type ChangeFlags, changeOptionsOf } from './flags.ts';
 import { Interrupts, type SignalName, signalCodes } from './interrupts.ts';
 import { Journal } from './journal.ts';
 import { PaceKeys } from './pace-keys.ts';
 import { writePlan } from './plan-store.ts';
-import { withFields, writeFailureData } from './report-error.ts';
+import { withDetails, writeFailureData } from './report-error.ts';
 import { RunRecord } from './run-record.ts';
 import { type Session, writeCluster } from './session.ts';
 import { tolerateLostOutput } from './standard-streams.ts';
+import { accountNotes } from './views/accounts.ts';
 import type { Output, View } from './views/output.ts';
-import { accountNotes, preflightNotes } from './views/safety-notes.ts';
+import { preflightNotes } from './views/safety-notes.ts';
 import { viewFor } from './views/view.ts';
 
 export interface Setup {
   readonly output: Output;
+  /** Commands without them change no cluster. */
   readonly flags?: ChangeFlags;
+  /** It changes none although it has such flags. */
+  readonly onlyReads?: boolean;
   /** Asked before the first change; ends with a question mark. Without it the plan is approved. */
   readonly question?: string | undefined;
   /** Approves the plans for which this is false without the question. */
@@ -75,7 +82,7 @@ export class Runner {
   #answerMs = 0;
   #hasGivenWay = false;
   #hasSurveyed = false;
-  /** Shown last, where a success would be read. */
+  /** A pipe gets them last, where a success would be read. */
   #doubts: string[] = [];
   /** What an interruption has left. Whether its journal stays is known only at the end. */
   #left: readonly Step[] | undefined;
@@ -87,15 +94,12 @@ export class Runner {
     this.#record = new RunRecord(planOrigin, session, this.#journal, output.stop);
     const openConnections = new Set<Connection>();
     this.#interrupts = new Interrupts({
-      texts: output.stop && {
-        ...output.stop,
-        stopped: plainMessage(messageWithAccess(output.stop.stopped, session.sides)),
-      },
+      texts: output.stop,
       show: (text) => {
         this.#view.pause();
         session.writeError(`${text}\n`);
       },
-      howToContinue: () => this.#record.howToContinue(this.#record.left),
+      showEnd: (message) => this.#writeEnding(this.#record.stopped(this.#record.left, message)),
       beforeExit: (name) => {
         for (const connection of openConnections) connection.withdraw();
         this.#endOutput(name);
@@ -155,20 +159,47 @@ export class Runner {
       this.#doubts = this.#doubts.filter((doubt) => !messageOf(error).includes(doubt));
       // `trib resume` would take a repair that has only reported a loss for the latest plan.
       if (record.isRepairDone) this.#removePlan();
-      throw withFields(record.explain(error), view.reports);
+      throw this.#explained(error);
     } finally {
       for (const doubt of this.#doubts) view.show(warning(doubt));
       view.pause();
       keys?.stop();
       this.#interrupts.close();
     }
-    if (session.mode === 'human' && this.#left !== undefined)
-      session.writeError(
-        `${[record.whatIsLeft(this.#left), ...record.howToContinue(this.#left)].join('\n')}\n`,
-      );
+    this.#end();
+  }
+
+  #end(): void {
+    const [session, record] = [this.#session, this.#record];
     const { finished } = record;
+    if (session.mode === 'human' && this.#left !== undefined) this.#writeEnding(record.stopped(this.#left));
+    else if (session.isTerminal && this.#changesCluster) this.#writeEnding(record.completed());
     process.exitCode = exitCodeAfter(finished, this.#interrupts.exitCode);
     if (finished?.outcome === 'done') this.#removePlan();
+  }
+
+  get #changesCluster(): boolean {
+    return this.#setup.flags !== undefined && this.#setup.onlyReads !== true;
+  }
+
+  #explained(error: unknown): unknown {
+    const record = this.#record;
+    const fields = this.#view.reports;
+    if (!this.#changesCluster) return withDetails(error, { fields });
+    const explained = record.explain(error);
+    const isBadInput = error instanceof TribError && error.code === 'usage' && !record.hasBegun;
+    return withDetails(explained, { fields, state: isBadInput ? undefined : record.state });
+  }
+
+  #writeEnding(words: Words | undefined): void {
+    if (words === undefined) return;
+    const { state } = this.#record;
+    const [message = '', hint = ''] = [words.message, words.hint].map((text) =>
+      messageWithAccess(text, this.#session.sides),
+    );
+    this.#view.pause();
+    if (this.#changesCluster) writeEnding(arrange(message, hint, state), state.keyNames);
+    else writeMessage(message, undefined);
   }
 
   #removePlan(): void {
@@ -202,13 +233,16 @@ export class Runner {
       const continueWith = this.#record.commandsToContinue(event.left);
       return [{ ...event, continueWith, goOn: continueWith }];
     }
-    if (event.type === 'finished' && this.#session.isTerminal)
+    if (event.type === 'finished' && this.#session.isTerminal) {
+      // The ending has them.
+      if (event.ok) this.#doubts = [];
       return [{ ...event, tookMs: Math.max(0, event.tookMs - this.#answerMs) }];
+    }
     if (this.#session.mode !== 'human') return [event];
     if (event.type === 'preflight') return preflightNotes(event, this.options.dryRun === true);
     if (event.type === 'accounted') {
       if (event.doubt !== undefined) this.#doubts.push(...event.doubt.split('\n'));
-      return accountNotes(event, this.#session.isTerminal);
+      return this.#session.isTerminal ? [] : accountNotes(event);
     }
     if (this.#hasGivenWay || this.#pace.throttle.slowedOn.length === 0) return [event];
     this.#hasGivenWay = true;

@@ -145,6 +145,8 @@ export type TribEvent =
       readonly message: string;
       /** Set if keys that clients have deleted can be back in these slots. */
       readonly revivedSlots?: readonly SlotRange[];
+      /** Set if a master of the plan has been replaced. */
+      readonly failover?: { readonly former: Address; readonly master: Address };
     }
   /** A node starts to send the data of a master for a file. */
   | {

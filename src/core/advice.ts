@@ -57,3 +57,7 @@ export function replaceAdvice(text: string, replace: (line: string, isLast: bool
     replace(line, (text[at + found.length] ?? '\n') === '\n'),
   );
 }
+
+export function adviceIn(text: string): string[] {
+  return [...text.matchAll(new RegExp(advicePattern, 'g'))].map(([, line = '']) => line);
+}

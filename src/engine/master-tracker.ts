@@ -11,7 +11,7 @@ import { isFailing } from '../cluster/merge.ts';
 import { nodeById, type Topology } from '../cluster/topology.ts';
 import { AddedSteps } from '../context/added-steps.ts';
 import type { Failovers, StepContext } from '../context/context.ts';
-import { note, type TribEvent, warning } from '../context/events.ts';
+import { type TribEvent, warning } from '../context/events.ts';
 import type { Observer, Watch } from '../context/observer.ts';
 import { advice } from '../core/advice.ts';
 import { within } from '../core/clock.ts';
@@ -298,5 +298,10 @@ function nonTargetsOf(plan: Plan): NodeRef[] {
 
 export function successionNote({ former, master }: Succession): TribEvent {
   const message = `${nameOfRef(former)} failed over to ${nameOfRef(master)}, which takes its place in the plan.`;
-  return note(message);
+  return {
+    type: 'note',
+    severity: 'note',
+    message,
+    failover: { former: former.address, master: master.address },
+  };
 }

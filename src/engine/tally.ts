@@ -54,7 +54,8 @@ export class Tally {
         break;
       case 'slot-moved':
         this.movedSlots.add(event.slot);
-        this.#movedKeys += event.keys;
+        // After a failover, the event has only the keys of the last attempt.
+        this.#movedKeys += Math.max(event.keys, this.sentBySlot.get(event.slot) ?? 0);
         // An atomic migration reports only whole slots.
         if (!this.sentBySlot.has(event.slot)) this.sentBySlot.set(event.slot, event.keys);
         break;

@@ -17,6 +17,8 @@ import type { MoveContext } from './context.ts';
 import { fetchViews } from './ends.ts';
 import { commandsOf, isHalfMoved, readStates, setStable, type Views } from './protocol.ts';
 
+export const noOpenSlot = 'No slot of this move is open.';
+
 /** Its hint says which slots are open. */
 export class MoveStopped extends TribError {}
 
@@ -46,7 +48,7 @@ export async function stopMove(step: MoveSlots, error: TribError, context: MoveC
   const source = formatAddress(step.source.address);
   const state =
     open.length === 0
-      ? 'No slot of this move is open.'
+      ? noOpenSlot
       : `Slots ${formatRanges(rangesOf(open), ',')} stay open; clients reach their keys on both masters. To undo their move: ${advice`trib fix ${source} --roll-back`}`;
   const hint = error.hint === undefined ? state : `${error.hint}\n${state}`;
   return new MoveStopped(error.code, error.message, { hint, cause: error });

@@ -36,6 +36,8 @@ export interface Account {
   readonly found: number | null;
   /** By the targets during the operation. */
   readonly evicted: number;
+  /** Present if sources have evicted keys meanwhile, of any slot. */
+  readonly evictedOnSource?: number;
   readonly leftOnSource: number | null;
   /** Only for a sync of all keys, whose `sent` counts a key each time it changes. */
   readonly onSource?: number;
@@ -48,6 +50,10 @@ export interface Account {
   readonly doubt?: string;
   /** Present if anything is lost or in doubt. */
   readonly failures?: readonly FailureReport[];
+  /** What earlier runs of the same move have reported. */
+  readonly earlierFailures?: readonly FailureReport[];
+  /** Present if the plan has stopped, and the keys of these masters could not be checked. */
+  readonly unchecked?: readonly string[];
   /** Present if the operation has not failed and trib has found no loss: says so, and why the counts differ. */
   readonly verdict?: string;
 }

@@ -4,19 +4,18 @@ import { accessOf } from '../../src/cli/connection.ts';
 import { commandToContinue } from '../../src/cli/continuation.ts';
 import { parseCluster } from '../../src/cli/seeds.ts';
 import { tlsOf } from '../../src/cli/tls-flags.ts';
-import type { Plan } from '../../src/plan/plan.ts';
 import { itOnPosix } from '../helpers/programs/posix.ts';
 
-const plan = { seed: { host: '127.0.0.1', port: 7000 } } as Plan;
+const seeds = '127.0.0.1:7000';
 const flags = { tls: true, insecure: true, cacert: '/my files/ca.crt', sni: 'node' };
 
 describe('the command line to continue', () => {
   itOnPosix('contains the connection flags, quoted for a shell', () => {
     const cluster = { addresses: [], settings: { ...flags, user: "o'neill" } };
-    expect(commandWithAccess(commandToContinue(plan, undefined, []), { cluster })).toBe(
+    expect(commandWithAccess(commandToContinue(seeds, undefined, []), { cluster })).toBe(
       "trib resume 127.0.0.1:7000 --yes --user 'o'\\''neill' --tls --insecure --cacert '/my files/ca.crt' --sni node",
     );
-    expect(commandToContinue(plan, 'plan.json', [])).toBe('trib apply plan.json --yes');
+    expect(commandToContinue(seeds, 'plan.json', [])).toBe('trib apply plan.json --yes');
   });
 
   it('contains --tls if a URL requested TLS', async () => {

@@ -13,7 +13,7 @@ function saidAfter(...events: TribEvent[]): string[] {
   const interrupts = new Interrupts({
     texts: failover.stop,
     show: (text) => said.push(text),
-    howToContinue: () => [],
+    showEnd: (text) => said.push(text),
   });
   interrupts.listen();
   for (const event of events) interrupts.saw(event);

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { messageWithAccess, plainMessage } from '../../src/cli/advised-access.ts';
 import { Journal } from '../../src/cli/journal.ts';
 import { RunRecord } from '../../src/cli/run-record.ts';
 import type { Session } from '../../src/cli/session.ts';
@@ -40,7 +41,7 @@ function hintAfter(error: TribError, isTerminal: boolean): string {
   record.saw({ type: 'step-started', index: 0, count: 1, step });
   const explained = record.explain(error);
   if (!(explained instanceof TribError)) throw new Error(messageOf(explained));
-  return explained.hint ?? '';
+  return plainMessage(messageWithAccess(explained.hint ?? '', session.sides));
 }
 
 describe('an operation that ended early', () => {

@@ -3,9 +3,9 @@
 import { describeImpact } from '../../cluster/impact.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
 import type { Account, Preflight } from '../../plan/reports.ts';
-import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type Session, writeJson } from '../session.ts';
+import { addAccounts } from './accounts.ts';
 import { clusterData } from './data.ts';
 import { groupData } from './group/data.ts';
 import type { Output, View } from './output.ts';
@@ -123,23 +123,4 @@ function itemOf(event: TribEvent): [ListName, object] | undefined {
 
 function withoutType({ type: _, ...fields }: TribEvent): object {
   return fields;
-}
-
-/** A repair has an account for each round. */
-function addAccounts(earlier: Account | undefined, later: Account): Account {
-  const { sent = 0, found = 0, evicted = 0, missing = [] } = earlier ?? {};
-  const doubt = earlier?.doubt ?? later.doubt;
-  const failures = [...(earlier?.failures ?? []), ...(later.failures ?? [])];
-  const lostSlots = SlotSet.fromRanges([earlier, later].flatMap((one) => one?.lostSlots ?? [])).ranges();
-  return {
-    sent: sent + later.sent,
-    found: found === null || later.found === null ? null : found + later.found,
-    evicted: evicted + later.evicted,
-    leftOnSource: later.leftOnSource,
-    ...(later.onSource !== undefined && { onSource: later.onSource }),
-    missing: [...missing, ...later.missing],
-    ...(lostSlots.length > 0 && { lost: (earlier?.lost ?? 0) + (later.lost ?? 0), lostSlots }),
-    ...(doubt !== undefined && { doubt }),
-    ...(failures.length > 0 && { failures }),
-  };
 }

@@ -1,9 +1,9 @@
-/** Words the preflight and the account of a plan, alike for pipes and terminals. */
+/** Words the preflight of a plan, alike for pipes and terminals. */
 
 import { note, type TribEvent, warning } from '../../context/events.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
-import type { Account, MemoryEstimate, Preflight } from '../../plan/reports.ts';
+import type { MemoryEstimate, Preflight } from '../../plan/reports.ts';
 
 /** Above this share of its limit, the memory of a node is worth a note. */
 const tightShare = 0.8;
@@ -39,23 +39,4 @@ function objectionNotes(results: Preflight['results']): TribEvent[] {
 function memoryText({ node, usedBytes, estimatedBytes, limitBytes }: MemoryEstimate): string {
   const after = estimatedBytes === null ? '' : `, about ${byteCount(estimatedBytes)} afterwards`;
   return `Memory of ${node}: ${byteCount(usedBytes)} now${after}, limit ${byteCount(limitBytes ?? 0)}.`;
-}
-
-/** Nothing if no key was involved. A terminal also leaves out an account that adds up; a log keeps it as evidence. */
-export function accountNotes(
-  { sent, found, evicted, leftOnSource, onSource, verdict }: Account,
-  isTerminal: boolean,
-): TribEvent[] {
-  const addsUp = verdict !== undefined || (found === sent && (onSource ?? sent) === sent);
-  if (isTerminal && addsUp && evicted + (leftOnSource ?? 0) === 0) return [];
-  if (sent + evicted + (leftOnSource ?? onSource ?? 0) === 0) return [];
-  const parts = [
-    `${sent} sent`,
-    ...(onSource === undefined ? [] : [`${onSource} on the source`]),
-    ...(found === null ? [] : [`${found} found on the target`]),
-    `${evicted} evicted`,
-    ...(leftOnSource === null ? [] : [`${leftOnSource} left on the source`]),
-  ];
-  const words = isTerminal && found === sent ? '' : (verdict ?? '');
-  return [(evicted > 0 ? warning : note)(`Keys: ${parts.join(', ')}. ${words}`.trim())];
 }

@@ -2,6 +2,7 @@
 
 import type { TribEvent } from '../../context/events.ts';
 import { eventWithAccess } from '../advised-access.ts';
+import { withShortLists } from '../long-lists.ts';
 import type { Session } from '../session.ts';
 import type { Output, View } from './output.ts';
 
@@ -28,7 +29,9 @@ export async function viewFor(session: Session, output: Output, needsPlan = fals
       }
       // If there was nothing to do, the last note is the result.
       if (event.type === 'finished' && event.unchanged && hidden !== undefined) view.show(hidden);
-      view.show(event);
+      const hasLists = event.type === 'note' && session.mode === 'human';
+      const width = session.isTerminal ? session.width : undefined;
+      view.show(hasLists ? { ...event, message: withShortLists(event.message, width) } : event);
     },
     pause: () => view.pause(),
   };

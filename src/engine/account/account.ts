@@ -3,15 +3,13 @@
  * anything else have cost. What cannot be decided is a doubt, not a success.
  */
 
-import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
-import { memoryOf } from '../../cluster/memory.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { TribEvent } from '../../context/events.ts';
 import { warning } from '../../context/events.ts';
 import type { Guards } from '../../context/guards/guards.ts';
-import { KeysDropped, KeysEvicted, keysEvicted } from '../../context/guards/stops.ts';
+import { KeysDropped, KeysEvicted } from '../../context/guards/stops.ts';
 import type { KeyBatch, TargetGuard } from '../../context/guards/target-guard.ts';
 import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
@@ -26,12 +24,12 @@ import { isSameRun } from '../../protocol/text/history.ts';
 import { areContinuous, callsBetween } from '../../survey/removals.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { type Facts, type Flow, isWritten } from '../preflight/facts.ts';
-import { mayEvict } from '../preflight/room.ts';
 import type { Tally } from '../tally.ts';
+import { countSourceEvictions, findEvictions } from './evictions.ts';
 import { batchesAtRisk, doubtAbout, doubtAfterStop, findMissing } from './in-flight.ts';
 import { examineKeys } from './observe.ts';
 import { type Counts, Recount } from './recount.ts';
-import { doubtsAboutUnsaved, warnOfRestartedSources } from './restarts.ts';
+import { doubtsAboutUnsaved, findUnchecked, warnOfRestartedSources } from './restarts.ts';
 import type { StayingKeys } from './staying-keys.ts';
 
 /** What a plan has recorded while it ran. */
@@ -53,14 +51,17 @@ export async function* accountForKeys(
   const { reported } = evidence;
   for (const message of new Set(reported.map((one) => one.message)))
     yield warning(`An earlier run has reported this, and this one has not checked it again: ${message}`);
+  const earlier = reported.length > 0 && {
+    earlierFailures: [...new Map(reported.map((one) => [one.message, reportOf(one)])).values()],
+  };
   // A master that was not replaced has sent nothing.
   const flows = facts.flows.filter(
     (flow) => isWritten(flow) || (flow.way === 'take-over' && tally.isComplete),
   );
   if (flows.length === 0) {
     const { losses, ...found } = lossesIn(evidence.damage);
-    if (evidence.damage.length > 0)
-      yield { type: 'accounted', sent: 0, found: null, evicted: 0, leftOnSource: null, ...found };
+    if (evidence.damage.length > 0 || earlier)
+      yield { type: 'accounted', sent: 0, found: null, evicted: 0, leftOnSource: null, ...found, ...earlier };
     return [...losses];
   }
   const recount = new Recount(facts, pool.withoutRetries());
@@ -82,17 +83,33 @@ export async function* accountForKeys(
     const { shortfall: _, ...numbers } = counts;
     const isSound =
       tally.failure === undefined && losses.length + evicted + reported.length === 0 && !('doubt' in found);
-    const verdict = isSound ? { verdict: verdictOn(counts, facts) } : {};
-    yield { type: 'accounted', ...numbers, evicted, ...found, ...verdict };
+    const unchecked = tally.isComplete ? [] : await findUnchecked(flows, evidence, recount);
+    const evictedOnSource = await countSourceEvictions(flows, recount);
+    yield {
+      type: 'accounted',
+      ...numbers,
+      evicted,
+      ...found,
+      ...earlier,
+      ...(evictedOnSource > 0 && { evictedOnSource }),
+      ...(unchecked.length > 0 && { unchecked }),
+      ...(isSound && { verdict: verdictOn(counts, evictedOnSource, facts) }),
+    };
     return [...evictions.flatMap(({ loss }) => loss ?? []), ...losses];
   } finally {
     recount.pool.close();
   }
 }
 
-function verdictOn({ sent, found }: Counts, { plan }: Facts): string {
+function reportOf({ is, cause, slots, keys, checked }: Damage): FailureReport {
+  return { is, cause, slots, keys, checked };
+}
+
+function verdictOn({ sent, found }: Counts, evictedOnSource: number, { plan }: Facts): string {
   if (plan.operation === 'sync')
     return 'A sync sends only what has changed, as often as it changes, and counts all keys of the target.';
+  if (evictedOnSource > 0)
+    return 'No sign of a loss other than the evictions of the source, which is at its maxmemory.';
   if (found === null || found === sent) return 'No sign of a loss.';
   return found < sent
     ? 'No sign of a loss: the other keys have expired, were deleted by clients, or were sent twice.'
@@ -135,7 +152,7 @@ function lossesIn(damage: readonly Damage[]): Losses {
       ...(doubt !== '' && { doubt }),
     },
     ...(damage.length > 0 && {
-      failures: damage.map(({ is, cause, slots, keys, checked }) => ({ is, cause, slots, keys, checked })),
+      failures: damage.map(reportOf),
     }),
     ...(lost.length > 0 && { lost: sumOf(lost, ({ keys }) => keys), lostSlots }),
   };
@@ -278,30 +295,6 @@ function byCounts(is: FailureReport['is'], cause: FailureReport['cause'], keys: 
 /** True if the source keeps no copy of what it has sent. */
 function isMove({ step }: Flow): boolean {
   return step.kind !== 'restore-files' && !(step.kind === 'import-keys' && step.copy);
-}
-
-async function findEvictions(
-  flows: readonly Flow[],
-  { plan }: Facts,
-  guards: Guards,
-  recount: Recount,
-): Promise<{ readonly keys: number; readonly loss: TribError | undefined }[]> {
-  const written = guards.all.map(async (guard) => {
-    if ((await recount.infoAt(guard)) !== undefined) await guard.check().catch(ifFailed(undefined));
-    return { keys: guard.evictedKeys, loss: guard.eviction };
-  });
-  // A replica ignores its limit, and evicts as soon as it is the master.
-  const promoted = flows
-    .filter((flow) => !isWritten(flow))
-    .map(async ({ target: { id, address, info } }) => {
-      const memory = memoryOf((await recount.infoAt({ id, address })) ?? info);
-      const keys = Math.max(0, memory.evictedKeys - memoryOf(info).evictedKeys);
-      return {
-        keys,
-        loss: keys === 0 || mayEvict(plan, id) ? undefined : keysEvicted(address, keys, memory),
-      };
-    });
-  return Promise.all([...written, ...promoted]);
 }
 
 /** A target that has failed or restarted, with the keys that this may have cost. */

@@ -71,8 +71,10 @@ export function judgeKeys(observed: Observations): Verdict {
   // Scale the missing keys of the sample up to all keys, and halve that to allow for sampling error.
   const exceedsRemovals = later.missing > 0 && (later.missing * sent) / later.asked / 2 > removals.counted;
   if (!exceedsRemovals && chanceOf(later, staying) >= lossChance) return { is: 'complete' };
-  const others =
-    staying.asked === 0 ? '' : `, but only ${staying.missing} of ${staying.asked} keys that stayed in place`;
+  const isFaster = staying.missing * later.asked < later.missing * staying.asked;
+  const others = isFaster
+    ? `, and ${staying.missing} of ${staying.asked} in slots that did not move`
+    : ', which is more than the deletions and expiries that the servers have counted';
   const why = `${later.missing} of ${later.asked} sampled keys have vanished from the target since their arrival${others}`;
   return { ...doubt(why), is: 'vanishing' };
 }

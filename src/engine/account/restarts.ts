@@ -14,7 +14,7 @@ import { restartOfUnsaved } from '../../move/verdict/observe-master.ts';
 import { describeBareRestart, inWords } from '../../move/verdict/words.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { distinctNodes, idsOf, refTo } from '../../plan/steps/step-kind.ts';
+import { distinctNodes, idsOf, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasRestarted, isSameRun } from '../../protocol/text/history.ts';
 import { infoKeyCount } from '../../protocol/text/info.ts';
@@ -83,4 +83,26 @@ export async function doubtsAboutUnsaved(evidence: Evidence, recount: Recount): 
       : assess(evidence, restartOfUnsaved(master, info, infoKeyCount(info))).verdicts.map(inWords);
   });
   return (await Promise.all(doubts)).flat();
+}
+
+/** For a plan that has stopped: the masters that do not answer, and those that have failed and are not judged yet. */
+export async function findUnchecked(
+  flows: readonly Flow[],
+  evidence: Evidence,
+  recount: Recount,
+): Promise<string[]> {
+  const ends = flows.flatMap(({ source, target }) => (source?.id ? [source, target] : target));
+  const silent = await filterAsync(ends, async (end) => (await recount.masterOf(end)) === undefined);
+  const failed = await filterAsync(
+    evidence.attempts.map(({ target }) => target),
+    async (target) => {
+      const info = await recount.infoAt(target);
+      return info?.get('role') !== 'master' || hasRestarted(target, info);
+    },
+  );
+  const restarted = await filterAsync(
+    evidence.holdings,
+    async (one) => one.keys > 0 && hasRestarted(one, await recount.infoAt(one)),
+  );
+  return [...new Set([...silent, ...failed, ...restarted].map(nameOfRef))];
 }

@@ -157,27 +157,28 @@ function whereToLook(
 ): string {
   const source = nameOfRef(attempt.source);
   const replicas = attempt.targetReplicas.filter(({ id }) => id !== master.id);
+  const others = [
+    'its append only file',
+    ...(attempt.sourceReplicas.length === 0 ? [] : ['the files of its replicas']),
+    ...(attempt.target.id === master.id
+      ? []
+      : [`the files of ${nameOfRef(attempt.target)} until it rejoins`]),
+    ...replicas.map((replica) => `the replica ${nameOfRef(replica)} until it synchronizes again`),
+  ];
   return [
     ...(oldCopies === 0
       ? []
       : [
           `${source} has restarted too, and has old copies of ${counted(oldCopies, 'key')} of these slots in memory. Bring those back with ${advice`trib fix ${source} --search-multiple-owners`}, and then run ${advice`trib resume ${source}`}.`,
         ]),
-    'A copy may still be in:',
-    `  - ${fileOf(attempt.source)}, or that of its replicas, until the next save`,
-    `  - an append only file of ${source} or its replicas, until the next rewrite; it has their deletion too`,
-    ...(attempt.target.id === master.id
-      ? []
-      : [`  - ${fileOf(attempt.target)}, or its append only file, until it rejoins`]),
-    ...replicas.map((replica) => `  - the replica ${nameOfRef(replica)}, until it synchronizes again`),
-    '  - your backups',
-    `Copy such a file now. ${restoreAdvice(master, slots, isLost)}`,
+    `Copy ${fileOf(attempt.source)} now: it may have the keys until the next save. So may ${others.join(', ')}, and your backups.`,
+    restoreAdvice(master, slots, isLost),
   ].join('\n');
 }
 
 /** `isLost` is false for a master without any data, too: it may have been flushed before it stopped. */
 function restoreAdvice(master: NodeRef, slots: readonly SlotRange[], isLost: boolean): string {
-  return `${isLost ? 'This' : 'Only if your application misses keys, this'} brings back only these slots, also keys that were deleted since, and overwrites nothing: ${advice`trib restore FILE ${nameOfRef(master)} --range ${formatRanges(slots, ',')}`}`;
+  return `${isLost ? 'Restore' : 'Only if your application misses keys, restore'} these slots from such a FILE. This overwrites nothing, but can bring deleted keys back: ${advice`trib restore FILE ${nameOfRef(master)} --range ${formatRanges(slots, ',')}`}`;
 }
 
 /** No server shows whether it has saved before it stopped, and a count misses writes that came after it. */

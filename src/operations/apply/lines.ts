@@ -1,9 +1,10 @@
 /** Output of a saved plan: pipes get its steps, terminals the preview and result of the operation that made it. */
 
 import { slotsAtTarget } from '../../cli/left-of-plan.ts';
-import type { Output, Preview } from '../../cli/views/output.ts';
+import type { Output, Preview, Settled } from '../../cli/views/output.ts';
+import { movedText } from '../../cli/views/plan-lines.ts';
 import type { Topology } from '../../cluster/topology.ts';
-import type { TribEvent } from '../../context/events.ts';
+import type { Finished, TribEvent } from '../../context/events.ts';
 import { counted } from '../../core/counted.ts';
 import type { Plan, PlanOperation, Step } from '../../plan/plan.ts';
 import { countMovedSlots, withoutSlots } from '../../plan/slots-of-plan.ts';
@@ -45,8 +46,16 @@ export async function outputOf(whole: Plan): Promise<Output> {
     if (all === 0) return { heading: 'Finish the plan', steps: 'always' };
     return { heading: `Finish the plan: ${left} of ${counted(all, 'slot')} left to move`, steps: 'always' };
   };
+  const ending = (event: Finished, steps: readonly Step[], settled?: Settled): string | undefined => {
+    const all = countMovedSlots(whole);
+    if (event.slots >= all || !['reshard', 'rebalance', 'drain'].includes(whole.operation))
+      return terminal?.ending?.(event, steps, settled);
+    return event.slots === 0
+      ? `All ${counted(all, 'slot')} had moved already. Finished the ${whole.operation} in`
+      : `Moved ${movedText(event)}, the rest of ${counted(all, 'slot')}, in`;
+  };
   return {
-    terminal: { ...terminal, ...(ofWhole && { preview }), on: {}, showsRemaining: true },
+    terminal: { ...terminal, ...(ofWhole && { preview }), ending, on: {}, showsRemaining: true },
     countsMoves,
     stop,
   };

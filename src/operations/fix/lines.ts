@@ -2,6 +2,7 @@
  * Output of `trib fix`; pipes get redis-cli's lines. Source: redis-cli.c clusterManagerFix*.
  */
 
+import { shortenLists } from '../../cli/long-lists.ts';
 import { remedyLines } from '../../cli/views/check-lines.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
 import { movedText } from '../../cli/views/plan-lines.ts';
@@ -31,7 +32,7 @@ export const output: Output = {
     on: {
       'keys-differ'({ slot, keys, nodes }, session) {
         const text = `Slot ${slot}: ${counted(keys.length, 'key')} ${keys.length === 1 ? 'has' : 'have'} different values on ${nodes.map(formatAddress).join(' and ')}. Nothing was overwritten:`;
-        return [...notice('warning', text, session), ...keys.map((key) => `    ${key}`)];
+        return notice('warning', shortenLists([text, ...keyLines(keys)].join('\n'), session.width), session);
       },
     },
     showsRemaining: true,

@@ -4,12 +4,15 @@ import { existsSync } from 'node:fs';
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
+import { nameOfFile, readNamedFile } from '../../cli/named-file.ts';
 import { isProfileName } from '../../cli/profiles/word.ts';
 import { clusterOf } from '../../cli/seeds.ts';
 import { selectionFlags, selectionOf } from '../../cli/selection-flags.ts';
 import { warnOfSecondAddress, warnOfStrayPattern, warnOfTargetDatabase } from '../../cli/stray-words.ts';
+import { unlessWrong } from '../../cli/usage-error.ts';
 import { TribError } from '../../core/errors.ts';
 import { parseRanges } from '../../plan/slot-ranges.ts';
+import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { output } from './lines.ts';
 import { restore } from './run.ts';
 
@@ -34,6 +37,11 @@ export class Restore extends TribCommand {
       helpValue: 'SLOTS',
       multiple: true,
       multipleNonGreedy: true,
+    }),
+    'range-file': string({
+      summary: 'Read the slots of --range from this file.',
+      helpValue: 'FILE',
+      exclusive: ['range'],
     }),
     'only-db0': boolean({ summary: 'Restore only the keys of database 0.' }),
     partial: boolean({ summary: 'Accept a backup that lacks slots, or was made while slots moved.' }),
@@ -62,7 +70,8 @@ export class Restore extends TribCommand {
       });
     });
     const selection = selectionOf(flags);
-    const ranges = flags.range?.flatMap(parseRanges);
+    const rangeFile = flags['range-file'];
+    const ranges = rangeFile === undefined ? flags.range?.flatMap(parseRanges) : await readRanges(rangeFile);
     const session = await this.session(flags, cluster);
     warnOfStrayPattern(nodes, afterPatterns, session);
     warnOfTargetDatabase(nodes, session);
@@ -76,4 +85,14 @@ export class Restore extends TribCommand {
       partial: flags.partial,
     });
   }
+}
+
+/** Throws a TribError ("usage"). */
+async function readRanges(file: string): Promise<SlotRange[]> {
+  const text = await readNamedFile(file, { kind: 'a list of slots' });
+  const words = text.split(/[\s,]+/).filter((word) => word !== '');
+  // The error of the parser would quote a file that may hold anything.
+  const ranges = unlessWrong(() => parseRanges(words.join(',')));
+  if (ranges !== undefined) return ranges;
+  throw new TribError('usage', `${nameOfFile(file)} must list slots, such as 100-200,5000.`);
 }

@@ -63,6 +63,6 @@ export class Verify extends TribCommand {
     if (words.length > 1) warnOfStray(afterFrom, session);
     warnOfTargetDatabase(words, session);
     warnOfStrayPattern(words, afterPatterns, session);
-    await this.operate(session, { output, flags }, verify, request);
+    await this.operate(session, { output, flags, onlyReads: true }, verify, request);
   }
 }

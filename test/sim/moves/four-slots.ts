@@ -16,8 +16,9 @@ export const keyOf = (slot: number, index: number): string => `{${slotTags()[slo
 export async function start({
   range = '0-3',
   spares = 0,
+  columns,
   ...settings
-}: Partial<Settings> & { range?: string; spares?: number } = {}) {
+}: Partial<Settings> & { range?: string; spares?: number; columns?: number } = {}) {
   const world = currentWorld() as World;
   const cluster = await Cluster.start(world, {
     count: 6 + spares,
@@ -35,9 +36,14 @@ export async function start({
   const [source, target, third] = cluster.all as [Server, Server, Server];
   for (let index = 0; index < 80; index++) await source.call('SET', keyOf(index % 4, index), index);
   await cluster.save();
+  const terminal = { columns, ...(columns && { env: { NO_COLOR: '1', LANG: 'C.UTF-8' } }) };
   /** Causes the fault when trib sends this batch. */
   const disturb = async ([command = '', ...args]: string[], batch = 0, fault?: Fault) => {
-    const child = startTrib(world, [command, third.address, ...args, '--pipeline=10', '--rate=100', '--yes']);
+    const child = startTrib(
+      world,
+      [command, third.address, ...args, '--pipeline=10', '--rate=100', '--yes'],
+      terminal,
+    );
     const { owner, exited } = child;
     let [sent, striking] = [0, Promise.resolve<unknown>(undefined)];
     const unwatch = world.network.watch((to, packet) => {
@@ -51,7 +57,8 @@ export async function start({
   const move = (flags: string[], batch?: number, fault?: Fault) =>
     disturb(['reshard', '--range', range, '--to', target.address, ...flags], batch, fault);
   const runAt = async (seed: Server, command: string, ...flags: string[]) => {
-    const { code, stdout, stderr } = await startTrib(world, [command, seed.address, ...flags]).exited;
+    const { code, stdout, stderr } = await startTrib(world, [command, seed.address, ...flags], terminal)
+      .exited;
     return { code, text: stdout + stderr };
   };
   const run = (command: string, ...flags: string[]) => runAt(third, command, ...flags);

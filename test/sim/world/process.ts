@@ -47,6 +47,15 @@ export class SimProcess implements Owner {
     EventEmitter.call(this.process);
   }
 
+  /** Both streams then go to `stdout`. */
+  useTerminal(columns: number): void {
+    const clearLine = (): void => {
+      this.stdout = this.stdout.slice(0, this.stdout.lastIndexOf('\n') + 1);
+    };
+    const terminal = { isTTY: true, columns, clearLine, cursorTo() {}, moveCursor() {} };
+    Object.assign(this.process, { stderr: Object.assign(this.process.stdout, terminal) });
+  }
+
   /** Call it as this process. */
   signal(name: NodeJS.Signals): void {
     if (name === 'SIGKILL' || !this.process.emit(name, name)) this.#end(null);

@@ -6,6 +6,7 @@ import { commandOptions } from '../../../src/cli/oclif-config.ts';
 import { RunRecord } from '../../../src/cli/run-record.ts';
 import type { TribEvent } from '../../../src/context/events.ts';
 import { main } from '../../../src/main.ts';
+import { verifyEnding } from './endings.ts';
 import type { Child, SpawnOptions, World } from './world.ts';
 
 const root = join(import.meta.dirname, '../../..');
@@ -36,5 +37,9 @@ export function startTrib(world: World, args: readonly string[], options?: Spawn
   void child.exited.then(({ code }) => world.log(code === null ? 'trib was killed' : `exit code ${code}`));
   const events: TribEvent[] = [];
   eventsByProcess.set(child.owner.process, events);
-  return { ...child, exited: child.exited.then((exit) => ({ ...exit, events })) };
+  const exited = child.exited.then((exit) => {
+    verifyEnding(child.owner.process, exit, events);
+    return { ...exit, events };
+  });
+  return { ...child, exited };
 }

@@ -32,6 +32,8 @@ export interface Child {
 
 export interface SpawnOptions {
   readonly input?: string | undefined;
+  /** Makes its output a terminal of this width. */
+  readonly columns?: number | undefined;
   readonly env?: Readonly<Record<string, string>> | undefined;
 }
 
@@ -139,7 +141,11 @@ export class World {
   }
 
   /** Starts a process, whose `main` finds its arguments and streams in `process`. */
-  spawn(main: () => Promise<void>, args: readonly string[], { input = '', env }: SpawnOptions = {}): Child {
+  spawn(
+    main: () => Promise<void>,
+    args: readonly string[],
+    { input = '', env, columns }: SpawnOptions = {},
+  ): Child {
     const { scheduler, network } = this;
     const parent = scheduler.owner as Owner;
     let resolve: (exit: Exit) => void;
@@ -148,6 +154,7 @@ export class World {
       network.release(owner);
       scheduler.after(0, () => resolve({ code, stdout: owner.stdout, stderr: owner.stderr }), parent);
     });
+    if (columns !== undefined) owner.useTerminal(columns);
     scheduler.after(1, () => main().catch((error) => owner.crash(error)), owner);
     const kill = (signal: NodeJS.Signals = 'SIGKILL'): void =>
       void scheduler.at(Number.NEGATIVE_INFINITY, () => owner.signal(signal), owner);

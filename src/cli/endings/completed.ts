@@ -1,0 +1,65 @@
+/** Words the ending of a run that has come to its end without an error, but not as a plain success. Pure. */
+
+import { advice, adviceIn } from '../../core/advice.ts';
+import { counted } from '../../core/counted.ts';
+import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { adviceOf, rootFindings } from '../views/advice.ts';
+import type { Observed } from './observed.ts';
+
+export interface Words {
+  readonly message: string;
+  readonly hint: string;
+}
+
+/** `seeds`: for advised commands. */
+export function wordsOfSuccess({ failovers, account, troubled }: Observed, seeds: string): Words {
+  const waited =
+    failovers.size === 0 && troubled.size > 0
+      ? `${[...troubled].join(' and ')} did not answer for a while.`
+      : [];
+  const message = [...failovers, waited, account?.doubt ?? []].flat().join('\n');
+  const lost = SlotSet.fromRanges(account?.earlierFailures?.flatMap(({ slots }) => slots) ?? []);
+  if (lost.size > 0) {
+    const restore = advice`trib restore FILE ${seeds} --range ${formatRanges(lost.ranges(), ',')}`;
+    const hint = `If your application still misses keys, restore them from a backup or a copy of the source's RDB file: ${restore}`;
+    return {
+      message: `${message}\nThe plan is done, but an earlier run of it has reported a failure.`,
+      hint,
+    };
+  }
+  if (account?.doubt !== undefined)
+    return {
+      message,
+      hint: `Nothing, if your clients delete such keys. Otherwise compare the cluster with a backup: ${advice`trib verify ${seeds} --from BACKUP`}`,
+    };
+  if (troubled.size > 0)
+    return {
+      message,
+      hint: `The plan is done. See whether all nodes are back: ${advice`trib check ${seeds}`}`,
+    };
+  if (account?.evicted || account?.evictedOnSource)
+    return {
+      message,
+      hint: `Nothing, if this is a cache. To see memory and limits: ${advice`trib nodes ${seeds}`}`,
+    };
+  return { message, hint: 'Nothing is left to do.' };
+}
+
+/** Nodes have refused a change, or problems are left. The lines above have the details. */
+export function wordsOfShortfall({ refusals, findings, warnings }: Observed, seeds: string): Words {
+  if (refusals > 0)
+    return {
+      message: `${counted(refusals, 'node has', 'nodes have')} refused the change.`,
+      hint: 'Remove the cause that the reply names, and run the same command again.',
+    };
+  const errors = rootFindings(findings).filter(({ severity }) => severity === 'error');
+  const advised = warnings.findLast((text) => adviceIn(text).length > 0);
+  return {
+    message: `Problems are left.${errors[0] === undefined ? '' : ` ${errors[0].message}`}`,
+    hint: advised ?? (errors[0] && adviceOf(errors[0]).join('\n')) ?? seeCluster(seeds),
+  };
+}
+
+export function seeCluster(seeds: string): string {
+  return `See the state of the cluster: ${advice`trib check ${seeds}`}`;
+}

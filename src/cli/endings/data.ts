@@ -1,0 +1,130 @@
+/** Says what is known of the data when a run ends: safe, lost, or unknown and what was checked. Pure. */
+
+import { sumOf } from '../../core/collections.ts';
+import { counted } from '../../core/counted.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { Account, FailureReport } from '../../plan/reports.ts';
+import type { Step } from '../../plan/steps/kinds.ts';
+import { kindOf } from '../../plan/steps/kinds.ts';
+import { nameSlots, type SlotSet } from '../../protocol/slots/slot-set.ts';
+import { nothingChanged } from './ending.ts';
+
+export interface DataFacts {
+  readonly plan: Plan | undefined;
+  readonly steps: readonly { readonly step: Step; readonly isFinished: boolean }[];
+  readonly account: Account | undefined;
+  /** Of an earlier move that this run was to finish, or has found unfinished. */
+  readonly earlierMove: 'checked' | 'unchecked' | undefined;
+  /** The last check has found keys that are not served, or may soon be overwritten. */
+  readonly hasOutage: boolean;
+  readonly revivedSlots: SlotSet;
+  readonly deletedKeys: number;
+}
+
+const checks: Record<FailureReport['checked'][number], string> = {
+  offsets: 'replication offsets',
+  names: 'the moved keys by name',
+  counts: 'key counts',
+  migrations: "the servers' lists of migrations",
+  roles: 'the roles of the nodes',
+};
+
+export function describeData(facts: DataFacts): string {
+  const { account, revivedSlots } = facts;
+  const failures = [...(account?.earlierFailures ?? []), ...(account?.failures ?? [])];
+  const evictions = account && describeEvictions(account);
+  const revived =
+    revivedSlots.size === 0 ? undefined : `Deleted keys can be back in ${nameSlots(revivedSlots)}.`;
+  if (failures.length > 0) return sentences(ofFailures(failures), evictions, revived);
+  const [verdict, reason] = account === undefined ? ofSteps(facts) : ofAccount(account, facts);
+  if (verdict !== 'Safe.') return sentences(verdict, reason, evictions, revived);
+  if (evictions !== undefined) return sentences(evictions, 'There is no sign of another loss.', revived);
+  return sentences(revived === undefined ? verdict : 'No key lost.', reason, revived);
+}
+
+function sentences(...parts: readonly (string | undefined)[]): string {
+  return parts.filter(Boolean).join(' ');
+}
+
+function ofFailures(failures: readonly FailureReport[]): string {
+  const [lost = [], unknown = []] = ['lost', 'unknown'].map((kind) =>
+    failures.filter(({ is }) => is === kind),
+  );
+  const [lostKeys = 0, missing = 0] = [lost, unknown].map((some) => sumOf(some, ({ keys }) => keys));
+  if (lost.length > 0)
+    return sentences(
+      `${counted(lostKeys, 'key')} lost.`,
+      unknown.length === 0 ? undefined : `${missing === 0 ? 'More' : `${missing} more`} may be lost.`,
+    );
+  const checked = [...new Set(unknown.flatMap((one) => one.checked))];
+  if (checked.length === 0) return 'Unknown. trib could not count the keys.';
+  const isAllThere = unknown.every(({ cause }) => cause === 'target-failed' || cause === 'master-restarted');
+  const found = isAllThere ? 'No key was found missing.' : undefined;
+  return sentences(
+    'Unknown.',
+    missing > 0 ? `${counted(missing, 'key is', 'keys are')} missing, and may be lost.` : found,
+    `Checked: ${checked.map((one) => checks[one]).join(', ')}.`,
+  );
+}
+
+function describeEvictions({ evicted, evictedOnSource = 0 }: Account): string | undefined {
+  const parts = [
+    ...(evicted === 0 ? [] : [`${counted(evicted, 'key')} evicted by the target`]),
+    ...(evictedOnSource === 0 ? [] : [`${counted(evictedOnSource, 'key')} evicted by the source`]),
+  ];
+  return parts.length === 0 ? undefined : `${parts.join(' and ')}, to stay within maxmemory.`;
+}
+
+type Words = readonly [verdict: 'Safe.' | 'Unknown.' | undefined, reason: string];
+
+function ofAccount(
+  { sent, found, leftOnSource, unchecked }: Account,
+  { plan, steps, earlierMove }: DataFacts,
+): Words {
+  if (plan?.operation === 'sync') return [undefined, afterSync];
+  if (unchecked !== undefined)
+    return ['Unknown.', `trib could not check the keys on ${unchecked.join(' and ')}.`];
+  if (found === null && sent > 0 && !steps.every(({ isFinished }) => isFinished))
+    return ['Unknown.', `trib has sent ${counted(sent, 'key')}, but could not count them on the target.`];
+  const earlier = earlierMove === 'checked' ? ' Those of the earlier run are there too.' : '';
+  const left = leftOnSource
+    ? ` ${counted(leftOnSource, 'key is', 'keys are')} still on the source.`
+    : earlier;
+  if (sent === 0 && earlierMove === 'checked') return afterEarlierMove;
+  if (sent === 0) return ['Safe.', `This run has sent no key.${left}`];
+  const keys = counted(sent, 'key');
+  if (found === null) return ['Safe.', `The target has accepted ${keys}.${left}`];
+  return [
+    'Safe.',
+    found >= sent
+      ? `The target has the ${keys} that trib sent.${left}`
+      : `The target has ${found} of the ${keys} that trib sent; the others have expired, were deleted by clients, or were sent twice.${left}`,
+  ];
+}
+
+const afterEarlierMove: Words = ['Safe.', 'The target has the keys that the earlier run sent.'];
+const afterSync = 'A sync deletes nothing on its source. The target can lack keys and writes.';
+
+function ofSteps({ plan, steps, earlierMove, hasOutage, deletedKeys }: DataFacts): Words {
+  const unchanged = steps.length === 0 ? nothingChanged : undefined;
+  if (hasOutage) return ['Unknown.', sentences(unchanged, 'The cluster has a problem that can cost keys.')];
+  if (earlierMove === 'unchecked')
+    return ['Unknown.', sentences(unchanged, 'The keys of an unfinished move are not checked yet.')];
+  if (earlierMove === 'checked') return afterEarlierMove;
+  if (steps.length === 0) return [undefined, nothingChanged];
+  if (plan?.operation === 'sync') return [undefined, afterSync];
+  if (plan?.operation === 'delete-keys')
+    return [undefined, `At least ${counted(deletedKeys, 'key')} deleted. Other matching keys may be left.`];
+  if (plan?.operation === 'create' || !steps.some(canCostKeys))
+    return [undefined, 'This run has moved and deleted no key.'];
+  return ['Unknown.', 'trib has not counted the keys since its last change.'];
+}
+
+function canCostKeys({ step, isFinished }: DataFacts['steps'][number]): boolean {
+  const kind = kindOf(step);
+  if (kind.pacing !== 'none') return true;
+  if (step.kind === 'restart' || step.kind === 'sentinel-failover') return !isFinished;
+  return kind
+    .discards(step)
+    .some((one) => (one.by === 'promotion' ? !(isFinished && one.isHandedOver) : one.by === 'assignment'));
+}

@@ -1,0 +1,97 @@
+/** Collects from the events of a run what its ending says about the data and the nodes. */
+
+import type { Finding } from '../../cluster/finding.ts';
+import type { TribEvent } from '../../context/events.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { Account } from '../../plan/reports.ts';
+import type { Step } from '../../plan/steps/kinds.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { addAccounts } from '../views/accounts.ts';
+import type { EventOf } from '../views/output.ts';
+import type { DataFacts } from './data.ts';
+import { describeData } from './data.ts';
+
+export class Observed {
+  /** "A failed over to B." */
+  readonly failovers = new Set<string>();
+  /** The nodes for which the run had to wait, or that were replaced. */
+  readonly troubled = new Set<string>();
+  readonly keyNames = new Set<string>();
+  /** Of the last check, and the warnings after it. */
+  findings: readonly Finding[] = [];
+  warnings: string[] = [];
+  refusals = 0;
+  account: Account | undefined;
+  readonly #steps: { readonly index: number; readonly step: Step; isFinished: boolean }[] = [];
+  readonly #revivedSlots = new SlotSet();
+  #deletedKeys = 0;
+
+  saw(event: TribEvent): void {
+    for (const name of keyNamesIn(event)) this.keyNames.add(name);
+    switch (event.type) {
+      case 'checked':
+        [this.findings, this.warnings] = [event.findings, []];
+        break;
+      case 'step-started':
+        this.#steps.push({ index: event.index, step: event.step, isFinished: false });
+        break;
+      case 'step-finished':
+        for (const step of this.#steps) step.isFinished ||= step.index === event.index;
+        break;
+      case 'retrying':
+        this.troubled.add(formatAddress(event.node));
+        break;
+      case 'replied':
+        if (!event.ok) this.refusals++;
+        break;
+      case 'keys-deleted':
+        this.#deletedKeys += event.keys;
+        break;
+      case 'accounted':
+        this.account = addAccounts(this.account, event);
+        for (const name of event.unchecked ?? []) this.troubled.add(name);
+        break;
+      case 'note':
+        this.#noted(event);
+        break;
+    }
+  }
+
+  /** True if a success needs a word on the data. */
+  get isEventful(): boolean {
+    const { account } = this;
+    if (this.#revivedSlots.size > 0) return true;
+    if (account === undefined) return false;
+    const evicted = account.evicted + (account.evictedOnSource ?? 0);
+    return this.troubled.size + evicted > 0 || (account.failures ?? account.earlierFailures) !== undefined;
+  }
+
+  describeData(plan: Plan | undefined, earlierMove: DataFacts['earlierMove']): string {
+    return describeData({
+      plan,
+      earlierMove,
+      account: this.account,
+      hasOutage: this.findings.some(({ severity, copies }) => severity === 'error' && copies !== undefined),
+      steps: this.#steps,
+      revivedSlots: this.#revivedSlots,
+      deletedKeys: this.#deletedKeys,
+    });
+  }
+
+  #noted({ severity, message, revivedSlots = [], failover }: EventOf<'note'>): void {
+    if (severity === 'warning') this.warnings.push(message);
+    this.#revivedSlots.addAll(SlotSet.fromRanges(revivedSlots));
+    if (failover === undefined) return;
+    const former = formatAddress(failover.former);
+    this.troubled.add(former);
+    this.failovers.add(`${former} failed over to ${formatAddress(failover.master)}.`);
+  }
+}
+
+function keyNamesIn(event: TribEvent): readonly string[] {
+  if (event.type === 'accounted') return event.missing;
+  if (event.type === 'keys-differ') return event.keys;
+  if (event.type !== 'keys-settled') return [];
+  return [...event.differing, ...(event.rejected ?? []), ...(event.uncompared ?? [])];
+}

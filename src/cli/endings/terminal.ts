@@ -1,0 +1,87 @@
+/** Lays out an ending or an error for a terminal. Pure. */
+
+import { stripVTControlCharacters } from 'node:util';
+import { adviceIn, inMessage, replaceAdvice } from '../../core/advice.ts';
+import { sumOf } from '../../core/collections.ts';
+import { plainMessage } from '../advised-access.ts';
+import type { Session } from '../session.ts';
+import { paragraph } from '../views/terminal/text.ts';
+import type { Ending } from './ending.ts';
+import { sectionsOf } from './ending.ts';
+
+type Screen = Pick<Session, 'width' | 'paint'>;
+
+/** A screen of 24 rows also has the result line above and the prompt below. */
+const maxRows = 22;
+
+/** So many lines of what has happened matter more than a second piece of advice. */
+const minLines = 2;
+
+const labelWidth = 'Data: '.length;
+
+/** A message and its hint, or what has happened. `sign`: painted, for the first line. */
+export function messageLines(texts: readonly string[], sign: string, screen: Screen): string[] {
+  return (
+    texts
+      .flatMap((text) => text.split('\n'))
+      .filter((line) => line !== '')
+      // These marks are for scripts; on a terminal the colour replaces them.
+      .map((line) => line.replace(/^(?:\*\*\* |\[ERR\] )/, ''))
+      .flatMap((line, at) => {
+        // Lists and tables keep their spaces.
+        if (/^\s/.test(line) && line.length <= screen.width) return plainMessage(line);
+        const indent = Math.max(2, line.search(/\S/));
+        return paragraph(line, screen, at === 0 && sign !== '' ? { sign } : { indent });
+      })
+  );
+}
+
+/**
+ * Leaves out what does not fit the screen, the least important first. `saveWhole` returns the line that says where the whole text
+ * is, or undefined if it cannot be saved. `isShortened`: lists were left out already.
+ */
+export function endingLines(
+  ending: Ending,
+  screen: Screen,
+  { sign, isShortened, saveWhole }: { sign: string; isShortened: boolean; saveWhole(): string | undefined },
+): string[] {
+  const fits = (lines: readonly string[]): boolean => countRows(lines, screen.width) <= maxRows;
+  const whole = layOut(ending, sign, screen);
+  const reference = isShortened || !fits(whole) ? saveWhole() : undefined;
+  if (reference === undefined) return whole;
+  for (let shown = ending; ; ) {
+    const lines = layOut({ ...shown, happened: [...shown.happened, reference] }, sign, screen);
+    const less = fits(lines) ? undefined : withoutLeast(shown);
+    if (less === undefined) return lines;
+    shown = less;
+  }
+}
+
+export function countRows(lines: readonly string[], width: number): number {
+  return sumOf(lines, (line) => Math.ceil(stripVTControlCharacters(line).length / width) || 1);
+}
+
+/** Undefined if only the first sentence, the data and the next command are left. */
+function withoutLeast(ending: Ending): Ending | undefined {
+  const { happened, next, later } = ending;
+  const lines = happened.flatMap((text) => text.split('\n'));
+  const first = next.findIndex((text) => adviceIn(text).length > 0);
+  const withoutLine = { ...ending, happened: lines.slice(0, -1) };
+  if (lines.length > minLines) return withoutLine;
+  if (next.length > Math.max(0, first) + 1) return { ...ending, next: next.slice(0, -1) };
+  if (lines.length > 1) return withoutLine;
+  return later.length > 0 ? { ...ending, later: [] } : undefined;
+}
+
+function layOut(ending: Ending, sign: string, screen: Screen): string[] {
+  const sections = sectionsOf(ending).flatMap(({ label, texts }) => {
+    const [first = '', ...others] = texts
+      // A command that ends its sentence gets a line of its own, to be copied.
+      .map((text) => replaceAdvice(text, (line, isLast) => `${isLast ? '\n' : ''}${inMessage(line)}`))
+      .flatMap((text) => text.split('\n'))
+      .filter((line) => line.trim() !== '')
+      .flatMap((line) => paragraph(line, screen, { indent: labelWidth }));
+    return [screen.paint('bold', label) + first.slice(label.length), ...others];
+  });
+  return [...messageLines(ending.happened, sign, screen), '', ...sections];
+}

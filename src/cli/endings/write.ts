@@ -1,0 +1,58 @@
+/** Prints an ending or an error on standard error. */
+
+import { plainMessage } from '../advised-access.ts';
+import { lacksPartOf, saveFullText, shortenLists, withShortLists } from '../long-lists.ts';
+import type { Session } from '../session.ts';
+import { usualWidth } from '../session.ts';
+import { writeError } from '../standard-streams.ts';
+import { paintFor, signsFor } from '../style.ts';
+import type { Mark } from '../views/marks.ts';
+import { paintedSign } from '../views/marks.ts';
+import type { Ending } from './ending.ts';
+import { endingText, mapEnding } from './ending.ts';
+import { endingLines, messageLines } from './terminal.ts';
+
+/** Undefined unless standard error is a terminal. */
+function errorScreen(): Pick<Session, 'width' | 'paint' | 'signs'> | undefined {
+  const { env, argv, stderr } = process;
+  if (stderr.isTTY !== true || stderr.columns === 0) return undefined;
+  const paint = paintFor(true, !argv.includes('--no-color'), env);
+  return { paint, signs: signsFor(env), width: stderr.columns || usualWidth };
+}
+
+/** For a wrong command line, and for the errors of commands that only read. */
+export function writeMessage(text: string, mark: Mark | undefined): void {
+  const screen = errorScreen();
+  const short = withShortLists(text, screen?.width);
+  const isPlain = screen === undefined || mark === undefined;
+  writeError(
+    `${isPlain ? plainMessage(short) : messageLines([short], paintedSign(mark, screen), screen).join('\n')}\n`,
+  );
+}
+
+export function writeEnding(ending: Ending, keyNames: readonly string[], mark?: Mark): void {
+  writeError(`${linesOfEnding(ending, keyNames, mark, errorScreen()).join('\n')}\n`);
+}
+
+/** Saves what it leaves out. Without a `screen`, the lines are for a pipe. */
+export function linesOfEnding(
+  ending: Ending,
+  keyNames: readonly string[],
+  mark: Mark | undefined,
+  screen: ReturnType<typeof errorScreen>,
+): string[] {
+  const text = endingText(ending);
+  const hasMoreKeys = keyNames.some((name) => !text.includes(name));
+  const saveWhole = (): string | undefined =>
+    saveFullText(
+      [text, ...(hasMoreKeys ? ['', 'All keys that trib can name:', ...keyNames] : [])].join('\n'),
+    );
+  const short = mapEnding(ending, (one) => shortenLists(one, screen?.width));
+  const isShortened = hasMoreKeys || lacksPartOf(text, endingText(short));
+  const reference = isShortened ? saveWhole() : undefined;
+  const shown = isShortened && reference === undefined ? ending : short;
+  if (screen === undefined)
+    return [endingText({ ...shown, happened: [...shown.happened, reference ?? []].flat() })];
+  const sign = mark === undefined ? '' : paintedSign(mark, screen);
+  return endingLines(shown, screen, { sign, isShortened, saveWhole });
+}

@@ -1,0 +1,50 @@
+/** Counts the keys that the servers of a plan have evicted while it ran. Only reads. */
+
+import { ifFailed } from '../../client/command.ts';
+import { memoryOf } from '../../cluster/memory.ts';
+import type { Guards } from '../../context/guards/guards.ts';
+import { keysEvicted } from '../../context/guards/stops.ts';
+import { sumOf } from '../../core/collections.ts';
+import type { TribError } from '../../core/errors.ts';
+import type { Facts, Flow } from '../preflight/facts.ts';
+import { isWritten } from '../preflight/facts.ts';
+import { mayEvict } from '../preflight/room.ts';
+import type { Recount } from './recount.ts';
+
+/** Those of targets. */
+export async function findEvictions(
+  flows: readonly Flow[],
+  { plan }: Facts,
+  guards: Guards,
+  recount: Recount,
+): Promise<{ readonly keys: number; readonly loss: TribError | undefined }[]> {
+  const written = guards.all.map(async (guard) => {
+    if ((await recount.infoAt(guard)) !== undefined) await guard.check().catch(ifFailed(undefined));
+    return { keys: guard.evictedKeys, loss: guard.eviction };
+  });
+  // A replica ignores its limit, and evicts as soon as it is the master.
+  const promoted = flows
+    .filter((flow) => !isWritten(flow))
+    .map(async ({ target: { id, address, info } }) => {
+      const memory = memoryOf((await recount.infoAt({ id, address })) ?? info);
+      const keys = Math.max(0, memory.evictedKeys - memoryOf(info).evictedKeys);
+      return {
+        keys,
+        loss: keys === 0 || mayEvict(plan, id) ? undefined : keysEvicted(address, keys, memory),
+      };
+    });
+  return Promise.all([...written, ...promoted]);
+}
+
+/** The buffers of a move count towards maxmemory, so a full source evicts keys, also of slots that stay. */
+export async function countSourceEvictions(flows: readonly Flow[], recount: Recount): Promise<number> {
+  const sources = new Map(
+    flows.flatMap(({ step, source }) => (step.kind === 'move-slots' && source ? [[source.id, source]] : [])),
+  );
+  for (const { target } of flows) sources.delete(target.id);
+  const counting = [...sources.values()].map(async (source) => {
+    const now = await recount.infoAt(source);
+    return now === undefined ? 0 : Math.max(0, memoryOf(now).evictedKeys - memoryOf(source.info).evictedKeys);
+  });
+  return sumOf(await Promise.all(counting));
+}
