@@ -42,6 +42,7 @@ export const slow: readonly string[] = [
     'sim/moves',
     'after-a-kill',
     'broken-batch',
+    'endings',
     'going-on',
     'later-changes',
     'leaving',

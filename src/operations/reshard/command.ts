@@ -1,6 +1,7 @@
 /** `trib reshard`: moves slots of one or more masters to another. */
 
 import { custom, string } from '@oclif/core/flags';
+import { messageWithAccess } from '../../cli/advised-access.ts';
 import { Asker } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { nodeChoices } from '../../cli/choose-node.ts';
@@ -11,6 +12,7 @@ import { NothingToDo } from '../../cli/runner.ts';
 import { clusterOf } from '../../cli/seeds.ts';
 import { explainStray, warnOfStray } from '../../cli/stray-words.ts';
 import { unlessWrong } from '../../cli/usage-error.ts';
+import { notice } from '../../cli/views/terminal/text.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseMoves } from '../../plan/obstacles.ts';
@@ -18,7 +20,9 @@ import { parseRanges } from '../../plan/slot-ranges.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { output } from './lines.ts';
 import type { ReshardRequest } from './plan.ts';
-import { type MasterIdOf, reshard } from './run.ts';
+import { checkRepetition, Repeated } from './repeated.ts';
+import type { ReshardOptions } from './run.ts';
+import { type MasterIdOf, reshard, withIds } from './run.ts';
 
 type Flags = FlagsOf<typeof Reshard.flags>;
 
@@ -37,7 +41,7 @@ export class Reshard extends TribCommand {
   static override group = { name: 'slots', position: 1 } as const;
   static override summary = 'Move slots and their keys to another master while clients use them.';
   static override description =
-    'Each source gives slots in proportion to how many it has, lowest slots first. With --range instead of --from and --slots, exactly those slots move, except those that the target has already. A node is given as its ID, an ID prefix, host:port or its port.\n\nOn a terminal the command asks for missing values; from a pipe it reads them line by line. Ctrl-C finishes the slots in progress and prints the command to continue. If a crash left a slot open, run the same command again: it finishes that slot first.';
+    'Each source gives slots in proportion to how many it has, lowest slots first. With --range instead of --from and --slots, exactly those slots move, except those that the target has already. A node is given as its ID, an ID prefix, host:port or its port.\n\nOn a terminal the command asks for missing values; from a pipe it reads them line by line. Ctrl-C finishes the slots in progress and prints the command to continue. After a crash, the same command continues its unfinished plan on this machine, as "trib resume" does.';
   static override usage = 'reshard [HOST:PORT] --from NODE[,NODE]|all --to NODE --slots N';
   static override examples = [
     '<%= config.bin %> reshard --from 7000 --to 7001 --slots 100',
@@ -75,19 +79,33 @@ export class Reshard extends TribCommand {
     warnOfStray(stray, session);
     const asker = new Asker(session);
     const question = 'Do you want to proceed with the proposed reshard plan?';
-    await this.operate(session, { output, flags, question }, reshard, {
-      request: async (topology, idOf) => {
-        if (ranges !== undefined) {
-          const targetId = flags.to ?? (await askForTarget(topology, asker, idOf));
-          return { ranges, targetId, options: moveOptionsOf(flags, given) };
-        }
-        const request = {
-          ...(await complete(topology, flags, asker, idOf)),
-          options: moveOptionsOf(flags, given),
-        };
-        return session.dialect === undefined ? request : withoutIdleSources(request, topology, idOf);
-      },
-    });
+    const request: ReshardOptions['request'] = async (topology, idOf) => {
+      const wanted =
+        ranges === undefined
+          ? await complete(topology, flags, asker, idOf)
+          : { ranges, targetId: flags.to ?? (await askForTarget(topology, asker, idOf)) };
+      const asked = await withIds({ ...wanted, options: moveOptionsOf(flags, given) }, idOf);
+      const doubt = checkRepetition(asked, topology, flags.plan !== undefined);
+      if (doubt !== undefined)
+        session.writeError(
+          `${notice('warning', messageWithAccess(doubt, session.sides), session).join('\n')}\n`,
+        );
+      return 'ranges' in asked || session.dialect === undefined ? asked : withoutIdleSources(asked, topology);
+    };
+    try {
+      await this.operate(session, { output, flags, question }, reshard, { request });
+    } catch (error) {
+      if (!(error instanceof Repeated)) throw error;
+      const say = session.mode === 'human' ? session.write : session.writeError;
+      say(`${notice('note', error.message, session).join('\n')}\n`);
+      const { applyPlan } = await import('../apply/command.ts');
+      await applyPlan(
+        error.earlier,
+        { ...flags, exec: undefined, 'restart-timeout': undefined },
+        session,
+        true,
+      );
+    }
   }
 }
 
@@ -106,14 +124,9 @@ async function complete(
 }
 
 /** redis-cli skips the target among the sources, and succeeds if the others have no slots. */
-async function withoutIdleSources(
-  request: ReshardRequest,
-  topology: Topology,
-  idOf: MasterIdOf,
-): Promise<ReshardRequest> {
+function withoutIdleSources(request: ReshardRequest, topology: Topology): ReshardRequest {
   const { sourceIds, targetId } = request;
-  const ids =
-    sourceIds === 'all' ? topology.nodes.map(({ id }) => id) : await Promise.all(sourceIds.map(idOf));
+  const ids = sourceIds === 'all' ? topology.nodes.map(({ id }) => id) : sourceIds;
   const others = ids.filter((id) => id !== targetId);
   if (others.length === 0) return request;
   if (others.some((id) => nodeById(topology, id)?.slotCount !== 0))

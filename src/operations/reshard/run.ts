@@ -28,15 +28,14 @@ export function reshard(options: ReshardOptions): AsyncGenerator<TribEvent, void
     yield { type: 'checked', topology, findings: findProblems(topology) };
     const idOf: MasterIdOf = async (word) => (await masterNamed(context.pool, topology, word)).id;
     const asked = await options.request(topology, idOf);
-    const targetId = await idOf(asked.targetId);
-    const plan =
-      'ranges' in asked
-        ? planRange(topology, { ...asked, targetId })
-        : planReshard(topology, {
-            ...asked,
-            targetId,
-            sourceIds: asked.sourceIds === 'all' ? 'all' : await Promise.all(asked.sourceIds.map(idOf)),
-          });
+    const request = await withIds(asked, idOf);
+    const plan = 'ranges' in request ? planRange(topology, request) : planReshard(topology, request);
     yield yield* runPlan(plan, topology, context);
   });
+}
+
+export async function withIds(request: Request, idOf: MasterIdOf): Promise<Request> {
+  const targetId = await idOf(request.targetId);
+  if ('ranges' in request || request.sourceIds === 'all') return { ...request, targetId };
+  return { ...request, targetId, sourceIds: await Promise.all(request.sourceIds.map(idOf)) };
 }

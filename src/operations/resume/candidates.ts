@@ -1,12 +1,13 @@
 /** Compares the unfinished plans of this machine with their clusters. */
 
 import type { Access } from '../../cli/connection.ts';
-import type { Unfinished } from '../../cli/journal.ts';
+import type { Journal, Unfinished } from '../../cli/journal.ts';
 import { type Left, leftOf, unmovedSlots } from '../../cli/left-of-plan.ts';
 import { asFailure, ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { RunningJob } from '../../context/jobs/messages.ts';
 import { TribError } from '../../core/errors.ts';
+import { leavesEvidence } from '../../move/journal/open.ts';
 import { splitShardsOf } from '../../move/recovery/plan-shards.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import { describeDropped, followFailovers, withSuccessions } from '../../plan/follow-failovers.ts';
@@ -42,7 +43,27 @@ export function isDone({ plan, left, hasSplit, hasDropped }: Candidate): boolean
   );
 }
 
-function beside(entry: Unfinished, topology: Topology | undefined): Candidate {
+/** False if it is done, and its keys are checked. */
+export function needsResume(candidate: Candidate, journal: Journal): boolean {
+  const { plan, topology } = candidate;
+  return (
+    !isDone(candidate) ||
+    (leavesEvidence(plan) && journal.hasEvidenceOf(nodesInPlan(plan))) ||
+    (topology !== undefined && journal.hasRestartIn(plan, topology))
+  );
+}
+
+/** Older plans need confirmation: the operator may have abandoned them. */
+const maxAgeWithoutConfirmationMs = 24 * 3600 * 1000;
+
+/** False for a plan that needs a new confirmation: it is old, or the cluster has changed. */
+export function isExpected({ begunMs, left, hasChanged }: Candidate): boolean {
+  const isOld = begunMs !== undefined && Date.now() - begunMs > maxAgeWithoutConfirmationMs;
+  // Finishing half-moved slots is a repair, always expected.
+  return left?.isHalfDone === true || (!isOld && !hasChanged);
+}
+
+export function beside(entry: Unfinished, topology: Topology | undefined): Candidate {
   if (topology === undefined) return { ...entry, left: undefined, hasChanged: false };
   const now = unmovedSlots(entry.plan, topology);
   const hasChanged = entry.otherSlots !== undefined && entry.otherSlots.join() !== now.join();

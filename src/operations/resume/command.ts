@@ -26,27 +26,21 @@ import { writeResult } from '../../cli/views/result.ts';
 import { capital } from '../../cli/views/terminal/text.ts';
 import type { RunningJob } from '../../context/jobs/messages.ts';
 import { advice, commandLine } from '../../core/advice.ts';
-import { counted } from '../../core/counted.ts';
-import { roughly } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
-import { leavesEvidence } from '../../move/journal/open.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
-import { describeStep, type Plan } from '../../plan/plan.ts';
-import { stepsOf } from '../../plan/steps/kinds.ts';
-import { isRecoveryStep } from '../../plan/steps/recovery.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { applyPlan, clustersOfPlan, refuseOtherDatabase } from '../apply/command.ts';
 import {
   besideTheirClusters,
   type Candidate,
-  changesPassword,
   isDone,
+  isExpected,
   jobsBeside,
+  needsResume,
   ofCluster,
 } from './candidates.ts';
-
-/** Older plans need confirmation: the operator may have abandoned them. */
-const maxAgeWithoutConfirmationMs = 24 * 3600 * 1000;
+import { describeCandidate, headingOf, nameOfCandidate } from './lines.ts';
 
 export class Resume extends TribCommand {
   static override group = { name: 'repair', position: 2 } as const;
@@ -103,17 +97,14 @@ export class Resume extends TribCommand {
       const jobs = await jobsBeside(found, seeds.length === 0 ? accessFor : async () => session);
       return forget(found, jobs, journal, session);
     }
-    const isUncounted = ({ plan, topology }: Candidate): boolean =>
-      (leavesEvidence(plan) && journal.hasEvidenceOf(nodesInPlan(plan))) ||
-      (topology !== undefined && journal.hasRestartIn(plan, topology));
-    const done = found.filter((candidate) => isDone(candidate) && !isUncounted(candidate));
+    const done = found.filter((candidate) => !needsResume(candidate, journal));
     for (const { file } of done) journal.remove(file);
     const left = found.filter((candidate) => !done.includes(candidate));
     const chosen = await choose(left, done, flags, session, seeds.length > 0);
     refuseOtherDatabase(chosen.plan, words);
     const isAsked = !(flags.yes || approvesAll(process.env));
     if (!isAsked && !flags['dry-run']) refuseSurprise(chosen);
-    if (session.mode === 'human') session.write(`Unfinished: ${describe(chosen)}\n`);
+    if (session.mode === 'human') session.write(headingOf(chosen, session));
     const own = hasOwnAccess(chosen.plan)
       ? await this.session(flags, ...(await clustersOf(chosen.plan)))
       : session;
@@ -168,13 +159,15 @@ async function choose(
   const hasDeletion = left.some(({ plan }) => plan.operation === 'delete-keys');
   if (isNamed && !hasDeletion && (flags.yes || approvesAll(process.env))) return first;
   if (!asker.hasPrompts || flags.yes) throw severalPlans(left);
-  const choices = left.map((candidate) => ({ name: describe(candidate), value: candidate.file }));
+  const choices = left.map((candidate) => ({ name: describeCandidate(candidate), value: candidate.file }));
   const file = await asker.one('Which plan do you want to finish?', choices);
   return left.find((candidate) => candidate.file === file) ?? first;
 }
 
 function nothingToResume(done: readonly Candidate[], isNamed: boolean): TribError {
-  const finished = done.map((candidate) => `Removed a plan that is already done: ${nameOf(candidate)}.`);
+  const finished = done.map(
+    (candidate) => `Removed a plan that is already done: ${nameOfCandidate(candidate)}.`,
+  );
   const what = `${isNamed ? 'No unfinished plan on this machine is for that cluster' : 'All plans saved on this machine are done'}. To finish slots that another tool or machine left half moved: ${advice`trib fix HOST:PORT`}`;
   return new TribError('usage', 'There is nothing to resume.', { hint: [...finished, what].join('\n') });
 }
@@ -187,7 +180,7 @@ function onlyRunning(): TribError {
 
 function severalPlans(found: readonly Candidate[]): TribError {
   const list = found.map(
-    (candidate) => `  ${advice`trib apply ${candidate.file}`}\n    # ${describe(candidate)}`,
+    (candidate) => `  ${advice`trib apply ${candidate.file}`}\n    # ${describeCandidate(candidate)}`,
   );
   return new TribError('usage', `${found.length} plans are unfinished. Choose one.`, {
     hint: `${list.join('\n')}\nThese commands run the plans. To drop one plan, delete its file.\nTo delete the plans of a cluster: ${advice`trib resume HOST:PORT --forget`}`,
@@ -196,15 +189,12 @@ function severalPlans(found: readonly Candidate[]): TribError {
 
 /** Throws a TribError ("unsafe") for a plan that needs a new confirmation: it is old, or the cluster has changed. */
 function refuseSurprise(candidate: Candidate): void {
-  const { file, plan, begunMs, left, hasChanged } = candidate;
-  // Finishing half-moved slots is a repair, always expected.
-  if (left?.isHalfDone === true || isDone(candidate)) return;
-  const isOld = begunMs !== undefined && Date.now() - begunMs > maxAgeWithoutConfirmationMs;
-  if (!isOld && !hasChanged) return;
+  const { file, plan, hasChanged } = candidate;
+  if (isDone(candidate) || isExpected(candidate)) return;
   const why = hasChanged
     ? 'other slots have changed owners since'
     : 'that is too long ago to run it without confirmation';
-  throw new TribError('unsafe', `${capital(describe(candidate))}, and ${why}.`, {
+  throw new TribError('unsafe', `${capital(describeCandidate(candidate))}, and ${why}.`, {
     hint: [
       'Nothing was changed. To run it anyway:',
       `  ${advice`trib apply ${file} --yes`}`,
@@ -212,33 +202,4 @@ function refuseSurprise(candidate: Candidate): void {
       `  ${advice`trib resume ${plan.profile === undefined ? formatAddress(plan.seed) : profileWord(plan.profile)} --forget`}`,
     ].join('\n'),
   });
-}
-
-/** "reshard, started 2026-12-18 16:40 (3 h ago): 50 of 100 slots left" */
-function describe(candidate: Candidate): string {
-  const { left, plan } = candidate;
-  if (changesPassword(plan)) return `${nameOf(candidate)}: a change of the password`;
-  const [deletion] = stepsOf(plan.steps, 'delete-keys');
-  if (deletion)
-    return `${nameOf(candidate)}: ${describeStep(deletion)} in the cluster of ${formatAddress(plan.seed)}`;
-  if (left !== undefined && plan.steps.every(isRecoveryStep))
-    return `${nameOf(candidate)}: the keys of a move are not checked yet`;
-  if (left === undefined)
-    return `${nameOf(candidate)}: ${candidate.failure?.replace(/\.$/, '') ?? 'its progress is unknown'}`;
-  const { slots, slotsOfPlan, steps } = left;
-  const what =
-    slotsOfPlan > 0 && slots > 0
-      ? `${slots} of ${counted(slotsOfPlan, 'slot')} left`
-      : `${counted(steps, 'step')} left`;
-  return `${nameOf(candidate)}: ${what}`;
-}
-
-function nameOf({ plan, begunMs }: Unfinished): string {
-  const name = plan.profile === undefined ? plan.operation : `${plan.operation} on @${plan.profile}`;
-  if (begunMs === undefined) return name;
-  const begun = new Date(begunMs);
-  const two = (part: number): string => String(part).padStart(2, '0');
-  const date = `${begun.getFullYear()}-${two(begun.getMonth() + 1)}-${two(begun.getDate())}`;
-  const time = `${two(begun.getHours())}:${two(begun.getMinutes())}`;
-  return `${name}, started ${date} ${time} (${roughly(Date.now() - begunMs)} ago)`;
 }

@@ -1,0 +1,111 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+import { expect, it } from 'vitest';
+import { startTrib } from '../world/trib.ts';
+import { simulated } from '../world/vitest.ts';
+import type { Child } from '../world/world.ts';
+import { world } from './faults.ts';
+import { keyOf, start } from './four-slots.ts';
+
+simulated();
+
+const kill = async (trib: Child): Promise<void> => trib.kill('SIGKILL');
+
+function onTerminal(settings: Parameters<typeof start>[0] = {}) {
+  return start({ ...settings, columns: 80 });
+}
+
+/** The last 24 rows, without what varies from run to run. */
+async function expectScreen(
+  name: string,
+  { code, text }: { code: number | null; text: string },
+): Promise<void> {
+  const lines = `${stripVTControlCharacters(text)}$ # exit code ${code}`
+    .replaceAll(world().dir, '/tmp')
+    .replace(/lists.\w{8}/g, 'lists/01234567')
+    .replace(/\d{4}-\d\d-\d\d \d\d:\d\d/g, 'YYYY-MM-DD HH:MM')
+    .replace(/\d+(\.\d)? s\b/g, 'N s')
+    .split('\n');
+  await expect(`${lines.slice(-24).join('\n')}\n`).toMatchFileSnapshot(`../../screens/80/${name}.txt`);
+}
+
+/** Runs the fault when trib starts an atomic migration. */
+function duringMigration(fault: () => void): void {
+  const unwatch = world().network.watch((_, packet) => {
+    if (!packet.includes('MIGRATESLOTS')) return;
+    unwatch();
+    fault();
+  });
+}
+
+it('A target fails over, and the terminal says that the keys are there', async () => {
+  const { target, move } = await onTerminal();
+  await expectScreen('target-fails-over', await move([], 5, () => target.crash()));
+});
+
+it('A loss in scattered slots fits the screen, and its command reads them from a file', async () => {
+  const { source, target, third, move, barReplica } = await onTerminal({ range: '0-99' });
+  for (let slot = 10; slot < 100; slot += 2) await source.call('SET', keyOf(slot, 0), 1);
+  const backup = join(world().dir, 'backup');
+  await startTrib(world(), ['backup', third.address, backup]).exited;
+  await barReplica();
+  const unwatch = world().network.watch((_, packet) => {
+    if (!packet.includes('MIGRATE') || !packet.includes(keyOf(90, 0))) return;
+    unwatch();
+    void target.crash().then(() => target.boot());
+  });
+  const ended = await move(['--no-promote']);
+  expect(ended.text).toMatch(/in slots 0-\d+ \(\d+ of them\).* and \d+ more\n.*\nData: \d+ keys lost/s);
+  const [, file = '', command = ''] = /Full text:\s+(\S+).*\n +trib (restore [^\n]*)/s.exec(ended.text) ?? [];
+  expect(readFileSync(file, 'utf8')).toContain(keyOf(40, 0));
+  const restored = await startTrib(world(), [...command.replace('FILE', backup).split(' '), '--yes']).exited;
+  expect([restored.code, await target.call('DBSIZE')]).toEqual([0, 125]);
+});
+
+it('A target that stays down is not called safe', async () => {
+  const { target, move, barReplica } = await onTerminal();
+  await barReplica();
+  await expectScreen('target-stays-down', await move(['--join-timeout=5000'], 5, () => target.crash()));
+});
+
+it('resume says that the servers have finished an atomic move', async () => {
+  const { target, third, run } = await onTerminal({ version: 'valkey-9.0' });
+  const trib = startTrib(world(), ['reshard', third.address, '--range=0-3', '--to', target.address, '--yes']);
+  duringMigration(
+    () =>
+      void world()
+        .sleep(5)
+        .then(() => trib.kill()),
+  );
+  await trib.exited;
+  await world().sleep(3000);
+  await expectScreen('resume-after-atomic-move', await run('resume', '--yes'));
+});
+
+it('A repeated reshard continues its plan, also a second time, and the next one moves further slots', async () => {
+  const { source, target, disturb } = await onTerminal();
+  await source.call('SET', keyOf(4, 0), 1);
+  const line = ['reshard', '--from', source.address, '--to', target.address, '--slots=4'];
+  await disturb(line, 4, kill);
+  await disturb(line, 2, kill);
+  await expectScreen('repeated-reshard', await disturb(line));
+  expect(await source.call('DBSIZE')).toBe(1);
+  await disturb(line);
+  expect(await source.call('DBSIZE')).toBe(0);
+});
+
+it('A repeated reshard names resume after a master has restarted', async () => {
+  const { source, target, disturb, barReplica } = await start();
+  const line = ['reshard', '--from', source.address, '--to', target.address, '--slots=4'];
+  await barReplica();
+  await disturb(line, 4, kill);
+  await world().sleep(5000);
+  await target.call('SAVE');
+  await target.crash().then(() => target.boot());
+  await world().sleep(3000);
+  expect(await disturb(line)).toEqual({
+    code: 5,
+    text: expect.stringMatching(/\nNext: .*trib resume \S+\n$/),
+  });
+});
