@@ -4,6 +4,7 @@ import { Command } from '@oclif/core/command';
 import type { Input } from '@oclif/core/interfaces';
 import type { TribEvent } from '../context/events.ts';
 import type { OperationOptions } from '../context/options.ts';
+import { systemClock } from '../core/clock.ts';
 import type { Sides } from './advised-access.ts';
 import {
   accessOf,
@@ -14,17 +15,18 @@ import {
 } from './connection.ts';
 import type { Dialect } from './dialects/dialect.ts';
 import { secretsOf } from './environment.ts';
-import { type FlagsOf, outputFlags } from './flags.ts';
+import { type FlagsOf, outputFlags, verboseFlags } from './flags.ts';
 import type { HelpGroup } from './help.ts';
 import { failureOf, reportFailure } from './report-error.ts';
 import type { Setup } from './runner.ts';
 import { clusterOf, type NamedCluster, noCluster } from './seeds.ts';
-import { modeOfWords, processSession, type Session, writeCluster } from './session.ts';
+import { modeOfWords, processSession, type Session, writeCluster, writeLog } from './session.ts';
 import { type Follower, warnOfSecondValues } from './stray-words.ts';
 import { asksForHelp, refuseSwitchValues, translateUsageError } from './usage-error.ts';
+import type { CommandLog } from './verbose/command-log.ts';
 import { writeWarning } from './views/marks.ts';
 
-type SessionFlags = FlagsOf<typeof outputFlags> & ConnectionFlags;
+type SessionFlags = FlagsOf<typeof outputFlags> & Partial<FlagsOf<typeof verboseFlags>> & ConnectionFlags;
 
 /** Base of commands that choose their own flags. */
 export abstract class BareCommand extends Command {
@@ -33,6 +35,7 @@ export abstract class BareCommand extends Command {
   declare static dialect: Dialect | undefined;
   protected readonly dialect = BareCommand.dialect;
   #sides: Sides | undefined;
+  #commandLog: CommandLog | undefined;
   #followers: readonly Follower[] = [];
 
   /** Parses the command line. `words` are its arguments in order; `given` names the flags that are not defaults. */
@@ -70,8 +73,12 @@ export abstract class BareCommand extends Command {
     const mode = flags.json ? 'json' : flags.events ? 'events' : 'human';
     const access = await accessOf(flags, cluster, others);
     this.#sides = access.sides;
+    if (flags.verbose) {
+      const { CommandLog } = await import('./verbose/command-log.ts');
+      this.#commandLog = new CommandLog(systemClock, writeLog);
+    }
     const session = processSession(
-      { mode, colour: !flags['no-color'], isQuiet: flags.quiet },
+      { mode, colour: !flags['no-color'], isQuiet: flags.quiet, commandLog: this.#commandLog },
       access,
       this.dialect,
     );
@@ -86,7 +93,12 @@ export abstract class BareCommand extends Command {
     return session;
   }
 
+  protected override async finally(): Promise<void> {
+    this.#commandLog?.flush();
+  }
+
   protected override async catch(error: unknown): Promise<void> {
+    this.#commandLog?.flush();
     // Otherwise oclif adds a warning for developers to a usage error if NODE_ENV is "test".
     this.parsed = true;
     if (asksForHelp(error, this.argv)) {
@@ -106,7 +118,7 @@ export abstract class BareCommand extends Command {
 
 /** Base of commands that connect to existing nodes. */
 export abstract class TribCommand extends BareCommand {
-  static override baseFlags = { ...outputFlags, ...connectionFlags };
+  static override baseFlags = { ...outputFlags, ...verboseFlags, ...connectionFlags };
   /** Commands read their arguments themselves, as `words`. */
   static override strict = false;
 

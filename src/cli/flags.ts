@@ -93,6 +93,14 @@ export const outputFlags = {
   'no-color': boolean({ summary: 'Turn off colours, as NO_COLOR does.', helpGroup: 'GLOBAL' }),
 };
 
+/** For every command that connects to existing nodes. */
+export const verboseFlags = {
+  verbose: boolean({
+    summary: 'Log each command that changes a server to standard error, without passwords or values.',
+    helpGroup: 'GLOBAL',
+  }),
+};
+
 /** For every command that changes a cluster. */
 export const changeFlags = {
   yes: boolean({ char: 'y', summary: 'Skip confirmation.' }),

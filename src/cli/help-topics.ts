@@ -1,7 +1,14 @@
 /** The topics of `trib help`, each with the flags that several commands share. */
 
 import { connectionFlags } from './connection.ts';
-import { dataLossFlags, guardFlags, outputFlags, planFlags, waitForNodesFlags } from './flags.ts';
+import {
+  dataLossFlags,
+  guardFlags,
+  outputFlags,
+  planFlags,
+  verboseFlags,
+  waitForNodesFlags,
+} from './flags.ts';
 import { moveFlags } from './move-flags.ts';
 import { sourceFlags, sourceTlsFlags } from './source-flags.ts';
 
@@ -30,7 +37,7 @@ export const helpTopics: Readonly<Record<string, HelpTopic>> = {
   moving: { text: 'These flags set how keys are moved.', flags: { ...moveFlags, 'max-load': maxLoad } },
   output: {
     text: 'A terminal shows the plan, the progress and the result. A pipe gets the lines of redis-cli --cluster.',
-    flags: outputFlags,
+    flags: { ...outputFlags, ...verboseFlags },
   },
   safety: {
     text: 'Before a change, trib makes a plan and checks it against the nodes. If it refuses, the exit code is 5, and the message names the flag that accepts the risk.',

@@ -8,8 +8,9 @@ import { escapeJsonControls } from '../core/escape.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { Access } from './connection.ts';
 import type { Dialect } from './dialects/dialect.ts';
-import { documentText, writeError } from './standard-streams.ts';
+import { areStreamsJoined, documentText, writeError } from './standard-streams.ts';
 import { type Paint, paintFor, printable, type Signs, signsFor } from './style.ts';
+import type { CommandLog } from './verbose/command-log.ts';
 
 export type OutputMode = 'human' | 'json' | 'events';
 
@@ -19,6 +20,8 @@ export interface Session extends Access {
   readonly startMs: number;
   /** Only warnings, errors and the result are shown. */
   readonly isQuiet: boolean;
+  /** Only with --verbose. */
+  readonly commandLog?: CommandLog | undefined;
   /** The output goes to a terminal. */
   readonly isTerminal: boolean;
   /** Input and output are terminals, so prompts work. */
@@ -48,7 +51,12 @@ export function modeOfWords(argv: readonly string[]): OutputMode {
 }
 
 export function processSession(
-  { mode, colour, isQuiet }: Pick<Session, 'mode' | 'isQuiet'> & { readonly colour: boolean },
+  {
+    mode,
+    colour,
+    isQuiet,
+    commandLog,
+  }: Pick<Session, 'mode' | 'isQuiet' | 'commandLog'> & { readonly colour: boolean },
   access: Access,
   dialect?: Dialect,
 ): Session {
@@ -66,11 +74,25 @@ export function processSession(
     signs: signsFor(env),
     width: Math.max(minWidth, stdout.columns || usualWidth),
     ...access,
+    commandLog,
+    connection: {
+      ...access.connection,
+      client: { ...access.connection.client, onRequest: commandLog?.onRequest },
+    },
     dialect,
     write: (text) => write(mode === 'human' ? printable(text) : escapeJsonControls(text)),
     writeData: (text) => write(stdout.isTTY ? printable(text) : text),
     writeError,
   };
+}
+
+/** Standard output ends in the middle of a line, as in a row of dots. */
+let isLineOpen = false;
+
+/** Writes whole lines to standard error. The spinner makes room for them by itself. */
+export function writeLog(lines: string): void {
+  writeError(isLineOpen && areStreamsJoined() ? `\n${lines}` : lines);
+  isLineOpen = false;
 }
 
 function write(text: string): void {
@@ -82,6 +104,7 @@ function write(text: string): void {
     process.nextTick(() => stdout.uncork());
   }
   stdout.write(text);
+  isLineOpen = !text.endsWith('\n');
 }
 
 /** Names the cluster behind a profile or a default: "Cluster: @prod (10.0.0.1:6379), from TRIB_CLUSTER" */

@@ -42,6 +42,12 @@ const OVERDUE_MS = 1000;
 /** Node.js reads at most this much from a socket at a time. */
 const FULL_READ_BYTES = 64 * 1024;
 
+/** Is called when commands are sent. Its result gets their replies: fewer, and the reason, if the connection has ended. */
+export type RequestListener = (
+  address: Address,
+  commands: Commands,
+) => (replies: readonly Reply[], failure?: TribError) => void;
+
 /** Commands that were written together and wait for their replies. */
 interface Batch {
   readonly expected: number;
@@ -49,6 +55,7 @@ interface Batch {
   readonly replies: Reply[];
   readonly resolve: (replies: Reply[]) => void;
   readonly reject: (error: Error) => void;
+  readonly report: ReturnType<RequestListener> | undefined;
   /** Expires after the reply timeout; re-armed if replies have arrived in the meantime. */
   timer: Timer;
 }
@@ -56,6 +63,7 @@ interface Batch {
 export interface ConnectionOptions extends DialOptions {
   /** Has the connection while it is open, for a caller that may exit at any moment. */
   readonly openConnections?: Set<Pick<Connection, 'withdraw'>> | undefined;
+  readonly onRequest?: RequestListener | undefined;
 }
 
 export class Connection {
@@ -66,6 +74,8 @@ export class Connection {
   readonly isServerOnly: boolean;
   /** The run ID of the server, once it has told it here. */
   runId: string | undefined;
+  /** Its commands only test permissions and are never executed, so `onRequest` is not called. */
+  isProbe = false;
   readonly #socket: Socket;
   readonly #clock: Clock;
   readonly #options: ConnectionOptions;
@@ -156,6 +166,7 @@ export class Connection {
         replies: [],
         resolve,
         reject,
+        report: this.isProbe ? undefined : this.#options.onRequest?.(this.address, commands),
         timer: wait(timeoutMs),
       };
       if (this.#pending.length === 0) this.#expectsScan = 'isPacked' in first;
@@ -213,6 +224,7 @@ export class Connection {
     if (batch.replies.length < batch.expected) return;
     this.#pending.shift();
     batch.timer.cancel();
+    batch.report?.(batch.replies);
     batch.resolve(batch.replies);
   }
 
@@ -228,6 +240,7 @@ export class Connection {
     else this.#socket.destroy();
     for (const batch of this.#pending.splice(0)) {
       batch.timer.cancel();
+      batch.report?.(batch.replies, error);
       batch.reject(error);
     }
   }

@@ -79,6 +79,7 @@ export async function probeRights(
   try {
     // A connection, unlike a client, never reconnects: that would execute what was meant to be queued.
     const connection = await client.connect(replyTimeoutMs, Number.POSITIVE_INFINITY);
+    connection.isProbe = true;
     const send: Send = (sent) => client.sendOn(connection, sent, replyTimeoutMs);
     const user = client.acceptedCredentials?.username ?? 'default';
     const reasons = await reasonsOf(send, user, commands, keys, propagated).finally(() => connection.close());

@@ -6,6 +6,9 @@ import { withShortLists } from '../long-lists.ts';
 import type { Session } from '../session.ts';
 import type { Output, View } from './output.ts';
 
+/** The log of --verbose is brought up to date before these are shown. */
+const followsCommands: ReadonlySet<TribEvent['type']> = new Set(['step-finished', 'note', 'finished']);
+
 /**
  * Creates the view for the session. It shows findings with the severities of the session's dialect, and advised
  * commands with its access. `needsPlan`: the operator is asked about the plan, or has asked for it.
@@ -18,6 +21,7 @@ export async function viewFor(session: Session, output: Output, needsPlan = fals
   return {
     reports: view.reports,
     show(given) {
+      if (followsCommands.has(given.type)) session.commandLog?.flush();
       const judged =
         given.type === 'checked' && judge
           ? { ...given, findings: judge(given.findings, given.topology) }
@@ -33,7 +37,10 @@ export async function viewFor(session: Session, output: Output, needsPlan = fals
       const width = session.isTerminal ? session.width : undefined;
       view.show(hasLists ? { ...event, message: withShortLists(event.message, width) } : event);
     },
-    pause: () => view.pause(),
+    pause() {
+      view.pause();
+      session.commandLog?.flush();
+    },
   };
 }
 

@@ -276,3 +276,12 @@ export function sentinelHostsIn(clients: string): string[] {
   const found = clients.matchAll(/ addr=(\S+):\d+ .* name=sentinel-\w+-(?:cmd|pubsub) /g);
   return [...new Set(Array.from(found, ([, host = '']) => host))];
 }
+
+const safeErrorStart =
+  /^(?:ERR Target instance replied with error: )?(?:IOERR error or timeout (?:connecting to the client|(?:reading|writing) to target instance)|ERR DUMP payload version or checksum are wrong|ERR unknown command|ASK|BUSY|BUSYKEY|CLUSTERDOWN|CROSSSLOT|ERR|EXECABORT|IOERR|LOADING|MASTERDOWN|MISCONF|MOVED|NOAUTH|NOPERM|NOREPLICAS|OOM|READONLY|TRYAGAIN|WRONGPASS|WRONGTYPE)(?= |$)/;
+
+/** The start of an error, as far as it cannot hold an argument or a value. A script chooses even the first word. */
+export function safePartOfError(text: string): string {
+  const start = safeErrorStart.exec(text)?.[0] ?? '';
+  return start === text.trim() ? start : `${start} ...`.trim();
+}
