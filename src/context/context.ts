@@ -8,6 +8,7 @@ import { TribError } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import type { Random } from '../core/random.ts';
 import type { MoveOptions, NodeRef, Plan, Shard, Step } from '../plan/plan.ts';
+import { nameOfRef } from '../plan/steps/step-kind.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import { note, type TribEvent } from './events.ts';
@@ -133,6 +134,12 @@ const reportAfterMs = 1000;
 export function stillWaiting({ emit }: Pick<Context, 'emit'>, example: string, missing = 1): string {
   emit({ type: 'waiting', missing, example });
   return example;
+}
+
+/** The `waitsFor` of a master that does not answer. */
+export function answerOrFailover(master: NodeRef, { shards = [] }: Pick<Plan, 'shards'>): string {
+  const hasReplica = shards.some((shard) => shard.master.id === master.id && shard.replicas.length > 0);
+  return `${nameOfRef(master)} to answer${hasReplica ? ', or for its replica to take over' : ''}`;
 }
 
 /** An `onWait` for a wait without a limit. After a second it shows the state, and says it once in a pipe too. */

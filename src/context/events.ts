@@ -24,6 +24,7 @@ import type {
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
 import type { GroupFinding } from '../sentinel/finding.ts';
 import type { Group } from '../sentinel/group.ts';
 import type { KeyLocation } from '../survey/key-location.ts';
@@ -43,8 +44,13 @@ export type TribEvent =
   | { readonly type: 'group-checked'; readonly group: Group; readonly findings: readonly GroupFinding[] }
   /** Sentinels are about to promote a replica. Priorities of replicas may change for a short time. */
   | { readonly type: 'failover-started'; readonly master: string }
-  /** The plan was made; nothing has been changed yet. */
-  | { readonly type: 'planned'; readonly plan: Plan; readonly topology: Topology }
+  /** The plan was made; nothing has been changed yet. `keysToMove`: only if it moves slots; an estimate. */
+  | {
+      readonly type: 'planned';
+      readonly plan: Plan;
+      readonly topology: Topology;
+      readonly keysToMove?: number;
+    }
   /** The plan was checked against the state of its nodes. After a refusal the operation throws. */
   | ({ readonly type: 'preflight' } & Preflight)
   /** The plan was written to a file, before its first effect. */
@@ -60,7 +66,12 @@ export type TribEvent =
       readonly outcome: 'done' | 'already';
     }
   /** Nodes do not all know each other or agree yet. Repeated until they do. */
-  | { readonly type: 'waiting'; readonly missing: number; readonly example: string }
+  | {
+      readonly type: 'waiting';
+      readonly missing: number;
+      readonly example: string;
+      readonly waitsFor?: string;
+    }
   /** Contents of the slots that a source is to give. */
   | {
       readonly type: 'slots-counted';
@@ -88,8 +99,13 @@ export type TribEvent =
       readonly server: string;
       readonly keys: number;
     }
-  /** A temporary failure occurred; the command is repeated. */
-  | { readonly type: 'retrying'; readonly node: Address; readonly reason: string }
+  /** A temporary failure occurred; the command is repeated. `waitsFor` completes "Waiting for". */
+  | {
+      readonly type: 'retrying';
+      readonly node: Address;
+      readonly reason: string;
+      readonly waitsFor?: string | undefined;
+    }
   /** The speed limits of the moves changed, from this terminal or another. null: no limit. */
   | {
       readonly type: 'paced';
@@ -319,6 +335,17 @@ export function deletedKeysWarning(
 /** A warning for each node that a report lacks. */
 export function leftOut(unavailable: readonly Unavailable[]): TribEvent[] {
   return unavailable.map(({ node, reason }) => warning(`${node} is left out. ${reason}`));
+}
+
+/** The `of` in the progress of an atomic migration. */
+export function nameOfEnds({
+  source,
+  target,
+}: {
+  readonly source: Address;
+  readonly target: Address;
+}): string {
+  return `${formatAddress(source)} to ${formatAddress(target)}`;
 }
 
 export function keyProgress(of: string, done: number, total: number | null): TribEvent {

@@ -5,14 +5,14 @@
 
 import { hasSynced } from '../cluster/copies.ts';
 import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from '../cluster/topology.ts';
-import { type Context, joinLimits, stillWaiting } from '../context/context.ts';
+import { answerOrFailover, type Context, joinLimits } from '../context/context.ts';
 import type { Watch } from '../context/observer.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import { awaitingElection } from '../plan/follow-failovers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { isOfOtherShard } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
-import { distinctNodes, type NodeRef } from '../plan/steps/step-kind.ts';
+import { distinctNodes, type NodeRef, refTo } from '../plan/steps/step-kind.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { ownLineOf } from '../protocol/text/nodes.ts';
 import { noFailover, setBack } from '../steps/temporary-settings.ts';
@@ -43,7 +43,12 @@ export async function surveyAfterElections(
     );
     if (context.dryRun !== true) await setBack(candidates, noFailover, 'no', context);
     const example = `${nameOfNode(master)} does not answer, and no replica has been promoted yet`;
-    stillWaiting(context, example, failed.length);
+    context.emit({
+      type: 'waiting',
+      missing: failed.length,
+      example,
+      waitsFor: answerOrFailover(refTo(master), plan),
+    });
     return { topology, isOver: false };
   };
   return (await poll(allowElection, { ...joinLimits(context), until: ({ isOver }) => isOver })).topology;

@@ -11,6 +11,7 @@ import { Guards } from '../context/guards/guards.ts';
 import { Claim } from '../context/jobs/claim.ts';
 import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
 import { RulesInTransit } from '../context/rules-in-transit.ts';
+import { sumOf } from '../core/collections.ts';
 import { holdingsOf } from '../move/journal/holdings.ts';
 import { beginEvidence } from '../move/journal/open.ts';
 import { leftoverWarnings } from '../move/migrate/leftovers.ts';
@@ -35,6 +36,7 @@ import { askIndexesLeft } from './preflight/ask-modules.ts';
 import { atomicOf } from './preflight/choose-engine.ts';
 import { unsettledRules } from './preflight/compactions.ts';
 import type { Facts } from './preflight/facts.ts';
+import { isWritten } from './preflight/facts.ts';
 import { Inspector } from './preflight/inspector.ts';
 import { mayEvict } from './preflight/room.ts';
 import { preflight } from './preflight/rules.ts';
@@ -95,7 +97,8 @@ async function* approveAndRun(
   const ready = synced === undefined ? early : await completePlan(given, synced, inspector, context);
   const facts = await withSetups(ready, inspector, context);
   const { plan } = facts;
-  yield { type: 'planned', plan, topology };
+  const keysToMove = sumOf(facts.flows.filter(isWritten), ({ keys }) => keys);
+  yield { type: 'planned', plan, topology, ...(countMovedSlots(plan) > 0 && { keysToMove }) };
   yield* unanswered;
   yield* refuseBesideUnfinished(plan, topology, context);
   if (plan.steps.length === 0) {

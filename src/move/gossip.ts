@@ -134,7 +134,8 @@ export async function notifyOthers(
         if ((await learnsOwner(other, ends, slots, context)) || ends.lost.signal.aborted) return;
         refuseAny(other, commands, await other.pipeline(commands, { timeoutMs: othersTimeoutMs }));
       } catch (error) {
-        context.emit({ type: 'retrying', node: other.address, reason: asFailure(error).message });
+        const waitsFor = `${formatAddress(other.address)} to learn the new owner of the slots`;
+        context.emit({ type: 'retrying', node: other.address, reason: asFailure(error).message, waitsFor });
       }
     }),
   );

@@ -127,7 +127,13 @@ export class LateKeys {
       ...{ clock, signal: caller.lost?.signal, timeoutMs: limitMs, pauseMs: growing(50, 1000) },
       until: (found) => found !== false,
       onWait: (_, { count: tries }) =>
-        tries === 3 && caller.emit({ type: 'retrying', node: target.address, reason }),
+        tries === 3 &&
+        caller.emit({
+          type: 'retrying',
+          node: target.address,
+          reason,
+          waitsFor: `keys that may still be on their way to ${formatAddress(target.address)}`,
+        }),
     });
     // The next attempt of the move deals with them.
     if (result === false && caller.lost?.signal.aborted === true) return;

@@ -275,7 +275,8 @@ export class TargetGuard {
       if (waitedMs > reportAfterMs && !isReported) {
         isReported = true;
         const reason = `waiting up to ${replicaTimeoutMs / 1000} s for a replica of ${name} to catch up`;
-        emit({ type: 'retrying', node: this.address, reason });
+        const waitsFor = `a replica of ${name} to catch up (up to ${replicaTimeoutMs / 1000} s)`;
+        emit({ type: 'retrying', node: this.address, reason, waitsFor });
       }
       return false;
     };

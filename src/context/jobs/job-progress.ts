@@ -1,9 +1,10 @@
 /** Computes the progress of a running job from its events. */
 import type { Clock } from '../../core/clock.ts';
+import { getOrAdd, sumOf } from '../../core/collections.ts';
 import { countMovedSlots, slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../events.ts';
+import { nameOfEnds } from '../events.ts';
 import { RateMeter } from './rate-meter.ts';
 
 export class JobProgress {
@@ -12,11 +13,15 @@ export class JobProgress {
   #slotsOfPlan: readonly SlotRange[] = [];
   #isByServers = false;
   readonly slots = { done: 0, total: 0 };
+  /** Never falls, although a migration that fails is repeated. */
   #keysDone = 0;
-  /** Keys to move and the slots in which they were counted, by source and target. */
-  readonly #counted = new Map<string, { readonly slots: number; readonly keys: number }>();
-  /** Keys moved by atomic migration, by source and target. */
-  readonly #migrated = new Map<string, number>();
+  /** As estimated for the whole plan, if it moves slots. */
+  #keysPlanned: number | undefined;
+  /** Without the keys of running migrations. */
+  #keysSent = 0;
+  readonly #sentByOpenSlot = new Map<number, number>();
+  /** Of the present attempt, by source and target: the keys that the servers report, and those in finished slots. */
+  readonly #migrations = new Map<string, { reported: number; finished: number }>();
 
   constructor(clock: Clock) {
     this.#rate = new RateMeter(clock);
@@ -36,15 +41,16 @@ export class JobProgress {
       case 'planned':
         this.#slotsOfPlan = slotsOfPlan(event.plan).ranges();
         this.slots.total = this.slots.done + countMovedSlots(event.plan);
+        this.#keysPlanned = event.keysToMove === undefined ? undefined : this.#keysDone + event.keysToMove;
         break;
-      case 'slots-counted': {
-        const { source, target, emptySlots, fullSlots, keys } = event;
-        const slots = emptySlots + fullSlots;
-        this.#counted.set(`${formatAddress(source)} to ${formatAddress(target)}`, { slots, keys });
+      case 'slots-counted':
+        // An attempt begins, perhaps in place of one with a failed master. Those that still run report again.
+        this.#migrations.delete(nameOfEnds(event));
+        for (const migration of this.#migrations.values()) migration.reported = 0;
         break;
-      }
       case 'keys-moved':
         this.#isByServers = false;
+        this.#sentByOpenSlot.set(event.slot, (this.#sentByOpenSlot.get(event.slot) ?? 0) + event.keys);
         this.#addKeys(event.keys);
         break;
       case 'keys-written':
@@ -53,21 +59,31 @@ export class JobProgress {
         break;
       case 'slot-moved':
         this.slots.done++;
+        this.#migrationOf(nameOfEnds(event)).finished += event.keys;
+        this.#addKeys(Math.max(0, event.keys - (this.#sentByOpenSlot.get(event.slot) ?? 0)));
+        this.#sentByOpenSlot.delete(event.slot);
         break;
       case 'progress':
         if (event.state === undefined) break;
         this.#isByServers = true;
-        this.#addKeys(event.done - (this.#migrated.get(event.of) ?? 0));
-        this.#migrated.set(event.of, event.done);
+        this.#migrationOf(event.of).reported = event.done;
+        this.#addKeys(0);
         break;
     }
   }
 
   get keys(): { readonly done: number; readonly total: number | null } {
-    const counted = [...this.#counted.values()];
-    const isComplete = counted.reduce((sum, { slots }) => sum + slots, 0) >= this.slots.total;
-    const total = counted.reduce((sum, { keys }) => sum + keys, 0);
-    return { done: this.#keysDone, total: isComplete && counted.length > 0 ? total : null };
+    const done = this.#keysDone;
+    if (this.#keysPlanned === undefined) return { done, total: null };
+    // Clients create and delete keys meanwhile.
+    return { done, total: this.slots.done < this.slots.total ? Math.max(done, this.#keysPlanned) : done };
+  }
+
+  /** The finished share of the moves. Keys take most of the time, so they measure it if the plan has any. */
+  get share(): number {
+    const { done, total } = this.slots;
+    if (done >= total) return 1;
+    return Math.min(0.99, this.#keysPlanned ? this.#keysDone / this.#keysPlanned : done / total);
   }
 
   get keysPerSecond(): number {
@@ -80,8 +96,18 @@ export class JobProgress {
     return total === null || total <= done || rate === 0 ? undefined : (1000 * (total - done)) / rate;
   }
 
-  #addKeys(keys: number): void {
-    this.#keysDone += keys;
-    this.#rate.add(keys);
+  #migrationOf(ends: string) {
+    return getOrAdd(this.#migrations, ends, () => ({ reported: 0, finished: 0 }));
+  }
+
+  #addKeys(sent: number): void {
+    this.#keysSent += sent;
+    const migrating = sumOf(this.#migrations.values(), ({ reported, finished }) =>
+      Math.max(0, reported - finished),
+    );
+    const gained = this.#keysSent + migrating - this.#keysDone;
+    if (gained <= 0) return;
+    this.#keysDone += gained;
+    this.#rate.add(gained);
   }
 }

@@ -3,13 +3,13 @@
 import { ifFailed } from '../../client/command.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import type { TribEvent } from '../../context/events.ts';
+import { nameOfEnds } from '../../context/events.ts';
 import type { MoveContext } from '../../move/context.ts';
 import { slotMoved } from '../../move/journal/count.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { MoveSlots, Plan, Step } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
 import type { Tally } from '../tally.ts';
 import { stagesIn } from './expectation.ts';
@@ -127,8 +127,4 @@ export class Totals {
         return event;
     }
   }
-}
-
-function nameOfEnds({ source, target }: TribEvent & { type: 'slots-counted' }): string {
-  return `${formatAddress(source)} to ${formatAddress(target)}`;
 }

@@ -8,7 +8,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { isWaitedFor } from '../../client/waiting.ts';
 import { clientPortRemedy } from '../../cluster/paths.ts';
 import { uninterruptible, waitFor } from '../../context/context.ts';
-import { note } from '../../context/events.ts';
+import { nameOfEnds, note } from '../../context/events.ts';
 import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
@@ -241,7 +241,12 @@ export class AtomicMover {
     const isHopeless = ({ message }: SlotMigration): boolean => {
       if (isPermanentRefusal(message)) return true;
       if (retryingSinceMs === undefined)
-        emit({ type: 'retrying', node: this.#starter.address, reason: message });
+        emit({
+          type: 'retrying',
+          node: this.#starter.address,
+          reason: message,
+          waitsFor: `${formatAddress(this.#starter.address)} to retry its atomic migration`,
+        });
       retryingSinceMs ??= clock.monotonicMs();
       return clock.monotonicMs() - retryingSinceMs > retryingMs;
     };
@@ -324,7 +329,7 @@ export class AtomicMover {
     const { source, target } = this.#ends;
     this.#context.emit({
       type: 'progress',
-      of: `${formatAddress(source.address)} to ${formatAddress(target.address)}`,
+      of: nameOfEnds({ source: source.address, target: target.address }),
       unit: 'keys',
       done,
       total: this.#keys.total,

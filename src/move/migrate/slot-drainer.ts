@@ -6,6 +6,7 @@
 
 import { type Command, isTemporary, NotNow, type Reply, ReplyError } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
+import { answerOrFailover } from '../../context/context.ts';
 import { sumOf } from '../../core/collections.ts';
 import { messageOf, type TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
@@ -328,6 +329,19 @@ export class SlotDrainer {
     return keysIn(reply);
   }
 
+  /** Undefined if the error says it best. */
+  #awaitedAfter(error: TribError): string | undefined {
+    const { step, target } = this.#ends;
+    const { plan } = this.#context;
+    if (!(error instanceof NotNow)) {
+      const isOfTarget = error.message.split(/[:.,]? /).includes(formatAddress(target.address));
+      return answerOrFailover(isOfTarget ? step.target : step.source, plan);
+    }
+    if (!(error.cause instanceof ReplyError)) return undefined;
+    if (isBroken(error.cause)) return answerOrFailover(step.target, plan);
+    return error.cause.code === 'CLUSTERDOWN' ? 'the cluster to serve clients again' : undefined;
+  }
+
   #retry<Result>(work: (attempt: Attempt) => Promise<Result>, usualMs?: number): Promise<Result> {
     const { source, targetForSource, lost, targetServes } = this.#ends;
     const { clock, emit } = this.#context;
@@ -336,7 +350,13 @@ export class SlotDrainer {
       pauseMs: transferPauseMs,
       timeoutMs: ({ cause }) => transferTimeoutMs(this.#context, cause, usualMs),
       isTemporary: (error): error is TribError => isTemporary(error) && lost?.signal.aborted !== true,
-      onWait: ({ message }) => emit({ type: 'retrying', node: source.address, reason: message }),
+      onWait: (error) =>
+        emit({
+          type: 'retrying',
+          node: source.address,
+          reason: error.message,
+          waitsFor: this.#awaitedAfter(error),
+        }),
       giveUp: (error, waitedMs) => {
         if (!(error instanceof NotNow)) return error;
         const state = targetServes ? 'Its keys were not moved.' : 'The source keeps these keys.';

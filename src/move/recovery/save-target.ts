@@ -5,7 +5,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { fsyncPolicyOf, saveSettings } from '../../cluster/persistence.ts';
 import { redisCli } from '../../cluster/remedy.ts';
 import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
-import { reportingWait, type StepContext } from '../../context/context.ts';
+import { reportingWait, type StepContext, stillWaiting } from '../../context/context.ts';
 import { inMessage } from '../../core/advice.ts';
 import { delay } from '../../core/clock.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
@@ -128,6 +128,7 @@ function needsSnapshot(
 }
 
 async function untilSynced(target: NodeClient, context: StepContext): Promise<void> {
+  stillWaiting(context, savingText(target));
   // The server holds writes back while an earlier fsync runs.
   await untilDiskIsIdle(target, context);
   await delay(context.clock, fsyncBeginsMs);
@@ -167,6 +168,7 @@ async function writeFile(
 ): Promise<boolean> {
   // A save that is running lacks the latest keys.
   while (!context.signal.aborted) {
+    stillWaiting(context, savingText(target));
     const [reply] = await target.pipeline([[command]], { repeatable: true });
     const isBusy = hasOtherChild(reply instanceof ReplyError ? reply.message : String(reply));
     if (reply instanceof ReplyError && !isBusy)
@@ -202,7 +204,11 @@ async function untilIdle(
     signal: context.signal,
     timeoutMs,
     until: isIdle,
-    onWait: reportingWait(context, `${formatAddress(target.address)} is saving the moved keys`),
+    onWait: reportingWait(context, savingText(target)),
   });
   return isIdle(info) ? info : undefined;
+}
+
+function savingText({ address }: NodeClient): string {
+  return `${formatAddress(address)} is saving the moved keys`;
 }

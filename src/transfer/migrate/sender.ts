@@ -11,8 +11,10 @@ import type { StepContext } from '../../context/context.ts';
 import type { BatchWatcher } from '../../context/guards/target-guard.ts';
 import { delay } from '../../core/clock.ts';
 import { sumOf } from '../../core/collections.ts';
+import { roughly } from '../../core/duration.ts';
 import { poll } from '../../core/poll.ts';
 import { nextTurn } from '../../core/real-time.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
 import { isWrongPassword } from '../../protocol/text/server-replies.ts';
 import { presenceCommands, presenceIn, unseen } from '../../survey/key-presence.ts';
@@ -240,7 +242,10 @@ export class Sender {
     const { clock, emit } = this.#context;
     const timeoutMs = replyTimeoutMs(migrateMs);
     const reason = `waiting up to ${Math.round(timeoutMs / 1000)} s for its reply to MIGRATE`;
-    const timer = clock.after(reportAfterMs, () => emit({ type: 'retrying', node: source.address, reason }));
+    const waitsFor = `${formatAddress(source.address)} to finish sending keys (up to ${roughly(timeoutMs)})`;
+    const timer = clock.after(reportAfterMs, () =>
+      emit({ type: 'retrying', node: source.address, reason, waitsFor }),
+    );
     return source.pipeline(commands, { timeoutMs }).finally(() => timer.cancel());
   }
 

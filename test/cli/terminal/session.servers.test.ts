@@ -107,7 +107,16 @@ describe.each([80, 120])('a session of %i columns', needs('redis-server'), (colu
     expect(swapped).toContain('is not part of a cluster.');
     expect(swapped).toContain('Usage: trib add-node NEW_HOST:PORT EXISTING_HOST:PORT');
     await keeps(await terminal.run(`trib add-node ${added} ${live.seed}`), '12-add-node');
-    await keeps(await terminal.run(`trib rebalance ${live.seed} --use-empty-masters --yes`), '13-rebalance');
+    await terminal.resize(columns, 24);
+    await terminal.start(`trib rebalance ${live.seed} --use-empty-masters --yes --rate 50`);
+    // The keys of all three sources.
+    await keeps(
+      await terminal.see(/%.*\/1252 keys/).then((screen) => screen.replace(/(?<=keys) .* left$/, '')),
+      '13-rebalance-running',
+    );
+    await terminal.press(...Array.from({ length: 20 }, () => '+'));
+    await keeps(await terminal.ended(), '13-rebalance');
+    await terminal.resize(columns, 50);
     await keeps(await terminal.run(`trib del-node ${live.seed} ${added} --drain --yes`), '14-del-node');
   });
 

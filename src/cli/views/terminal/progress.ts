@@ -1,10 +1,11 @@
 /** The progress line: a bar, the finished amount, and the time left at the current speed. */
 
 import type { TribEvent } from '../../../context/events.ts';
+import { JobProgress } from '../../../context/jobs/job-progress.ts';
 import { byteCount } from '../../../core/byte-count.ts';
-import { sumOf } from '../../../core/collections.ts';
+import { systemClock } from '../../../core/clock.ts';
+import { counted } from '../../../core/counted.ts';
 import type { SyncProgress } from '../../../plan/reports.ts';
-import { countMovedSlots } from '../../../plan/slots-of-plan.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
 import type { Session } from '../../session.ts';
 import type { EventOf } from '../output.ts';
@@ -21,11 +22,7 @@ const minWindowMs = 1000;
 export class Progress {
   readonly #session: Session;
   readonly #nowMs: () => number;
-  #slots = 0;
-  #slotsDone = 0;
-  #keysDone = 0;
-  /** Number of keys to move, by source and target. */
-  readonly #keys = new Map<string, number>();
+  #moves = new JobProgress(systemClock);
   readonly #parts = new ProgressText();
   #samples: { readonly atMs: number; readonly share: number }[] = [];
   #pace: EventOf<'paced'> | undefined;
@@ -41,29 +38,24 @@ export class Progress {
 
   /** Returns the new line, or undefined if the event does not change it. */
   saw(event: TribEvent): string | undefined {
+    if (event.type === 'planned') this.#moves = new JobProgress(systemClock);
+    this.#moves.saw(event);
     switch (event.type) {
       case 'planned':
-        this.#slots = countMovedSlots(event.plan);
-        this.#slotsDone = 0;
-        this.#keysDone = 0;
-        this.#keys.clear();
+      case 'waiting':
+        // The time of a wait says nothing about the speed.
         this.#samples = [];
         return undefined;
       case 'slots-counted':
-        // Keys are counted again if trib falls back from atomic migrations to MIGRATE.
-        this.#keys.set(`${formatAddress(event.source)} ${formatAddress(event.target)}`, event.keys);
-        return this.#moving();
       case 'keys-moved':
-        this.#keysDone += event.keys;
-        return this.#moving();
       case 'slot-moved':
-        this.#slotsDone++;
         return this.#moving();
       case 'progress':
         this.#parts.saw(event);
-        return this.#slots > 0 ? this.#moving() : this.#parting();
+        return this.#moves.slots.total > 0 ? this.#moving() : this.#parting();
       case 'retrying':
         this.#stall = event.reason;
+        this.#samples = [];
         return undefined;
       case 'sync-progress':
         if (hasAdvanced(this.#sync, event)) this.#stall = undefined;
@@ -73,7 +65,7 @@ export class Progress {
         this.#pace = event;
         this.#samples = [];
         if (this.#sync !== undefined) return this.#syncing(this.#sync);
-        return this.#slots > 0 ? this.#moving() : this.#parting();
+        return this.#moves.slots.total > 0 ? this.#moving() : this.#parting();
       case 'giving-way':
         // The next progress shows it.
         this.#givesWay = event.nodes.length > 0;
@@ -96,18 +88,16 @@ export class Progress {
   }
 
   #moving(): string {
-    const keys = sumOf(this.#keys.values());
-    // MIGRATE reports its keys one batch after the other, the servers report theirs as progress.
-    const keysDone = Math.min(keys, this.#keysDone + this.#parts.done);
-    // Keys take most of the time, so they measure the progress if there are any.
-    const share = keys > 0 ? keysDone / keys : this.#slotsDone / Math.max(1, this.#slots);
+    const { slots, keys, share } = this.#moves;
+    // A repair can move keys without their slots.
+    if (slots.total === 0) return [counted(keys.done, 'key'), ...this.#paceWords()].join(', ');
     const { remainingBytes } = this.#parts;
     return this.#line(share, [
-      `${this.#slotsDone}/${this.#slots} slots`,
+      `${slots.done}/${slots.total} slots`,
       // The time left must fit into 80 columns.
-      ...(keys === 0 || (this.#givesWay && this.#session.width < wideColumns)
+      ...(!keys.total || (this.#givesWay && this.#session.width < wideColumns)
         ? []
-        : [`${short(keysDone)}/${short(keys)} keys`]),
+        : [`${short(keys.done)}/${short(keys.total)} keys`]),
       ...(remainingBytes === 0 ? [] : [`${byteCount(remainingBytes)} of new writes`]),
     ]);
   }
@@ -140,13 +130,24 @@ export class Progress {
 
   #leftMs(share: number): number | undefined {
     const atMs = this.#nowMs();
-    this.#samples.push({ atMs, share });
+    // The time before the first key has moved is spent on preparations.
+    if (share > 0) this.#samples.push({ atMs, share });
     while ((this.#samples[1]?.atMs ?? atMs) < atMs - windowMs) this.#samples.shift();
     const [first] = this.#samples;
     if (first === undefined || share >= 1 || this.#pace?.paused === true) return undefined;
     const [elapsedMs, gained] = [atMs - first.atMs, share - first.share];
     return elapsedMs < minWindowMs || gained <= 0 ? undefined : (elapsedMs / gained) * (1 - share);
   }
+}
+
+/** Takes the place of the bar during a wait. */
+export function waitingLine(event: EventOf<'waiting' | 'retrying'>): string {
+  if (event.waitsFor !== undefined) return `Waiting for ${event.waitsFor}`;
+  if (event.type === 'waiting') return `Waiting: ${event.example}`;
+  const node = formatAddress(event.node);
+  return event.reason.includes(node)
+    ? `${event.reason} (trying again)`
+    : `Waiting for ${node}: ${event.reason}`;
 }
 
 function hasAdvanced(before: SyncProgress | undefined, { written, deleted, lagMs }: SyncProgress): boolean {

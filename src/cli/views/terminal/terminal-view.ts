@@ -15,7 +15,7 @@ import { groupCheckLines } from './group.ts';
 import { checkLines, remainingLines } from './health.ts';
 import { planLines, stepText } from './plans.ts';
 import type { Checked } from './problems.ts';
-import { Progress } from './progress.ts';
+import { Progress, waitingLine } from './progress.ts';
 import { endingOf, reportLines } from './reports.ts';
 import { capital, duration, notice } from './text.ts';
 
@@ -65,10 +65,10 @@ export class TerminalView implements View {
         if (event.step.kind !== 'move-slots') this.#spin(capital(stepText(event.step)));
         break;
       case 'waiting':
-        this.#spin(`Waiting: ${event.example}`);
+        this.#spin(waitingLine(event));
         break;
       case 'retrying':
-        this.#retrying(`${event.reason} (trying again)`);
+        this.#retrying(waitingLine(event));
         break;
       case 'keys-settled':
         this.#settled = event;
