@@ -83,9 +83,13 @@ export function moveOptionsOf(flags: MoveFlags, given?: ReadonlySet<string>): Mo
     ...(flags['big-keys'] === 'alone' ? [] : ['--big-keys']),
   ];
   if (flags.engine === 'atomic' && ofMigrate.length > 0) {
-    throw new TribError('usage', `${ofMigrate.join(', ')} only work with --engine migrate.`, {
-      hint: 'In an atomic migration the servers move the keys.',
-    });
+    throw new TribError(
+      'usage',
+      `${ofMigrate.join(', ')} only ${ofMigrate.length > 1 ? 'work' : 'works'} with --engine migrate.`,
+      {
+        hint: 'In an atomic migration the servers move the keys.',
+      },
+    );
   }
   return {
     timeoutMs: flags.timeout,

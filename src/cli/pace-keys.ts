@@ -32,7 +32,7 @@ const longestPauseMs = 10_000;
 
 /** Short moves end before the hint appears. */
 const hintAfterMs = 3000;
-const hint = 'Keys: p pauses or continues, +/- change the rate';
+const hint = 'Press p to pause or continue, + or - for the rate';
 
 export class PaceKeys {
   readonly #pace: Pace;
@@ -55,7 +55,8 @@ export class PaceKeys {
   /** Receives every event of the operation. Keys work from the first step that moves keys. */
   saw(event: TribEvent): void {
     const pacing = event.type === 'step-started' ? kindOf(event.step).pacing : 'none';
-    if (pacing !== 'none') this.#start(pacing !== 'migrate' ? `${hint}.` : `${hint}, </> the maximum pause.`);
+    if (pacing !== 'none')
+      this.#start(pacing !== 'migrate' ? `${hint}.` : `${hint}, < or > for --max-pause.`);
     if (event.type === 'keys-moved' || event.type === 'keys-written' || event.type === 'keys-deleted')
       this.#rate.add(event.keys);
     if (event.type === 'progress') this.#isByServers = event.state !== undefined;

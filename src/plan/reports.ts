@@ -17,6 +17,18 @@ export interface RuleResult {
   readonly message: string;
   /** What the operator can do about it. */
   readonly remedy?: string;
+  /** Only if a fact is unknown because a node denies a command. */
+  readonly denied?: DeniedCheck;
+}
+
+export interface DeniedCheck {
+  readonly node: string;
+  /** "ACL LIST" */
+  readonly command: string;
+  /** What was not checked: "ACL users". */
+  readonly subject: string;
+  /** A sentence on what trib assumes instead. */
+  readonly assumption?: string;
 }
 
 export interface MemoryEstimate {

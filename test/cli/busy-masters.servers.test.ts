@@ -51,7 +51,7 @@ describe('Beside clients', () => {
     await untilGivingWayOn(source);
     await until(() => running.stdout.includes('Giving way'), 'the note');
     expect((await trib(['pace', seed, '--max-load', '50%'])).stdout).toContain(
-      `at most 50% of a busy master's time.\n  It gives way to the clients of ${seed}.`,
+      `at most 50% of a busy master's time.\n  It is throttled to leave time for the clients of ${seed}.`,
     );
     await stop();
     await untilGivingWayOn();

@@ -19,9 +19,9 @@ describe('Nodes that become replicas in another shard', () => {
     const plan = giving(5462);
     const held = withHeldFollowers(plan, newFollowers(plan, cluster));
     expect(held.steps.map(describeStep)).toEqual([
-      'set cluster-replica-no-failover of 127.0.0.1:7002, 127.0.0.1:7005 to yes until they have the data of their new master',
+      'set cluster-replica-no-failover of 127.0.0.1:7002, 127.0.0.1:7005 to yes temporarily, so that no replica is elected without its data',
       'move slots 5461-10922 from 127.0.0.1:7002 to 127.0.0.1:7001',
-      'wait until 127.0.0.1:7002, 127.0.0.1:7005 have the data of their master, then set cluster-replica-no-failover back to no',
+      'set cluster-replica-no-failover of 127.0.0.1:7002, 127.0.0.1:7005 back to no; a replica must be in sync first',
       'wait until all 6 nodes agree about slots',
     ]);
     expect(withHeldFollowers(plan, [])).toBe(plan);

@@ -3,7 +3,7 @@
 import { note, type TribEvent, warning } from '../../context/events.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
-import type { MemoryEstimate, Preflight } from '../../plan/reports.ts';
+import type { DeniedCheck, MemoryEstimate, Preflight } from '../../plan/reports.ts';
 
 /** Above this share of its limit, the memory of a node is worth a note. */
 const tightShare = 0.8;
@@ -19,11 +19,27 @@ export function preflightNotes({ results, memory }: Preflight, isDry: boolean): 
       .map(memoryText)
       .sort()
       .map(note),
-    ...objectionNotes(results.filter(({ outcome }) => outcome !== 'passed' && outcome !== 'refused')),
+    ...denialNotes(results.flatMap(({ denied }) => denied ?? [])),
+    ...objectionNotes(
+      results.filter(({ outcome, denied }) => outcome !== 'passed' && outcome !== 'refused' && !denied),
+    ),
   ];
 }
 
-/** A missing permission makes the same fact unknown on every node, so each is shown for one node only. */
+/** One warning for all checks that denied commands have prevented. */
+function denialNotes(denials: readonly DeniedCheck[]): TribEvent[] {
+  if (denials.length === 0) return [];
+  const all = (field: keyof DeniedCheck): string[] => [
+    ...new Set(denials.flatMap((denial) => denial[field] ?? [])),
+  ];
+  const nodes = all('node').sort();
+  const where = nodes.length > 2 ? counted(nodes.length, 'node') : nodes.join(' or ');
+  const either = new Intl.ListFormat('en-GB', { type: 'disjunction' });
+  const text = `trib may not run ${either.format(all('command'))} on ${where}, so it cannot check ${either.format(all('subject'))}.`;
+  return [warning([text, ...all('assumption')].join(' '))];
+}
+
+/** A fact that is unknown on several nodes is shown for one only. */
 function objectionNotes(results: Preflight['results']): TribEvent[] {
   const factOf = (message: string): string => message.replaceAll(/\S+:\d+/g, '');
   return results.flatMap((result) => {

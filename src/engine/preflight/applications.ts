@@ -11,7 +11,7 @@ import { canRewrite } from '../../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
 import { type Facts, type Flow, hasSource, type Server, type WithSource } from './facts.ts';
 import { differencesOf } from './newcomers.ts';
-import { forEach, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
+import { forEach, type Objection, type Rule, refused, unchecked, warning } from './rule.ts';
 
 /** Replicas get their functions from their master, and a restore loads those of its files. */
 function flowsWithoutFunctions({ flows }: Facts): WithSource<Flow>[] {
@@ -163,5 +163,9 @@ function judgeUsers(
 }
 
 function unread(what: string, { name }: Server, command: string): Objection {
-  return unknown(`The ${what} of ${name} are unknown, because it refuses ${command}.`);
+  return unchecked(`The ${what} of ${name} are unknown, because it refuses ${command}.`, {
+    node: name,
+    command,
+    subject: what,
+  });
 }

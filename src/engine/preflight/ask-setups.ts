@@ -163,6 +163,6 @@ async function askHeldReplicas(
   return {
     outcome: 'note',
     message: `CONFIG REWRITE also saves ${noFailover} yes on ${namesOf(held)}.`,
-    remedy: 'If a trib command that has not finished has set it, run this one again after its end.',
+    remedy: 'If another trib command has set it, let that finish, and then run this one again.',
   };
 }

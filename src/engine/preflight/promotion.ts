@@ -22,7 +22,7 @@ export const promotionRule: Rule = {
       return step.kind === 'move-slots' ? target : [];
     });
     return receivers.some((server) => hasReplica(server, facts))
-      ? [note('trib may promote a replica in place of a failed target (unless --no-promote).')]
+      ? [note('If a target fails, trib may promote its replica. --no-promote forbids that.')]
       : [];
   },
 };

@@ -14,7 +14,7 @@ import {
   type WithSource,
 } from './facts.ts';
 import { continues } from './modules.ts';
-import { forEach, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
+import { forEach, type Objection, type Rule, refused, unchecked, unknown, warning } from './rule.ts';
 
 type Pair = WithSource<Flow>;
 
@@ -26,7 +26,7 @@ export const readableRule: Rule = {
     if (pairs.some(({ way }) => way === 'sync')) return judgeSync(pairs);
     const followers = (facts.unreadable ?? []).map(({ node, target }) =>
       warning(
-        `${nameOfRef(node)} cannot read the data of ${nameOfRef(target)}. If it follows the last slot there, it repeats full synchronizations without end.`,
+        `${nameOfRef(node)} cannot read the data of ${nameOfRef(target)}. If it becomes a replica of that master, it repeats full synchronizations without end.`,
         'Remove it with del-node afterwards, or use del-node --drain for its master instead.',
       ),
     );
@@ -56,8 +56,9 @@ function objectionTo(mismatch: Mismatch, flow: Pair, facts: Facts): Objection {
     case 'older snapshot':
       return warning(`${to} can replicate ${from} only while no hash field has a time to live.`);
     case 'unknown format':
-      return unknown(
+      return unchecked(
         `It is unknown whether ${to} can read the keys of ${from}, which refuses FUNCTION DUMP.`,
+        { node: from, command: 'FUNCTION DUMP', subject: 'whether the targets can read the keys' },
       );
     case 'unknown types':
       return unknown(

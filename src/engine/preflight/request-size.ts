@@ -3,7 +3,7 @@ import { byteCount } from '../../core/byte-count.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { requestLimits } from '../../protocol/text/request-limit.ts';
 import { type Flow, isWritten } from './facts.ts';
-import { forEach, type Objection, type Rule, unknown } from './rule.ts';
+import { forEach, type Objection, type Rule, unchecked } from './rule.ts';
 
 const maxKeysNamed = 10;
 
@@ -30,17 +30,22 @@ function ofFallback(objection: Objection): Objection {
 }
 
 function unknownLimits({ way, source, target }: Flow): Objection[] {
-  const messages: string[] = [];
-  if (target.settings === undefined)
-    messages.push(
-      `proto-max-bulk-len and client-query-buffer-limit of ${target.name} are unknown, because it refuses CONFIG GET.`,
-    );
+  const objections: Objection[] = [];
+  const command = 'CONFIG GET';
+  if (target.settings === undefined) {
+    const message = `proto-max-bulk-len and client-query-buffer-limit of ${target.name} are unknown, because it refuses ${command}.`;
+    objections.push(unchecked(message, { node: target.name, command, subject: 'the size limit for keys' }));
+  }
   const blocked = way === 'import' ? target : source;
-  if (blocked !== undefined && blocked.settings === undefined)
-    messages.push(
-      `The node timeout of ${blocked.name} is unknown, because it refuses CONFIG GET. trib assumes 15 s; if it is shorter, a large key can cause a failover.`,
+  if (blocked !== undefined && blocked.settings === undefined) {
+    const assumption =
+      'trib assumes a node timeout of 15 s; if it is shorter, a large key can cause a failover.';
+    const message = `The node timeout of ${blocked.name} is unknown, because it refuses ${command}. ${assumption}`;
+    objections.push(
+      unchecked(message, { node: blocked.name, command, subject: 'the node timeout', assumption }),
     );
-  return messages.map((message) => unknown(message));
+  }
+  return objections;
 }
 
 export function oversized({ target, largeKeys }: Flow): Objection[] {

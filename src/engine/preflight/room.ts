@@ -9,7 +9,7 @@ import { groupBy } from '../../core/collections.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { MemoryEstimate } from '../../plan/reports.ts';
 import { type Facts, type Flow, isWritten, type Server, serversOf } from './facts.ts';
-import { forEach, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
+import { forEach, type Objection, type Rule, refused, unchecked, unknown, warning } from './rule.ts';
 
 export const roomRule: Rule = {
   name: 'room',
@@ -121,5 +121,10 @@ function changesNothing({ way, source, target }: Flow, neededBytes: number): boo
 
 function roughEstimate({ source, target }: Flow): Objection {
   const message = `The sizes of the keys are unknown, because ${source?.name} refuses MEMORY USAGE. They fit on ${target.name} if they are of average size.`;
-  return unknown(message);
+  return unchecked(message, {
+    node: (source ?? target).name,
+    command: 'MEMORY USAGE',
+    subject: 'the sizes of keys',
+    assumption: 'The keys fit under maxmemory if they are of average size.',
+  });
 }

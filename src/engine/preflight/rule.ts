@@ -1,5 +1,5 @@
 /** Defines a rule of the preflight, and the objections that it can make. Pure. */
-import type { RuleResult } from '../../plan/reports.ts';
+import type { DeniedCheck, RuleResult } from '../../plan/reports.ts';
 import type { Facts } from './facts.ts';
 
 export type Objection = Omit<RuleResult, 'rule'>;
@@ -30,6 +30,11 @@ export const note = withOutcome('note');
 export const warning = withOutcome('warning');
 export const unknown = withOutcome('unknown');
 export const refused = withOutcome('refused');
+
+/** People get one warning for all of these. */
+export function unchecked(message: string, denied: DeniedCheck): Objection {
+  return { ...unknown(message), denied };
+}
 
 /** A risk that the operator has accepted is only a warning, and needs no remedy. */
 export function refusedUnless(isAccepted: boolean | undefined, message: string, remedy: string): Objection {

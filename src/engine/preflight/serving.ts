@@ -12,7 +12,7 @@ import { hasBug } from '../../protocol/text/releases.ts';
 import { brandedVersion, needsReplicasToWrite, versionOf } from '../../protocol/text/server-replies.ts';
 import { type Facts, type Flow, isWritten, type Route, type Server } from './facts.ts';
 import { setupFor } from './newcomers.ts';
-import { forEach, note, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
+import { forEach, note, type Objection, type Rule, refused, unchecked, warning } from './rule.ts';
 
 export const writesRule: Rule = {
   name: 'writes',
@@ -72,7 +72,7 @@ function refusalsOf(server: Server, ignored: readonly string[], { plan }: Facts)
   const dependsOnSettings = info.get('rdb_last_bgsave_status') === 'err' || needsReplicasToWrite(info);
   if (settings !== undefined || refusals.length > 0 || !dependsOnSettings) return refusals;
   const message = `It is unknown whether ${name} accepts writes, because it refuses CONFIG GET.`;
-  return [unknown(message)];
+  return [unchecked(message, { node: name, command: 'CONFIG GET', subject: 'whether writes are accepted' })];
 }
 
 function hasOnlineReplica(info: InfoFields): boolean {

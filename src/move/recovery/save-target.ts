@@ -25,7 +25,7 @@ const busyPauseMs = 100;
 const childFields = ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress'];
 
 const hints = {
-  refused: 'It would lose them in a restart. If it is to keep its data, run BGSAVE there.',
+  refused: 'It would lose them in a restart. If it uses snapshots, run BGSAVE there.',
   failed: 'It would lose them in a restart. See its log, and run BGSAVE there.',
   spared: 'It would lose them in a restart. Copy that file, and then run BGSAVE there.',
   rewriting: 'It could lose them if it stops before that has ended.',

@@ -14,7 +14,9 @@ export function linesOf(job: PacedJob): string[] {
     `  ${keys.done}${total} keys ${job.operation === 'delete-keys' ? 'deleted' : 'moved'}, ${keysPerSecond} a second. ${paceText(limits)}.\n`,
     ...(givesWayOn.length === 0 || limits.paused
       ? []
-      : [`  It gives way to the clients of ${givesWayOn.map(formatAddress).join(', ')}.\n`]),
+      : [
+          `  It is throttled to leave time for the clients of ${givesWayOn.map(formatAddress).join(', ')}.\n`,
+        ]),
     ...notes.map((note) => `  ${note}\n`),
   ];
 }

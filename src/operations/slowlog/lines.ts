@@ -12,8 +12,10 @@ export function slowlogLines({ commands }: SlowlogReport, session: Session): str
   const { isTerminal } = session;
   const rows = commands.slice(0, maxRows);
   const time = (ms: number): string => (isTerminal ? duration(ms) : ms.toFixed(1));
+  // On a pipe, each cell is one word.
+  const more = (count: number): string => (isTerminal ? ` and ${count} more` : `+${count}`);
   const first = (names: readonly string[]): string =>
-    `${names[0]}${names.length > 1 ? `+${names.length - 1}` : ''}`;
+    `${names[0]}${names.length > 1 ? more(names.length - 1) : ''}`;
   const number = (head: string, cell: (row: SlowCommand) => string, spare?: number) =>
     ({ head, align: 'right', cells: rows.map(cell), ...(spare && { spare }) }) as const;
   const table = [
@@ -24,7 +26,12 @@ export function slowlogLines({ commands }: SlowlogReport, session: Session): str
     number(isTerminal ? 'AGO' : 'AGO-S', ({ lastAgoSeconds: ago }) =>
       isTerminal ? roughly(1000 * ago) : String(ago),
     ),
-    { head: 'NODE', cells: rows.map(({ nodes }) => first(nodes)) },
+    {
+      head: 'NODE',
+      cells: rows.map(({ nodes }) =>
+        isTerminal && nodes.length > 1 ? counted(nodes.length, 'node') : first(nodes),
+      ),
+    },
     { head: 'CLIENT', cells: rows.map(({ clients }) => shortened(first(clients), 28, session)) },
   ];
   const values = rows.flatMap(({ command, arguments: args }) =>

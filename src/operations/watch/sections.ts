@@ -95,7 +95,7 @@ function progressOfJob({ slots, keys, keysPerSecond, limits, givesWayOn, host, p
     `${slots.done} of ${counted(slots.total, 'slot')}`,
     keys.total === null ? `${short(keys.done)} keys` : `${short(keys.done)} of ${short(keys.total)} keys`,
     limits.paused ? 'paused' : `${short(keysPerSecond)} keys/s`,
-    ...(givesWayOn.length === 0 || limits.paused ? [] : ['giving way']),
+    ...(givesWayOn.length === 0 || limits.paused ? [] : ['throttled']),
     ...(left === undefined || limits.paused ? [] : [`${duration(left)} left`]),
     ...(limits.keysPerSecond === null ? [] : [`at most ${short(limits.keysPerSecond)} keys/s`]),
     `process ${pid} on ${host}`,

@@ -15,11 +15,10 @@ export interface ReplicaFailover {
 export const replicaFailoverKind: StepKind<ReplicaFailover> = {
   schema: ({ nodes, flag }) => ({ nodes, allow: flag }),
   describe({ nodes, allow }) {
-    const names = nodes.map(nameOfRef).join(', ');
-    const [they, have, their] = nodes.length === 1 ? ['it', 'has', 'its'] : ['they', 'have', 'their'];
+    const setting = `cluster-replica-no-failover of ${nodes.map(nameOfRef).join(', ')}`;
     return allow
-      ? `wait until ${names} ${have} the data of ${their} master, then set cluster-replica-no-failover back to no`
-      : `set cluster-replica-no-failover of ${names} to yes until ${they} ${have} the data of ${their} new master`;
+      ? `set ${setting} back to no; a replica must be in sync first`
+      : `set ${setting} to yes temporarily, so that no replica is elected without its data`;
   },
   // The rest of the plan can continue without a node that has left the cluster.
   needs: () => [],

@@ -29,7 +29,7 @@ export const replicaMigrationKind: StepKind<ReplicaMigration> = {
   describe({ node, allow, emptiedId = node.id, replaces }) {
     const setting = `cluster-allow-replica-migration of ${nameOfRef(node)}`;
     if (allow) return `set ${setting} back to yes`;
-    const ofReplica = replaces ? 'stays in its shard' : 'does not follow the last slot of its master';
+    const ofReplica = replaces ? 'stays in its shard' : 'keeps its master when that has no slots left';
     const effect = emptiedId === node.id ? 'stays a master' : ofReplica;
     return `set ${setting} to no temporarily, so that it ${effect}`;
   },

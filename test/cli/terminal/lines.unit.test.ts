@@ -71,7 +71,7 @@ describe('lines on a terminal', () => {
       return progress.saw({ type: 'progress', of: 'restore', unit: 'keys', done: 5, total: 10 });
     };
     expect([lineWith(7000), lineWith()]).toEqual([
-      expect.stringMatching(/5 keys {2}giving way$/),
+      expect.stringMatching(/5 keys {2}throttled$/),
       expect.stringMatching(/5 keys$/),
     ]);
   });

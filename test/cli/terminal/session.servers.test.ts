@@ -15,7 +15,7 @@ function withoutCounts(screen: string): string {
 
 /** Removes the hint that appears only while a move takes longer. */
 function withoutHint(screen: string): string {
-  return screen.replace(/^. Keys: .* the maximum pause\.\n/m, '');
+  return screen.replace(/^. Press p .* --max-pause\.\n/m, '');
 }
 
 /** Replaces the clock and the measurements of `trib watch` by zeros, in the same columns. */
@@ -92,7 +92,7 @@ describe.each([80, 120])('a session of %i columns', needs('redis-server'), (colu
   it('pauses a move and changes its rate', async () => {
     const [from = '', to = ''] = live.addresses;
     await terminal.start(`trib reshard ${live.seed} --from ${to} --to ${from} --slots 1000 --rate 50 --yes`);
-    await terminal.see(/^. Keys: .* the maximum pause\.$/m);
+    await terminal.see(/^. Press p .* --max-pause\.$/m);
     await terminal.press('p');
     await keeps(await terminal.see(/%.* paused/), '09-paused');
     await terminal.press('-', 'p');

@@ -123,7 +123,7 @@ export class Progress {
     const { paused = false, keysPerSecond = null } = this.#pace ?? {};
     if (paused) return ['paused'];
     return [
-      ...(this.#givesWay ? ['giving way'] : []),
+      ...(this.#givesWay ? ['throttled'] : []),
       ...(keysPerSecond === null ? [] : [`at most ${short(keysPerSecond)} keys/s`]),
     ];
   }
