@@ -301,7 +301,7 @@ async function* unlessNothingToDo(events: AsyncIterable<TribEvent>): AsyncGenera
 
 function givingWay({ throttle, limits }: Pace, { leftMs }: JobProgress): string {
   const left = leftMs === undefined ? '' : ` About ${roughly(leftMs)} left.`;
-  return `Giving way to the clients of ${throttle.slowedOn.map(formatAddress).join(', ')}: trib takes at most ${limits.maxLoadPercent}% of a busy master's time (--max-load).${left}`;
+  return `Throttling to leave time for the clients of ${throttle.slowedOn.map(formatAddress).join(', ')}: trib takes at most ${limits.maxLoadPercent}% of a busy master's time (--max-load).${left}`;
 }
 
 function cannotKeep(dir: string | undefined, reason: string): string {

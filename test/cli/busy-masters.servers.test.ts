@@ -49,7 +49,7 @@ describe('Beside clients', () => {
     await untilGivingWayOn();
     const stop = await load(source);
     await untilGivingWayOn(source);
-    await until(() => running.stdout.includes('Giving way'), 'the note');
+    await until(() => running.stdout.includes('Throttling'), 'the note');
     expect((await trib(['pace', seed, '--max-load', '50%'])).stdout).toContain(
       `at most 50% of a busy master's time.\n  It is throttled to leave time for the clients of ${seed}.`,
     );
@@ -63,10 +63,10 @@ describe('Beside clients', () => {
     expect((await trib(['pace', seed, '--rate', '0'])).code).toBe(0);
 
     const { code, stdout } = await running.ended;
-    expect([code, stdout.match(/^.*Giving way.*(?= About [5-9]\d s left\.$)/gm)]).toEqual([
+    expect([code, stdout.match(/^.*Throttling.*(?= About [5-9]\d s left\.$)/gm)]).toEqual([
       0,
       [
-        `[NOTE] Giving way to the clients of ${seed}: trib takes at most 15% of a busy master's time (--max-load).`,
+        `[NOTE] Throttling to leave time for the clients of ${seed}: trib takes at most 15% of a busy master's time (--max-load).`,
       ],
     ]);
     expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, 8000]);

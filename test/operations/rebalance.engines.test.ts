@@ -52,7 +52,7 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
       expect(done.stdout).toContain('>>> Rebalancing across 6 nodes. Total weight = 6.00\n');
       // A line about a retry, or about giving way to the traffic, may interrupt the signs or precede them.
       const said = done.stdout
-        .replaceAll(/^(?:\*\*\*|\[NOTE\] Giving way) .*\n/gm, '')
+        .replaceAll(/^(?:\*\*\*|\[NOTE\] Throttling) .*\n/gm, '')
         .replaceAll(/#\n(?=#)/g, '#');
       const moves = [...said.matchAll(/^Moving (\d+) slots from \S+ to \S+\n(#+)$/gm)];
       expect(moves).toHaveLength(3);

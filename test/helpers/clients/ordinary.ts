@@ -39,7 +39,7 @@ export function startOrdinaryLoad(
 }
 
 const alarm =
-  /^\[(?:WARNING|ERR)|^\*\*\* (?!No rebalancing|.*it is loading)|cannot tell|--allow-|Giving way|Keys: (?!.*No sign of a loss)/;
+  /^\[(?:WARNING|ERR)|^\*\*\* (?!No rebalancing|.*it is loading)|cannot tell|--allow-|Throttling|Keys: (?!.*No sign of a loss)/;
 /** The nodes of a test are on one host, some lack a replica, and simulated ones have no file. */
 const justified = /no configuration file|same host as their master|without a replica|no (?:live )?replica/;
 
