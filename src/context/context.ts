@@ -1,5 +1,6 @@
 /** Defines the context that an operation passes down to its steps, and how they wait. */
 
+import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { anySignal } from '../core/any-signal.ts';
@@ -8,8 +9,8 @@ import { TribError } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import type { Random } from '../core/random.ts';
 import type { MoveOptions, NodeRef, Plan, Shard, Step } from '../plan/plan.ts';
-import { nameOfRef } from '../plan/steps/step-kind.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import { note, type TribEvent } from './events.ts';
 import type { CrashWatch } from './guards/crash-watch.ts';
@@ -137,9 +138,9 @@ export function stillWaiting({ emit }: Pick<Context, 'emit'>, example: string, m
 }
 
 /** The `waitsFor` of a master that does not answer. */
-export function answerOrFailover(master: NodeRef, { shards = [] }: Pick<Plan, 'shards'>): string {
+export function answerOrFailover(master: Peer, { shards = [] }: Pick<Plan, 'shards'>): string {
   const hasReplica = shards.some((shard) => shard.master.id === master.id && shard.replicas.length > 0);
-  return `${nameOfRef(master)} to answer${hasReplica ? ', or for its replica to take over' : ''}`;
+  return `${formatAddress(master.address)} to answer${hasReplica ? ', or for its replica to take over' : ''}`;
 }
 
 /** An `onWait` for a wait without a limit. After a second it shows the state, and says it once in a pipe too. */

@@ -58,7 +58,11 @@ function objectionTo(mismatch: Mismatch, flow: Pair, facts: Facts): Objection {
     case 'unknown format':
       return unchecked(
         `It is unknown whether ${to} can read the keys of ${from}, which refuses FUNCTION DUMP.`,
-        { node: from, command: 'FUNCTION DUMP', subject: 'whether the targets can read the keys' },
+        {
+          node: (source ?? target).name,
+          command: 'FUNCTION DUMP',
+          subject: 'whether the targets can read the keys',
+        },
       );
     case 'unknown types':
       return unknown(

@@ -331,14 +331,14 @@ export class SlotDrainer {
 
   /** Undefined if the error says it best. */
   #awaitedAfter(error: TribError): string | undefined {
-    const { step, target } = this.#ends;
+    const { source, target } = this.#ends;
     const { plan } = this.#context;
     if (!(error instanceof NotNow)) {
       const isOfTarget = error.message.split(/[:.,]? /).includes(formatAddress(target.address));
-      return answerOrFailover(isOfTarget ? step.target : step.source, plan);
+      return answerOrFailover(isOfTarget ? target : source, plan);
     }
     if (!(error.cause instanceof ReplyError)) return undefined;
-    if (isBroken(error.cause)) return answerOrFailover(step.target, plan);
+    if (isBroken(error.cause)) return answerOrFailover(target, plan);
     return error.cause.code === 'CLUSTERDOWN' ? 'the cluster to serve clients again' : undefined;
   }
 
