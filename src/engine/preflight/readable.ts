@@ -59,7 +59,7 @@ function objectionTo(mismatch: Mismatch, flow: Pair, facts: Facts): Objection {
       return unchecked(
         `It is unknown whether ${to} can read the keys of ${from}, which refuses FUNCTION DUMP.`,
         {
-          node: (source ?? target).name,
+          node: source.name,
           command: 'FUNCTION DUMP',
           subject: 'whether the targets can read the keys',
         },

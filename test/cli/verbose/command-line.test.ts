@@ -19,6 +19,6 @@ it('--verbose sums up a reshard on standard error', async () => {
 it('--verbose logs nothing in a command line of redis-cli', async () => {
   const { seed } = await start('bundled');
   const call = ['call', seed, 'config', 'set', 'hz', '20'];
-  expect((await trib([...call, '--verbose'])).stderr).toContain(`${seed} config set hz ... -> OK`);
+  expect((await trib(call.toSpliced(1, 0, '--verbose'))).stderr).toContain(`${seed} config set hz ... -> OK`);
   expect(await trib(['--verbose', '--cluster', ...call])).toMatchObject({ code: 0, stderr: '' });
 });
