@@ -96,6 +96,8 @@ function changeOf(command: Command, reply: Reply | undefined): Change | [] {
   const slots = safe === undefined ? [] : slotsOf(command);
   const isWhole = Math.max(words.length, slots.length && 2 + slots.length) >= command.length;
   if (slots.length > 0) words.splice(2, slots.length, SLOTS);
+  // It varies with the size of a batch, and would split the sums.
+  if (command[0] === 'MIGRATE' && words.length > 5) words[5] = '<timeout>';
   // Each batch of slots can take a new epoch. With its number, the replies could not be summed up.
   const isBump = command[1] === 'BUMPEPOCH' && Buffer.isBuffer(reply);
   const text = isBump

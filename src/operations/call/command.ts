@@ -12,7 +12,16 @@ import { call } from './run.ts';
 import { splitCall } from './split-call.ts';
 
 /** After the command, these are its arguments, which is rarely meant. */
-const misplacedFlags = ['--quiet', '-q', '--pass', '--pass-command', '--master', '--timeout', '--yes'];
+const misplacedFlags = [
+  '--quiet',
+  '-q',
+  '--verbose',
+  '--pass',
+  '--pass-command',
+  '--master',
+  '--timeout',
+  '--yes',
+];
 
 export class Call extends TribCommand {
   static override summary = 'Run a command on every node.';

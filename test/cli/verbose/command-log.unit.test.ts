@@ -20,7 +20,7 @@ function linesOf(commands: Commands, replies: Reply[], failure?: TribError): str
 
 describe('the log of --verbose', () => {
   it.each<[string, Reply, string]>([
-    ['MIGRATE b 2  0 9 AUTH2 me secret KEYS k l', ok, 'MIGRATE b 2 "" 0 9 ... -> OK (2 keys)'],
+    ['MIGRATE b 2  0 9 AUTH2 me secret KEYS k l', ok, 'MIGRATE b 2 "" 0 <timeout> ... -> OK (2 keys)'],
     [
       'MIGRATE b 2 secret 0 9',
       error('ERR Target instance replied with error: NOPERM secret'),
