@@ -162,6 +162,8 @@ class Watcher {
     }
     void this.#pulses.once('hot slots', () => this.#hotSlots.ask(topology));
     await this.#pulses.briefly(further);
+    // The average of a server includes the thousands of commands that a check can send.
+    if (state === undefined && this.#options.checksFirst) await this.#pulses.measureLoad(topology.nodes);
   }
 
   next(state: WatchState | undefined): WatchState {

@@ -1,9 +1,10 @@
 /** Queries the nodes of a watch in each round, and keeps their last replies. A slow node does not delay a round. */
 
 import type { Command } from '../../../client/command.ts';
+import { ifFailed } from '../../../client/command.ts';
 import type { Peer } from '../../../client/peer.ts';
 import type { ClientPool } from '../../../client/pool.ts';
-import { within } from '../../../core/clock.ts';
+import { delay, within } from '../../../core/clock.ts';
 import { messageOf } from '../../../core/errors.ts';
 import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../../../protocol/text/info.ts';
 import { hasTrait } from '../../../protocol/text/releases.ts';
@@ -13,6 +14,7 @@ import { type DataSize, isPulse, type NoPulse, type Pulse, type Sample } from '.
 
 /** Longest wait for replies in one round. */
 const longestRoundMs = 400;
+const measureForMs = 250;
 const sizeEveryMs = 4000;
 const changingForMs = 15_000;
 
@@ -71,6 +73,17 @@ export class Pulses {
     );
   }
 
+  /** Replaces the averages of the nodes that answer by their load in a moment in which trib sends nothing. */
+  async measureLoad(nodes: readonly Asked[]): Promise<void> {
+    const measure = async (node: Asked): Promise<void> => {
+      const pulse = this.of(node.id);
+      if (pulse === undefined) return;
+      const opsPerSecond = await askLoad(this.#pool, node).catch(ifFailed(undefined));
+      this.#pulses.set(node.id, { ...pulse, opsPerSecond });
+    };
+    await Promise.all(nodes.map(measure));
+  }
+
   /** Starts a query, unless the last one of this name is still pending. */
   once(name: string, ask: () => Promise<void>): Promise<void> {
     const asking = this.#running.get(name) ?? ask().finally(() => this.#running.delete(name));
@@ -104,6 +117,16 @@ async function askInfo(pool: ClientPool, node: Asked, withSize: boolean): Promis
       : sections.map((section) => ['INFO', section]);
   const texts = await pool.at(node).callAllOrFail(questions, { timeoutMs: answerMs });
   return parseInfo(texts.join('\n'));
+}
+
+async function askLoad(pool: ClientPool, node: Asked): Promise<number | undefined> {
+  const ask = async () => pulseOf(await pool.at(node).info('stats'), pool.clock.monotonicMs());
+  const first = await ask();
+  await delay(pool.clock, measureForMs);
+  const second = await ask();
+  if (first.commands === undefined || second.commands === undefined) return undefined;
+  // One of the commands is the first INFO.
+  return (Math.max(0, second.commands - first.commands - 1) * 1000) / (second.atMs - first.atMs);
 }
 
 function pulseOf(info: InfoFields, atMs: number): Pulse {

@@ -19,7 +19,7 @@ export interface Pulse {
   readonly offset: number | undefined;
   /** Commands since the server started. */
   readonly commands: number | undefined;
-  /** The server's own average over the last 1.5 s. */
+  /** The server's own average over the last 1.5 s, or a measurement after a check. */
   readonly opsPerSecond: number | undefined;
   /** True if it sent keys with MIGRATE in the last seconds. */
   readonly migrates: boolean;
