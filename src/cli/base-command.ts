@@ -15,13 +15,14 @@ import {
 } from './connection.ts';
 import type { Dialect } from './dialects/dialect.ts';
 import { secretsOf } from './environment.ts';
-import { type FlagsOf, outputFlags, verboseFlags } from './flags.ts';
+import { type FlagsOf, type localFlags, outputFlags, verboseFlags } from './flags.ts';
 import type { HelpGroup } from './help.ts';
 import { failureOf, reportFailure } from './report-error.ts';
 import type { Setup } from './runner.ts';
-import { clusterOf, type NamedCluster, noCluster } from './seeds.ts';
+import { clusterIn, clusterOf, type NamedCluster, noCluster } from './seeds.ts';
 import { modeOfWords, processSession, type Session, writeCluster, writeLog } from './session.ts';
 import { type Follower, warnOfSecondValues } from './stray-words.ts';
+import { withUnitHint } from './unit-hint.ts';
 import { asksForHelp, refuseSwitchValues, translateUsageError } from './usage-error.ts';
 import type { CommandLog } from './verbose/command-log.ts';
 import { writeWarning } from './views/marks.ts';
@@ -112,7 +113,10 @@ export abstract class BareCommand extends Command {
       secrets,
       this.#sides,
     );
-    await reportFailure(failure, modeOfWords(this.argv), this.dialect);
+    // The flags of redis-cli have other names, and no units.
+    const explained =
+      this.dialect === undefined ? withUnitHint(failure, this.argv, this.ctor.flags) : failure;
+    await reportFailure(explained, modeOfWords(this.argv), this.dialect);
   }
 }
 
@@ -123,8 +127,13 @@ export abstract class TribCommand extends BareCommand {
   static override strict = false;
 
   /** Opens the session of a command that only reads, and whose arguments all name its cluster. */
-  protected async readingSession(flags: SessionFlags, words: readonly string[]): Promise<Session> {
-    return this.session(flags, await clusterOf(words, { onlyReads: true }));
+  protected async readingSession(
+    flags: SessionFlags & Partial<FlagsOf<typeof localFlags>>,
+    words: readonly string[],
+  ): Promise<Session> {
+    const cluster =
+      flags.dir === undefined ? clusterOf(words, { onlyReads: true }) : clusterIn(flags.dir, words);
+    return this.session(flags, await cluster);
   }
 
   /** Runs an operation with a Runner, whose options complete those in `own`. */

@@ -101,6 +101,14 @@ export const verboseFlags = {
   }),
 };
 
+/** For commands that show a cluster. */
+export const localFlags = {
+  dir: string({
+    summary: 'Use the local cluster of this folder, which was given to "trib up".',
+    helpValue: 'DIR',
+  }),
+};
+
 /** For every command that changes a cluster. */
 export const changeFlags = {
   yes: boolean({ char: 'y', summary: 'Skip confirmation.' }),

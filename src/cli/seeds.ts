@@ -1,6 +1,7 @@
 /** Finds the cluster that a command line means: by its addresses, a profile, TRIB_CLUSTER, or the local cluster. */
 
 import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { ifFailed } from '../client/command.ts';
 import { TribError } from '../core/errors.ts';
 import {
@@ -43,6 +44,14 @@ export async function clusterOf(words: readonly string[], fallbacks: Fallbacks =
   const cluster = words.length > 0 ? await parseCluster(words) : await impliedCluster(fallbacks);
   if (cluster === undefined) throw noSeed();
   return cluster;
+}
+
+/** The cluster of `trib up --dir`. Throws a TribError if it does not run, or the words name another. */
+export async function clusterIn(dir: string, words: readonly string[]): Promise<NamedCluster> {
+  if (words.some((word) => word !== '@local'))
+    throw new TribError('usage', '--dir names a cluster, and so does an argument; give one.');
+  const profile = (await import('./profiles/local.ts')).localProfile(resolve(dir));
+  return { seeds: profile.addresses, profile };
 }
 
 /**

@@ -52,6 +52,7 @@ describe('a new user', () => {
 
   it('reads the local cluster without naming it, but has to name it for a change', async () => {
     expect(await ok('trib check')).toMatch(/Cluster: @local.*healthy/s);
+    expect(await terminal.run('trib info --dir elsewhere')).toMatch(/No local cluster.*elsewhere/s);
     expect(await ok('trib nodes')).not.toContain('x1b');
     expect(await terminal.run('trib fix')).toContain('Missing HOST:PORT');
     expect(await ok('trib fix @local')).toContain('nothing to repair');

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { clusterOf, takeCluster } from '../../src/cli/seeds.ts';
+import { clusterIn, clusterOf, takeCluster } from '../../src/cli/seeds.ts';
 import { formatAddress } from '../../src/protocol/text/addresses.ts';
 
 describe('addresses on the command line', () => {
@@ -46,4 +46,8 @@ describe('addresses on the command line', () => {
   it.each([[[]], [['a']], [['a:0']], [['http://a:1']], [['a:1', 'b']]])('refuses %j', async (words) => {
     await expect(clusterOf(words)).rejects.toThrow(expect.objectContaining({ code: 'usage' }));
   });
+});
+
+it('refuses --dir beside an address', async () => {
+  await expect(clusterIn('folder', ['a:1'])).rejects.toThrow('give one');
 });

@@ -18,6 +18,7 @@ import { commandOptions } from '../../src/cli/oclif-config.ts';
 import * as passCommand from '../../src/cli/pass-command.ts';
 import * as planStore from '../../src/cli/plan-store.ts';
 import * as profiles from '../../src/cli/profiles/file.ts';
+import * as local from '../../src/cli/profiles/local.ts';
 import * as sessions from '../../src/cli/session.ts';
 import * as authorities from '../../src/cli/system-authorities.ts';
 import * as tls from '../../src/client/tls.ts';
@@ -53,6 +54,7 @@ const lines: Readonly<Record<string, readonly string[]>> = {
   apply: [`${planFile} --exec true`, `${planFile}`, `${layoutFile}`],
   backup: ['a:1 dir'],
   call: ['a:1 ping'],
+  check: ['a:1', '@local'],
   config: ['set a:1 hz 20'],
   create: ['a:1 a:2 a:3'],
   'del-node': ['a:1 b:2'],
@@ -61,8 +63,10 @@ const lines: Readonly<Record<string, readonly string[]>> = {
   drain: ['a:1 b:2'],
   failover: ['a:1 b:2', 'a:1'],
   import: ['a:1 --from b:2'],
+  info: ['a:1', '@local'],
   keys: ['a:1', 'a:1 --by-prefix', 'a:1 --hottest 3'],
   locate: ['a:1 key'],
+  nodes: ['a:1', '@local'],
   profile: ['add prod a:1'],
   rebalance: ['a:1', 'a:1 --by cpu'],
   'replace-node': ['a:1 b:2 c:3'],
@@ -71,11 +75,12 @@ const lines: Readonly<Record<string, readonly string[]>> = {
   restore: ['dir a:1'],
   resume: ['a:1', 'a:1 --exec true'],
   'set-timeout': ['a:1 5000'],
+  slots: ['a:1', '@local'],
   status: [''],
   sync: ['a:1 --from b:2'],
   up: ['', `--dir ${dir}`, `--tls --cert ${planFile} --key ${planFile} --cacert ${planFile}`],
   verify: ['a:1 --from b:2', 'a:1 --from dir'],
-  watch: ['a:1', 'a:1 --json'],
+  watch: ['a:1', 'a:1 --json', '@local'],
 };
 
 /** Values for flags, by their names or else by their placeholders in the help. */
@@ -140,6 +145,7 @@ beforeAll(async () => {
     record.push(await again().catch(() => 'refused'));
   });
   intercept(down, 'down', nothing);
+  intercept(local, 'localProfile', () => ({ name: 'local', addresses: [seed], settings: {} }));
   intercept(status, 'status', nothing);
   intercept(planStore, 'writePlan');
   intercept(Journal.prototype, 'keep', () => ({ file: '' }));

@@ -16,8 +16,7 @@ import type { Settings } from '../settings.ts';
 import type { Profile } from './parse.ts';
 
 /** Undefined if no node runs. The ports of nodes that have ended may belong to other servers now. */
-export function findLocalProfile(): Profile | undefined {
-  const dir = defaultDir();
+export function findLocalProfile(dir = defaultDir()): Profile | undefined {
   const cluster = readState(dir);
   if (cluster === undefined) return undefined;
   refuseForeignDir(dir);
@@ -40,10 +39,14 @@ export function settingsOfLocal(dir: string, { password, tls }: LocalCluster): S
 }
 
 /** Throws a TribError ("connect") if no node runs. */
-export function localProfile(): Profile {
-  const found = findLocalProfile();
+export function localProfile(givenDir?: string): Profile {
+  const dir = givenDir ?? defaultDir();
+  const found = findLocalProfile(dir);
   if (found !== undefined) return found;
-  throw new TribError('connect', `No local cluster is running in ${defaultDir()}.`, {
-    hint: `If it has another folder, set TRIB_DIR to that. To start one: ${advice`trib up --detach`}`,
+  throw new TribError('connect', `No local cluster is running in ${dir}.`, {
+    hint:
+      givenDir !== undefined
+        ? `To start one: ${advice`trib up --detach --dir ${dir}`}`
+        : `If it has another folder, set TRIB_DIR to that. To start one: ${advice`trib up --detach`}`,
   });
 }

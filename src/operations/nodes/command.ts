@@ -1,14 +1,16 @@
 /** `trib nodes`: lists the nodes of a cluster. */
 
 import { TribCommand } from '../../cli/base-command.ts';
+import { localFlags } from '../../cli/flags.ts';
 import { showReport } from '../check/report.ts';
 import { report } from './lines.ts';
 
 export class Nodes extends TribCommand {
   static override group = { name: 'inspect', position: 4 } as const;
-  static override summary = 'List all nodes with their roles, slots and keys.';
+  static override summary = 'List all nodes with their roles, slots, keys and memory.';
   static override usage = 'nodes HOST:PORT';
   static override examples = ['<%= config.bin %> nodes 127.0.0.1:7000'];
+  static override flags = localFlags;
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Nodes);

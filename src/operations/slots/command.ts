@@ -2,7 +2,7 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { seconds } from '../../cli/flags.ts';
+import { localFlags, seconds } from '../../cli/flags.ts';
 import { writeResult } from '../../cli/views/result.ts';
 import { lines, showReport } from '../check/report.ts';
 import { heatData, heatLines } from './heat-map.ts';
@@ -20,6 +20,7 @@ export class Slots extends TribCommand {
     '<%= config.bin %> slots 127.0.0.1:7000 --heat',
   ];
   static override flags = {
+    ...localFlags,
     heat: boolean({ summary: 'Show which slots use the most processor time and traffic.' }),
     measure: seconds({
       summary: 'How long to measure the load with --heat, 5 seconds by default.',

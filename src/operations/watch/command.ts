@@ -3,7 +3,7 @@
 import { boolean } from '@oclif/core/flags';
 import { withAccess } from '../../cli/advised-access.ts';
 import { TribCommand } from '../../cli/base-command.ts';
-import { seconds } from '../../cli/flags.ts';
+import { localFlags, seconds } from '../../cli/flags.ts';
 import { onSignals } from '../../cli/interrupts.ts';
 import type { Session } from '../../cli/session.ts';
 import { exitCodes } from '../../core/errors.ts';
@@ -26,6 +26,7 @@ export class Watch extends TribCommand {
     '<%= config.bin %> watch 127.0.0.1:7000 --json --interval 10',
   ];
   static override flags = {
+    ...localFlags,
     interval: seconds({
       summary: 'Time between updates.',
       min: 0.5,
