@@ -17,6 +17,7 @@ import type { Journal } from './journal.ts';
 export class EarlierRuns {
   readonly #journal: Journal;
   readonly #seen: Partial<Record<'planned' | 'checked' | 'surveyed', Topology>> = {};
+  #hasAdvisedResume = false;
 
   constructor(journal: Journal) {
     this.#journal = journal;
@@ -44,13 +45,14 @@ export class EarlierRuns {
     const planned = SlotSet.fromRanges(this.#movesOf(topology).flatMap((plan) => slotsOfPlan(plan).ranges()));
     const resume: Remedy = {
       action: 'run',
-      text: 'Finish the move',
+      text: 'Finish the move, and check its keys',
       command: commandLine`trib resume ${seedsOf(topology)}`,
     };
     const findings = event.findings.map((finding) => {
       const { kind, slots, remedies: [fix] = [] } = finding;
       if (kind !== 'open-slots' || fix?.action !== 'run' || planned.within(slots).size < countSlots(slots))
         return finding;
+      this.#hasAdvisedResume = true;
       const remedies = [resume, alternative({ ...fix, text: 'Or finish only the open slots' })];
       return { ...finding, remedies, cure: describeRemedies(remedies) };
     });
@@ -72,7 +74,10 @@ export class EarlierRuns {
     if (topology === undefined || !this.#journal.hasEvidenceOf(topology.nodes)) return [];
     const plans = this.#movesOf(topology);
     const splits = plans.flatMap((plan) => splitShardsOf(plan, topology));
-    return [...splits.map(describeSplit).map(warning), unfinishedMove(topology)];
+    return [
+      ...splits.map(describeSplit).map(warning),
+      ...(this.#hasAdvisedResume ? [] : [unfinishedMove(topology)]),
+    ];
   }
 
   /** No member knows a replica that was forgotten just as its master failed. This comes before a repair can give up its slots. */

@@ -1,5 +1,6 @@
 /** Makes the finding for one cause of an outage, and describes the copies in it. Pure. */
 import { counted } from '../core/counted.ts';
+import { shortList } from '../core/short-list.ts';
 import { keysOf } from './copies.ts';
 import { type CopyReport, type Finding, type FindingKind, finding } from './finding.ts';
 import type { Remedy } from './remedy.ts';
@@ -19,5 +20,5 @@ export function reportCopy(node: ClusterNode): CopyReport {
 }
 
 export function holdings(nodes: readonly ClusterNode[]): string {
-  return nodes.map((node) => `${nameOfNode(node)} has ${counted(keysOf(node), 'key')}`).join(', ');
+  return shortList(nodes.map((node) => `${nameOfNode(node)} has ${counted(keysOf(node), 'key')}`));
 }

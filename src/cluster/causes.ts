@@ -5,11 +5,13 @@
 
 import { commandLine } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
-import { formatRanges } from '../protocol/slots/slot-set.ts';
 import { cause, holdings, reportCopy } from './cause.ts';
 import { keysLost, keysOf } from './copies.ts';
 import { describeAge, writesMissed } from './copy-age.ts';
+import type { ComingElection } from './election.ts';
+import { awaitsElection, comingElection } from './election.ts';
 import type { Finding, FindingKind } from './finding.ts';
+import { listRanges } from './finding.ts';
 import {
   fixCommand,
   fixLine,
@@ -30,8 +32,8 @@ import {
   strangerAt,
 } from './node-state.ts';
 import { keysDiscarded, type Outage, type Recovery, writesAtRisk } from './recovery.ts';
-import { listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';
-import { alternative, argumentFor, inspect, type Remedy, seedsOf } from './remedy.ts';
+import { checkAgain, listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';
+import { alternative, argumentFor, inspect, type Remedy, seedsOf, waitRemedy } from './remedy.ts';
 import { mayHaveMoved } from './separation.ts';
 import { splitFindings } from './split-causes.ts';
 import {
@@ -42,6 +44,7 @@ import {
   namesOf,
   nodeById,
   replicasOf,
+  slotOwners,
   type Topology,
 } from './topology.ts';
 
@@ -73,7 +76,7 @@ function outageFinding(topology: Topology, recovery: Recovery, outage: Outage): 
     slots: slots.ranges(),
     copies: nodes.filter(isUp).map(reportCopy),
   });
-  const ranges = `slots ${formatRanges(slots.ranges(), ',')}`;
+  const ranges = `slots ${listRanges(slots.ranges())}`;
   if (master === undefined && decision.action === 'wait')
     return found(
       'stranded-keys',
@@ -101,6 +104,13 @@ function outageFinding(topology: Topology, recovery: Recovery, outage: Outage): 
 
 function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage): Remedy[] {
   const { decision, master, copies } = outage;
+  const election = comingElection(topology, outage);
+  if (master !== undefined && election !== undefined)
+    return [
+      ...copies.filter((copy) => keysLost(election.candidates[0], copy) > 0).map(saveRemedy),
+      electionRemedy(topology, recovery, election),
+      ...returnRemedies(topology, master, election.candidates[0]),
+    ];
   const discarded = keysDiscarded(outage);
   if (master !== undefined && writesAtRisk(topology, outage) !== undefined)
     return [
@@ -125,7 +135,7 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
         fixRemedy(
           topology,
           recovery,
-          `Make ${nameOfNode(decision.heir)} the master of these slots, with its keys`,
+          `${isAlone(decision.heir) ? 'Do not send CLUSTER MEET, which can delete keys. ' : ''}Make ${nameOfNode(decision.heir)} the master of these slots, with its keys`,
         ),
       ];
     case 'wait':
@@ -195,9 +205,40 @@ function promotionRemedies(
       ? takeover(topology, heir, text)
       : fixRemedy(topology, recovery, text);
   if (stateOf(topology, master) !== 'down') return [promotion];
-  // A master that returns without its data empties its replicas. A replica that hung does not know for how long.
-  const start = `Start ${nameOfNode(master)} only after that, and copy its files first: it overwrites any writes that ${nameOfNode(heir)} has missed`;
-  return [...movedRemedies(topology), promotion, { action: 'start', text: start, nodes: [master.id] }];
+  return [...movedRemedies(topology), promotion, ...returnRemedies(topology, master, heir)];
+}
+
+function electionRemedy(topology: Topology, recovery: Recovery, { inSeconds }: ComingElection): Remedy {
+  const text = 'Wait for the election';
+  // `trib wait` ends only when every slot is served, and gives up after a minute.
+  const endsOutage =
+    !recovery.isPartitioned &&
+    recovery.reconnect === undefined &&
+    !slotOwners(topology).includes(undefined) &&
+    recovery.outages.every((outage) => comingElection(topology, outage) !== undefined);
+  if (!endsOutage) return { ...checkAgain(topology), text: `${text}, then check again` };
+  return waitRemedy(
+    topology,
+    text,
+    ...(inSeconds > 30 ? ['--timeout', `${Math.ceil(inSeconds / 30)}m`] : []),
+  );
+}
+
+/** For a master that a replica replaces. A replica that hung does not know for how long, so any may have missed writes. */
+function returnRemedies(topology: Topology, master: ClusterNode, heir: ClusterNode): Remedy[] {
+  if (stateOf(topology, master) !== 'down') return [];
+  const wasImporting = topology.nodes.some(({ migrating }) =>
+    migrating.some(({ nodeId }) => nodeId === master.id),
+  );
+  const sentences = [
+    `Start ${nameOfNode(master)} only after that: if it returns without its data, its replicas delete theirs`,
+    `Copy its files first: it overwrites any writes that ${nameOfNode(heir)} has missed`,
+  ];
+  if (wasImporting && heir.view?.brand === 'valkey')
+    sentences.push(
+      'If another tool was moving slots to it, delete entries like [6001-<-ID] from its nodes.conf, or it can take its slots back with old data',
+    );
+  return [{ action: 'start', text: sentences.join('. '), nodes: [master.id] }];
 }
 
 function movedRemedies(topology: Topology): Remedy[] {
@@ -252,7 +293,7 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
     const text =
       down.length === 1
         ? `Start ${namesOf(down)} again, with its data${caution}`
-        : `Of ${namesOf(down)}, start the one with the newest data on disk, and check again before you start the others`;
+        : `Of ${namesOf(down)}, start the one with the newest data on disk, and check again before you start the others. Copy the files of all first: a master overwrites its replicas`;
     remedies.push({ action: 'start', text, nodes: down.map(({ id }) => id) });
   }
   const lost = lastResorts(topology, recovery);
@@ -261,7 +302,7 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
     outages: recovery.outages.filter((outage) => !lost.includes(outage)),
   });
   // One command gives up all these shards, so it comes after the attempts to start each.
-  if (isRefused || lost.at(-1)?.master !== master) return remedies;
+  if (isRefused || awaitsElection(topology, recovery) || lost.at(-1)?.master !== master) return remedies;
   const hasOldCopies = lost.some(({ decision }) => decision.action !== 'give-up');
   const whose = lost.length === 1 ? nameOfNode(master) : `these ${lost.length} masters`;
   const giveUp: Remedy = {
@@ -274,7 +315,10 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
     discards: lossesOf(topology, lost).join(', and '),
     command: `${fixLine(topology, recovery)}${hasOldCopies ? ' --allow-data-loss' : ''}`,
   };
-  return [...remedies, alternative(giveUp)];
+  const restore = inspect(
+    'If you then restore a backup, take only the files of those slots: the others would bring back deleted keys',
+  );
+  return [...remedies, ...[giveUp, ...(hasOldCopies ? [] : [restore])].map(alternative)];
 }
 
 function chainFindings(topology: Topology, recovery: Recovery): Finding[] {

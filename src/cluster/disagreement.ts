@@ -1,8 +1,8 @@
 /** Finds slots about whose owner the nodes disagree, and groups them into ranges on which the same nodes agree. */
 import { getOrAdd, groupBy } from '../core/collections.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
-import { formatRanges, rangesOf } from '../protocol/slots/slot-set.ts';
-import { type Finding, finding } from './finding.ts';
+import { rangesOf } from '../protocol/slots/slot-set.ts';
+import { type Finding, finding, listNodes, listRanges } from './finding.ts';
 import {
   allAgreeAboutSlots,
   type ClusterNode,
@@ -10,7 +10,6 @@ import {
   mastersOf,
   type NodeView,
   nameOfId,
-  namesOf,
   ownersSeenBy,
   type Topology,
   viewsOf,
@@ -28,7 +27,7 @@ export function findDisagreements(topology: Topology): Finding[] {
   }
   return [...groups.values()].map(({ opinions, slots }) => {
     const ranges = rangesOf(slots);
-    const message = `Nodes disagree about slots ${formatRanges(ranges, ',')}: ${describeViews(topology, views, opinions)}.`;
+    const message = `Nodes disagree about slots ${listRanges(ranges)}: ${describeViews(topology, views, opinions)}.`;
     return finding('disagreement', 'error', message, views, ranges);
   });
 }
@@ -72,7 +71,7 @@ function describeViews(
   return [...byOwner]
     .map(([owner, reporters]) => {
       const name = owner === undefined ? 'unassigned' : `of ${nameOfId(topology, owner)}`;
-      return `${name} according to ${namesOf(reporters.map(([, view]) => view))}`;
+      return `${name} according to ${listNodes(reporters.map(([, view]) => view))}`;
     })
     .join('; ');
 }

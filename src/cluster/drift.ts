@@ -7,9 +7,9 @@ import { commandLine } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { listOf } from '../core/counted.ts';
 import { compareUsers, shareDefaultPassword } from './acl-users.ts';
-import { type Finding, finding } from './finding.ts';
+import { type Finding, finding, listNodes } from './finding.ts';
 import { inspect, type Remedy, seedsOf } from './remedy.ts';
-import { answeringNodes, type ClusterNode, type NodeView, namesOf, type Topology } from './topology.ts';
+import { answeringNodes, type ClusterNode, type NodeView, type Topology } from './topology.ts';
 import { shortVersion } from './versions.ts';
 
 export const comparedSettings = [
@@ -65,7 +65,7 @@ export function lacksPasswordOf(replica: Configured, master: Configured): boolea
 }
 
 function differing(name: string, nodes: readonly ClusterNode[], seeds: string): Finding[] {
-  const values = describeValues(nodes, ({ view }) => view?.settings?.get(name), namesOf);
+  const values = describeValues(nodes, ({ view }) => view?.settings?.get(name), listNodes);
   if (values === undefined) return [];
   // Unequal limits may be intended, and a lower one would evict keys.
   const text =
@@ -85,12 +85,12 @@ function differingPasswords(nodes: readonly ClusterNode[], seeds: string): Findi
   if (areDifferent) {
     const [first = []] = passwords.values();
     const others = nodes.filter((node) => !first.includes(node));
-    const message = `Setting requirepass of ${namesOf(others)} is not that of ${namesOf(first)}.`;
+    const message = `Setting requirepass of ${listNodes(others)} is not that of ${listNodes(first)}.`;
     found.push(drift(message, nodes, set('requirepass')));
   }
   const cannotFollow = nodes.filter((node) => lacksPasswordOf(node, node));
   if (cannotFollow.length > 0) {
-    const message = `Setting masterauth of ${namesOf(cannotFollow)} is not the password of the nodes: they cannot replicate from a new master after a failover.`;
+    const message = `Setting masterauth of ${listNodes(cannotFollow)} is not the password of the nodes: they cannot replicate from a new master after a failover.`;
     // masterauth follows requirepass, and no single one suits different passwords.
     found.push(drift(message, cannotFollow, set(areDifferent ? 'requirepass' : 'masterauth')));
   }
@@ -126,17 +126,19 @@ function differingUsers(all: readonly ClusterNode[], seeds: string): Finding[] {
           name !== 'default' || view?.settings?.get('requirepass') === model?.settings?.get('requirepass'),
       );
       return [
-        ...(missing.length === 0 ? [] : [`${listOf('ACL user', missing)}: missing on ${namesOf(nodes)}.`]),
+        ...(missing.length === 0 ? [] : [`${listOf('ACL user', missing)}: missing on ${listNodes(nodes)}.`]),
         ...(changed.length === 0
           ? []
-          : [`${listOf('ACL user', changed)}: different on ${namesOf(nodes)} than on ${namesOf(models)}.`]),
+          : [
+              `${listOf('ACL user', changed)}: different on ${listNodes(nodes)} than on ${listNodes(models)}.`,
+            ]),
       ].map((message) => drift(message, nodes, ...remedies));
     });
   });
 }
 
 function mixedVersions(nodes: readonly ClusterNode[]): Finding[] {
-  const versions = describeValues(nodes, ({ view }) => shortVersion(view), namesOf);
+  const versions = describeValues(nodes, ({ view }) => shortVersion(view), listNodes);
   if (versions === undefined) return [];
   return [finding('configuration-drift', 'note', `Nodes run different versions: ${versions}.`, nodes)];
 }

@@ -37,17 +37,22 @@ function isBarred({ flags, view }: ClusterNode): boolean {
 }
 
 function whyIneligible(topology: Topology, replica: ClusterNode): string | undefined {
-  const { info, settings, replication, masterLinkUp } = replica.view ?? {};
-  if (info === undefined) return undefined;
+  if (replica.view?.info === undefined) return undefined;
+  return isGettingCopy(topology, replica) && !isBarred(replica) ? undefined : whyNoCandidate(replica);
+}
+
+/** Completes the name of a replica that would not start an election `inSeconds` from now. "It" is its master. */
+export function whyNoCandidate(replica: ClusterNode, inSeconds = 0): string | undefined {
+  const { settings, replication, masterLinkUp } = replica.view ?? {};
   if (isBarred(replica)) return `has ${noFailover} set`;
   const setting = (name: string): number => Number(settings?.get(name));
   const factor = setting('cluster-replica-validity-factor');
-  if (masterLinkUp === true || factor === 0 || isGettingCopy(topology, replica)) return undefined;
+  if (masterLinkUp === true || factor === 0) return undefined;
   if (!hasSynced(replica))
     return `has not been connected to it since it started or became a replica${settings === undefined ? ', which counts unless cluster-replica-validity-factor is 0' : ''}`;
   const limitSeconds = setting(pingPeriod) + ((factor + 1) * setting('cluster-node-timeout')) / 1000;
   const downSeconds = replication?.downSeconds ?? 0;
-  return downSeconds > limitSeconds
-    ? `has been without it for ${downSeconds} s, longer than cluster-replica-validity-factor allows`
+  return downSeconds + inSeconds > limitSeconds
+    ? `has been without it for ${downSeconds} s, ${downSeconds > limitSeconds ? '' : 'soon '}longer than cluster-replica-validity-factor allows`
     : undefined;
 }

@@ -1,8 +1,11 @@
 /** Defines a finding: a problem or a risk of a cluster, as data. health.ts collects them. Pure. */
 
 import type { Severity } from '../core/severity.ts';
+import { shortList } from '../core/short-list.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
+import { formatRange } from '../protocol/slots/slot-set.ts';
 import type { Remedy } from './remedy.ts';
+import { nameOfNode } from './topology.ts';
 
 export type FindingKind =
   | 'master-unavailable'
@@ -85,4 +88,14 @@ export function finding(
   slots: readonly SlotRange[] = [],
 ): Finding {
   return { kind, severity, message, nodes: nodes.map(({ id }) => id), slots };
+}
+
+/** For a message: at most a line. */
+export function listRanges(ranges: readonly SlotRange[]): string {
+  return shortList(ranges.map(formatRange), ',');
+}
+
+/** For a message: at most a line. */
+export function listNodes(nodes: readonly Parameters<typeof nameOfNode>[0][]): string {
+  return shortList(nodes.map(nameOfNode));
 }

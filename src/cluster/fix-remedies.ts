@@ -1,8 +1,10 @@
 /** Decides whether `trib fix` is advised, with which arguments, and names what it discards. Pure. */
 import { commandLine } from '../core/advice.ts';
-import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { keysOf } from './copies.ts';
 import type { Ahead } from './detached-replicas.ts';
+import { awaitsElection } from './election.ts';
+import { listRanges } from './finding.ts';
 import { isAlone, isUp } from './node-state.ts';
 import {
   keysDiscarded,
@@ -16,9 +18,11 @@ import { checkAgain } from './remedies.ts';
 import { alternative, type Remedy, seedsOf } from './remedy.ts';
 import { type ClusterNode, distinctViews, lineIn, nameOfNode, type Topology, viewsOf } from './topology.ts';
 
-/** The `trib fix` that repairs the cluster and gives up nothing. Undefined if the operator has to act first. */
+/** The `trib fix` that repairs the cluster and gives up nothing. Undefined if the operator or an election comes first. */
 export function fixCommand(topology: Topology, recovery: Recovery): string | undefined {
-  return needsOperator(topology, recovery) ? undefined : fixLine(topology, recovery);
+  return needsOperator(topology, recovery) || awaitsElection(topology, recovery)
+    ? undefined
+    : fixLine(topology, recovery);
 }
 
 export function needsOperator(topology: Topology, recovery: Recovery): boolean {
@@ -78,13 +82,14 @@ export function lossesOf(topology: Topology, outages: readonly Outage[]): string
   return [
     ...(givenUp.length === 0
       ? []
-      : [`the keys of slots ${formatRanges(SlotSet.fromRanges(givenUp).ranges(), ',')}`]),
+      : [`the keys of slots ${listRanges(SlotSet.fromRanges(givenUp).ranges())}`]),
     ...outages.flatMap((outage) => writesAtRisk(topology, outage) ?? []),
   ];
 }
 
 /** The command repairs all shards, so it also names what the others lose. */
 export function lossyFix(topology: Topology, recovery: Recovery, text: string, loss: string): Remedy {
+  if (awaitsElection(topology, recovery)) return checkAgain(topology);
   const discards = [loss, ...lossesOf(topology, recovery.outages)].join(', and ');
   return { action: 'run', text, discards, command: `${fixLine(topology, recovery)} --allow-data-loss` };
 }

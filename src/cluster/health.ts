@@ -8,7 +8,8 @@
 import { getOrAdd, groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import type { Severity } from '../core/severity.ts';
-import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { shortList } from '../core/short-list.ts';
+import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { isStuck } from '../protocol/text/slot-migrations.ts';
 import { findAddressProblems } from './address-findings.ts';
 import { findSplitShards } from './broken-moves.ts';
@@ -17,7 +18,7 @@ import { diagnose } from './diagnosis.ts';
 import { findDisagreements } from './disagreement.ts';
 import { findDrift } from './drift.ts';
 import { findIneligibleReplicas } from './eligibility.ts';
-import { type Finding, finding } from './finding.ts';
+import { type Finding, finding, listNodes, listRanges } from './finding.ts';
 import { settledLineIn } from './merge.ts';
 import {
   describeFailedMigration,
@@ -40,7 +41,6 @@ import {
   type NodeView,
   nameOfId,
   nameOfNode,
-  namesOf,
   nodeById,
   replicasOf,
   slotHolders,
@@ -118,7 +118,7 @@ function failingNodes(topology: Topology): Finding[] {
     .filter(({ suspectedBy }) => suspectedBy.length > 0)
     .map((node) => {
       const reporters = topology.nodes.filter(({ id }) => node.suspectedBy.includes(id));
-      const by = namesOf(reporters);
+      const by = listNodes(reporters);
       return finding('failing', 'error', `Node ${nameOfNode(node)} is reported as failing by ${by}.`, [node]);
     });
 }
@@ -128,7 +128,7 @@ function openSlots(topology: Topology): Finding[] {
     (['migrating', 'importing'] as const).flatMap((state) => {
       if (node[state].length === 0) return [];
       const slots = new SlotSet(node[state].map(({ slot }) => slot)).ranges();
-      const message = `Node ${nameOfNode(node)} has slots in ${state} state ${formatRanges(slots, ',')}.`;
+      const message = `Node ${nameOfNode(node)} has slots in ${state} state ${listRanges(slots)}.`;
       return [finding('open-slots', 'error', message, [node], slots)];
     }),
   );
@@ -137,7 +137,7 @@ function openSlots(topology: Topology): Finding[] {
 function openOnReplicas(topology: Topology): Finding[] {
   return slotsLeftOnReplicas(topology).map(({ replica, master, slots }) => {
     const ranges = rangesOf(slots);
-    const message = `Replica ${nameOfNode(replica)} has slots open that are closed on its master ${nameOfNode(master)}: ${formatRanges(ranges, ',')}.`;
+    const message = `Replica ${nameOfNode(replica)} has slots open that are closed on its master ${nameOfNode(master)}: ${listRanges(ranges)}.`;
     return finding('open-on-replica', 'warning', message, [replica], ranges);
   });
 }
@@ -155,7 +155,7 @@ function uncoveredSlots(topology: Topology): Finding[] {
     const [have, belong] = its.length === 1 ? ['has', 'belongs'] : ['have', 'belong'];
     const state =
       owner === undefined ? `${have} no master` : `${belong} to the unreachable master ${nameOfNode(owner)}`;
-    const message = `${counted(its.length, 'slot')} ${state}: ${formatRanges(slots, ',')}.`;
+    const message = `${counted(its.length, 'slot')} ${state}: ${listRanges(slots)}.`;
     return [finding('uncovered-slots', 'error', message, owner === undefined ? [] : [owner], slots)];
   });
 }
@@ -173,8 +173,8 @@ function multipleOwners(topology: Topology): Finding[] {
   return [...byRivals.values()].map((its) => {
     const [, nodes] = its[0];
     const ranges = new SlotSet(its.map(([slot]) => slot)).ranges();
-    const names = nodes.map(nameOfNode).join(' and ');
-    const message = `Slots ${formatRanges(ranges, ',')} are claimed by ${names}.`;
+    const names = shortList(nodes.map(nameOfNode), ' and ');
+    const message = `Slots ${listRanges(ranges)} are claimed by ${names}.`;
     return finding('multiple-owners', 'error', message, nodes, ranges);
   });
 }
@@ -186,7 +186,7 @@ function unknownNodes(topology: Topology): Finding[] {
   return topology.nodes.flatMap((node) => {
     const isStranger = (view: NodeView): boolean => settledLineIn(view, node.id) === undefined;
     if (!distinct.some(isStranger)) return [];
-    const names = namesOf(views.filter(isStranger));
+    const names = listNodes(views.filter(isStranger));
     return [finding('unknown-node', 'error', `Node ${nameOfNode(node)} is not known to ${names}.`, [node])];
   });
 }
@@ -212,7 +212,7 @@ function brokenLinks(topology: Topology): Finding[] {
     if (node.suspectedBy.length > 0 || node.silence !== undefined) return [];
     const isCut = (view: NodeView): boolean => settledLineIn(view, node.id)?.linkState === 'disconnected';
     if (!distinct.some(isCut)) return [];
-    const names = namesOf(views.filter(isCut));
+    const names = listNodes(views.filter(isCut));
     const message = `The bus port ${node.busPort} of ${nameOfNode(node)} is not connected to ${names}.`;
     return [finding('broken-link', 'warning', message, [node])];
   });
@@ -222,7 +222,7 @@ function epochCollisions(topology: Topology): Finding[] {
   const byEpoch = groupBy(slotHolders(topology), ({ configEpoch }) => configEpoch);
   return [...byEpoch].flatMap(([epoch, nodes]) => {
     if (nodes.length < 2) return [];
-    const names = nodes.map(nameOfNode).join(' and ');
+    const names = shortList(nodes.map(nameOfNode), ' and ');
     const message = `Masters ${names} have the same config epoch ${epoch}.`;
     return [finding('epoch-collision', 'note', message, nodes)];
   });
@@ -241,7 +241,7 @@ function replicasWithoutLink(topology: Topology): Finding[] {
       return finding('replica-without-link', 'warning', message, [node]);
     });
   if (copying.length === 0) return warnings;
-  const message = `Replicas that are still getting their copy: ${namesOf(copying)}.`;
+  const message = `Replicas that are still getting their copy: ${listNodes(copying)}.`;
   return [...warnings, finding('replica-without-link', 'note', message, copying)];
 }
 
@@ -250,7 +250,7 @@ function mastersWithoutReplica(topology: Topology): Finding[] {
   const masters = slotHolders(topology);
   const alone = masters.filter(({ id }) => replicasOf(topology, id).length === 0);
   if (alone.length === 0) return [];
-  const names = namesOf(alone);
+  const names = listNodes(alone);
   const plural = alone.length > 1;
   const message = `${plural ? 'Masters' : 'Master'} without a replica: ${names}.`;
   return [
@@ -262,7 +262,7 @@ function mastersWithoutReplica(topology: Topology): Finding[] {
 function notServing(topology: Topology): Finding[] {
   const down = topology.nodes.filter(({ view }) => view?.state === 'fail');
   if (down.length === 0) return [];
-  const names = namesOf(down);
+  const names = listNodes(down);
   if (down.every(({ view }) => isNewMaster(view)))
     return [finding('not-serving', 'note', `New masters accept clients within 5 s: ${names}.`, down)];
   const message = `These nodes refuse clients (cluster_state:fail): ${names}.`;
@@ -272,6 +272,6 @@ function notServing(topology: Topology): Finding[] {
 function incompatibleServers({ nodes }: Topology): Finding[] {
   const mixture = badMixtureOf(nodes);
   if (mixture === undefined) return [];
-  const names = mixture.nodes.map(namesOf).join(' and ');
+  const names = mixture.nodes.map(listNodes).join(' and ');
   return [finding('incompatible-servers', 'error', `${mixture.effect} (${names}).`, mixture.nodes.flat())];
 }

@@ -1,9 +1,9 @@
 /** Lists the atomic slot migrations that a survey found. Pure. */
 
 import { counted } from '../core/counted.ts';
-import { formatRanges } from '../protocol/slots/slot-set.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { isStuck, type SlotMigration } from '../protocol/text/slot-migrations.ts';
+import { listRanges } from './finding.ts';
 import { countSlots, lineIn, type MeasuredMigration, nameOfId, type Topology, viewsOf } from './topology.ts';
 
 /** Each running migration once. Undefined if no server supports atomic migration. */
@@ -39,7 +39,7 @@ export function failedMigrationsIn(topology: Topology): SlotMigration[] {
 export function describeFailedMigration(topology: Topology, migration: SlotMigration): string {
   const { slots, sourceId, targetId, message } = migration;
   const ends = `from ${nameOfId(topology, sourceId)} to ${nameOfId(topology, targetId)}`;
-  return `The atomic migration of slots ${formatRanges(slots, ',')} ${ends} has failed and was not cancelled: ${message}.`;
+  return `The atomic migration of slots ${listRanges(slots)} ${ends} has failed and was not cancelled: ${message}.`;
 }
 
 /** The running migrations. Both ends report one: prefers the source, which knows the progress. */
@@ -59,5 +59,5 @@ export function describeMigration(topology: Topology, migration: MeasuredMigrati
     ...(remainingBytes === 0 ? [] : [`${remainingBytes} bytes of new writes to send`]),
   ];
   const ends = `from ${nameOfId(topology, sourceId)} to ${nameOfId(topology, targetId)}`;
-  return `Slots ${formatRanges(slots, ',')} (${countSlots(slots)}) are migrating ${ends}: ${progress.join(', ')}.`;
+  return `Slots ${listRanges(slots)} (${countSlots(slots)}) are migrating ${ends}: ${progress.join(', ')}.`;
 }

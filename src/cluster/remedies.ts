@@ -1,6 +1,7 @@
 /** Finds the remedies for single nodes, and for findings that do not depend on where the data is. Pure. */
 import { commandLine } from '../core/advice.ts';
 import { BUS_PORT_OFFSET } from '../core/ports.ts';
+import { shortList } from '../core/short-list.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { deadPredecessors } from './broken-moves.ts';
 import { secondsGone } from './copy-age.ts';
@@ -150,7 +151,7 @@ function loneRemedies({ unanswered = [] }: Topology, name: string): Remedy[] {
   const create = inspect('Create a cluster', commandLine`trib create ${name} HOST:PORT HOST:PORT ...`);
   const add = alternative(inspect('Or add it to one', commandLine`trib add-node ${name} EXISTING_HOST:PORT`));
   if (unanswered.length === 0) return [create, add];
-  const text = `Nothing answers at ${unanswered.map(formatAddress).join(', ')}. If a cluster ran there, start the node with the newest data on disk, and check again`;
+  const text = `Nothing answers at ${shortList(unanswered.map(formatAddress))}. If a cluster ran there, start the node with the newest data on disk, and check again`;
   return [{ action: 'start', text }, alternative({ ...create, text: 'Otherwise create a cluster' }), add];
 }
 

@@ -6,8 +6,9 @@
 import { commandLine } from '../core/advice.ts';
 import type { Severity } from '../core/severity.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
-import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Finding } from './finding.ts';
+import { listRanges } from './finding.ts';
 import { isUp } from './node-state.ts';
 import { alternative, describeRemedies, type Remedy, seedsOf } from './remedy.ts';
 import { openSlotsOf } from './replica-slots.ts';
@@ -107,7 +108,7 @@ export function misplacedKeys(topology: Topology, slots: SlotSet, severity: Seve
       command: deletion,
     }),
   ];
-  const message = `Keys of slots ${formatRanges(slots.ranges(), ',')} are on masters that do not own them, where clients cannot reach them.`;
+  const message = `Keys of slots ${listRanges(slots.ranges())} are on masters that do not own them, where clients cannot reach them.`;
   const cure = describeRemedies(remedies);
   return [{ kind: 'misplaced-keys', severity, message, nodes: [], slots: slots.ranges(), remedies, cure }];
 }

@@ -6,6 +6,7 @@ import { formatRanges } from '../protocol/slots/slot-set.ts';
 import { cause, holdings, reportCopy } from './cause.ts';
 import { hasAllWritesOf, keysOf, lagBehind, slotsFollowedBy } from './copies.ts';
 import type { Finding } from './finding.ts';
+import { listNodes } from './finding.ts';
 import { choicesBeside, fixRemedy, lossyFix } from './fix-remedies.ts';
 import { isUp, loadingMasters } from './node-state.ts';
 import type { Recovery } from './recovery.ts';
@@ -14,7 +15,6 @@ import { alternative, inspect, type Remedy, seedsOf } from './remedy.ts';
 import {
   type ClusterNode,
   nameOfNode,
-  namesOf,
   nodeById,
   replicasOf,
   slotHolders,
@@ -31,7 +31,7 @@ export function splitFindings(topology: Topology, recovery: Recovery): Finding[]
     ({ winner, loser }) => !memberships.some((side) => side.includes(winner) && side.includes(loser)),
   );
   if (losers.length === 0) {
-    const groups = partitions.map(namesOf).join('; ');
+    const groups = partitions.map(listNodes).join('; ');
     if (isPartitioned)
       return [
         cause('partition', `These groups of nodes do not reach each other: ${groups}.`, nodes, [
@@ -51,8 +51,8 @@ export function splitFindings(topology: Topology, recovery: Recovery): Finding[]
   const sides = (areTwoClusters ? memberships : partitions).map((side) => {
     const keys = side.reduce((sum, node) => sum + (node.role === 'master' ? keysOf(node) : 0), 0);
     return side.some(({ role }) => role === 'master')
-      ? `${namesOf(side)} with ${counted(keys, 'key')}`
-      : namesOf(side);
+      ? `${listNodes(side)} with ${counted(keys, 'key')}`
+      : listNodes(side);
   });
   const keys = losers.reduce((sum, loser) => sum + keysOf(loser), 0);
   const headline = areTwoClusters
@@ -139,6 +139,6 @@ function networkRemedy(topology: Topology): Remedy {
   const loading = loadingMasters(topology);
   if (loading.length === 0)
     return { action: 'connect', text: 'Restore the network between them, for client ports and bus ports' };
-  const text = `Before you restore the network, let ${namesOf(loading)} finish loading, and check again`;
+  const text = `Before you restore the network, let ${listNodes(loading)} finish loading, and check again`;
   return { action: 'wait', text, nodes: loading.map(({ id }) => id) };
 }

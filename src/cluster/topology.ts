@@ -38,6 +38,8 @@ export interface NodeView {
   readonly keysBySlot?: ReadonlyMap<number, number>;
   /** Why `keysBySlot` is missing although it is needed. */
   readonly countFailure?: string;
+  /** used_memory and maxmemory (0: no limit), if they were queried. */
+  readonly memory?: { readonly usedBytes: number; readonly maxBytes: number } | undefined;
   /** Present while it loads a data set. */
   readonly loadedPercent?: number | undefined;
   readonly uptimeSeconds?: number | undefined;

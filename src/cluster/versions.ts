@@ -2,8 +2,8 @@
 import { groupBy } from '../core/collections.ts';
 import { isNewerThanKnown, isTested } from '../protocol/text/releases.ts';
 import { nameOfServer, versionFrom } from '../protocol/text/server-replies.ts';
-import { type Finding, finding } from './finding.ts';
-import { type NodeView, namesOf, type Topology, viewsOf } from './topology.ts';
+import { type Finding, finding, listNodes } from './finding.ts';
+import { type NodeView, type Topology, viewsOf } from './topology.ts';
 
 /** "7.0.15" or "bundled". */
 export function shortVersion(view: NodeView | undefined): string | undefined {
@@ -16,7 +16,7 @@ export function findUntestedVersions(topology: Topology): Finding[] {
   );
   return [...groupBy(untested, nameOfServer)].map(([server, views]) => {
     const newer = isNewerThanKnown(versionFrom(views[0])) ? ', which is newer than it' : '';
-    const message = `trib was not tested with ${server}${newer}: ${namesOf(views)}.`;
+    const message = `trib was not tested with ${server}${newer}: ${listNodes(views)}.`;
     return finding('untested-version', 'note', message, views);
   });
 }

@@ -56,6 +56,8 @@ import {
 export interface AskOptions {
   /** Also query the settings that should be the same on all nodes. */
   readonly settings?: boolean;
+  /** Also query the use and the limit of memory. */
+  readonly memory?: boolean;
   /** The node is expected to run Redis 7.0 or newer. If it does not, it is asked again. */
   readonly isRecent?: boolean;
   /** Reply timeout of a node; by default that of the pool. */
@@ -151,11 +153,16 @@ async function askWaiting(
   return client.id === '' && /^role:slave/m.test(answers.join('\n')) ? answers : ask(waitMs);
 }
 
+function basicQuestions({ settings, memory }: AskOptions): readonly Command[] {
+  if (settings) return questionsWithSettings;
+  return memory ? [...questions, ['INFO', 'memory']] : questions;
+}
+
 async function askView(client: NodeClient, options: AskOptions): Promise<NodeView> {
   const { settings = false, onlyMembers, migrationsOf, parser = new NodesParser() } = options;
   const { address } = client;
   const forMigrations = migrationQuestions(migrationsOf);
-  const basics = settings ? questionsWithSettings : questions;
+  const basics = basicQuestions(options);
   const forSettings = options.isRecent ? fewerSettingsQuestions : settingsQuestions;
   const asked = [...basics, ...forMigrations, ...(settings ? [...forSettings, usersQuestion] : [])];
   const answers = await askWaiting(client, asked, options);
@@ -184,6 +191,7 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
     keyCount: infoKeyCount(info),
     expiry: { volatile: infoVolatileKeys(info), expired: infoExpiredKeys(info) },
     loadedPercent: loadedPercentIn(info),
+    ...(options.memory && { memory: memoryIn(info) }),
     uptimeSeconds: infoNumber(info, 'uptime_in_seconds'),
     ...(getOrAdd(listsFailing, kind, () => lines.some(isFailing)) && {
       failedSeconds: failedSecondsIn(nodes, info),
@@ -217,6 +225,11 @@ function withoutLink(line: NodeLine): NodeLine {
 async function refuseNonMember(client: NodeClient, { message }: ReplyError, info: InfoFields): Promise<void> {
   if (isSentinelInfo(info)) throw new IsSentinel(client.address);
   if (isClusterDisabledError(message)) throw await notClustered(client);
+}
+
+function memoryIn(info: InfoFields): NodeView['memory'] {
+  const usedBytes = infoNumber(info, 'used_memory');
+  return usedBytes === undefined ? undefined : { usedBytes, maxBytes: infoNumber(info, 'maxmemory') ?? 0 };
 }
 
 function statisticsIn(clusterInfo: InfoFields, info: InfoFields): Statistics {

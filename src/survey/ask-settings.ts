@@ -1,6 +1,7 @@
 /** Queries settings of a server. The caller must not keep or show those that are secrets. */
 import { type Command, type Reply, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { defaultNodeTimeoutMs } from '../cluster/election.ts';
 import { type ReplicaQuota, replicaQuota } from '../cluster/refused-writes.ts';
 import { fieldsOf } from '../protocol/text/fields.ts';
 
@@ -25,8 +26,6 @@ export async function askSettings(
 ): Promise<ReadonlyMap<string, string> | undefined> {
   return settingsOf(await client.pipeline(configGets(names), { repeatable: true }));
 }
-
-const defaultNodeTimeoutMs = 15_000;
 
 /** Returns the default of the servers if CONFIG is denied. Throws a TribError. */
 export async function askNodeTimeoutMs(client: NodeClient): Promise<number> {

@@ -5,7 +5,7 @@
 
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
-import { type Finding, finding } from '../cluster/finding.ts';
+import { type Finding, finding, listRanges } from '../cluster/finding.ts';
 import { isAlone } from '../cluster/node-state.ts';
 import { describeRemedies, inspect, type Remedy, seedsOf } from '../cluster/remedy.ts';
 import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from '../cluster/topology.ts';
@@ -78,7 +78,7 @@ function describe({ master, other }: Suspect, topology: Topology): Finding {
   const slots = formatRanges(master.slots, ',');
   const [name, isBlank] = [nameOfNode(master), other.slotCount === 0];
   const copied = `${isBlank ? 'the blank server' : 'another shard, that of'} ${nameOfNode(other)}`;
-  const message = `${name} was elected with a copy of ${copied}. It lacks the keys that slots ${slots} had until then.`;
+  const message = `${name} was elected with a copy of ${copied}. It lacks the keys that slots ${listRanges(master.slots)} had until then.`;
   const admit: Remedy = {
     action: 'run',
     text: 'Then add that server as its replica, which ends this report',

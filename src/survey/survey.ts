@@ -20,7 +20,8 @@ import { type AskOptions, findNodeAt, IsSentinel, unlessFailed } from './ask-nod
 import { askMigrations } from './migrations.ts';
 import { NotClustered, silenceOf, withCountedKeys, withLastingLinks } from './outage.ts';
 
-export interface SurveyOptions extends Pick<AskOptions, 'settings' | 'timeoutMs' | 'waitMs' | 'onlyMembers'> {
+export interface SurveyOptions
+  extends Pick<AskOptions, 'settings' | 'memory' | 'timeoutMs' | 'waitMs' | 'onlyMembers'> {
   /** Also query atomic slot migrations, if the seed's version supports them. */
   readonly migrations?: boolean;
   /** Report nodes other than the seed that refuse the login, instead of throwing. */

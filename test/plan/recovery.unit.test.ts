@@ -85,6 +85,7 @@ describe('check', () => {
       'trib check N3,HOST:PORT',
       'start',
       'trib fix N3 --fix-with-unreachable-masters',
+      'inspect',
     ]);
   });
 

@@ -1,5 +1,6 @@
 /** Selects the findings and remedies that terminals, pipes and `trib watch` show. */
 import type { Finding } from '../../cluster/finding.ts';
+import type { Remedy } from '../../cluster/remedy.ts';
 import { describeRemedy } from '../../cluster/remedy.ts';
 import { groupBy } from '../../core/collections.ts';
 
@@ -10,11 +11,28 @@ export function rootFindings<T extends { readonly kind: string; readonly causedB
   return findings.filter(({ causedBy }) => causedBy === undefined);
 }
 
-/** Causes of the same kind with the same remedies are one problem. */
+/** Causes of the same kind with the same remedies are one problem. Its first finding has the remedies to show. */
 export function byProblem(findings: readonly Finding[]): [Finding, ...Finding[]][] {
-  return [
-    ...groupBy(rootFindings(findings), ({ kind, cure, message }) => `${kind} ${cure ?? message}`).values(),
-  ];
+  const groups = groupBy(rootFindings(findings), ({ kind, cure, message }) => `${kind} ${cure ?? message}`);
+  const given: Remedy[] = [];
+  return [...groups.values()].map(([first, ...others]) => {
+    const remedies = first.remedies?.flatMap((remedy) => {
+      const shown = unlessGiven(remedy, given);
+      given.push(...shown);
+      return shown;
+    });
+    return [{ ...first, ...(remedies && { remedies }) }, ...others];
+  });
+}
+
+/** One command often solves several problems. One that discards data always stands beside its loss. */
+function unlessGiven(remedy: Remedy, given: readonly Remedy[]): Remedy[] {
+  const { command, ...rest } = remedy;
+  if (command === undefined || remedy.discards !== undefined) return [remedy];
+  if (remedy.action === 'list')
+    return given.some((one) => one.command === command && one.text === remedy.text) ? [] : [remedy];
+  const isRepeated = given.findLast((one) => one.command !== undefined)?.command === command;
+  return [isRepeated ? { ...rest, text: `${remedy.text} (same command as above)` } : remedy];
 }
 
 /** A sentence for each remedy, with its command between backquotes. */

@@ -4,9 +4,10 @@
  */
 
 import type { Finding, FindingKind } from '../../cluster/finding.ts';
+import { listNodes } from '../../cluster/finding.ts';
 import { describeRemedy } from '../../cluster/remedy.ts';
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
-import { inOrder, nameOfNode, namesOf, slotHolders, type Topology } from '../../cluster/topology.ts';
+import { inOrder, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -39,7 +40,7 @@ function coverageLine(topology: Topology, hasUncovered: boolean): string {
   const unasked = slotHolders(topology).filter(({ view }) => view === undefined);
   return unasked.length === 0
     ? `[OK] All ${SLOT_COUNT} slots covered.`
-    : `[WARNING] Every slot has a master, but ${namesOf(unasked)} could not be asked.`;
+    : `[WARNING] Every slot has a master, but ${listNodes(unasked)} could not be asked.`;
 }
 
 /** The remedies of errors and warnings, in the order in which to act. Each command has a line of its own. */

@@ -31,6 +31,10 @@ function nodeData(node: ClusterNode, topology: Topology): Record<string, unknown
     serving: node.view === undefined ? null : node.view.state === 'ok',
     masterLinkUp: node.view?.masterLinkUp ?? null,
     version: node.view?.version ?? null,
+    ...(node.view?.memory && {
+      memoryBytes: node.view.memory.usedBytes,
+      maxMemoryBytes: node.view.memory.maxBytes,
+    }),
   };
 }
 

@@ -1,6 +1,7 @@
 /** Prints --json: collects the events into one document. docs/output.md lists its fields. */
 
 import { describeImpact } from '../../cluster/impact.ts';
+import { outlookOf } from '../../cluster/outlook.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
 import type { Account, Preflight } from '../../plan/reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -61,7 +62,12 @@ function fieldsOf(event: TribEvent): object {
       return clusterData(event.topology);
     case 'checked': {
       const { topology, findings } = event;
-      return { impact: describeImpact(topology, findings), ...clusterData(topology), findings };
+      return {
+        impact: describeImpact(topology, findings),
+        outlook: outlookOf(topology, findings),
+        ...clusterData(topology),
+        findings,
+      };
     }
     case 'group-surveyed':
       return groupData(event.group);

@@ -2,6 +2,7 @@
 
 import type { Finding } from '../../cluster/finding.ts';
 import { describeImpact } from '../../cluster/impact.ts';
+import { outlookOf } from '../../cluster/outlook.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
 import { describeStep, type Plan, type Step } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -130,6 +131,8 @@ export class PipeView implements View {
     if (this.#output.findings === 'result') {
       const impact = describeImpact(topology, findings);
       if (impact !== undefined) this.#print(impact);
+      const outlook = outlookOf(topology, findings);
+      if (outlook !== undefined) this.#print(outlook.message);
       this.#print(...clusterInfoLines(topology));
     }
     this.#findings = findings;

@@ -5,10 +5,11 @@
 
 import { remedyLines } from '../../cli/views/check-lines.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
+import { listRanges } from '../../cluster/finding.ts';
 import { ownersIn, type SlotReport } from '../../cluster/slot-report.ts';
 import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
-import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
+import { rangesOf } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 
 const maxLines = 50;
@@ -54,7 +55,7 @@ function reportLine(group: Group): string {
     return `${formatAddress(node)} ${words.join(', ')}`;
   });
   const owned = masters.some(({ owns }) => owns) ? [] : [`no master that answers owns ${them}`];
-  const ranges = formatRanges(rangesOf(group.map(({ slot }) => slot)), ',');
+  const ranges = listRanges(rangesOf(group.map(({ slot }) => slot)));
   return `${group.length === 1 ? 'Slot' : 'Slots'} ${ranges}: ${[...owned, ...parts].join('; ')}.`;
 }
 

@@ -88,7 +88,7 @@ function withStrays(found: readonly Finding[], topology: Topology, facts: SlotFa
 /** Surveys a cluster, or a group of Sentinels, without checking it. */
 export function surveyCluster(options: SurveyClusterOptions): AsyncGenerator<TribEvent, void> {
   return withContext(withoutWaiting(options), async function* ({ pool, elapsedMs }) {
-    const topology = await unlessSentinel(survey(pool, options.seeds, { migrations: true }));
+    const topology = await unlessSentinel(survey(pool, options.seeds, { migrations: true, memory: true }));
     yield topology === undefined
       ? { type: 'group-surveyed', group: await surveyGroup(pool, options.seeds) }
       : { type: 'surveyed', topology };

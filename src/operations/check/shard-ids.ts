@@ -2,10 +2,10 @@
 
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
-import { type Finding, finding } from '../../cluster/finding.ts';
+import { type Finding, finding, listNodes } from '../../cluster/finding.ts';
 import { describeRemedies, type Remedy, seedsOf } from '../../cluster/remedy.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
-import { type ClusterNode, nameOfNode, namesOf, type Topology } from '../../cluster/topology.ts';
+import { type ClusterNode, nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { commandLine } from '../../core/advice.ts';
 import { groupBy, minBy } from '../../core/collections.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
@@ -54,7 +54,7 @@ function describe(masters: readonly ClusterNode[], topology: Topology): Finding 
       command: commandLine`trib rebalance ${seed} --use-empty-masters`,
     },
   ];
-  const message = `The masters ${namesOf(masters)} have the same shard ID, so clients that use CLUSTER SHARDS do not find all slots.`;
+  const message = `The masters ${listNodes(masters)} have the same shard ID, so clients that use CLUSTER SHARDS do not find all slots.`;
   return {
     ...finding('shared-shard-id', 'warning', message, masters),
     remedies,

@@ -70,8 +70,8 @@ describe.each([80, 120])('a session of %i columns', needs('redis-server'), (colu
     await keeps(await terminal.ended(), '02-create');
     await terminal.run(`trib wait ${live.seed} --for ok,converged,replicas`);
     await keeps(await terminal.run(`trib check ${live.seed}`), '03-check');
-    await keeps(await terminal.run(`trib nodes ${live.seed}`), '04-nodes');
-    await keeps(await terminal.run(`trib info ${live.seed}`), '05-info');
+    await keeps(withoutMeasurements(await terminal.run(`trib nodes ${live.seed}`)), '04-nodes');
+    await keeps(withoutMeasurements(await terminal.run(`trib info ${live.seed}`)), '05-info');
   });
 
   it('moves slots, stops after Ctrl-C and resumes', async () => {

@@ -178,7 +178,7 @@ it('resume does not wait for a dead node that has been removed since', async () 
 it('check advises resume for the open slots of a move that was killed', async () => {
   const { move, run } = await start();
   await move([], 2, async (child) => child.kill('SIGKILL'));
-  expect((await run('check')).text).toMatch(/Finish the move.\s+trib resume/);
+  expect((await run('check')).text).toMatch(/Finish the move, and check its keys.\s+trib resume/);
 });
 
 it('fix leaves the other slots of a killed move to resume', async () => {

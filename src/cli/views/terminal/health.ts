@@ -1,23 +1,30 @@
-/** Result of a check on a terminal: problems first, then a summary of the cluster. */
+/** Result of a check on a terminal: whether the cluster heals by itself, its problems, and a summary. */
 
 import { totalKeys } from '../../../cluster/copies.ts';
 import type { Finding } from '../../../cluster/finding.ts';
+import { hasErrors } from '../../../cluster/health.ts';
 import { countServedSlots, describeImpact } from '../../../cluster/impact.ts';
+import { outlookOf } from '../../../cluster/outlook.ts';
 import { mastersOf, type Topology } from '../../../cluster/topology.ts';
 import { counted } from '../../../core/counted.ts';
 import { SLOT_COUNT } from '../../../protocol/slots/key-slot.ts';
 import type { Session } from '../../session.ts';
 import { markColours, marked } from '../marks.ts';
 import { type Checked, type Problem, problemLines, problemsOf } from './problems.ts';
+import { paragraph } from './text.ts';
 
 export function checkLines(checked: Checked, session: Session): string[] {
   const { topology, findings, moves } = checked;
   const problems = problemsOf(checked);
   const impact = describeImpact(topology, findings);
-  const lines = [
-    ...(impact === undefined ? [] : [session.paint('bold', impact), '']),
-    ...spaced(problems, session),
-  ];
+  const outlook =
+    impact !== undefined || hasErrors(problems)
+      ? outlookOf(topology, findings, moves.length === 0)
+      : undefined;
+  const head = [outlook?.message, impact].flatMap((text) =>
+    text === undefined ? [] : paragraph(text, session, { colour: 'bold' }),
+  );
+  const lines = [...head, ...(head.length === 0 ? [] : ['']), ...spaced(problems, session)];
   if (findings.some(({ kind }) => kind === 'not-in-cluster')) return lines;
   const healthy = `The cluster is healthy${moves.length > 0 ? '; slots are moving' : ''}`;
   return [...lines, verdict(problems, healthy, session), session.paint('dim', `  ${summary(topology)}`)];

@@ -9,12 +9,13 @@ import {
   type Topology,
 } from '../../../cluster/topology.ts';
 import { shortVersion } from '../../../cluster/versions.ts';
+import { byteCount } from '../../../core/byte-count.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
 import { nameOfServer } from '../../../protocol/text/server-replies.ts';
 import type { Session } from '../../session.ts';
 import type { Colour } from '../../style.ts';
 import { byMaster, stateOf } from '../node-table.ts';
-import { columns } from './columns.ts';
+import { type Column, columns } from './columns.ts';
 import { summary } from './health.ts';
 import { notice, shortRanges } from './text.ts';
 
@@ -33,14 +34,16 @@ export function nodeLines(
         head: 'node',
         cells: cells((node) => `${isReplica(node) ? `${session.signs.branch} ` : ''}${nameOfNode(node)}`),
       },
-      { head: 'id', cells: cells(({ id }) => id.slice(0, 8)), colour: 'dim', ...(pidOf && { spare: 4 }) },
-      { head: 'role', cells: cells(({ role }) => role) },
+      { head: 'id', cells: cells(({ id }) => id.slice(0, 8)), colour: 'dim', spare: pidOf ? 4 : 0 },
+      // The branch before a replica shows its role too.
+      { head: 'role', cells: cells(({ role }) => role), ...(!pidOf && { spare: 5 }) },
       {
         head: 'slots',
         cells: cells((node) => (isReplica(node) ? '' : String(node.slotCount))),
         align: 'right',
       },
       { head: 'keys', cells: cells(({ view }) => String(view?.keyCount ?? '')), align: 'right' },
+      ...memoryColumns(nodes),
       { head: 'state', cells: cells(stateOf), colour: stateColour },
       { head: 'pid', cells: cells(({ address }) => pidOf?.(formatAddress(address)) ?? ''), align: 'right' },
       { head: 'ranges', cells: cells(({ slots }) => shortRanges(slots, 2).replace(', ', ',')), spare: 3 },
@@ -49,7 +52,12 @@ export function nodeLines(
         cells: cells(({ view }) => (versionsIn(topology).length > 1 ? (shortVersion(view) ?? '') : '')),
         spare: 1,
       },
-      { head: 'epoch', cells: cells(({ configEpoch }) => String(configEpoch)), align: 'right', spare: 2 },
+      {
+        head: 'epoch',
+        cells: cells(({ configEpoch }) => String(configEpoch)),
+        align: 'right',
+        spare: pidOf ? 2 : 4,
+      },
     ],
     session,
     0,
@@ -88,12 +96,22 @@ export function infoLines(topology: Topology, session: Session): string[] {
           cells: masters.map(({ id }) => String(replicasOf(topology, id).length)),
           align: 'right',
         },
+        ...memoryColumns(masters),
       ],
       session,
       0,
     ),
     '',
     session.paint('dim', summary(topology)),
+  ];
+}
+
+function memoryColumns(nodes: readonly ClusterNode[]): Column[] {
+  const memories = nodes.map(({ role, view }) => (role === 'master' ? view?.memory : undefined));
+  const limit = (bytes: number): string => (bytes === 0 ? 'none' : byteCount(bytes));
+  return [
+    { head: 'memory', cells: memories.map((one) => (one ? byteCount(one.usedBytes) : '')), align: 'right' },
+    { head: 'limit', cells: memories.map((one) => (one ? limit(one.maxBytes) : '')), align: 'right' },
   ];
 }
 

@@ -17,6 +17,7 @@ import type { RunningJob } from '../../../context/jobs/messages.ts';
 import type { MovingSlots } from '../../../context/jobs/moving-slots.ts';
 import { counted } from '../../../core/counted.ts';
 import { type Severity, severities } from '../../../core/severity.ts';
+import { shortList } from '../../../core/short-list.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress, sameAddress } from '../../../protocol/text/addresses.ts';
 import { adviceOf, byProblem } from '../advice.ts';
@@ -51,13 +52,14 @@ export function problemsOf(checked: Checked): Problem[] {
         nodes.every((id) => [source, target].some((end) => isAt(nodeById(topology, id), end))),
       ),
     disagreement: () => moving.size > 0,
+    'open-slots': (finding) => openIn([finding], open).length === 0,
   };
   const shown = findings.filter((finding) => isOfMoves[finding.kind]?.(finding) !== true);
   const problems = [
     ...movingProblems(moves),
     ...byProblem(shown).flatMap((group) =>
       group[0].kind === 'open-slots'
-        ? openProblems(open, checked, adviceOf(group[0]))
+        ? openProblem(openIn(group, open), checked, adviceOf(group[0]))
         : problemOf(group, topology),
     ),
   ];
@@ -96,7 +98,10 @@ function headlineOf({ kind, message, nodes, slots }: Finding, topology: Topology
     case 'disagreement':
       return `The nodes disagree about ${slotsInWords(slots)}.`;
     case 'multiple-owners':
-      return `${slotsInWords(slots)} ${countSlots(slots) === 1 ? 'is' : 'are'} claimed by ${nodes.map((id) => nameOfId(topology, id)).join(' and ')}.`;
+      return `${slotsInWords(slots)} ${countSlots(slots) === 1 ? 'is' : 'are'} claimed by ${shortList(
+        nodes.map((id) => nameOfId(topology, id)),
+        ' and ',
+      )}.`;
     default:
       return message;
   }
@@ -107,15 +112,22 @@ function slotsInWords(slots: readonly SlotRange[]): string {
   return `${counted(countSlots(slots), 'slot')} (${shortRanges(slots)})`;
 }
 
-function openProblems(
+function openIn(findings: readonly Finding[], open: readonly OpenSlots[]): OpenSlots[] {
+  const found = SlotSet.fromRanges(findings.flatMap(({ slots }) => slots));
+  return open.filter(({ slots }) => slots.some((slot) => found.has(slot)));
+}
+
+const maxMovesShown = 3;
+
+function openProblem(
   open: readonly OpenSlots[],
   { topology, reports }: Checked,
   remedies: readonly string[],
-): Problem[] {
+): Problem {
   const keysIn = new Map(
     reports.flatMap(({ slot, masters }) => masters.map(({ id, keys }) => [`${slot} ${id}`, keys] as const)),
   );
-  return open.map(({ sourceId, targetId, slots, ends }) => {
+  const lines = open.slice(0, maxMovesShown).map(({ sourceId, targetId, slots, ends }) => {
     const [source, target] = [sourceId, targetId].map((id) => nameOfId(topology, id));
     const keys = slots.reduce((sum, slot) => sum + (keysIn.get(`${slot} ${sourceId}`) ?? 0), 0);
     const end = ends === 'source' ? source : target;
@@ -125,14 +137,11 @@ function openProblems(
           ? ''
           : ` ${counted(keys, 'key')} left to move.`
         : ` Only ${end} has ${slots.length === 1 ? 'it' : 'them'} open.`;
-    return {
-      severity: 'error',
-      lines: [
-        `The move of ${slotsInWords(rangesOf(slots))} from ${source} to ${target} is not finished.${detail}`,
-      ],
-      remedies,
-    };
+    return `The move of ${slotsInWords(rangesOf(slots))} from ${source} to ${target} is not finished.${detail}`;
   });
+  const more = open.slice(maxMovesShown).flatMap(({ slots }) => slots);
+  if (more.length > 0) lines.push(`Also open: ${slotsInWords(new SlotSet(more).ranges())}.`);
+  return { severity: 'error', lines, remedies };
 }
 
 /** One line for each trib job, and one for the moves of other tools. */
@@ -144,7 +153,7 @@ function movingProblems(moves: readonly MovingSlots[]): Problem[] {
     ...[...jobs.values()].map(jobLine),
     ...(others.length === 0
       ? []
-      : [`Moving ${slotsInWords(others.flatMap(({ slots }) => slots))} from ${ends.join(', ')}`]),
+      : [`Moving ${slotsInWords(others.flatMap(({ slots }) => slots))} from ${shortList(ends)}`]),
   ].map((line): Problem => ({ severity: 'note', lines: [line] }));
 }
 
