@@ -11,6 +11,7 @@ import { unlessSystemError } from '../core/expected-errors.ts';
 import { folderOfTrib } from '../core/home-folders.ts';
 import { makeFolder } from '../core/make-folder.ts';
 import { shellLine, wordsOfLine } from '../core/shell-words.ts';
+import { shortList } from '../core/short-list.ts';
 import { parseRanges } from '../plan/slot-ranges.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { plainMessage } from './advised-access.ts';
@@ -69,14 +70,9 @@ function withRangeFile(command: string): string {
 }
 
 function keysInOneLine(names: readonly string[], unnamed: number, width: number): string {
-  const lineOf = (count: number): string => {
-    const more = names.length - count + unnamed;
-    return `${names.slice(0, count).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
-  };
-  for (let count = Math.min(names.length, width); count > 0; count--)
-    if (lineOf(count).length <= width) return lineOf(count);
-  const rest = `...${lineOf(1).slice(names[0]?.length)}`;
-  return lineOf(1).slice(0, width - rest.length) + rest;
+  const room = width - ' and 10000 more'.length;
+  const cut = names.map((name) => (name.length > room ? `${name.slice(0, room - 3)}...` : name));
+  return shortList(cut, ', ', { maxLength: width, unnamed });
 }
 
 /** Returns the line that names the file; undefined if it cannot be written. */

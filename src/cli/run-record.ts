@@ -231,7 +231,7 @@ export class RunRecord {
     const lines = [own, this.#began ? this.#afterStop(error) : this.#afterRefusal(error)].flat();
     const { progress } = this.state;
     const hasStep = lines.some((line) => !progress.includes(line) && line !== nothingChanged);
-    const seeds = this.#seeds(error.code === 'connect' ? error.message : '');
+    const seeds = this.#seeds(this.#began ? error.message : '');
     if (!hasStep && this.#began) lines.push(seeCluster(seeds));
     // The node that the operator has named may be the one that has failed.
     const usual = this.#plan && [commandLine`trib check`, commandLine`trib check ${seedsOf(this.#plan)}`];

@@ -9,7 +9,7 @@ import { cause, holdings, reportCopy } from './cause.ts';
 import { keysLost, keysOf } from './copies.ts';
 import { describeAge, writesMissed } from './copy-age.ts';
 import type { ComingElection } from './election.ts';
-import { awaitsElection, comingElection } from './election.ts';
+import { awaitsElection, comingElection, hasSettings, predictElection } from './election.ts';
 import type { Finding, FindingKind } from './finding.ts';
 import { listRanges } from './finding.ts';
 import {
@@ -205,7 +205,22 @@ function promotionRemedies(
       ? takeover(topology, heir, text)
       : fixRemedy(topology, recovery, text);
   if (stateOf(topology, master) !== 'down') return [promotion];
-  return [...movedRemedies(topology), promotion, ...returnRemedies(topology, master, heir)];
+  // Only `trib check` reads the settings that decide it.
+  const mayBeElected =
+    !hasSettings(topology) &&
+    recovery.outages.some(
+      (outage) => outage.master === master && predictElection(topology, outage, master).comes === 'yes',
+    );
+  const promotions = mayBeElected
+    ? [
+        inspect(
+          'A replica may be elected within seconds. See whether and when',
+          commandLine`trib check ${seedsOf(topology)}`,
+        ),
+        alternative({ ...promotion, text: `Only if none will be, ${promotion.text.replace(/^P/, 'p')}` }),
+      ]
+    : [promotion];
+  return [...movedRemedies(topology), ...promotions, ...returnRemedies(topology, master, heir)];
 }
 
 function electionRemedy(topology: Topology, recovery: Recovery, { inSeconds }: ComingElection): Remedy {

@@ -161,6 +161,8 @@ export type TribEvent =
       readonly message: string;
       /** Set if keys that clients have deleted can be back in these slots. */
       readonly revivedSlots?: readonly SlotRange[];
+      /** Set if a master of the plan has restarted without a loss that trib could find. */
+      readonly restarted?: Address;
       /** Set if a master of the plan has been replaced. */
       readonly failover?: { readonly former: Address; readonly master: Address };
     }

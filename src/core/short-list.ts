@@ -1,15 +1,19 @@
 /** Shortens a list to one line. */
 
 /** A line of 80 columns, after an indent. */
-const maxLength = 76;
+const lineLength = 76;
 
-/** "a, b and 12 more". The first item is always there. */
-export function shortList(items: readonly string[], separator = ', '): string {
+/** "a, b and 12 more". The first item is always there. `unnamed`: the number of further items. */
+export function shortList(
+  items: readonly string[],
+  separator = ', ',
+  { maxLength = lineLength, unnamed = 0 } = {},
+): string {
   const whole = items.join(separator);
-  if (whole.length <= maxLength || items.length === 1) return whole;
+  if (unnamed === 0 && (whole.length <= maxLength || items.length === 1)) return whole;
   const first = (count: number): string =>
-    `${items.slice(0, count).join(separator)} and ${items.length - count} more`;
+    `${items.slice(0, count).join(separator)} and ${items.length - count + unnamed} more`;
   let count = 1;
-  while (first(count + 1).length <= maxLength) count++;
+  while (count < items.length && first(count + 1).length <= maxLength) count++;
   return first(count);
 }

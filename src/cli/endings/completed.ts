@@ -13,11 +13,7 @@ export interface Words {
 
 /** `seeds`: for advised commands. */
 export function wordsOfSuccess({ failovers, account, troubled }: Observed, seeds: string): Words {
-  const waited =
-    failovers.size === 0 && troubled.size > 0
-      ? `${[...troubled].join(' and ')} did not answer for a while.`
-      : [];
-  const message = [...failovers, waited, account?.doubt ?? []].flat().join('\n');
+  const message = [...failovers, account?.doubt ?? []].flat().join('\n');
   const lost = SlotSet.fromRanges(account?.earlierFailures?.flatMap(({ slots }) => slots) ?? []);
   if (lost.size > 0) {
     const restore = advice`trib restore FILE ${seeds} --range ${formatRanges(lost.ranges(), ',')}`;

@@ -15,7 +15,7 @@ import { describeData } from './data.ts';
 export class Observed {
   /** "A failed over to B." */
   readonly failovers = new Set<string>();
-  /** The nodes for which the run had to wait, or that were replaced. */
+  /** The masters that have failed or restarted. */
   readonly troubled = new Set<string>();
   readonly keyNames = new Set<string>();
   /** Of the last check, and the warnings after it. */
@@ -26,6 +26,7 @@ export class Observed {
   readonly #steps: { readonly index: number; readonly step: Step; isFinished: boolean }[] = [];
   readonly #revivedSlots = new SlotSet();
   #deletedKeys = 0;
+  #hasWaited = false;
 
   saw(event: TribEvent): void {
     for (const name of keyNamesIn(event)) this.keyNames.add(name);
@@ -40,7 +41,7 @@ export class Observed {
         for (const step of this.#steps) step.isFinished ||= step.index === event.index;
         break;
       case 'retrying':
-        this.troubled.add(formatAddress(event.node));
+        this.#hasWaited = true;
         break;
       case 'replied':
         if (!event.ok) this.refusals++;
@@ -64,7 +65,11 @@ export class Observed {
     if (this.#revivedSlots.size > 0) return true;
     if (account === undefined) return false;
     const evicted = account.evicted + (account.evictedOnSource ?? 0);
-    return this.troubled.size + evicted > 0 || (account.failures ?? account.earlierFailures) !== undefined;
+    return (
+      this.#hasWaited ||
+      this.troubled.size + evicted > 0 ||
+      (account.failures ?? account.earlierFailures) !== undefined
+    );
   }
 
   describeData(plan: Plan | undefined, earlierMove: DataFacts['earlierMove']): string {
@@ -79,9 +84,10 @@ export class Observed {
     });
   }
 
-  #noted({ severity, message, revivedSlots = [], failover }: EventOf<'note'>): void {
+  #noted({ severity, message, revivedSlots = [], failover, restarted }: EventOf<'note'>): void {
     if (severity === 'warning') this.warnings.push(message);
     this.#revivedSlots.addAll(SlotSet.fromRanges(revivedSlots));
+    if (restarted !== undefined) this.troubled.add(formatAddress(restarted));
     if (failover === undefined) return;
     const former = formatAddress(failover.former);
     this.troubled.add(former);

@@ -21,7 +21,7 @@ import type { LeftEvidence } from '../journal/folder.ts';
 import { blockedByUnfinished } from '../journal/open.ts';
 import type { Holding } from '../journal/records.ts';
 import { type Unsaved, UnsavedFolder } from '../journal/unsaved.ts';
-import { copyFilesOfSources, describeBareRestart } from '../verdict/words.ts';
+import { copyFilesOfSources, restartNote } from '../verdict/words.ts';
 import { recordVerdicts } from './review.ts';
 
 /** Clients are unlikely to delete half of so many keys, unless they delete most of all keys. */
@@ -132,7 +132,7 @@ export class UnsavedMasters {
   ): Generator<TribEvent, void> {
     const isSame = master.id === holding.id;
     if (!isEvident && missing === 0) {
-      if (isSame) yield note(describeBareRestart(holding));
+      if (isSame) yield restartNote(holding);
       return;
     }
     const masters = giverIds

@@ -1,6 +1,7 @@
 /** Words a verdict: how many keys, in which slots, after which event, and where a copy may still be. Pure. */
 
 import { redisCli } from '../../cluster/remedy.ts';
+import type { TribEvent } from '../../context/events.ts';
 import { advice, inMessage } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
@@ -182,8 +183,9 @@ function restoreAdvice(master: NodeRef, slots: readonly SlotRange[], isLost: boo
 }
 
 /** No server shows whether it has saved before it stopped, and a count misses writes that came after it. */
-export function describeBareRestart(master: NodeRef): string {
-  return `${nameOfRef(master)} has restarted meanwhile. Unless it was shut down cleanly, the latest writes of its clients may be lost. trib cannot check those.`;
+export function restartNote(master: NodeRef): TribEvent {
+  const message = `${nameOfRef(master)} has restarted meanwhile. Unless it was shut down cleanly, the latest writes of its clients may be lost. trib cannot check those.`;
+  return { type: 'note', severity: 'note', message, restarted: master.address };
 }
 
 /** `isJournaled`: false for a move of empty slots, which has no journal. */
