@@ -21,6 +21,8 @@ import type {
   SyncResult,
   Verification,
 } from '../plan/reports.ts';
+import type { NodeRef } from '../plan/steps/step-kind.ts';
+import { nameOfRef } from '../plan/steps/step-kind.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
@@ -369,4 +371,10 @@ export function unchanged(operation: Finished['operation'], state: string, tookM
     note(`${state} Nothing was changed.`),
     { ...finishedWithoutMoves(operation, true, tookMs), unchanged: true },
   ];
+}
+
+/** No server shows whether it has saved before it stopped, and a count misses writes that came after it. */
+export function restartNote(master: NodeRef): TribEvent {
+  const message = `${nameOfRef(master)} has restarted meanwhile. Unless it was shut down cleanly, the latest writes of its clients may be lost. trib cannot check those.`;
+  return { type: 'note', severity: 'note', message, restarted: master.address };
 }

@@ -3,7 +3,7 @@
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
-import { type TribEvent, warning } from '../../context/events.ts';
+import { restartNote, type TribEvent, warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { filterAsync, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
@@ -11,7 +11,7 @@ import type { Evidence } from '../../move/journal/evidence.ts';
 import type { Damage } from '../../move/journal/records.ts';
 import { assess } from '../../move/verdict/assess.ts';
 import { restartOfUnsaved } from '../../move/verdict/observe-master.ts';
-import { inWords, restartNote } from '../../move/verdict/words.ts';
+import { inWords } from '../../move/verdict/words.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { distinctNodes, idsOf, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';

@@ -6,7 +6,7 @@
 import type { ClientPool } from '../../client/pool.ts';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { note, type TribEvent, warning } from '../../context/events.ts';
+import { note, restartNote, type TribEvent, warning } from '../../context/events.ts';
 import { sumOf } from '../../core/collections.ts';
 import { emptiedShards } from '../../plan/hold-followers.ts';
 import { type Plan, skipsSave } from '../../plan/plan.ts';
@@ -21,7 +21,7 @@ import type { LeftEvidence } from '../journal/folder.ts';
 import { blockedByUnfinished } from '../journal/open.ts';
 import type { Holding } from '../journal/records.ts';
 import { type Unsaved, UnsavedFolder } from '../journal/unsaved.ts';
-import { copyFilesOfSources, restartNote } from '../verdict/words.ts';
+import { copyFilesOfSources } from '../verdict/words.ts';
 import { recordVerdicts } from './review.ts';
 
 /** Clients are unlikely to delete half of so many keys, unless they delete most of all keys. */

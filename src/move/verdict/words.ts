@@ -1,7 +1,6 @@
 /** Words a verdict: how many keys, in which slots, after which event, and where a copy may still be. Pure. */
 
 import { redisCli } from '../../cluster/remedy.ts';
-import type { TribEvent } from '../../context/events.ts';
 import { advice, inMessage } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
@@ -180,12 +179,6 @@ function whereToLook(
 /** `isLost` is false for a master without any data, too: it may have been flushed before it stopped. */
 function restoreAdvice(master: NodeRef, slots: readonly SlotRange[], isLost: boolean): string {
   return `${isLost ? 'Restore' : 'Only if your application misses keys, restore'} these slots from such a FILE. This overwrites nothing, but can bring deleted keys back: ${advice`trib restore FILE ${nameOfRef(master)} --range ${formatRanges(slots, ',')}`}`;
-}
-
-/** No server shows whether it has saved before it stopped, and a count misses writes that came after it. */
-export function restartNote(master: NodeRef): TribEvent {
-  const message = `${nameOfRef(master)} has restarted meanwhile. Unless it was shut down cleanly, the latest writes of its clients may be lost. trib cannot check those.`;
-  return { type: 'note', severity: 'note', message, restarted: master.address };
 }
 
 /** `isJournaled`: false for a move of empty slots, which has no journal. */
