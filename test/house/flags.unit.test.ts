@@ -88,6 +88,7 @@ const values: Readonly<Record<string, string>> = {
   engine: 'valkey-server',
   weight: 'a:1=2',
   SLOTS: '7',
+  'range-file': join(dir, 'slots'),
   URL: 'socks5://a:1080',
   FILE: `${pem}`,
   DIR: dir,
@@ -126,6 +127,7 @@ async function* askingOperation(options: Record<string, unknown>): AsyncGenerato
 
 beforeAll(async () => {
   writeFileSync(`${pem}`, 'pem');
+  writeFileSync(join(dir, 'slots'), '7');
   writeFileSync(`${planFile}`, serialisePlan(plan));
   writeFileSync(`${layoutFile}`, 'nodes:\n  - address: a:1\n  - address: a:2\n  - address: a:3\n');
   for (const file of readdirSync(join(src, 'operations'), { recursive: true, encoding: 'utf8' })) {

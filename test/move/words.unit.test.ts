@@ -6,7 +6,12 @@ import { KeyFates } from '../../src/move/verdict/key-fates.ts';
 import { inWords } from '../../src/move/verdict/words.ts';
 
 const node = (port: number) => ({ id: `id-${port}`, address: { host: '127.0.0.1', port } });
-const attempt = { source: node(7000), target: node(7001), targetReplicas: [] } as unknown as MoveAttempt;
+const attempt = {
+  source: node(7000),
+  target: node(7001),
+  sourceReplicas: [],
+  targetReplicas: [],
+} as unknown as MoveAttempt;
 
 const messagesOf = (verdict: KeyFates): string[] =>
   assess(new Evidence(), {

@@ -72,7 +72,11 @@ describe('of two replicas', () => {
     const topology = outage([worse, better]);
     expect(stepsOf(topology)[0]).toBe('promote N5 to replace its master N1 (takeover)');
     expect(lossOf(repair(topology), topology)).toEqual([]);
-    expect(advice(topology)).toEqual(['trib fix N2 --fix-with-unreachable-masters', 'start']);
+    expect(advice(topology)).toEqual([
+      'trib check N2',
+      'trib fix N2 --fix-with-unreachable-masters',
+      'start',
+    ]);
     expect(lossOf(planFailover(topology, { replicaId: idOf(4), way: 'force' }), topology)).toEqual(loss);
   });
 });
