@@ -84,7 +84,7 @@ const searches = {
     args: '[RUNS [SEED]]',
   },
   members: {
-    does: 'lets each machine of a shard fail in each way at each request of add-node, del-node, replace-node and apply',
+    does: 'lets each machine of a shard fail in each way at each request of add-node, del-node, replace-node, replicate and apply',
     args: '[EVERY [SEED [PATTERN]]], or CASE [logs|packets]',
   },
   promotions: {

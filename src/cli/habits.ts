@@ -24,6 +24,7 @@ const commandSynonyms = inverted({
   nodes: 'list ls ps',
   profile: 'profiles context',
   rebalance: 'balance',
+  replicate: 'replicaof slaveof',
   reshard: 'move move-slots',
   restart: 'upgrade',
   resume: 'continue',

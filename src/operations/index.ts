@@ -28,6 +28,7 @@ export const commands = {
   profile: async () => (await import('./profile/command.ts')).ProfileCommand,
   rebalance: async () => (await import('./rebalance/command.ts')).Rebalance,
   'replace-node': async () => (await import('./replace-node/command.ts')).ReplaceNode,
+  replicate: async () => (await import('./replicate/command.ts')).Replicate,
   reshard: async () => (await import('./reshard/command.ts')).Reshard,
   restart: async () => (await import('./restart/command.ts')).Restart,
   restore: async () => (await import('./restore/command.ts')).Restore,

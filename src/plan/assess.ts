@@ -40,7 +40,9 @@ export function whyStale(plan: Plan, topology: Topology): string[] {
     ...promotedLeavers(plan.steps, topology),
   ];
   if (plan.operation === 'create') return [...strangers(plan, topology), ...reasons];
-  return worksOnProblems.includes(plan.operation) ? reasons : [...reasons, ...problems(plan, topology)];
+  return worksOnProblems.includes(plan.operation)
+    ? reasons
+    : [...new Set([...reasons, ...problems(plan, topology)])];
 }
 
 /** A source without slots may have left the cluster, so no later step should wait for it. */

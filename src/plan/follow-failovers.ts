@@ -263,7 +263,7 @@ function afterPromotion(step: Replicate, situation: Situation): Replicate | unde
   // Without this step, another one would leave its shard with too few replicas. So it stays, and makes the plan stale.
   const all = stepsOf(plan.steps, 'replicate');
   const isAwaited = all.some((other) => substitutesOf(other, all).some((one) => one.node.id === node.id));
-  return isAwaited && plan.operation === 'topology' ? step : undefined;
+  return (isAwaited && plan.operation === 'topology') || plan.operation === 'replicate' ? step : undefined;
 }
 
 function losesAllSlots({ id }: NodeRef, { plan, topology, now }: Situation): boolean {

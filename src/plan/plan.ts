@@ -110,6 +110,7 @@ export const planOperations = [
   'del-node',
   'drain',
   'replace-node',
+  'replicate',
   'failover',
   'restart',
   'set-timeout',

@@ -7,6 +7,7 @@ import { ifSilent } from '../client/command.ts';
 import { isFailing, isSettled } from '../cluster/merge.ts';
 import { type Outcome, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { warning } from '../context/events.ts';
+import { Conflict } from '../context/jobs/conflict.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -42,6 +43,9 @@ export async function forget(step: Forget, context: MoveContext): Promise<Outcom
   if (leaving !== undefined) await redirectClients(leaving.node, context);
   let [sent, slowRounds] = [false, 0];
   const unreachable = new Set<NodeRef>();
+  const leavers = stepsOf(context.plan.steps, 'forget');
+  const deadIds = leavers.flatMap(({ id, onlyIfFailed }) => (onlyIfFailed ? id : []));
+  const leaves = ({ id }: NodeRef): boolean => leavers.some((other) => other.id === id);
   const remaining = new Map(step.nodes.map((node) => [node.id, node]));
   const giveUp = (reason: string) =>
     new TribError('timeout', `${step.name} is still known to some nodes: ${reason}.`, {
@@ -54,15 +58,20 @@ export async function forget(step: Forget, context: MoveContext): Promise<Outcom
     const areOld = context.clock.monotonicMs() - askedMs > freshMs && ++slowRounds <= maxSlowRounds;
     for (const { node } of answers.filter(({ lines }) => lines === undefined)) unreachable.add(node);
     // A node that joined after the plan was made would add the forgotten node again.
-    const more = nodesIn(answers).filter(({ id }) => id !== step.id && !remaining.has(id));
+    const more = nodesIn(answers).filter(
+      ({ id }) => id !== step.id && !remaining.has(id) && !deadIds.includes(id),
+    );
     for (const node of more) remaining.set(node.id, node);
-    const knowing = answers.filter(({ lines }) => lines?.some(({ id }) => id === step.id));
+    const knowing = answers
+      .filter(({ lines }) => lines?.some(({ id }) => id === step.id))
+      // A replica cannot forget its master. If it leaves too, its reset does that.
+      .filter(({ node, lines = [] }) => !(leaves(node) && ownLineOf(lines)?.masterId === step.id));
     const [example] = knowing;
     // The node may send MEET to nodes that have not connected to it for a node timeout, which adds it again.
     if (example === undefined)
       return more.length === 0 && !areOld ? handshakeWith(step.name, answers) : 'not all nodes were queried';
     const own = await askLeaving(step, answers, context);
-    refuseElected(step, knowing, own);
+    refuseNeeded(step, knowing, own);
     const obstacle =
       leftBehindIn(step, knowing, elapsedMs, context) ??
       outdatedNodeIn(step, knowing) ??
@@ -81,7 +90,7 @@ export async function forget(step: Forget, context: MoveContext): Promise<Outcom
     await Promise.all(knowing.map(({ node }) => sendForget(step, node, context)));
     return reason;
   });
-  for (const node of unreachable) {
+  for (const node of [...unreachable].filter((one) => !leaves(one))) {
     const message = `${nameOfRef(node)} is unreachable. When it returns, it may add ${step.name} to the cluster again; then run trib del-node again.`;
     context.emit(warning(message));
   }
@@ -114,8 +123,12 @@ async function askLeaving(
   return ask({ id: step.id, address: { host: seen.ip, port: seen.port }, busPort: seen.busPort }, context);
 }
 
-/** Throws a TribError if the node and all others agree that it has slots. */
-function refuseElected(step: Forget, knowing: readonly Answer[], own: Answer | undefined): void {
+/** Throws a TribError if the node and all others agree that it has slots, or if a dead one has returned. */
+function refuseNeeded(step: Forget, knowing: readonly Answer[], own: Answer | undefined): void {
+  if (step.onlyIfFailed && own?.lines !== undefined)
+    throw new Conflict(`${step.name} is running again, so it stays in the cluster.`, {
+      hint: `See ${advice`trib check`}.`,
+    });
   if (
     step.superseded !== true &&
     own !== undefined &&

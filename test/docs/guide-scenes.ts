@@ -21,7 +21,7 @@ const untilSuspected = (count: number): string =>
 const steps: Readonly<Record<string, Record<string, Step>>> = {
   'add-a-shard': { 'trib add-node 10.0.0.7:6379 10.0.0.1:6379 --copy-setup': { before: six } },
   'remove-a-shard': {
-    'trib del-node 10.0.0.1:6379 10.0.0.7:6379 --drain': {
+    'trib del-node 10.0.0.1:6379 10.0.0.7:6379 --drain --with-replicas': {
       before: [
         ...six,
         'trib add-node 10.0.0.7:6379 10.0.0.1:6379',
@@ -32,7 +32,10 @@ const steps: Readonly<Record<string, Record<string, Step>>> = {
   },
   'replace-a-machine': {
     'trib replace-node 10.0.0.1:6379 10.0.0.2:6379 10.0.0.7:6379 --copy-setup': { before: six },
-    'trib del-node 10.0.0.1:6379 10.0.0.6:6379': { kills: old.slice(5), afterKills: [untilSuspected(1)] },
+    'trib replace-node 10.0.0.1:6379 10.0.0.6:6379 10.0.0.8:6379 --copy-setup': {
+      kills: old.slice(5),
+      afterKills: [untilSuspected(1)],
+    },
   },
   upgrade: {
     'trib backup 10.0.0.1:6379 before-upgrade': { before: six },

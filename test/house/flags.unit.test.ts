@@ -70,6 +70,7 @@ const lines: Readonly<Record<string, readonly string[]>> = {
   profile: ['add prod a:1'],
   rebalance: ['a:1', 'a:1 --by cpu'],
   'replace-node': ['a:1 b:2 c:3'],
+  replicate: ['a:1 b:2 c:3'],
   reshard: ['a:1 --from all --to b:2 --slots 1', 'a:1 --to b:2 --range 1'],
   restart: ['a:1 --exec true', 'a:1 --dry-run'],
   restore: ['dir a:1'],
@@ -211,7 +212,9 @@ async function matters(command: Command.Class, line: string, name: string, flag:
     const without = [...companions, ...line.split(' ').filter(Boolean)];
     const at = without.indexOf(`--${name}`);
     const given = wordsFor(name, flag);
-    const withFlag = at < 0 ? [...given, ...without] : without.toSpliced(at, given.length, ...given);
+    // This flag takes the place of an argument.
+    const others = name === 'failed' ? without.slice(0, -1) : without;
+    const withFlag = at < 0 ? [...given, ...others] : without.toSpliced(at, given.length, ...given);
     const key = without.join(' ');
     if (!plainEffects.has(key)) plainEffects.set(key, await effectOf(command, without));
     const before = plainEffects.get(key);

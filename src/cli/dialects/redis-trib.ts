@@ -7,7 +7,16 @@
 const neverAsking = ['rebalance', 'add-node', 'del-node', 'set-timeout', 'import'];
 
 /** Flags that answer the question, or that redis-trib.rb does not have. */
-const answers = ['--yes', '-y', '--dry-run', '--simulate', '--help', '--drain'];
+const answers = [
+  '--yes',
+  '-y',
+  '--dry-run',
+  '--simulate',
+  '--help',
+  '--drain',
+  '--failed',
+  '--with-replicas',
+];
 
 /** `canAsk`: standard input is a terminal. */
 export function translateRedisTrib(words: readonly string[], canAsk: boolean): readonly string[] {

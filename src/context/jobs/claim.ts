@@ -43,7 +43,7 @@ interface Rival {
 /** These act on what they know of slots and roles. The others follow the cluster, and a sync has to outlast a broken network. */
 const leased: readonly PlanOperation[] = [
   ...(['reshard', 'rebalance', 'drain', 'fix'] as const),
-  ...(['add-node', 'del-node', 'replace-node', 'failover', 'topology'] as const),
+  ...(['add-node', 'del-node', 'replace-node', 'replicate', 'failover', 'topology'] as const),
 ];
 
 export class Claim {

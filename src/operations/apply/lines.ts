@@ -24,6 +24,7 @@ const outputs: Record<PlanOperation, () => Promise<{ output: Output }>> = {
   import: () => import('../import/lines.ts'),
   rebalance: () => import('../rebalance/lines.ts'),
   'replace-node': () => import('../replace-node/lines.ts'),
+  replicate: () => import('../replicate/lines.ts'),
   reshard: () => import('../reshard/lines.ts'),
   restart: () => import('../restart/lines.ts'),
   restore: () => import('../restore/lines.ts'),

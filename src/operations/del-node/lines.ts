@@ -2,7 +2,9 @@
 
 import type { Output } from '../../cli/views/output.ts';
 import { movedText } from '../../cli/views/plan-lines.ts';
+import { listNodes } from '../../cluster/finding.ts';
 import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { shortList } from '../../core/short-list.ts';
 import { describeStep, type Step } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { resetModeOf } from '../../plan/steps/reset.ts';
@@ -15,10 +17,13 @@ const otherSteps: readonly Step['kind'][] = ['move-slots', 'replicate', 'reset']
 export const output: Output = {
   pipe: {
     planned(plan, topology) {
-      const leaving = stepsOf(plan.steps, 'forget')[0];
+      const leaving = stepsOf(plan.steps, 'forget');
       const others = plan.steps.filter(({ kind }) => otherSteps.includes(kind));
       return [
-        `>>> Removing node ${leaving?.id} from cluster ${formatAddress(topology.seed)}`,
+        ...leaving.map(({ id }) => `>>> Removing node ${id} from cluster ${formatAddress(topology.seed)}`),
+        ...(leaving.length > 1 || leaving[0]?.onlyIfFailed ? leaving : []).map(
+          (step) => `    ${describeStep(step)}`,
+        ),
         ...others.map((step) => `    ${describeStep(step)}`),
         ...notesOf(plan.steps, topology).map((text) => `    ${text}`),
       ];
@@ -40,12 +45,15 @@ export const output: Output = {
   },
   terminal: {
     preview: ({ steps }, topology) => ({
-      heading: `Remove ${stepsOf(steps, 'forget')[0]?.name ?? 'a node'} from the cluster`,
+      heading: `Remove ${shortList(stepsOf(steps, 'forget').map(({ name }) => name)) || 'a node'} from the cluster`,
       steps: 'if-several',
       warnings: risksOf(steps, topology),
       notes: notesOf(steps, topology),
     }),
-    ending: (event) => `Removed the node${event.slots > 0 ? `, after moving ${movedText(event)}` : ''} in`,
+    ending(event, steps) {
+      const { length } = stepsOf(steps, 'forget');
+      return `Removed ${length > 1 ? `${length} nodes` : 'the node'}${event.slots > 0 ? `, after moving ${movedText(event)}` : ''} in`;
+    },
   },
 };
 
@@ -65,8 +73,15 @@ function notesOf(steps: readonly Step[], topology: Topology): string[] {
 
 /** What the operator should know before a node is removed. */
 function risksOf(steps: readonly Step[], topology: Topology): string[] {
-  const node = nodeById(topology, stepsOf(steps, 'forget')[0]?.id ?? '');
-  if (node === undefined || node.view !== undefined) return [];
+  const silent = stepsOf(steps, 'forget')
+    .flatMap(({ id }) => nodeById(topology, id) ?? [])
+    .filter(({ view }) => view === undefined);
+  const [node] = silent;
+  if (node === undefined) return [];
+  if (silent.length > 1)
+    return [
+      `${listNodes(silent)} do not answer, so they cannot be reset. Delete the nodes.conf and the data of each before you start it again, or clients may write to its old slots.`,
+    ];
   return [
     `${nameOfNode(node)} does not answer, so it cannot be reset. Delete its nodes.conf and its data before you start it again, or clients may write to its old slots.`,
   ];

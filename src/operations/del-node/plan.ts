@@ -14,7 +14,9 @@ import {
   hasAddress,
   homeAddressOf,
   mastersOf,
+  nameOfId,
   nameOfNode,
+  namesOf,
   nodeById,
   replicasOf,
   type Topology,
@@ -26,25 +28,29 @@ import { TribError } from '../../core/errors.ts';
 import { type MoveSlots, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { Room } from '../../plan/room.ts';
 import { type Replicate, replicateStep } from '../../plan/steps/replicate.ts';
+import { idsOf } from '../../plan/steps/step-kind.ts';
 import { type DrainRequest, movesOff } from '../drain/plan.ts';
 
 export interface DelNodeRequest extends DrainRequest {
   /** Move its slots to the other masters first. */
   readonly drain: boolean;
+  /** Remove its replicas too, instead of giving them other masters. */
+  readonly withReplicas?: boolean | undefined;
 }
 
 /** Throws a TribError ("unsafe") if slots or keys would be lost with the node. */
 export function planDelNode(
   topology: Topology,
-  { nodeId, drain, options }: DelNodeRequest,
+  { nodeId, drain, withReplicas, options }: DelNodeRequest,
   room?: Room,
 ): PlainPlan {
   const leaving = nodeById(topology, nodeId);
   if (leaving === undefined) throw new TribError('usage', `[ERR] No such node ID ${nodeId}`);
   refuseLoss(topology, leaving, drain);
-  const staying = othersThatAnswer(topology, leaving);
+  const followers = withReplicas ? replicasToRemove(topology, leaving) : [];
+  const staying = othersThatAnswer(topology, leaving, ...followers);
   const moves = drain ? movesOff(topology, leaving, room) : [];
-  const rehoming = rehomingSteps(topology, leaving, moves);
+  const rehoming = withReplicas ? [] : rehomingSteps(topology, leaving, moves);
   // A replica that cannot be kept from following the last slot then has its final master at once.
   const isLast = ({ target }: MoveSlots): boolean => target.id === rehoming[0]?.master.id;
   const steps: Step[] = [
@@ -54,16 +60,24 @@ export function planDelNode(
       ? []
       : [{ kind: 'wait-agreement', nodes: staying.map(refTo), roles: false } as const]),
     ...rehoming,
-    ...leavingSteps(topology, leaving),
+    ...leavingTogether(topology, [leaving, ...followers], []),
   ];
-  return plainPlan('del-node', seedBeside(topology, leaving), steps, options);
+  return plainPlan('del-node', seedBeside(topology, leaving, ...followers), steps, options);
+}
+
+function replicasToRemove(topology: Topology, master: ClusterNode): ClusterNode[] {
+  if (master.masterId === undefined) return replicasOf(topology, master.id);
+  throw new TribError(
+    'usage',
+    `--with-replicas needs a master, but ${nameOfNode(master)} is a replica of ${nameOfId(topology, master.masterId)}.`,
+  );
 }
 
 /** A node that stays in the cluster, as the seed for resuming the plan. */
-export function seedBeside(topology: Topology, leaving: ClusterNode): Topology['seed'] {
+export function seedBeside(topology: Topology, ...leaving: ClusterNode[]): Topology['seed'] {
   const [own] = topology.nodes;
-  if (own?.id !== leaving.id) return topology.seed;
-  const [other] = othersThatAnswer(topology, leaving);
+  if (leaving.every(({ id }) => id !== own?.id)) return topology.seed;
+  const [other] = othersThatAnswer(topology, ...leaving);
   return other === undefined ? topology.seed : refTo(other).address;
 }
 
@@ -83,12 +97,22 @@ export function leavingSteps(topology: Topology, leaving: ClusterNode, ...newcom
   return steps;
 }
 
-export function othersThatAnswer(topology: Topology, leaving: ClusterNode): ClusterNode[] {
-  const others = answeringNodes(topology).filter(({ id }) => id !== leaving.id);
+/** All nodes forget a leaving node before it is reset. */
+export function leavingTogether(
+  cluster: Topology,
+  leaving: readonly ClusterNode[],
+  newcomers: readonly ClusterNode[],
+): Step[] {
+  const steps = leaving.flatMap((node) => leavingSteps(cluster, node, ...newcomers));
+  return [...steps.filter(({ kind }) => kind === 'forget'), ...steps.filter(({ kind }) => kind === 'reset')];
+}
+
+export function othersThatAnswer(topology: Topology, ...leaving: ClusterNode[]): ClusterNode[] {
+  const others = answeringNodes(topology).filter(({ id }) => !idsOf(leaving).includes(id));
   if (others.length > 0) return others;
   throw new TribError(
     'unsafe',
-    `No other node of the cluster answers, so ${nameOfNode(leaving)} cannot be removed from it.`,
+    `No other node of the cluster answers, so ${namesOf(leaving)} cannot be removed from it.`,
   );
 }
 
@@ -96,7 +120,11 @@ export function othersThatAnswer(topology: Topology, leaving: ClusterNode): Clus
  * Gives each replica of the node another master. The leaving master is excluded: without its replicas it would be the
  * first choice.
  */
-function rehomingSteps(topology: Topology, leaving: ClusterNode, moves: readonly MoveSlots[]): Replicate[] {
+export function rehomingSteps(
+  topology: Topology,
+  leaving: ClusterNode,
+  moves: readonly MoveSlots[],
+): Replicate[] {
   const promised = new Map<string, number>();
   return replicasOf(topology, leaving.id)
     .filter(({ view }) => view !== undefined)

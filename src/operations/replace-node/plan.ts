@@ -2,19 +2,32 @@
  * Plans how a new, empty node replaces another, which leaves. To replace a master with slots, the new node becomes
  * its replica and is promoted. Pure.
  */
+
+import { isUp } from '../../cluster/node-state.ts';
+import { argumentFor, seedsOf } from '../../cluster/remedy.ts';
 import {
   answeringNodes,
   type ClusterNode,
   nameOfNode,
   nodeById,
   replicasOf,
+  slotHolders,
   type Topology,
 } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import { type NodeRef, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import { functionSteps, type Newcomer, refuseNewcomer } from '../add-node/plan.ts';
 import { leavingSteps, othersThatAnswer, refuseLoss, seedBeside } from '../del-node/plan.ts';
+
+/** The master that has taken over from a dead one. */
+export type Successor = ClusterNode | 'none' | 'unknown';
+
+/** After a failover, the others list the former master without slots and without live replicas. */
+export function mayBeReplaced(topology: Topology, { id, role, view, slotCount }: ClusterNode): boolean {
+  return role === 'master' && view === undefined && slotCount === 0 && !replicasOf(topology, id).some(isUp);
+}
 
 /**
  * `canPin`: trib may switch off the replica migration of the new node. Throws a TribError ("unsafe") if that node is not
@@ -25,12 +38,17 @@ export function planReplaceNode(
   newcomer: Newcomer,
   oldId: string,
   canPin = false,
+  successor: Successor = 'none',
 ): PlainPlan {
-  const old = nodeById(topology, oldId);
-  if (old === undefined) throw new TribError('usage', `[ERR] No such node ID ${oldId}`);
+  const named = nodeById(topology, oldId);
+  if (named === undefined) throw new TribError('usage', `[ERR] No such node ID ${oldId}`);
+  // That is the role in which it would return.
+  const old: ClusterNode =
+    typeof successor === 'string' ? named : { ...named, role: 'replica', masterId: successor.id };
   refuseNewMembers(topology, 'replacing a node', old.id);
   refuseLoss(topology, old, old.slotCount > 0);
   refuseNewcomer(topology, newcomer);
+  if (successor === 'unknown') throw unknownSuccessor(topology, old, newcomer.node);
   const members = answeringNodes(topology).map(refTo);
   const node = refTo(newcomer.node);
   const isOnly = topology.nodes.length === 1;
@@ -53,6 +71,23 @@ export function planReplaceNode(
     ...around(true),
   ];
   return plainPlan('replace-node', isOnly ? topology.seed : seedBeside(topology, old), steps);
+}
+
+function unknownSuccessor(topology: Topology, old: ClusterNode, node: ClusterNode): TribError {
+  const seeds = seedsOf(topology);
+  const countOf = ({ id }: ClusterNode): number => replicasOf(topology, id).filter(isUp).length;
+  const [neediest] = slotHolders(topology).toSorted((a, b) => countOf(a) - countOf(b));
+  const master = neediest === undefined ? [] : ['--master-id', nameOfNode(neediest)];
+  return new TribError(
+    'unsafe',
+    `${argumentFor(old)} is a dead master without slots, and the nodes do not show which master has replaced it.`,
+    {
+      hint: [
+        `Nothing was changed. Give the new node to the master with the fewest replicas: ${advice`trib add-node ${nameOfNode(node)} ${seeds} --replica ${master} --copy-setup`}`,
+        `Then remove the dead one: ${advice`trib del-node ${seeds} ${old.id}`}`,
+      ].join('\n'),
+    },
+  );
 }
 
 /** With the new node the shard has a spare replica, which the cluster gives to a master that has none. */

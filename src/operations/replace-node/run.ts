@@ -12,7 +12,8 @@ import type { Address } from '../../protocol/text/addresses.ts';
 import { pinnable } from '../../steps/replica-migration.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
 import { surveyNewcomer } from '../add-node/newcomer.ts';
-import { planReplaceNode } from './plan.ts';
+import { mayBeReplaced, planReplaceNode } from './plan.ts';
+import { askSuccessor } from './successor.ts';
 
 export interface ReplaceNodeOptions extends SeededOptions {
   readonly newNode: Address;
@@ -28,10 +29,12 @@ export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEve
   return withContext(options, async function* (context) {
     const topology = await surveySettled(context, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
-    const { id: oldId } = await nodeNamed(context.pool, topology, options.oldId(topology));
+    const old = await nodeNamed(context.pool, topology, options.oldId(topology));
+    const oldId = old.id;
+    const successor = mayBeReplaced(topology, old) ? await askSuccessor(context.pool, topology, old) : 'none';
     const newcomer = await surveyNewcomer(context.pool, options.newNode);
     const pinned = await pinnable([{ node: refTo(newcomer.node), emptiedId: oldId }], context.pool);
-    const plan = planReplaceNode(topology, newcomer, oldId, pinned.length > 0);
+    const plan = planReplaceNode(topology, newcomer, oldId, pinned.length > 0, successor);
     yield yield* runPlan(plan, topology, context);
   });
 }

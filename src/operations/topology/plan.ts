@@ -31,7 +31,7 @@ import { keepsShardId } from '../../plan/steps/release.ts';
 import { type Replicate, replicateStep } from '../../plan/steps/replicate.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { functionSteps, refuseNewcomer } from '../add-node/plan.ts';
-import { leavingSteps, refuseLoss } from '../del-node/plan.ts';
+import { leavingTogether, refuseLoss } from '../del-node/plan.ts';
 import { failoverStep } from '../failover/plan.ts';
 import { refuseUselessWeights } from '../rebalance/plan.ts';
 import { layoutThresholdPercent } from './plan-differences.ts';
@@ -219,16 +219,6 @@ function firstReplicas(
 function masterAfterFailovers(node: ClusterNode, { failovers }: Roster): string | undefined {
   const replaced = failovers.find(({ master }) => master.id === node.id || master.id === node.masterId);
   return replaced === undefined ? node.masterId : replaced.replica.id;
-}
-
-/** All nodes forget a leaving node before it is reset. */
-function leavingTogether(
-  cluster: Topology,
-  leaving: readonly ClusterNode[],
-  newcomers: readonly ClusterNode[],
-): Step[] {
-  const steps = leaving.flatMap((node) => leavingSteps(cluster, node, ...newcomers));
-  return [...steps.filter(({ kind }) => kind === 'forget'), ...steps.filter(({ kind }) => kind === 'reset')];
 }
 
 /** The address of a layout node that is in the cluster. */

@@ -186,6 +186,10 @@ export const commands = {
     afterSuccess: async () =>
       expect([await roleOf(scene, 1), await roleOf(scene, 6)]).toEqual([undefined, 'master']),
   }),
+  replicate: (scene) => ({
+    words: ['replicate', scene.seeds, scene.live.idOf(4), scene.live.idOf(0), '--yes'],
+    afterSuccess: async () => expect(await roleOf(scene, 4)).toBe('replica'),
+  }),
   failover: (scene) => ({
     words: ['failover', scene.seeds, scene.live.idOf(4), '--yes'],
     afterSuccess: async () => expect(await roleOf(scene, 4)).toBe('master'),

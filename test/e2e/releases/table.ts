@@ -230,6 +230,7 @@ const membership: readonly Row[] = [
     0,
     line(`add-node #${added} CLUSTER --replica --master-id #2 --yes`, hasRole(added, 'replica')),
   ),
+  row('replicate', 0, line(`replicate CLUSTER #${added} #0 --yes`, hasRole(added, 'replica'))),
   row('del-node', 0, line(`del-node CLUSTER #${added} --yes`, hasRole(added, undefined))),
   row('drain', 0, commands.drain),
   row(

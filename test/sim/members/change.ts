@@ -59,7 +59,9 @@ export function caseNamed(name: string): Case {
 }
 
 export function drawCase(kind: Kind, moment: string, random: Random): Case {
-  const family = families[random.below(families.length)] as Case['family'];
+  // The others have no shard IDs, so trib refuses at once.
+  const able = kind.job === 'replace a dead master' ? families.slice(2) : families;
+  const family = able[random.below(able.length)] as Case['family'];
   const nodeTimeoutMs = random.below(2) === 0 ? 2000 : 15_000;
   // What a restart costs beside add-node is not the business of trib.
   const isUnsaved = random.below(2) === 0 && !kind.job.startsWith('add');
@@ -84,7 +86,8 @@ export function tryCase(given: Case, options?: WorldOptions): Promise<string[] |
     async (world) => {
       const { family: version, nodeTimeoutMs } = given;
       const config = given.isUnsaved ? inMemory : onDisk;
-      const settings = { count: 7, version, nodeTimeoutMs, hasAof: false, databases: 1, config };
+      const count = (jobs[given.job] as Job).hasDeadMaster ? 8 : 7;
+      const settings = { count, version, nodeTimeoutMs, hasAof: false, databases: 1, config };
       await using cluster = await Cluster.start(world, settings);
       await cluster.form(6);
       const application = new Application(world, cluster, [0, 5461, 10_923]);
@@ -128,7 +131,8 @@ class Change {
     if (this.#job.isAlone)
       await startTrib(world, ['del-node', this.#seed, this.#cast.replica.address]).exited;
     await (this.#case.isUnsaved ? world.sleep(200) : cluster.save());
-    const keyCount = application.keysOn(cluster.all).size;
+    if (this.#job.hasDeadMaster) await this.#loseMaster();
+    const keyCount = application.keysOn(cluster.members).size;
     const exit = await this.#change();
     const failure = this.#failure;
     if (failure === undefined) return undefined;
@@ -163,6 +167,23 @@ class Change {
       stranded,
     };
     return Object.entries(problems).flatMap(([kind, example]) => (example ? `${kind}: ${example}` : []));
+  }
+
+  /** The last node becomes the master of the shard and dies, and the former master is elected again. */
+  async #loseMaster(): Promise<void> {
+    const { world, cluster } = this.#stage;
+    const { master, replica } = this.#cast;
+    const last = cluster.all.at(-1) as Server;
+    await startTrib(world, ['add-node', last.address, this.#seed, '--replica', `--master-id=${master.id}`])
+      .exited;
+    await cluster.untilQuiet();
+    await startTrib(world, ['failover', this.#seed, last.address]).exited;
+    await cluster.untilQuiet();
+    await replica.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+    await last.crash();
+    await world.sleep(cluster.nodeTimeoutMs + 3000);
+    await cluster.untilQuiet();
+    await replica.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'no');
   }
 
   async #whyNotRecovered({ stderr }: Exit): Promise<string | undefined> {
@@ -238,8 +259,14 @@ class Change {
     const { cluster } = this.#stage;
     const { joins, leaves } = this.#job;
     const node = this.#cast['new node'];
-    const old = leaves && this.#cast[leaves];
-    if (old && cluster.members.includes(old) && !(stdout + stderr).includes('so it was not reset'))
+    const old = [leaves && this.#cast[leaves], this.#job.isWholeShard && this.#cast.replica];
+    const deadPort = this.#job.hasDeadMaster && cluster.all.at(-1)?.port;
+    if (cluster.all[0]?.core.state.nodes.some(({ port }) => port === deadPort))
+      return 'the dead node is still known';
+    if (
+      cluster.members.some((one) => old.includes(one)) &&
+      !(stdout + stderr).includes('so it was not reset')
+    )
       return 'the old node is still a member';
     if (joins === undefined) return undefined;
     if (!node.isUp || !cluster.members.includes(node)) return 'the new node is gone';

@@ -19,6 +19,10 @@ export interface Job {
   readonly leaves?: 'master' | 'replica';
   /** The replica has left before the job begins. */
   readonly isAlone?: boolean;
+  /** Before the job, a further node has been the master of the shard, and has died. */
+  readonly hasDeadMaster?: boolean;
+  /** The replica leaves with its master. */
+  readonly isWholeShard?: boolean;
 }
 
 /** Writes a topology file. Each node is given with its master, or with itself. */
@@ -64,6 +68,29 @@ export const jobs = {
   'remove the replica': {
     args: ({ replica }, seed) => ['del-node', seed, replica.address, ...leaving],
     leaves: 'replica',
+  },
+  'remove the dead nodes': {
+    args: (_, seed) => ['del-node', seed, '--failed', '--yes'],
+    hasDeadMaster: true,
+  },
+  'remove the shard': {
+    args: ({ master }, seed) => ['del-node', seed, master.address, '--drain', '--with-replicas', ...leaving],
+    leaves: 'master',
+    isWholeShard: true,
+  },
+  'give the replica another master': {
+    args: ({ replica }, seed) => ['replicate', seed, replica.address, seed, '--yes'],
+  },
+  'replace a dead master': {
+    args: (cast, seed, { cluster }) => [
+      'replace-node',
+      seed,
+      (cluster.all[7] as Server).address,
+      cast['new node'].address,
+      '--yes',
+    ],
+    joins: 'a shard',
+    hasDeadMaster: true,
   },
   'replace the replica': replacing('replica'),
   'replace the master': replacing('master'),

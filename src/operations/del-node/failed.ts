@@ -1,0 +1,45 @@
+/** Removes all dead nodes from a cluster. */
+
+import { migrationsIn } from '../../cluster/migrations.ts';
+import { describeState, isGone } from '../../cluster/node-state.ts';
+import { argumentFor, seedsOf } from '../../cluster/remedy.ts';
+import type { ClusterNode, Topology } from '../../cluster/topology.ts';
+import { inOrder } from '../../cluster/topology.ts';
+import type { TribEvent } from '../../context/events.ts';
+import { unchanged, warning } from '../../context/events.ts';
+import { refuseBesideJobs } from '../../context/jobs/refuse-beside-jobs.ts';
+import type { SeededOptions } from '../../context/options.ts';
+import { advice } from '../../core/advice.ts';
+import { TribError } from '../../core/errors.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { surveySettled } from '../../engine/settle.ts';
+import { withContext } from '../../engine/with-context.ts';
+import { leftEvidence } from '../../move/journal/open.ts';
+import { besideMove } from '../../plan/steps/forget.ts';
+import { failedNodes, planDelFailed } from './plan-failed.ts';
+
+/** Ends with a "finished" event. Throws a TribError: "unsafe" before any change, and others. */
+export function delFailedNodes(options: SeededOptions): AsyncGenerator<TribEvent, void> {
+  return withContext(options, async function* (context) {
+    const topology = await surveySettled(context, options.seeds, { parts: { migrations: true } });
+    yield { type: 'surveyed', topology };
+    const plan = planDelFailed(topology);
+    const failed = failedNodes(topology);
+    for (const node of inOrder(topology).filter((one) => one.view === undefined && !failed.includes(one)))
+      yield warning(whyItStays(topology, node));
+    if (failed.length === 0)
+      return yield* unchanged('del-node', 'There is no failed node to remove.', context.elapsedMs());
+    await refuseBesideJobs(context, topology);
+    if (leftEvidence(plan, topology, context).length > 0 || migrationsIn(topology)?.length)
+      throw new TribError('unsafe', besideMove, {
+        hint: `Nothing was changed. Let it end, or finish it: ${advice`trib resume ${seedsOf(topology)}`}`,
+      });
+    yield yield* runPlan(plan, topology, context);
+  });
+}
+
+function whyItStays(topology: Topology, node: ClusterNode): string {
+  const name = argumentFor(node);
+  if (!isGone(topology, node)) return `${name} stays: it ${describeState(topology, node)}.`;
+  return `${name} stays, because the cluster has not marked it as failed. Wait for the node timeout, or name it: ${advice`trib del-node ${seedsOf(topology)} ${name}`}`;
+}

@@ -1,0 +1,30 @@
+/** `trib replicate`: gives a replica another master. */
+
+import { TribCommand } from '../../cli/base-command.ts';
+import { dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
+import { takeCluster } from '../../cli/seeds.ts';
+import { refuseMore, wrongWords } from '../../cli/words.ts';
+import { output } from './lines.ts';
+import { replicate } from './run.ts';
+
+export class Replicate extends TribCommand {
+  static override group = { name: 'nodes', position: 5 } as const;
+  static override summary = 'Give a replica another master.';
+  static override description =
+    'REPLICA discards its data and copies those of MASTER. It may also be a master without slots, keys and replicas. If it follows MASTER already, nothing is changed.\n\nA replica that may have the only copy of its shard is refused. One that could be elected before it has the new data is barred from elections until then.';
+  static override usage = 'replicate HOST:PORT REPLICA MASTER';
+  static override examples = ['<%= config.bin %> replicate 127.0.0.1:7000 127.0.0.1:7006 127.0.0.1:7001'];
+  static override flags = { ...evictionFlags, ...dataLossFlags, ...planFlags };
+
+  override async run(): Promise<void> {
+    const { flags, words } = await this.read(Replicate);
+    const { cluster, rest } = await takeCluster(words, 2);
+    const [replica, master, ...more] = rest;
+    if (replica === undefined || master === undefined)
+      throw wrongWords('Expected REPLICA and MASTER.', Replicate.usage, cluster);
+    refuseMore(more, Replicate.usage);
+    const session = await this.session(flags, cluster);
+    const question = 'Do you want to change the master of this node?';
+    await this.operate(session, { output, flags, question }, replicate, { replica, master });
+  }
+}

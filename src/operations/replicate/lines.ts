@@ -1,0 +1,11 @@
+/** Output of `trib replicate`. */
+
+import type { Output } from '../../cli/views/output.ts';
+
+export const output: Output = {
+  pipe: { success: 'The replica follows its new master.' },
+  terminal: {
+    preview: () => ({ heading: 'Give a replica another master', steps: 'if-several' }),
+    ending: () => 'Gave the replica its new master in',
+  },
+};

@@ -1,0 +1,66 @@
+/** Plans how a replica, or an empty master, gets another master. Pure. */
+
+import { describeState, isUp } from '../../cluster/node-state.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
+import type { ClusterNode, Topology } from '../../cluster/topology.ts';
+import { nameOfId, nameOfNode, nodeById, replicasOf } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
+import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
+import { refuseNewMembers } from '../../plan/obstacles.ts';
+import type { PlainPlan } from '../../plan/plan.ts';
+import { plainPlan } from '../../plan/plan.ts';
+import { replicateStep } from '../../plan/steps/replicate.ts';
+import { agreementOf } from '../../plan/steps/waits.ts';
+import { refuseLoss } from '../del-node/plan.ts';
+
+/** Throws a TribError: "usage" if the nodes have other roles, "unsafe" if the cluster has a problem. */
+export function planReplicate(topology: Topology, node: ClusterNode, master: ClusterNode): PlainPlan {
+  refuseRoles(topology, node, master);
+  refuseNewMembers(topology, 'giving a replica another master');
+  const silent = [node, master].find((one) => !isUp(one));
+  if (silent !== undefined)
+    throw new TribError('unsafe', `${nameOfNode(silent)} ${describeState(topology, silent)}.`, {
+      hint: `Nothing was changed. See ${advice`trib check ${seedsOf(topology)}`}`,
+    });
+  refuseLoss(topology, node, false);
+  return plainPlan('replicate', topology.seed, [
+    replicateStep(node, master),
+    agreementOf(topology, { roles: true }),
+  ]);
+}
+
+function refuseRoles(topology: Topology, node: ClusterNode, master: ClusterNode): void {
+  const [name, seeds] = [nameOfNode(node), seedsOf(topology)];
+  if (node.id === master.id) throw new TribError('usage', `${name} cannot be a replica of itself.`);
+  if (master.masterId === node.id && node.slotCount > 0)
+    throw new TribError('usage', `${nameOfNode(master)} is a replica of ${name}.`, {
+      hint: `To swap their roles: ${advice`trib failover ${seeds} ${nameOfNode(master)}`}`,
+    });
+  if (node.slotCount > 0)
+    throw new TribError('usage', `${name} is a master with ${counted(node.slotCount, 'slot')}.`, {
+      hint: 'Name the replica first, and then its new master. A master can become a replica after trib drain.',
+    });
+  if (master.masterId !== undefined)
+    throw new TribError(
+      'usage',
+      `${nameOfNode(master)} is a replica. Name a master, such as its own, ${nameOfId(topology, master.masterId)}.`,
+    );
+  const [follower] = replicasOf(topology, node.id).filter(isUp);
+  if (follower !== undefined)
+    throw new TribError('unsafe', `${name} has a replica, which would follow it into that shard.`, {
+      hint: `Nothing was changed. Give that one a master first: ${advice`trib replicate ${seeds} ${nameOfNode(follower)} ${nameOfNode(master)}`}`,
+    });
+}
+
+/** The master that would be without a replica while the new one has a spare. The cluster then moves one there by itself. */
+export function orphanAfter(
+  topology: Topology,
+  node: ClusterNode,
+  master: ClusterNode,
+): ClusterNode | undefined {
+  const hasOther = ({ id }: ClusterNode): boolean =>
+    replicasOf(topology, id).some((one) => one.id !== node.id && isUp(one));
+  const former = nodeById(topology, node.masterId ?? '');
+  return former?.slotCount && !hasOther(former) && hasOther(master) ? former : undefined;
+}
