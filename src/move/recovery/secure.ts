@@ -10,12 +10,14 @@ import { within } from '../../core/clock.ts';
 import { filterAsync, getOrAdd } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { type NodeRef, nameOfRef, skipsSave } from '../../plan/plan.ts';
+import { masterNow, shardsIn } from '../../plan/shards.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import type { DeleteOldCopies, PutBack } from '../../plan/steps/recovery.ts';
 import { distinctNodes } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isIntact, isSameRun } from '../../protocol/text/history.ts';
 import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
-import { ownLineOf } from '../../protocol/text/nodes.ts';
+import { isMaster, ownLineOf } from '../../protocol/text/nodes.ts';
 import { fetchNodes, fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { survey } from '../../survey/survey.ts';
 import type { MoveContext } from '../context.ts';
@@ -50,6 +52,7 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
   for (let round = 1; evidence.attempts.length + evidence.earlierTargets.length > 0; round++) {
     try {
       unjudged = await reviewTargets(context);
+      await followEarlierTargets(context, round > 1);
       ({ settled, unsaved } = await settleAll(context, unjudged, erasesFiles));
       break;
     } catch (error) {
@@ -68,6 +71,20 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
       'No further node is removed or reset, because its files may have keys that are missing now.',
     );
   if (oldCopies.length > 0) throw oldCopiesLeft(oldCopies);
+}
+
+/** The successor of such a target has its keys now, and must save them. `hasFailure`: a target has not answered. */
+async function followEarlierTargets(context: MoveContext, hasFailure: boolean): Promise<void> {
+  const { evidence, failovers, plan, pool } = context;
+  if (stepsOf(plan.steps, 'take-over').length > 0) return;
+  for (const [at, target] of evidence.earlierTargets.entries()) {
+    if (!hasFailure && !pool.directory.replaced.has(target.id)) continue;
+    const topology = await failovers.surveyFor(
+      { kind: 'move-slots', source: target, target, slots: [] },
+      context,
+    );
+    evidence.earlierTargets[at] = masterNow(target, topology, shardsIn(plan));
+  }
 }
 
 /** A master that was replaced before this run may have returned since its start. */
@@ -105,7 +122,7 @@ async function settleAll(
     const own = attempts.filter((attempt) => attempt.target.id === target.id);
     const disk = getOrAdd(disks, target.address.host, () => new Disk());
     const hasKeys =
-      own.some((attempt) => evidence.hasSent(attempt)) ||
+      (own.some((attempt) => evidence.hasSent(attempt)) && !(await areCancelled(own, target, context))) ||
       evidence.earlierTargets.some(({ id }) => id === target.id);
     // It is read before the attempts are found intact, so that no restart falls in between.
     if (hasKeys && !(await save(target, { erasesFiles, disk }, context)))
@@ -120,6 +137,20 @@ async function settleAll(
     await allReported(some.map(settleOne), context);
   evidence.earlierTargets.length = 0;
   return { settled, unsaved };
+}
+
+/** True if Ctrl-C has ended atomic migrations before the target got any slot. */
+async function areCancelled(
+  attempts: readonly MoveAttempt[],
+  target: NodeRef,
+  { evidence, pool, signal }: MoveContext,
+): Promise<boolean> {
+  if (!signal.aborted || evidence.handOvers.length > 0 || attempts.some(({ engine }) => engine !== 'atomic'))
+    return false;
+  const own = await fetchOwnNode(pool.at(target));
+  return (
+    isMaster(own) && attempts.every((attempt) => evidence.stateOf(attempt).slots.within(own.slots).size === 0)
+  );
 }
 
 /** Empty if it has an append only file. */
