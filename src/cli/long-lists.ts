@@ -13,12 +13,11 @@ import { makeFolder } from '../core/make-folder.ts';
 import { shellLine, wordsOfLine } from '../core/shell-words.ts';
 import { shortList } from '../core/short-list.ts';
 import { parseRanges } from '../plan/slot-ranges.ts';
-import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { listRanges } from '../protocol/slots/slot-set.ts';
 import { plainMessage } from './advised-access.ts';
 import { printable } from './style.ts';
 import { unlessWrong } from './usage-error.ts';
 
-const maxSlotListLength = 40;
 const keptMs = 30 * 24 * 3600 * 1000;
 
 const slotList = String.raw`(?<![\w:.,-])\d+(?:-\d+)?(?:,\d+(?:-\d+)?){3,}(?![\w-])`;
@@ -53,19 +52,15 @@ export function lacksPartOf(text: string, short: string): boolean {
   return text !== short && text.split(/\s+(?:- )?/).some((word) => !short.includes(word));
 }
 
-/** "3-3999 (2950 of them)" */
 function shortenSlots(list: string): string {
-  const ranges = list.length <= maxSlotListLength ? undefined : unlessWrong(() => parseRanges(list));
-  if (ranges === undefined) return list;
-  const slots = [...SlotSet.fromRanges(ranges)];
-  return `${slots[0]}-${slots.at(-1)} (${slots.length} of them)`;
+  return unlessWrong(() => listRanges(parseRanges(list))) ?? list;
 }
 
 function withRangeFile(command: string): string {
   const words = wordsOfLine(command);
   const at = words.indexOf('--range');
   const list = words[at + 1] ?? '';
-  const file = words[1] === 'restore' && at > 0 && list.length > maxSlotListLength && save(list, 'slots');
+  const file = words[1] === 'restore' && at > 0 && shortenSlots(list) !== list && save(list, 'slots');
   return file ? shellLine(words.toSpliced(at, 2, '--range-file', file)) : command;
 }
 

@@ -1,5 +1,6 @@
 /** Records the progress of an operation, to report what is left and how to continue if it ends early. */
 
+import { findProblems } from '../cluster/health.ts';
 import { seedsOf } from '../cluster/remedy.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { answeringNodes, nameOfNode } from '../cluster/topology.ts';
@@ -34,6 +35,7 @@ import type { StopTexts } from './views/output.ts';
 const namingOpenSlots = [MoveStopped, KeysDiffer, KeysStay, AtomicMigrationFailed];
 
 const allMoved = 'All slots have moved, so do not repeat the reshard.';
+const onceRemoved = 'To continue once the cause is removed';
 const mayBeOpen = 'Slots may still be open.';
 
 export class RunRecord {
@@ -180,9 +182,18 @@ export class RunRecord {
   }
 
   get state(): RunState {
+    // A refusal can quote them. The nodes of a new cluster have none yet.
+    const problems =
+      this.#cluster === undefined || this.#plan?.operation === 'create' ? [] : findProblems(this.#cluster);
     return {
-      data: this.#observed.describeData(this.#plan, this.#earlierMove),
-      progress: [allMoved, mayBeOpen, noOpenSlot, this.#whatIsLeft(this.left)],
+      data: this.#observed.describeData(this.#plan, this.#earlierMove, this.#finished?.ok ? [] : problems),
+      progress: [
+        allMoved,
+        mayBeOpen,
+        noOpenSlot,
+        this.#whatIsLeft(this.left),
+        ...problems.map(({ message }) => message),
+      ],
       keyNames: [...this.#observed.keyNames],
     };
   }
@@ -246,7 +257,9 @@ export class RunRecord {
   /** An unfinished move is the likely cause, and `trib fix` would finish only its open slots. */
   #afterRefusal({ message, hint = '' }: TribError): string[] {
     const isNamed = `${message} ${hint}`.includes('trib resume');
-    return this.#isOwnPlan && this.#hasEvidence && !isNamed ? [this.#howToResume] : [];
+    if (isNamed || !this.#hasEvidence) return [];
+    if (this.#isOwnPlan) return [this.#howToResume];
+    return hint.includes('--roll-back') ? this.#howToContinue(this.left, onceRemoved) : [];
   }
 
   #afterStop(error: TribError): string[] {
@@ -261,7 +274,7 @@ export class RunRecord {
     const aim =
       error.code === 'connect' && this.#hasMoved
         ? 'Do not start a failed master again yet. To continue, or to see what that needs'
-        : 'To continue once the cause is removed';
+        : onceRemoved;
     const isMoving = this.#hasMoved && slotsLeft(left, this.#movedBefore) > 0;
     return [
       ...(isMoving && !isOutdated && !isCausedBy(error, namingOpenSlots) ? [mayBeOpen] : []),

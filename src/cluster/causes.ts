@@ -5,13 +5,13 @@
 
 import { commandLine } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
+import { listRanges } from '../protocol/slots/slot-set.ts';
 import { cause, holdings, reportCopy } from './cause.ts';
 import { keysLost, keysOf } from './copies.ts';
 import { describeAge, writesMissed } from './copy-age.ts';
 import type { ComingElection } from './election.ts';
 import { awaitsElection, comingElection, hasSettings, predictElection } from './election.ts';
 import type { Finding, FindingKind } from './finding.ts';
-import { listRanges } from './finding.ts';
 import {
   fixCommand,
   fixLine,
@@ -284,13 +284,18 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
     (node) => stateOf(topology, node) === 'down',
   );
   const remedies = movedRemedies(topology);
-  if (remedies.length === 0)
-    remedies.push(
-      listRemedy(
-        topology,
-        'If a node of this shard runs with another ID or address, or was forgotten, add it',
-      ),
-    );
+  const search =
+    remedies.length > 0
+      ? []
+      : [
+          listRemedy(
+            topology,
+            'If a node of this shard runs with another ID or address, or was forgotten, add it',
+          ),
+        ];
+  // The usual cause comes first.
+  const isDown = down.includes(master);
+  if (!isDown) remedies.push(...search);
   if (stateOf(topology, master) === 'replaced' && strangerAt(topology, master) === undefined)
     remedies.push(
       listRemedy(topology, 'If the node that took its address is down, start it with its data, and add it'),
@@ -311,6 +316,7 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
         : `Of ${namesOf(down)}, start the one with the newest data on disk, and check again before you start the others. Copy the files of all first: a master overwrites its replicas`;
     remedies.push({ action: 'start', text, nodes: down.map(({ id }) => id) });
   }
+  if (isDown) remedies.push(...search);
   const lost = lastResorts(topology, recovery);
   const isRefused = needsOperator(topology, {
     ...recovery,

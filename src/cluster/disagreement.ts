@@ -1,8 +1,8 @@
 /** Finds slots about whose owner the nodes disagree, and groups them into ranges on which the same nodes agree. */
 import { getOrAdd, groupBy } from '../core/collections.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
-import { rangesOf } from '../protocol/slots/slot-set.ts';
-import { type Finding, finding, listNodes, listRanges } from './finding.ts';
+import { listRanges, rangesOf } from '../protocol/slots/slot-set.ts';
+import { type Finding, finding, listNodes } from './finding.ts';
 import {
   allAgreeAboutSlots,
   type ClusterNode,

@@ -3,7 +3,6 @@
 import type { Severity } from '../core/severity.ts';
 import { shortList } from '../core/short-list.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
-import { formatRange } from '../protocol/slots/slot-set.ts';
 import type { Remedy } from './remedy.ts';
 import { nameOfNode } from './topology.ts';
 
@@ -88,11 +87,6 @@ export function finding(
   slots: readonly SlotRange[] = [],
 ): Finding {
   return { kind, severity, message, nodes: nodes.map(({ id }) => id), slots };
-}
-
-/** For a message: at most a line. */
-export function listRanges(ranges: readonly SlotRange[]): string {
-  return shortList(ranges.map(formatRange), ',');
 }
 
 /** For a message: at most a line. */

@@ -1,10 +1,9 @@
 /** Decides whether `trib fix` is advised, with which arguments, and names what it discards. Pure. */
 import { commandLine } from '../core/advice.ts';
-import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { listRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import { keysOf } from './copies.ts';
 import type { Ahead } from './detached-replicas.ts';
 import { awaitsElection } from './election.ts';
-import { listRanges } from './finding.ts';
 import { isAlone, isUp } from './node-state.ts';
 import {
   keysDiscarded,

@@ -9,7 +9,7 @@ import { getOrAdd, groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import type { Severity } from '../core/severity.ts';
 import { shortList } from '../core/short-list.ts';
-import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { listRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { isStuck } from '../protocol/text/slot-migrations.ts';
 import { findAddressProblems } from './address-findings.ts';
 import { findSplitShards } from './broken-moves.ts';
@@ -18,7 +18,7 @@ import { diagnose } from './diagnosis.ts';
 import { findDisagreements } from './disagreement.ts';
 import { findDrift } from './drift.ts';
 import { findIneligibleReplicas } from './eligibility.ts';
-import { type Finding, finding, listNodes, listRanges } from './finding.ts';
+import { type Finding, finding, listNodes } from './finding.ts';
 import { settledLineIn } from './merge.ts';
 import {
   describeFailedMigration,

@@ -1,9 +1,9 @@
 /** Lists the atomic slot migrations that a survey found. Pure. */
 
 import { counted } from '../core/counted.ts';
+import { listRanges } from '../protocol/slots/slot-set.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { isStuck, type SlotMigration } from '../protocol/text/slot-migrations.ts';
-import { listRanges } from './finding.ts';
 import { countSlots, lineIn, type MeasuredMigration, nameOfId, type Topology, viewsOf } from './topology.ts';
 
 /** Each running migration once. Undefined if no server supports atomic migration. */

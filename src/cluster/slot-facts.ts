@@ -6,9 +6,8 @@
 import { commandLine } from '../core/advice.ts';
 import type { Severity } from '../core/severity.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
-import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { listRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Finding } from './finding.ts';
-import { listRanges } from './finding.ts';
 import { isUp } from './node-state.ts';
 import { alternative, describeRemedies, type Remedy, seedsOf } from './remedy.ts';
 import { openSlotsOf } from './replica-slots.ts';

@@ -5,13 +5,13 @@
 
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
-import { type Finding, finding, listRanges } from '../cluster/finding.ts';
+import { type Finding, finding } from '../cluster/finding.ts';
 import { isAlone } from '../cluster/node-state.ts';
 import { describeRemedies, inspect, type Remedy, seedsOf } from '../cluster/remedy.ts';
 import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from '../cluster/topology.ts';
 import { commandLine } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
-import { formatRanges } from '../protocol/slots/slot-set.ts';
+import { formatRanges, listRanges } from '../protocol/slots/slot-set.ts';
 import { infoCalls, parseInfo } from '../protocol/text/info.ts';
 import { votesIn } from './ask-node.ts';
 

@@ -107,8 +107,8 @@ describe('an ending', () => {
 
   it('repeats a loss that an earlier run has reported', () => {
     const lost = { is: 'lost', cause: 'target-failed', slots: [], keys: 7, checked: [] } as const;
-    expect(observing({ ...sound, earlierFailures: [lost] }).describeData(undefined, 'checked')).toBe(
-      '7 keys lost.',
+    expect(observing({ ...sound, earlierFailures: [lost] }).describeData(undefined, 'checked')).toMatch(
+      /^Unknown. An earlier run reported 7 keys lost. This run has not checked/,
     );
   });
 });

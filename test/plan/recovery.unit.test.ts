@@ -86,8 +86,8 @@ describe('check', () => {
     expect(advice(outage([copy(100, 500)], [2]))).toEqual([
       'trib failover N3 N4 --takeover',
       'start',
-      'trib check N3,HOST:PORT',
       'start',
+      'trib check N3,HOST:PORT',
       'trib fix N3 --fix-with-unreachable-masters',
       'inspect',
     ]);
@@ -206,8 +206,8 @@ describe('a replica that may be far behind its dead master', () => {
   ])('%s: check starts the master first, and a promotion states the loss', (_, topology, loss) => {
     expect(advice(topology)).toEqual([
       'redis-cli -h 127.0.0.1 -p 7004 save',
-      'trib check N2,HOST:PORT',
       'start',
+      'trib check N2,HOST:PORT',
       'trib fix N2 --fix-with-unreachable-masters --allow-data-loss',
     ]);
     expect(findProblems(topology)[0]?.remedies?.at(-1)).toMatchObject({

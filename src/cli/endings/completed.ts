@@ -17,7 +17,7 @@ export function wordsOfSuccess({ failovers, account, troubled }: Observed, seeds
   const lost = SlotSet.fromRanges(account?.earlierFailures?.flatMap(({ slots }) => slots) ?? []);
   if (lost.size > 0) {
     const restore = advice`trib restore FILE ${seeds} --range ${formatRanges(lost.ranges(), ',')}`;
-    const hint = `If your application still misses keys, restore them from a backup or a copy of the source's RDB file: ${restore}`;
+    const hint = `Nothing, if you have restored the keys or miss none. Otherwise, from a backup or a copy of the source's RDB file: ${restore}`;
     return {
       message: `${message}\nThe plan is done, but an earlier run of it has reported a failure.`,
       hint,

@@ -31,11 +31,14 @@ const checks: Record<FailureReport['checked'][number], string> = {
 
 export function describeData(facts: DataFacts): string {
   const { account, revivedSlots } = facts;
-  const failures = [...(account?.earlierFailures ?? []), ...(account?.failures ?? [])];
+  const { failures = [], earlierFailures } = account ?? {};
+  const earlier = earlierFailures && ofEarlierRuns(earlierFailures);
   const evictions = account && describeEvictions(account);
   const revived =
     revivedSlots.size === 0 ? undefined : `Deleted keys can be back in ${nameSlots(revivedSlots)}.`;
-  if (failures.length > 0) return sentences(ofFailures(failures), evictions, revived);
+  if (failures.length > 0) return sentences(ofFailures(failures), earlier, evictions, revived);
+  if (earlier !== undefined)
+    return sentences('Unknown.', earlier, 'It has found no new loss.', evictions, revived);
   const [verdict, reason] = account === undefined ? ofSteps(facts) : ofAccount(account, facts);
   if (verdict !== 'Safe.') return sentences(verdict, reason, evictions, revived);
   if (evictions !== undefined) return sentences(evictions, 'There is no sign of another loss.', revived);
@@ -44,6 +47,14 @@ export function describeData(facts: DataFacts): string {
 
 function sentences(...parts: readonly (string | undefined)[]): string {
   return parts.filter(Boolean).join(' ');
+}
+
+function ofEarlierRuns(failures: readonly FailureReport[]): string {
+  const keys = sumOf(failures, (one) => one.keys);
+  if (keys === 0)
+    return 'An earlier run could not tell whether anything was lost, and this run has not checked that again.';
+  const kind = failures.every(({ is }) => is === 'lost') ? 'lost' : 'missing';
+  return `An earlier run reported ${counted(keys, 'key')} ${kind}. This run has not checked whether you have restored them.`;
 }
 
 function ofFailures(failures: readonly FailureReport[]): string {
@@ -109,7 +120,10 @@ function ofSteps({ plan, steps, earlierMove, hasOutage, deletedKeys }: DataFacts
   const unchanged = steps.length === 0 ? nothingChanged : undefined;
   if (hasOutage) return ['Unknown.', sentences(unchanged, 'The cluster has a problem that can cost keys.')];
   if (earlierMove === 'unchecked')
-    return ['Unknown.', sentences(unchanged, 'The keys of an unfinished move are not checked yet.')];
+    return [
+      unchanged === undefined ? 'Unknown.' : undefined,
+      sentences(unchanged, 'This run has not checked the keys of the unfinished move.'),
+    ];
   if (earlierMove === 'checked') return afterEarlierMove;
   if (steps.length === 0) return [undefined, nothingChanged];
   if (plan?.operation === 'sync') return [undefined, afterSync];

@@ -18,7 +18,7 @@ export interface Ending {
 /** What a run knows beside the message and the hint of its error. */
 export interface RunState {
   readonly data: string;
-  /** The lines of the hint that say how far the run has come. */
+  /** The lines of the hint that describe the run or the cluster, and are no steps. */
   readonly progress: readonly string[];
   /** Escaped names of the keys in question. A message lists only the first. */
   readonly keyNames: readonly string[];
@@ -40,9 +40,7 @@ export function arrange(message: string, hint: string, { data, progress }: RunSt
   const isAside = (text: string): boolean =>
     progress.includes(text) || (adviceIn(text).length > 0 && !isUsual(text) && texts.some(isUsual));
   const steps = withoutRepetitions(texts.filter((text) => !isAside(text)));
-  const endsWithPlan = adviceIn(steps.at(-1) ?? '').some((line) =>
-    /^trib (?:resume|apply) .*--yes/.test(line),
-  );
+  const endsWithPlan = adviceIn(steps.at(-1) ?? '').some((line) => /^trib (?:resume|apply) /.test(line));
   const end = endsWithPlan && steps.slice(0, -1).some(isRemedy) ? steps.length - 1 : steps.length;
   return {
     happened: [first, ...others.filter((text) => !texts.includes(text)), ...texts.filter(isAside)].filter(
@@ -60,8 +58,8 @@ function paragraphsOf(text: string): string[] {
 
 /** Each failure gives its own advice, and the run adds how to continue. */
 function withoutRepetitions(steps: readonly string[]): string[] {
-  const nameOf = (line: string): string | undefined =>
-    lastResorts.test(line) ? undefined : /^trib (?:check|resume)/.exec(line)?.[0];
+  const nameOf = (line: string): string =>
+    (!lastResorts.test(line) && /^trib (?:check|resume)/.exec(line)?.[0]) || line;
   return steps.filter((text, at) => {
     // With a second sentence, it says more than the command.
     const [line, ...others] = /\. /.test(text) ? [] : adviceIn(text);

@@ -72,12 +72,16 @@ export class Observed {
     );
   }
 
-  describeData(plan: Plan | undefined, earlierMove: DataFacts['earlierMove']): string {
+  describeData(
+    plan: Plan | undefined,
+    earlierMove: DataFacts['earlierMove'],
+    problems: readonly Finding[] = [],
+  ): string {
     return describeData({
       plan,
       earlierMove,
       account: this.account,
-      hasOutage: this.findings.some(({ severity, copies }) => severity === 'error' && copies !== undefined),
+      hasOutage: problems.some(({ severity, copies }) => severity === 'error' && copies !== undefined),
       steps: this.#steps,
       revivedSlots: this.#revivedSlots,
       deletedKeys: this.#deletedKeys,

@@ -338,6 +338,9 @@ export class SlotDrainer {
       return answerOrFailover(isOfTarget ? target : source, plan);
     }
     if (!(error.cause instanceof ReplyError)) return undefined;
+    const { timeoutMs } = this.#context.moveOptions;
+    if (isBroken(error.cause) && timeoutMs < 1000)
+      return `a batch to arrive within --timeout, which is only ${timeoutMs} ms`;
     if (isBroken(error.cause)) return answerOrFailover(target, plan);
     return error.cause.code === 'CLUSTERDOWN' ? 'the cluster to serve clients again' : undefined;
   }

@@ -44,6 +44,11 @@ export async function outputOf(whole: Plan): Promise<Output> {
     const [left, all] = [countMovedSlots(plan), countMovedSlots(whole)];
     if (left === all && ofWhole !== undefined && !plan.steps.some(isRecoveryStep))
       return ofWhole(plan, topology);
+    if (plan.operation !== whole.operation)
+      return {
+        heading: `First, ${plan.steps.length === 0 ? 'check the moved keys' : 'repair what a failure has left'}`,
+        steps: 'always',
+      };
     if (all === 0) return { heading: 'Finish the plan', steps: 'always' };
     return { heading: `Finish the plan: ${left} of ${counted(all, 'slot')} left to move`, steps: 'always' };
   };

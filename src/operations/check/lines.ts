@@ -5,11 +5,10 @@
 
 import { remedyLines } from '../../cli/views/check-lines.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
-import { listRanges } from '../../cluster/finding.ts';
 import { ownersIn, type SlotReport } from '../../cluster/slot-report.ts';
 import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
-import { rangesOf } from '../../protocol/slots/slot-set.ts';
+import { listRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 
 const maxLines = 50;

@@ -108,7 +108,7 @@ function progressOf(move: MoveState): string {
     ...(move.slots > 0 ? [`${move.slots} ${move.by === 'migrate' ? 'open' : 'migrating'}`] : []),
     ...(move.slots > 0 && move.keysLeft !== undefined ? [`${short(move.keysLeft)} keys left`] : []),
   ];
-  if (move.isStalled) return [...parts, 'stalled: see trib fix'].join(', ');
+  if (move.isStalled) return [...parts, 'stalled: see trib check'].join(', ');
   if (move.keysPerSecond > 0) parts.push(`${short(move.keysPerSecond)} keys/s`);
   if (move.secondsLeft !== undefined && move.slots > 0) parts.push(`${duration(move.secondsLeft)} left`);
   return parts.join(', ');

@@ -26,7 +26,7 @@ const half = mastersWith(
 describe('problems on a terminal', () => {
   it('show one entry for all open slots between two masters, with the command that fixes them', () => {
     expect(linesOf(clusterOf(half)).slice(0, 4)).toEqual([
-      '✘ The move of 90 slots (0-8, 10-18, 20-28, 30-38, 40-48 and 5 more) from',
+      '✘ The move of 90 slots (0-8, 10-18, 20-28, 30-38, 40-48 and 5 more ranges) from',
       '  127.0.0.1:7001 to 127.0.0.1:7002 is not finished.',
       '  → Finish or cancel the move: trib fix 127.0.0.1:7001',
       '• Masters without a replica: 127.0.0.1:7001, 127.0.0.1:7002, 127.0.0.1:7003.',

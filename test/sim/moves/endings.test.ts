@@ -64,9 +64,10 @@ it('A loss in scattered slots fits the screen, and its command reads them from a
 });
 
 it('A target that stays down is not called safe', async () => {
-  const { target, move, barReplica } = await onTerminal();
+  const { target, move, run, barReplica } = await onTerminal();
   await barReplica();
   await expectScreen('target-stays-down', await move(['--join-timeout=5000'], 5, () => target.crash()));
+  await expectScreen('resume-while-target-is-down', await run('resume', '--yes', '--join-timeout=5000'));
 });
 
 it('resume says that the servers have finished an atomic move', async () => {
@@ -108,4 +109,23 @@ it('A repeated reshard names resume after a master has restarted', async () => {
     code: 5,
     text: expect.stringMatching(/\nNext: .*trib resume \S+\n$/),
   });
+});
+
+it('A continued move succeeds if its target fails over, and the successor saves', async () => {
+  const { source, target, move, run } = await start({ range: '0-99' });
+  for (let slot = 4; slot < 100; slot++) await source.call('SET', keyOf(slot, 0), 1);
+  await move([], 1, async (trib) => trib.kill('SIGINT'));
+  const { code, text } = await move([], 1, () => target.crash());
+  expect([code, text]).toEqual([0, expect.stringMatching(/Continuing the unfinished.*failed over/s)]);
+  expect((await run('resume', '--yes')).text).toContain('nothing to resume');
+});
+
+it('A cancelled atomic move does not warn of unsaved keys', async () => {
+  const { source, target, third } = await start({ version: 'valkey-9.0' });
+  await source.call('CONFIG', 'SET', 'rdb-key-save-delay', 100_000);
+  const trib = startTrib(world(), ['reshard', third.address, '--range=0-3', '--to', target.address, '--yes']);
+  duringMigration(() => trib.kill('SIGINT'));
+  const { stdout, stderr } = await trib.exited;
+  expect(stderr).toContain('Data: Safe. This run has sent no key.');
+  expect(stdout).not.toContain('has not saved');
 });

@@ -56,7 +56,8 @@ export function verifyEnding(owner: object, { stderr }: Exit, events: readonly T
     'lacks the data or the next step': !/\nData: .+(?:\n {6}.+)*\nNext: .+(?:\n(?: {6}|Then: ).+)*$/.test(
       text,
     ),
-    'hides a loss': failures.some(({ is }) => is === 'lost') && !/\nData: \d+ keys? lost/.test(text),
+    'hides a loss':
+      failures.some(({ is }) => is === 'lost') && !/\nData: .*\d+\s+keys?\s+(?:lost|missing)/s.test(text),
     'hides a doubt': failures.length > 0 && !/\nData: (?:Unknown|\d+ keys? lost)/.test(text),
     'has a long list of slots': /[\d,-]{80}/.test(text + stderr),
   };

@@ -27,7 +27,14 @@ export function checkLines(checked: Checked, session: Session): string[] {
   const lines = [...head, ...(head.length === 0 ? [] : ['']), ...spaced(problems, session)];
   if (findings.some(({ kind }) => kind === 'not-in-cluster')) return lines;
   const healthy = `The cluster is healthy${moves.length > 0 ? '; slots are moving' : ''}`;
-  return [...lines, verdict(problems, healthy, session), session.paint('dim', `  ${summary(topology)}`)];
+  // The first lines have scrolled off a screen of 24 rows.
+  const repeated = lines.length > 21 ? head : [];
+  return [
+    ...lines,
+    ...repeated,
+    verdict(problems, healthy, session),
+    session.paint('dim', `  ${summary(topology)}`),
+  ];
 }
 
 /** Errors and warnings, except those that resolve themselves right after a change. */

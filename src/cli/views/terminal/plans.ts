@@ -3,6 +3,7 @@
 import { countSlots } from '../../../cluster/topology.ts';
 import { counted } from '../../../core/counted.ts';
 import { describeStep, nameOfRef, type Plan, type Step } from '../../../plan/plan.ts';
+import { shortenLists } from '../../long-lists.ts';
 import type { Session } from '../../session.ts';
 import type { Preview } from '../output.ts';
 import { columns } from './columns.ts';
@@ -51,12 +52,6 @@ export function stepText(step: Step): string {
     case 'forget':
       return `remove ${step.name} from the cluster`;
     default:
-      return describeStep(step).replace(/\d+(?:-\d+)?(?:,\d+(?:-\d+)?){5,}/g, shortList);
+      return shortenLists(describeStep(step), undefined);
   }
-}
-
-/** "1,3-5,7 and 20 more" */
-function shortList(list: string): string {
-  const ranges = list.split(',');
-  return `${ranges.slice(0, 3).join(',')} and ${ranges.length - 3} more`;
 }

@@ -1,6 +1,7 @@
 /** Formats text for a terminal: wrapped paragraphs with unbroken command lines, ranges and durations. */
 
 import { advicePattern } from '../../../core/advice.ts';
+import { counted } from '../../../core/counted.ts';
 import { formatRange, type SlotRange } from '../../../protocol/slots/slot-set.ts';
 import type { Session } from '../../session.ts';
 import type { Colour } from '../../style.ts';
@@ -54,11 +55,11 @@ export function notice(kind: Mark, text: string, session: Style, indent = 0): st
   return paragraph(text, session, { sign: paintedSign(kind, session), indent });
 }
 
-/** "0-99, 200, 300-400 and 12 more": shows at most `most` ranges. */
+/** "0-99, 200, 300-400 and 12 more ranges": shows at most `most` ranges. */
 export function shortRanges(ranges: readonly SlotRange[], most = 5): string {
   const shown = ranges.slice(0, most).map(formatRange).join(', ');
   const more = ranges.length - most;
-  return more > 0 ? `${shown} and ${more} more` : shown;
+  return more > 0 ? `${shown} and ${counted(more, 'more range')}` : shown;
 }
 
 /** "Move 3 slots": with the first letter in upper case. */
