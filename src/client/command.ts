@@ -5,8 +5,11 @@
  * A request fails in one of four ways: NotNow (not executed, and passing), ConnectionLost or the code "timeout" (outcome
  * unknown), the code "auth" (denied), or any other TribError (refused for good).
  */
+
+import { inMessage } from '../core/advice.ts';
 import { TribError, type TribErrorOptions } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { inProtectedMode, protectedModeRemedy } from '../protocol/text/protected-mode.ts';
 import {
   isAccessDenied,
   isRefusedForNow,
@@ -99,6 +102,14 @@ export class ConnectionLost extends TribError {
 /** The node had accepted the connection, so it may well accept another. */
 export class ConnectionBroke extends ConnectionLost {}
 
+/** The node has rejected the connection, because it does not come from loopback. */
+export class ProtectedMode extends ConnectionLost {
+  constructor(address: Address) {
+    const { text, command } = protectedModeRemedy(address);
+    super(`${formatAddress(address)} ${inProtectedMode}.`, { hint: `${text}: ${inMessage(command)}` });
+  }
+}
+
 /** Arguments up to this length are joined as text: a write to a Buffer for each would cost more than the extra copy. */
 const maxJoinedBytes = 1024;
 /** Keeps the joined text far below the longest string of V8. */
@@ -151,9 +162,14 @@ export function withoutSecrets(commands: readonly Command[], replies: readonly R
     reply instanceof ReplyError &&
     echoedArguments.test(reply.message) &&
     commands[index]?.some((arg) => beforeSecret.test(String(arg)))
-      ? new ReplyError(reply.message.replace(echoedArguments, ''))
+      ? new ReplyError(withoutArguments(reply))
       : reply,
   );
+}
+
+/** The text of an error reply, without the arguments that it repeats. */
+export function withoutArguments({ message }: ReplyError): string {
+  return message.replace(echoedArguments, '');
 }
 
 /** Converts an error reply into an error for the operator. */

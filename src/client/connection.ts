@@ -9,7 +9,7 @@ import type { Clock, Timer } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { nextTurn } from '../core/real-time.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { isMaxClients } from '../protocol/text/server-replies.ts';
+import { isMaxClients, isProtectedMode } from '../protocol/text/server-replies.ts';
 import {
   type Command,
   type Commands,
@@ -17,8 +17,10 @@ import {
   type ConnectionLost,
   encodeCommands,
   nameOf,
+  ProtectedMode,
   type Reply,
   ReplyError,
+  withoutArguments,
 } from './command.ts';
 import { type DialOptions, dial, reset } from './dial.ts';
 import { readPackedScan } from './scan-page.ts';
@@ -97,6 +99,8 @@ export class Connection {
     if (!this.closed) this.#fail(this.#lost(`${closer} closed it`));
   };
   #hasReplied = false;
+  /** The latest reply, if it is an error that may tell why the server closes the connection. */
+  #lastWords: ReplyError | undefined;
   /** The next bytes are the start of the reply to a `packedScan`. */
   #expectsScan = false;
   #lastDataMs = 0;
@@ -197,6 +201,13 @@ export class Connection {
   /** If the connection breaks before its first reply, the cause may be TLS, so add a hint. */
   #lost(reason: string): ConnectionLost {
     const { tls, proxy } = this.#options;
+    if (this.#lastWords !== undefined)
+      return lost(
+        this.address,
+        `${reason} after the reply "${withoutArguments(this.#lastWords)}"`,
+        undefined,
+        proxy,
+      );
     const hint =
       tls === undefined
         ? 'If the port is one for TLS, give --tls.'
@@ -215,10 +226,14 @@ export class Connection {
   }
 
   #onReply(reply: Reply): void {
-    if (!this.#hasReplied && reply instanceof ReplyError && isMaxClients(reply.message))
-      this.#fail(lost(this.address, reply.message));
-    this.#hasReplied = true;
+    const error = reply instanceof ReplyError ? reply : undefined;
+    const rejection = error && !this.#hasReplied && rejectionIn(error, this.address);
+    if (rejection) this.#fail(rejection);
     const [batch] = this.#pending;
+    // A caller gets the reply that completes its batch. The first may have been sent before any command.
+    const isAnswer = this.#hasReplied && batch !== undefined && batch.replies.length + 1 === batch.expected;
+    this.#lastWords = isAnswer ? undefined : error;
+    this.#hasReplied = true;
     if (batch === undefined) return;
     batch.replies.push(reply);
     if (batch.replies.length < batch.expected) return;
@@ -244,6 +259,14 @@ export class Connection {
       batch.reject(error);
     }
   }
+}
+
+/** Recognises the lines with which a server rejects a new connection. They are no reply to a command. */
+function rejectionIn({ message }: ReplyError, address: Address): ConnectionLost | undefined {
+  if (isProtectedMode(message)) return new ProtectedMode(address);
+  return isMaxClients(message)
+    ? lost(address, message, 'Close some of its clients, then raise its maxclients.')
+    : undefined;
 }
 
 function replyTimeout(address: Address, first: Command, timeoutMs: number): TribError {

@@ -4,7 +4,7 @@ import { clientFaults } from './client-faults.ts';
 import { describeValues } from './drift.ts';
 import { networkOf } from './endpoints.ts';
 import { type Finding, finding } from './finding.ts';
-import { addressMismatches, knownIp, listedIp } from './listed-addresses.ts';
+import { addressMismatches, bindFault, knownIp, listedAtLoopback, listedIp } from './listed-addresses.ts';
 import { busFaults, loopbackFault, type PathFault, pathEndOf, sourceFault } from './paths.ts';
 import { describeRemedies, inspect } from './remedy.ts';
 import {
@@ -25,12 +25,16 @@ export function findAddressProblems(topology: Topology): Finding[] {
     const found = finding('address-mismatch', 'warning', message, [node]);
     return fault ? { ...found, remedies: [inspect(`${fault.cause}. ${fault.remedy}`)] } : found;
   });
+  // On a single host, all peers agree on the loopback address.
+  const onLoopback = mismatches.length > 0 ? [] : listedAtLoopback(topology);
+  const ofBind = bindFault(topology, onLoopback);
   const ofAll = busFaults(nodes.flatMap((node) => pathEndOf(node) ?? []));
   const ofClients = clientFaults(
     viewsOf(topology).map((view) => ({ view, network: networkOf(view.settings) })),
   );
   return [
     ...mismatches,
+    ...(ofBind ? [unusableAddress(ofBind, onLoopback, 'Clients get a wrong address')] : []),
     ...ofAll.map((fault) => unusableAddress(fault, nodes)),
     ...unreachedNodes(topology),
     ...wrongForClients(ofClients, topology),

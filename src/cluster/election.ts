@@ -103,7 +103,7 @@ function votesFor(topology: Topology, voter: ClusterNode, replica: ClusterNode):
   const line = lineOf(replica, voter);
   // The flag "fail" outlasts a failure, but the first answer clears "fail?".
   if (line?.linkState !== 'connected' || line.flags.includes('fail?')) return false;
-  if (!isUp(voter)) return ['denied', 'max-clients'].includes(stateOf(topology, voter));
+  if (!isUp(voter)) return ['denied', 'max-clients', 'protected'].includes(stateOf(topology, voter));
   const seen = lineOf(voter, replica);
   return seen !== undefined && seen.masterId === replica.masterId && !isFailing(seen);
 }

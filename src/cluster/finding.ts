@@ -46,6 +46,8 @@ export type FindingKind =
   | 'master-without-replica'
   | 'not-serving'
   | 'refuses-writes'
+  | 'protected-mode'
+  | 'unfit-replica'
   | 'many-clients'
   | 'client-buffers'
   | 'incompatible-servers'

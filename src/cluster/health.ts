@@ -48,6 +48,7 @@ import {
   type Topology,
   viewsOf,
 } from './topology.ts';
+import { findUnfitReplicas } from './unfit-replicas.ts';
 import { findUntestedVersions } from './versions.ts';
 
 /** Errors, warnings and notes, each with causes first. The order in which the nodes are listed does not matter. */
@@ -71,6 +72,7 @@ export function findProblems(given: Topology): Finding[] {
     ...mastersWithoutReplica(topology),
     ...notServing(topology),
     ...findRefusedWrites(topology),
+    ...findUnfitReplicas(topology),
     ...findClientLimits(topology),
     ...incompatibleServers(topology),
     ...findRisks(topology),

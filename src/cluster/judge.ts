@@ -16,6 +16,7 @@ export const judgeBySlots: Judge = (findings, { nodes }) => {
   return findings.map((finding) => {
     const passes =
       finding.kind === 'refuses-writes' ||
+      finding.kind === 'protected-mode' ||
       (aboutMembers.includes(finding.kind) && finding.nodes.every(isSpare));
     return passes && finding.severity === 'error' ? { ...finding, severity: 'warning' } : finding;
   });

@@ -8,7 +8,7 @@ import { groupBy } from '../core/collections.ts';
 import { isLoopback } from '../protocol/text/addresses.ts';
 import { ipFamily, isPrivate, isRoutable, sharedBits } from '../protocol/text/ips.ts';
 import { isFailing } from './merge.ts';
-import { otherNetworkFault, type PathFault, pathEndOf } from './paths.ts';
+import { loopbackSourceFault, otherNetworkFault, type PathFault, pathEndOf } from './paths.ts';
 import {
   answeringNodes,
   type ClusterNode,
@@ -74,8 +74,36 @@ export function addressMismatches(topology: Topology): AddressMismatch[] {
       const end = view.id === node.id ? undefined : pathEndOf({ address: view.address, view });
       return (end && otherNetworkFault(end, listedIp(view, node.id) ?? '', ip)) ?? [];
     });
-    return isBehindNat ? [] : [{ node, ip, strays, fault }];
+    return isBehindNat ? [] : [{ node, ip, strays, fault: bindFault(topology, [node]) ?? fault }];
   });
+}
+
+/** A setting that gives clients a wrong address of a member, if settings were queried. */
+export function addressFault(topology: Topology): PathFault | undefined {
+  return (
+    bindFault(topology, listedAtLoopback(topology)) ??
+    addressMismatches(topology).find(({ fault }) => fault)?.fault
+  );
+}
+
+/** The views of the other nodes that are connected to this one at a loopback address. */
+export function peersOverLoopback(topology: Topology, { id }: ClusterNode): NodeView[] {
+  return viewsOf(topology).filter((view) => view.id !== id && isLoopback(listedIp(view, id) ?? ''));
+}
+
+/** The bind that makes peers list these nodes at a loopback address: their own, or that of the peer to which they connect back. */
+export function bindFault(topology: Topology, nodes: readonly ClusterNode[]): PathFault | undefined {
+  const ids = new Set(
+    nodes.flatMap((node) => peersOverLoopback(topology, node).flatMap(({ id }) => [node.id, id])),
+  );
+  return loopbackSourceFault(topology.nodes.flatMap((node) => (ids.has(node.id) && pathEndOf(node)) || []));
+}
+
+/** The members that some nodes list at a loopback address, unless the whole cluster is on loopback. */
+export function listedAtLoopback(topology: Topology): ClusterNode[] {
+  if (!topology.nodes.some(({ ip }) => isRoutable(ip))) return [];
+  const views = distinctViews(viewsOf(topology));
+  return topology.nodes.filter(({ id }) => views.some((view) => isLoopback(listedIp(view, id) ?? '')));
 }
 
 /** Valkey can list other addresses to IPv6 clients than to IPv4 clients. */

@@ -42,3 +42,13 @@ export function isNearLimit({ usedBytes, limitBytes }: Memory): boolean {
 export function isFullCache(memory: Memory): boolean {
   return memory.evicts && memory.evictedKeys > 0 && isNearLimit(memory);
 }
+
+/** What a master does at its limit: "evict keys (allkeys-lru)". */
+export function effectOfLimit({ evicts, policy }: Memory): string {
+  return `${evicts ? 'evict keys' : 'refuse writes'} (${policy})`;
+}
+
+/** True if a failover would leave the shard less memory. */
+export function hasLowerLimit(replica: InfoFields, master: InfoFields): boolean {
+  return memoryOf(replica).limitBytes < memoryOf(master).limitBytes;
+}

@@ -1,5 +1,7 @@
 /** Tells the state of a node from its reply to the survey and from the views of its peers. Pure. */
+
 import { sameAddress } from '../protocol/text/addresses.ts';
+import { inProtectedMode } from '../protocol/text/protected-mode.ts';
 import { isFailing } from './merge.ts';
 import {
   type ClusterNode,
@@ -91,6 +93,7 @@ export function describeState(topology: Topology, node: ClusterNode): string {
     busy: 'is busy with a script',
     'max-clients': 'has reached maxclients',
     denied: 'refuses the login that other nodes accept',
+    protected: inProtectedMode,
     stale: 'refuses commands until it reaches its master',
     'not-clustered': 'runs without cluster mode',
     'unreachable-from-here': 'does not answer trib, but other nodes are connected to it',

@@ -134,7 +134,10 @@ function ofNode(topology: Topology, node: ClusterNode): Prospect {
   }
   // A replica may replace a master that has left cluster mode.
   const lasts =
-    isGone(topology, node) || state === 'denied' || (state === 'not-clustered' && node.slotCount === 0);
+    isGone(topology, node) ||
+    state === 'denied' ||
+    state === 'protected' ||
+    (state === 'not-clustered' && node.slotCount === 0);
   return { heals: lasts ? 'no' : 'unknown', reason };
 }
 

@@ -1,4 +1,6 @@
 /** Finds the settings that keep one server from connecting to another. Pure. */
+
+import { shortList } from '../core/short-list.ts';
 import { isLoopback } from '../protocol/text/addresses.ts';
 import { isRoutable, sharedBits } from '../protocol/text/ips.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
@@ -84,6 +86,26 @@ export function bindOrderFault({ name, network }: PathEnd, givenIp: string): Pat
   return {
     cause: `${name} connects to other nodes from ${pin.ip}, the first address of its bind`,
     remedy: 'Change the order in bind, or set cluster-announce-ip',
+  };
+}
+
+/** Redis 6 with `bind 127.0.0.1 IP`. Other hosts cannot be reached from there, so for them it falls back to the route. */
+export function connectsFromLoopback({
+  network: { sourceIp, announcedIp, boundIps = [] },
+}: PathEnd): boolean {
+  return (
+    sourceIp === undefined && announcedIp === '' && isLoopback(boundIps[0] ?? '') && boundIps.some(isRoutable)
+  );
+}
+
+/** For nodes with a peer on their own host, in a cluster that is not on loopback. No MEET changes it. */
+export function loopbackSourceFault(ends: readonly PathEnd[]): PathFault | undefined {
+  const names = ends.filter(connectsFromLoopback).map(({ name }) => name);
+  if (names.length === 0) return undefined;
+  return {
+    cause: `bind begins with a loopback address on ${shortList(names)}. Redis 6 connects from there, so nodes on the same host send clients to that address`,
+    remedy:
+      'Set cluster-announce-ip on each, which needs no restart, or put the loopback address last in bind',
   };
 }
 

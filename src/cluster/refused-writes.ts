@@ -60,11 +60,12 @@ export function writeObstaclesOf({ view, address }: Master, seed: string): Obsta
       inGroup,
     }),
   );
-  if (!settings?.has('stop-writes-on-bgsave-error') && info.get('rdb_last_bgsave_status') === 'err')
+  const doubt = saveDoubtOf(info, settings);
+  if (doubt)
     found.push({
       severity: 'warning',
-      predicate: 'may refuse writes: its last save to disk failed, and it refuses CONFIG GET',
-      remedy: saveFailureRemedy,
+      predicate: `may refuse writes: ${doubt.reason}`,
+      remedy: doubt.remedy,
     });
   // The pause is part of the lock.
   if (pause === undefined || isLocked(settings ?? new Map())) return found;
@@ -82,6 +83,16 @@ export function writeObstaclesOf({ view, address }: Master, seed: string): Obsta
 const saveFailureRemedy = inspect(
   'See its log and the free space of its disk. The next BGSAVE that succeeds ends it',
 );
+
+/** A failed save whose effect depends on settings that trib may not read. */
+export function saveDoubtOf(
+  info: InfoFields,
+  settings: NodeView['settings'],
+): Pick<Refusal, 'reason' | 'remedy'> | undefined {
+  if (settings?.has('stop-writes-on-bgsave-error') || info.get('rdb_last_bgsave_status') !== 'err')
+    return undefined;
+  return { reason: 'its last save to disk failed, and it refuses CONFIG GET', remedy: saveFailureRemedy };
+}
 
 export function writeRefusalsOf(
   info: InfoFields,

@@ -3,10 +3,15 @@ import { commandLine } from '../core/advice.ts';
 import { BUS_PORT_OFFSET } from '../core/ports.ts';
 import { shortList } from '../core/short-list.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
+import { isRoutable } from '../protocol/text/ips.ts';
+import { versionFrom } from '../protocol/text/server-replies.ts';
 import { deadPredecessors } from './broken-moves.ts';
 import { secondsGone } from './copy-age.ts';
 import type { Finding } from './finding.ts';
+import { listedIp, peersOverLoopback } from './listed-addresses.ts';
 import { isUp, stateOf } from './node-state.ts';
+import { pathEndOf } from './paths.ts';
+import { unprotectRemedy } from './protection.ts';
 import { alternative, argumentFor, inspect, type Remedy, redisCli, seedsOf, waitRemedy } from './remedy.ts';
 import { peersOf } from './sides.ts';
 import { syncRemedies } from './sync-failure.ts';
@@ -63,12 +68,7 @@ export function remediesFor(
         { action: 'connect', text: `Open port ${node.busPort} of this host to all other nodes` },
       ];
     case 'address-mismatch':
-      return [
-        fix('Make all nodes use the network that most of them use'),
-        alternative(
-          inspect('Or choose the address', redisCli(node, 'config', 'set', 'cluster-announce-ip', 'IP')),
-        ),
-      ];
+      return mismatchRemedies(topology, node, fix);
     case 'disagreement':
     case 'uncovered-slots':
       return [fix('If it lasts longer than a few seconds')];
@@ -146,6 +146,34 @@ export function remediesFor(
   }
 }
 
+function mismatchRemedies(topology: Topology, node: ClusterNode, fix: (text: string) => Remedy): Remedy[] {
+  const ofBind = bindRemedies(topology, node);
+  if (ofBind.length > 0) return ofBind;
+  return [
+    fix('Make all nodes use the network that most of them use'),
+    alternative(
+      inspect('Or choose the address', redisCli(node, 'config', 'set', 'cluster-announce-ip', 'IP')),
+    ),
+  ];
+}
+
+/** For a node whose settings are unknown, and that may have a `loopbackSourceFault`. The command helps in any case. */
+function bindRemedies(topology: Topology, node: ClusterNode): Remedy[] {
+  const [neighbor] = peersOverLoopback(topology, node);
+  if (neighbor === undefined || pathEndOf(node) !== undefined) return [];
+  const host = [node.ip, neighbor.address.host, listedIp(neighbor, neighbor.id)].find(isRoutable);
+  if (host === undefined || versionFrom(node.view ?? neighbor).major >= 7) return [];
+  const text = `${nameOfNode(neighbor)} lists it at a loopback address, as happens on Redis 6 if bind begins with one. Let it announce its address`;
+  const command = redisCli(
+    { address: { ...node.address, host } },
+    'config',
+    'set',
+    'cluster-announce-ip',
+    host,
+  );
+  return [{ ...inspect(text, command), nodes: [node.id] }];
+}
+
 /** A node that was reset does not know that it had a cluster, whose other nodes may be down. */
 function loneRemedies({ unanswered = [] }: Topology, name: string): Remedy[] {
   const create = inspect('Create a cluster', commandLine`trib create ${name} HOST:PORT HOST:PORT ...`);
@@ -215,12 +243,15 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
       return onNode(`Close some clients of ${name}, then raise its maxclients`);
     case 'denied':
       return onNode(`Give ${name} the password and the ACL users of the other nodes`);
+    case 'protected':
+      return [unprotectRemedy(node)];
     case 'stale':
       return onNode('Let it answer', redisCli(node, 'config', 'set', 'replica-serve-stale-data', 'yes'));
     case 'not-clustered':
       return onNode(`Save the data of ${name}, and restart it with cluster-enabled yes and its nodes.conf`);
     case 'unreachable-from-here':
       return [
+        ...bindRemedies(topology, node),
         ...portRemedies(topology, node),
         {
           action: 'connect',

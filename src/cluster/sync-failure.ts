@@ -13,6 +13,8 @@ import { type ClusterNode, nodeById, replicasOf, type Topology } from './topolog
 /** Counters run since the start of a server, so a few attempts prove nothing. */
 const minAttempts = 3;
 
+const diskStates = ['rdb_last_bgsave_status', 'aof_last_write_status', 'aof_last_bgrewrite_status'];
+
 /** The default of repl-timeout. */
 export const usualSyncSeconds = 60;
 
@@ -83,16 +85,21 @@ function knownReason(topology: Topology, replica: ClusterNode, master: ClusterNo
   const drops = infoNumber(info, 'client_output_buffer_limit_disconnections');
   const raise = redisCli(master, 'config', 'set', 'client-output-buffer-limit', 'replica BYTES 0 0');
   const started = `Its master has started ${syncs} full synchronizations`;
+  if (syncs >= minAttempts && diskStates.some((field) => replica.view?.info?.get(field) === 'err'))
+    return inspect(
+      `${started}, and the replica cannot write its files. See its log and the free space of its disk`,
+    );
   if (syncs >= minAttempts && (drops ?? 0) >= minAttempts - 1)
     return inspect(`${started} and closed ${drops} connections at the output buffer limit. Raise it`, raise);
   // A replica that has received only the newline of each second is at its first attempt. Backups count as others.
   const isFirst =
     drops !== undefined && Number(replica.view?.info?.get('total_net_repl_input_bytes')) < usualSyncSeconds;
   if (!isFirst && syncs >= minAttempts * replicasOf(topology, master.id).length) {
-    const ifGrowing = `${started}. If that number grows`;
-    return drops === undefined
-      ? inspect(`${ifGrowing}, see its log, and raise repl-timeout or the output buffer limit`, raise)
-      : inspect(`${ifGrowing}, check repl-timeout, and the log, disk and memory of the replica`);
+    // INFO does not show that a replica has failed to store a snapshot which it received.
+    const limits = drops === undefined ? 'repl-timeout and client-output-buffer-limit' : 'repl-timeout';
+    return inspect(
+      `${started}. If that number grows, check the log, free disk space and memory of the replica, and then ${limits}`,
+    );
   }
   const isRefused =
     replica.view?.replication.syncing === false &&

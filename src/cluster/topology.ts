@@ -117,7 +117,7 @@ export interface Replication {
 }
 
 /** Why a node that runs does not serve trib. "denied": the login. "stale": a replica replies MASTERDOWN. */
-export type Refusal = 'loading' | 'busy' | 'max-clients' | 'denied' | 'stale' | 'not-clustered';
+export type Refusal = 'loading' | 'busy' | 'max-clients' | 'denied' | 'protected' | 'stale' | 'not-clustered';
 
 /** A node that did not answer or refused. */
 export interface Silence {

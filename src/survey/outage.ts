@@ -1,6 +1,6 @@
 /** The questions that a survey asks only if something is wrong: why a node refuses, and what its keys are worth. */
 
-import { ifFailed, NotNow, ProxyGone, ReplyError } from '../client/command.ts';
+import { ifFailed, NotNow, ProtectedMode, ProxyGone, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { hasKeysBeyond, unplacedCopies } from '../cluster/copies.ts';
@@ -35,6 +35,7 @@ export function silenceOf(address: Address, error: unknown): Silence {
   if (error instanceof ProxyGone) throw error;
   const reason = messageOf(error);
   if (error instanceof NotClustered) return { address, reason, refusal: 'not-clustered' };
+  if (error instanceof ProtectedMode) return { address, reason, refusal: 'protected' };
   if (error instanceof NotNow && error.state !== undefined)
     return { address, reason, refusal: error.state, loadedPercent: error.loadedPercent };
   if (error instanceof TribError && error.code === 'auth') return { address, reason, refusal: 'denied' };

@@ -20,6 +20,7 @@ const plainNames: readonly string[] = [
   ...failoverSettings,
   ...networkSettings,
   'maxclients',
+  'protected-mode',
 ];
 /** The hashes of all passwords seen; the index is the number. */
 const secrets: string[] = [];

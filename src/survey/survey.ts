@@ -1,6 +1,6 @@
 /** Surveys a cluster: queries all nodes concurrently and merges their views into one topology. Only reads. */
 
-import { ifFailed, ifThrown, isTemporary } from '../client/command.ts';
+import { ifFailed, ifThrown, isTemporary, ProtectedMode } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
 import { areOfClones } from '../cluster/clones.ts';
@@ -178,7 +178,7 @@ async function askFirst(pool: ClientPool, seeds: readonly Address[], options: Op
 }
 
 async function askSeeds(pool: ClientPool, seeds: readonly Address[], options: Options): Promise<NodeView> {
-  const failures: string[] = [];
+  const failures: unknown[] = [];
   let lone: NodeView | undefined;
   for (const [index, seed] of seeds.entries()) {
     try {
@@ -191,12 +191,14 @@ async function askSeeds(pool: ClientPool, seeds: readonly Address[], options: Op
       // Errors of a single seed, and of one that answers unexpectedly, are reported unchanged.
       const hasLeft = error instanceof NotClustered && pool.directory.clusterAt(seed) !== undefined;
       if (lone === undefined && (!(isTemporary(error) || hasLeft) || seeds.length === 1)) throw error;
-      failures.push(messageOf(error));
+      failures.push(error);
     }
   }
   if (lone !== undefined) return lone;
-  throw new TribError('connect', `No node answers. ${[...new Set(failures)].join(' ')}`, {
-    hint: 'Check that the nodes are running, and that the ports are their client ports.',
+  throw new TribError('connect', `No node answers. ${[...new Set(failures.map(messageOf))].join(' ')}`, {
+    hint:
+      failures.find((error) => error instanceof ProtectedMode)?.hint ??
+      'Check that the nodes are running, and that the ports are their client ports.',
   });
 }
 

@@ -51,3 +51,19 @@ it.each([
   await expect(connection.send([['PING']], timeoutMs)).rejects.toThrow(message);
   expect([await ending, openConnections.size]).toEqual([expect.stringContaining('ECONNRESET'), 0]);
 });
+
+it.each([
+  ['DENIED Redis is running in protected mode because', /is in protected mode/, /protected-mode no/],
+  ['ERR max number of clients reached', /max number of clients/, /maxclients/],
+  ['ERR address not allowed', /after the reply "ERR address not allowed"/, /^$/],
+  ["ERR unknown command 'AUTH', with args beginning with: 'secret'", /command 'AUTH'"\.$/, /^$/],
+])('reports the last words of a server: %s', async (line, message, hint) => {
+  await using server = await listen((socket) => void socket.resume().end(`-${line}\r\n`));
+  const connection = await Connection.open({ host: '127.0.0.1', port: server.port }, systemClock, {
+    tls: undefined,
+    connectTimeoutMs: 60_000,
+  });
+  const error = await connection.send([['PING'], ['PING']], 60_000).catch((thrown) => thrown);
+  expect(error).toMatchObject({ code: 'connect', message: expect.stringMatching(message) });
+  expect(error.hint ?? '').toMatch(hint);
+});

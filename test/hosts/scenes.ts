@@ -144,6 +144,20 @@ export const scenes: readonly Scene[] = [
     },
   ],
   [
+    'mistake: protected mode',
+    { operator: 4 },
+    async (it) => {
+      await it.create(masters);
+      await it.start([added], '--protected-mode yes');
+      const [local, remedy] = [`127.0.0.1:${added.port}`, /in protected mode.*protected-mode no/s];
+      fails(it, ['add-node', it.address(added), it.address(seed)], remedy);
+      assert.match(it.succeed('add-node', local, it.address(seed)), remedy);
+      assert.match(it.succeed('check', local), remedy);
+      fails(it, ['check', it.address(seed)], remedy);
+      fails(it, ['rebalance', local, '--use-empty-masters', '--yes'], remedy);
+    },
+  ],
+  [
     'mistake: closed client port',
     {},
     async (it) => {

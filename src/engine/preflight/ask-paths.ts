@@ -10,7 +10,9 @@ import { isAlone } from '../../cluster/node-state.ts';
 import {
   bindOrderFault,
   busFaults,
+  connectsFromLoopback,
   loopbackFault,
+  loopbackSourceFault,
   migrateFault,
   type PathEnd,
   type PathFault,
@@ -19,17 +21,30 @@ import {
   sourceFault,
   tlsClientFault,
 } from '../../cluster/paths.ts';
-import { lineIn, type NodeView, nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
-import { getOrAdd } from '../../core/collections.ts';
+import { unprotectRemedy } from '../../cluster/protection.ts';
+import { describeRemedy } from '../../cluster/remedy.ts';
+import {
+  lineIn,
+  type NodeView,
+  nameOfNode,
+  nodeById,
+  type Topology,
+  viewsOf,
+} from '../../cluster/topology.ts';
+import { filterAsync, getOrAdd } from '../../core/collections.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
+import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { idsOf, type Way } from '../../plan/steps/step-kind.ts';
 import { formatAddress, isLoopback } from '../../protocol/text/addresses.ts';
 import { isRoutable } from '../../protocol/text/ips.ts';
 import { announcedFaults } from '../../survey/announced-address.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { askNetwork, contactIp, isOfThisMachine, memberIp } from '../../survey/peer-address.ts';
+import { isProtectedMember, refusesOtherHosts } from '../../survey/protected-nodes.ts';
 import { hasJoined } from './ask-setups.ts';
+import type { Flow } from './facts.ts';
 import { type BrokenPath, type Facts, hasSource } from './facts.ts';
 
 type Scope = Pick<Facts, 'plan' | 'topology' | 'flows' | 'dialect'>;
@@ -55,6 +70,7 @@ export async function askBrokenPaths(scope: Scope, pool: ClientPool): Promise<Br
       ofHiddenBus(scope, pool).catch(ifFailed([])),
       ofData(scope, ask),
       ofClients(scope, ask, pool),
+      ofProtection(scope, ask, pool),
       ofElections(scope),
     ])
   ).flat();
@@ -86,8 +102,10 @@ async function ofBus({ plan: { steps }, topology }: Scope, ask: Ask): Promise<Br
     ...addressFaults(ends, views),
     ...newcomers.flatMap((end) => twinFault(end, ends) ?? []),
   ];
-  const surprises =
-    joins.length > 0 ? [] : newcomers.flatMap((end) => bindOrderFault(end, end.reached) ?? []);
+  const surprises = [
+    ...(joins.length > 0 ? [] : newcomers.flatMap((end) => bindOrderFault(end, end.reached) ?? [])),
+    ...(leavesLoopback(newcomers, topology) ? neighborFaults(ends) : []),
+  ];
   return [
     ...faults.map((fault) => ({
       ...fault,
@@ -100,6 +118,18 @@ async function ofBus({ plan: { steps }, topology }: Scope, ask: Ask): Promise<Br
       isNeeded: false,
     })),
   ];
+}
+
+/** The fault of nodes that share their host with another. */
+function neighborFaults(ends: readonly AskedEnd[]): PathFault[] {
+  const ipsOf = ({ network, reached }: AskedEnd): string[] => [
+    reached,
+    ...(network.boundIps ?? []).filter(isRoutable),
+  ];
+  const hasNeighbor = (end: AskedEnd): boolean =>
+    ends.some((other) => other !== end && ipsOf(other).some((ip) => ipsOf(end).includes(ip)));
+  const fault = loopbackSourceFault(ends.filter((end) => connectsFromLoopback(end) && hasNeighbor(end)));
+  return fault ? [fault] : [];
 }
 
 /** A configuration file was copied with its cluster-announce-ip. */
@@ -204,10 +234,7 @@ async function ofClients(
   pool: ClientPool,
 ): Promise<BrokenPath[]> {
   const owners = flows.filter(({ way }) => givesSlots.includes(way)).map(({ target }) => target);
-  const joining = [
-    ...stepsOf(plan.steps, 'meet').flatMap(({ nodes }) => nodes),
-    ...stepsOf(plan.steps, 'join').map(({ node }) => node),
-  ];
+  const joining = joiningIn(plan);
   if (owners.length + joining.length === 0) return [];
   const peers = [
     ...flows.flatMap(({ source }) => (source?.id ? source : [])),
@@ -231,6 +258,55 @@ async function ofClients(
       effect: 'Clients would get a wrong address',
       isNeeded: owners.some((owner) => owner.id === id),
     }));
+}
+
+function joiningIn({ steps }: Plan): NodeRef[] {
+  return [
+    ...stepsOf(steps, 'meet').flatMap(({ nodes }) => nodes),
+    ...stepsOf(steps, 'join').map(({ node }) => node),
+  ];
+}
+
+/** Only warns of a node that gets no slots yet, and of one that ends an outage. */
+async function ofProtection(
+  { plan, flows, topology }: Scope,
+  ask: Ask,
+  pool: ClientPool,
+): Promise<BrokenPath[]> {
+  const giving = flows.filter(({ way }) => givesSlots.includes(way));
+  const isRescue = ({ source, step }: Flow): boolean =>
+    source === undefined || (step.kind === 'failover' && step.way !== 'manual');
+  const owners = new Set([
+    ...giving.flatMap((flow) => (isRescue(flow) ? [] : flow.target.id)),
+    ...stepsOf(plan.steps, 'assign-slots').map(({ node }) => node.id),
+  ]);
+  const concerned = new Set([
+    ...owners,
+    ...giving.map(({ target }) => target.id),
+    ...[...stepsOf(plan.steps, 'take-slots'), ...stepsOf(plan.steps, 'adopt')].map(({ node }) => node.id),
+  ]);
+  const joining = (await Promise.all(joiningIn(plan).map(ask))).filter((end) => end !== undefined);
+  const [members, newcomers] = await Promise.all([
+    filterAsync(
+      topology.nodes.filter(({ id }) => concerned.has(id)),
+      (node) => isProtectedMember(pool, node),
+    ),
+    filterAsync(leavesLoopback(joining, topology) ? joining : [], ({ view, network }) =>
+      refusesOtherHosts(pool, view, network.announcedIp),
+    ),
+  ]);
+  return [...members, ...newcomers.map(({ view }) => view)].map((node) => ({
+    effect: 'Applications on other hosts would be refused',
+    cause: `${nameOfNode(node)} is in protected mode without a password`,
+    remedy: describeRemedy(unprotectRemedy(node)).slice(0, -1),
+    isNeeded: owners.has(node.id),
+  }));
+}
+
+/** False for a cluster that stays on loopback when these nodes have joined. */
+function leavesLoopback(joining: readonly AskedEnd[], { nodes }: Topology): boolean {
+  const ips = joining.map(({ network, reached }) => network.announcedIp || reached);
+  return [...ips, ...nodes.map(({ ip }) => ip)].some(isRoutable);
 }
 
 async function ofData({ plan, flows, dialect }: Scope, ask: Ask): Promise<BrokenPath[]> {

@@ -1,6 +1,6 @@
 /** Checks that nodes have room under their maxmemory for the keys that a plan gives them. Pure. */
 
-import { isFullCache, type Memory, memoryOf } from '../../cluster/memory.ts';
+import { effectOfLimit, hasLowerLimit, isFullCache, type Memory, memoryOf } from '../../cluster/memory.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { nodeById } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
@@ -79,12 +79,13 @@ function growthOf(flows: readonly Flow[]): number {
 function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Facts): Objection[] {
   if (!info.has('maxmemory'))
     return [unknown(`The memory limit of ${name} is unknown: INFO does not report it.`)];
-  const { usedBytes, limitBytes, policy, evicts } = memoryOf(info);
+  const memory = memoryOf(info);
+  const { usedBytes, limitBytes, evicts } = memory;
   const neededBytes = usedBytes + growthOf(flows);
   const addsNothing = flows.every((flow) => isWritten(flow) && flow.keys === 0);
   if (addsNothing || !Number.isFinite(limitBytes)) return [];
   if (neededBytes <= limitBytes) return flows.filter(({ hidesSizes }) => hidesSizes).map(roughEstimate);
-  const effect = `${evicts ? 'evict keys' : 'refuse writes'} (${policy})`;
+  const effect = effectOfLimit(memory);
   const excess = `${name} needs about ${byteCount(neededBytes)}, but its maxmemory is ${byteCount(limitBytes)}`;
   if (flows.every((flow) => changesNothing(flow, neededBytes)))
     return [warning(`${excess}: as a master it will ${effect}.`)];
@@ -115,7 +116,7 @@ const replicaExcess = 1.1;
 function changesNothing({ way, source, target }: Flow, neededBytes: number): boolean {
   if (way !== 'promote') return way === 'replicate';
   const { limitBytes, evicts } = memoryOf(target.info);
-  if (source !== undefined) return limitBytes >= memoryOf(source.info).limitBytes;
+  if (source !== undefined) return !hasLowerLimit(target.info, source.info);
   return !evicts || neededBytes <= limitBytes * replicaExcess;
 }
 

@@ -1,6 +1,7 @@
 /** Refuses a setting that would evict keys or stop clients, and names the nodes that will forget a change. Pure. */
 
 import { isNearLimit, memoryOf } from '../../cluster/memory.ts';
+import { hasOpenDefaultUser, isProtected } from '../../cluster/protection.ts';
 import { type Setup, settingOf } from '../../cluster/setup.ts';
 import { homeAddressOf, namesOf, nodeById, replicasOf, type Topology } from '../../cluster/topology.ts';
 import { isLocked, lockSettings } from '../../cluster/write-lock.ts';
@@ -69,12 +70,9 @@ const clients: Check = (setup, after, { nodes }) => {
 
 const protection: Check = (setup, after, { nodes }) => {
   const keepsPassword = after('requirepass') === settingOf(setup, 'requirepass');
-  const isOpen = keepsPassword
-    ? setup.users.get('default')?.includes('nopass') === true
-    : after('requirepass') === '';
+  const isOpen = keepsPassword ? hasOpenDefaultUser(setup.users) : after('requirepass') === '';
   return (
-    isOpen &&
-    after('protected-mode') === 'yes' &&
+    isProtected(after, isOpen) &&
     nodes.some((node) => !isLoopback(homeAddressOf(node).host)) &&
     downtime('would be in protected mode without a password, and refuse other hosts')
   );

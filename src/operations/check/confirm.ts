@@ -6,18 +6,22 @@ import type { Finding } from '../../cluster/finding.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
 import { isPutOff, isUp } from '../../cluster/node-state.ts';
 import { openSlotsIn } from '../../cluster/open-slots.ts';
+import { protectedFinding } from '../../cluster/protection.ts';
 import { answeringMasters, misplacedKeys } from '../../cluster/slot-facts.ts';
 import { isGettingCopy } from '../../cluster/sync-failure.ts';
 import { nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { runningJobs } from '../../context/jobs/running-jobs.ts';
 import { delay } from '../../core/clock.ts';
+import { filterAsync } from '../../core/collections.ts';
+import { severities } from '../../core/severity.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { announcedFaults } from '../../survey/announced-address.ts';
 import { misledMasters } from '../../survey/misled-masters.ts';
 import { askMisplacedSlots } from '../../survey/misplaced-keys.ts';
 import { withPauses } from '../../survey/pauses.ts';
+import { isProtectedMember } from '../../survey/protected-nodes.ts';
 import { survey } from '../../survey/survey.ts';
 import { indexFindings } from './indexes.ts';
 import { shardIdFindings } from './shard-ids.ts';
@@ -54,7 +58,10 @@ export async function confirmedFindings(
     const jobs = await runningJobs(pool, answeringMasters(topology));
     if (jobs.length > 0) findings = findings.filter((finding) => !isOfTemporarySetting(finding));
   }
-  findings = [...(await misledMasters(pool, topology)), ...findings];
+  const closed = await filterAsync(topology.nodes, (node) => isProtectedMember(pool, node));
+  findings = [...(await misledMasters(pool, topology)), ...findings, ...closed.map(protectedFinding)];
+  if (closed.length > 0)
+    findings.sort((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity));
   if (hasErrors(findings)) return findings;
   const all = [
     ...misplacedKeys(topology, await askMisplacedSlots(pool, topology), 'warning'),

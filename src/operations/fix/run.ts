@@ -7,7 +7,7 @@
 import type { Finding } from '../../cluster/finding.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
 import type { Judge } from '../../cluster/judge.ts';
-import { addressMismatches } from '../../cluster/listed-addresses.ts';
+import { addressFault, addressMismatches, listedAtLoopback } from '../../cluster/listed-addresses.ts';
 import { isUp } from '../../cluster/node-state.ts';
 import { thoseInDoubt } from '../../cluster/old-copies.ts';
 import { describeRemedies, describeRemedy, type Remedy, seedsOf } from '../../cluster/remedy.ts';
@@ -271,7 +271,7 @@ class Repair {
       survey(pool, [...seeds, ...known], { migrations: true, settings, waitMs: outageWaitMs });
     const topology = await ask(false);
     // No step repairs an address that a setting causes.
-    return addressMismatches(topology).length > 0 ? ask(true) : topology;
+    return addressMismatches(topology).length + listedAtLoopback(topology).length > 0 ? ask(true) : topology;
   }
 
   async #diagnose(): Promise<Diagnosis> {
@@ -353,7 +353,7 @@ class Repair {
         `${reason} They were skipped. To repair them anyway, add --fix-moving-slots: ${advice`trib fix ${seedsOf(topology)} ${undo} --fix-moving-slots`}`,
       );
     yield* await refusalNotes(this.#context.pool, topology);
-    const [fault] = addressMismatches(topology).flatMap((mismatch) => mismatch.fault ?? []);
+    const fault = addressFault(topology);
     if (fault !== undefined) yield warning(`Not repaired: ${fault.cause}. ${fault.remedy}.`);
     const ok =
       healthy && !areKept && this.#left.size + this.#oldCopies.length === 0 && plan.steps.length === 0;

@@ -271,6 +271,9 @@ export function hasFunctions(payloadVersion: number): boolean {
 /** Sent to a new connection, which the server then closes. */
 export const isMaxClients = matching(/max number of clients/);
 
+/** Likewise, to a client that does not come from loopback. */
+export const isProtectedMode = matching(/^DENIED .*protected mode/);
+
 /** The hosts of the Sentinels in a CLIENT LIST. */
 export function sentinelHostsIn(clients: string): string[] {
   const found = clients.matchAll(/ addr=(\S+):\d+ .* name=sentinel-\w+-(?:cmd|pubsub) /g);
