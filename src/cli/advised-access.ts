@@ -38,6 +38,7 @@ export function commandWithAccess(line: string, sides: Sides): string {
   const [name] = words;
   if (program !== 'trib' || name === undefined || withoutCluster.includes(name) || words.includes('--help'))
     return line;
+  if (name === 'create') return shellLine([program, name, ...createWords(words.slice(1), sides.cluster)]);
   return shellLine([program, name, ...tribWords(name, words.slice(1), sides)]);
 }
 
@@ -48,6 +49,7 @@ function tribWords(name: string, words: readonly string[], { cluster, source }: 
     const named = nameCluster(words[1], isSource ? (source ?? cluster) : cluster, 'source');
     return words.toSpliced(1, 1, named.word).toSpliced(-1, 0, ...named.flags);
   }
+
   // The source of an import is in the plan, and so is its profile.
   const ofSource =
     (name === 'apply' || name === 'resume') && source !== undefined ? sourceOfPlan(source) : [];
@@ -61,6 +63,13 @@ function tribWords(name: string, words: readonly string[], { cluster, source }: 
   const named = words.toSpliced(at, given === undefined ? 0 : 1, word);
   // Everything after the address of `call` belongs to the command.
   return name === 'call' ? [...flags, ...named] : [...named, ...flags, ...ofSource];
+}
+
+/** The words begin with all nodes, or with a topology file. */
+function createWords(words: readonly string[], cluster: Side): string[] {
+  if (cluster.profile === undefined) return [...words, ...settingWords(cluster.settings, 'cluster')];
+  const { word, flags } = nameCluster(undefined, cluster, 'cluster');
+  return [word, ...words.filter((one) => !cluster.addresses.includes(one)), ...flags];
 }
 
 function sourceOfPlan({ profile, settings }: Side): string[] {

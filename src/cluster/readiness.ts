@@ -134,7 +134,16 @@ export function refusals(views: readonly NodeView[]): string[] {
 /** True for an empty master that answers CLUSTERDOWN although it sees no reason: its delay of at most 5 s is running. */
 export function isNewMaster(view: NodeView | undefined): boolean {
   if (view?.state !== 'fail' || view.keyCount > 0 || view.masterLinkUp !== undefined) return false;
-  return !view.lines.some(isFailing) && !ownersSeenBy(view).includes(undefined);
+  return !view.lines.some(isFailing) && isAboutToServe(view);
+}
+
+/** True for a node that answers CLUSTERDOWN although it knows a working master for every slot. */
+export function isAboutToServe(view: NodeView): boolean {
+  if (view.state !== 'fail') return false;
+  return (
+    !view.lines.some((line) => line.slots.length > 0 && isFailing(line)) &&
+    !ownersSeenBy(view).includes(undefined)
+  );
 }
 
 function uncovered(topology: Topology): string[] {

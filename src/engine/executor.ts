@@ -64,8 +64,10 @@ import { setConfigEpoch } from '../steps/set-config-epoch.ts';
 import { setNodeTimeout } from '../steps/set-node-timeout.ts';
 import { TemporarySettings } from '../steps/temporary-settings.ts';
 import { waitReplicaSync } from '../steps/wait-replica-sync.ts';
+import { untilSlotsServed } from '../steps/waits/until-slots-served.ts';
 import { waitAgreement } from '../steps/waits/wait-agreement.ts';
 import { waitServing } from '../steps/waits/wait-serving.ts';
+import { planAfterWipe, wipe } from '../steps/wipe.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { MasterTracker } from './master-tracker.ts';
 import { handingOver, promoting } from './replaced-masters.ts';
@@ -91,7 +93,6 @@ export async function execute(
   volatileIds: readonly string[] = [],
   seen?: SeenFailovers,
 ): Promise<void> {
-  const pieces = inPieces(plan);
   const changed = new TemporarySettings();
   const context = {
     ...base,
@@ -105,7 +106,7 @@ export async function execute(
     // A step can make a source forget its migrations.
     await reviewMigrations(context);
     await reviewOwners(context, false);
-    for (let index = 0; index < pieces.length; ) {
+    for (let pieces = inPieces(plan), index = 0; index < pieces.length; ) {
       const group = groupAt(pieces, index);
       const steps = group.map(({ step }) => step);
       if (steps.some(({ kind }) => afterMoves.includes(kind)))
@@ -123,10 +124,15 @@ export async function execute(
         context.emit({ type: 'interrupted', left });
         return;
       }
+      if (steps[0]?.kind === 'wipe') {
+        context.plan = await planAfterWipe(steps[0], plan, context.pool);
+        pieces = inPieces(context.plan);
+      }
     }
     // After a failover, the last step has restored a setting on another node than the first had changed.
     await changed.setBack(context);
     await reuniteShards(context);
+    await untilSlotsServed(context);
     await confirmPromotions(context);
     await secureMoves(context, false);
     await confirmNewMembers(uninterruptible(context));
@@ -313,6 +319,7 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   reconnect,
   release,
   reset,
+  wipe,
   restart,
   'fail-back': failBack,
   'set-node-timeout': setNodeTimeout,

@@ -15,7 +15,8 @@ import { whyNotMoved } from './obstacles.ts';
 import type { Plan, PlanOperation, Step } from './plan.ts';
 import { withoutSlots } from './slots-of-plan.ts';
 import { kindOf, stepsOf } from './steps/kinds.ts';
-import { containsKeys, distinctNodes, type NodeRef, nameOfRef } from './steps/step-kind.ts';
+import { containsKeys, distinctNodes, idsOf, type NodeRef, nameOfRef } from './steps/step-kind.ts';
+import { wipedBy } from './steps/wipe.ts';
 
 /**
  * Operations that may run although the cluster has problems, since they repair them. (replace-node: other nodes do
@@ -34,6 +35,9 @@ export function whyStale(plan: Plan, topology: Topology): string[] {
     nodesInPlan(plan).every(({ id }) => nodeById(topology, id) === undefined)
   )
     return [`No node of the plan is in the cluster of ${formatAddress(topology.seed)}.`];
+  // The other steps are for the nodes as this one leaves them.
+  const [wipe] = stepsOf(plan.steps, 'wipe');
+  if (wipe !== undefined) return [...strangers(plan, topology), ...kindOf(wipe).whyNot(wipe, topology)];
   const settled = slotsSettledIn(plan.steps);
   const reasons = [
     ...plan.steps.flatMap((step) => kindOf(step).whyNot(unsettledPart(step, settled), topology)),
@@ -117,9 +121,12 @@ function promotedLeavers(steps: readonly Step[], topology: Topology): string[] {
 /** Nodes that joined the new cluster without being in the plan, and nodes that hold keys before they have slots. */
 function strangers(plan: Plan, topology: Topology): string[] {
   const ids = new Set(needed(plan.steps, topology).map(({ id }) => id));
+  const wiped = idsOf(stepsOf(plan.steps, 'wipe').flatMap(wipedBy));
   return topology.nodes.flatMap((node) => {
     if (!ids.has(node.id)) return [`${nameOfNode(node)} has joined the nodes, but is not in the plan.`];
-    return node.slotCount === 0 && node.role === 'master' ? containsKeys(node) : [];
+    return node.slotCount === 0 && node.role === 'master' && !wiped.includes(node.id)
+      ? containsKeys(node)
+      : [];
   });
 }
 

@@ -65,7 +65,8 @@ function changedSources(plan: Plan, before: Topology, now: Topology): string[] {
   return [...new Set(sentences)];
 }
 
-function takesByForce(step: Step): boolean {
+/** True if the step gives slots to a node without a hand-over by their master. */
+export function takesByForce(step: Step): boolean {
   return kindOf(step)
     .discards(step)
     .some((way) => way.by === 'assignment' || (way.by === 'promotion' && !way.isHandedOver));

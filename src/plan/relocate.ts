@@ -8,19 +8,24 @@ export function relocate(plan: Plan, { nodes, outsiders = [] }: Topology): Plan 
     [...outsiders, ...nodes].flatMap(({ id, address, view }) => (view === undefined ? [] : [[id, address]])),
   );
   let seed: Address | undefined;
-  // Steps name nodes in many fields, but always as a NodeRef.
+  const moved = mapNodes(plan, (node) => {
+    const address = present.get(node.id) ?? node.address;
+    if (sameAddress(node.address, plan.seed)) seed = address;
+    return { ...node, address };
+  });
+  const isSeedThere = [...present.values()].some((address) => sameAddress(address, plan.seed));
+  return { ...moved, seed: seed ?? (isSeedThere ? plan.seed : (nodes[0]?.address ?? plan.seed)) };
+}
+
+/** Steps name nodes in many fields, but always as a NodeRef. */
+export function mapNodes(plan: Plan, change: (node: NodeRef) => NodeRef): Plan {
   const visit = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(visit);
     if (typeof value !== 'object' || value === null) return value;
-    if (!isRef(value))
-      return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, visit(each)]));
-    const address = present.get(value.id) ?? value.address;
-    if (sameAddress(value.address, plan.seed)) seed = address;
-    return { ...value, address };
+    if (isRef(value)) return change(value);
+    return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, visit(each)]));
   };
-  const moved = visit(plan) as Plan;
-  const isSeedThere = [...present.values()].some((address) => sameAddress(address, plan.seed));
-  return { ...moved, seed: seed ?? (isSeedThere ? plan.seed : (nodes[0]?.address ?? plan.seed)) };
+  return visit(plan) as Plan;
 }
 
 function isRef(value: object): value is NodeRef {

@@ -42,12 +42,13 @@ const argumentCounts: Readonly<Record<string, number>> = {
   exec: 0,
   eval: 2,
 };
-/** These have no invalid form. The others are queued after MULTI, in a transaction that is never executed. */
+/** These have no invalid form, or are too dangerous to rely on one. The others are queued after MULTI, in a transaction that is never executed. */
 const queued = [
   'multi',
   'cluster|bumpepoch',
   'client|unpause',
   'unlink',
+  'flushall',
   'bgrewriteaof',
   'config|rewrite',
   'acl|save',

@@ -6,7 +6,6 @@ import { planFailover } from '../../src/operations/failover/plan.ts';
 import { planFix } from '../../src/operations/fix/plan.ts';
 import { refuseEscalation } from '../../src/operations/fix/plan-scope.ts';
 import { findDataLoss } from '../../src/plan/data-loss.ts';
-import { refuseAnyUsed } from '../../src/plan/empty-node.ts';
 import { defaultMoveOptions, describeStep, type Plan } from '../../src/plan/plan.ts';
 import { parsePlan, serialisePlan } from '../../src/plan/plan-file.ts';
 import { sentinelHostsIn } from '../../src/protocol/text/server-replies.ts';
@@ -177,11 +176,6 @@ describe('fix', () => {
     expect(() => refuseEscalation(repair(now), outage([copy(100, 500)]), now)).toThrow('was not approved');
     expect(() => refuseEscalation(repair(now), now, now)).not.toThrow();
   });
-});
-
-it('a repeated create says that the nodes form a cluster', () => {
-  const hint = 'These nodes already form a cluster. Nothing was changed. See: `trib check 127.0.0.1:7001`';
-  expect(() => refuseAnyUsed(clusterOf(threeMasters).nodes)).toThrow(expect.objectContaining({ hint }));
 });
 
 describe('a replica that may be far behind its dead master', () => {

@@ -194,7 +194,13 @@ function sentinelsWith(isChosen: boolean) {
 
 function createWith(...flags: string[]) {
   return async (world: World): Promise<Scene> => {
-    const { spares: nodes } = await startCluster({ masters: 0, spares: 6, config });
+    const isUsed = flags.includes('--reset');
+    const cluster = await startCluster({
+      ...(isUsed ? { masters: 3, replicas: 1 } : { masters: 0, spares: 6 }),
+      config,
+    });
+    const nodes = isUsed ? cluster.nodes : cluster.spares;
+    if (isUsed) await nodes[0]?.call('SET', 'b', 'old');
     return {
       nodes,
       command: ['create', ...nodes.map(({ address }) => address), '--replicas', '1', ...flags],
@@ -202,6 +208,7 @@ function createWith(...flags: string[]) {
         const lines = await Promise.all(nodes.map(ownLine));
         equal(lines.filter((line) => /master.* connected \d+-\d+$/.test(line)).length, 3);
         equal(lines.filter((line) => line.includes('slave')).length, 3);
+        for (const node of nodes) equal(await node.call('DBSIZE'), 0);
         await succeed(world, 'check', `${nodes[0]?.address}`);
       },
       lostKeys: async () => [],
@@ -212,6 +219,7 @@ function createWith(...flags: string[]) {
 export const scenes: Readonly<Record<string, (world: World) => Promise<Scene>>> = {
   create: createWith(),
   'create without a hand-over': createWith('--no-wait'),
+  'create on used nodes': createWith('--reset', '--allow-data-loss'),
   'add-node as a master': onShards(
     ({ seed, spare, cluster }) => [
       ['add-node', spare.address, seed],

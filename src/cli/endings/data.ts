@@ -6,6 +6,7 @@ import type { Plan } from '../../plan/plan.ts';
 import type { Account, FailureReport } from '../../plan/reports.ts';
 import type { Step } from '../../plan/steps/kinds.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
+import { wipesKeys } from '../../plan/steps/wipe.ts';
 import { nameSlots, type SlotSet } from '../../protocol/slots/slot-set.ts';
 import { nothingChanged } from './ending.ts';
 
@@ -129,6 +130,12 @@ function ofSteps({ plan, steps, earlierMove, hasOutage, deletedKeys }: DataFacts
   if (plan?.operation === 'sync') return [undefined, afterSync];
   if (plan?.operation === 'delete-keys')
     return [undefined, `At least ${counted(deletedKeys, 'key')} deleted. Other matching keys may be left.`];
+  const wipe = steps.find(({ step }) => step.kind === 'wipe' && wipesKeys(step));
+  if (wipe !== undefined)
+    return [
+      undefined,
+      `The reset ${wipe.isFinished ? 'has' : 'may have'} deleted the keys that the nodes had.`,
+    ];
   if (plan?.operation === 'create' || !steps.some(canCostKeys))
     return [undefined, 'This run has moved and deleted no key.'];
   return ['Unknown.', 'trib has not counted the keys since its last change.'];

@@ -8,12 +8,22 @@ import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { type DataLoss, findDataLoss, mayDiscardKeys } from '../../plan/data-loss.ts';
 import { describeStep, type NodeRef, nameOfRef } from '../../plan/plan.ts';
+import { keysByNode } from '../../plan/steps/wipe.ts';
 import { type Objection, type Rule, refusedUnless, unknown } from './rule.ts';
 
 export const bestCopyRule: Rule = {
   name: 'best-copy',
   holds: 'No step discards the best copy of any keys.',
-  judge({ plan, topology, options, unheld = [] }) {
+  judge({ plan, topology, options, unheld = [], wiped = [] }) {
+    const keys = keysByNode(wiped);
+    if (keys !== undefined)
+      return [
+        refusedUnless(
+          options.allowDataLoss,
+          `The reset deletes ${keys}.`,
+          'If the keys are not needed, add --allow-data-loss.',
+        ),
+      ];
     if (!mayDiscardKeys(plan) && unheld.length === 0) return undefined;
     const remedy = `To see the copies and how to keep them: ${advice`trib check ${seedsOf(topology)}`}. To discard the keys, add --allow-data-loss.`;
     const losses = findDataLoss(plan, topology).map((loss) =>

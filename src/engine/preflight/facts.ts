@@ -5,7 +5,7 @@ import type { Users } from '../../cluster/acl-users.ts';
 import type { PathFault } from '../../cluster/paths.ts';
 import type { IndexGap, ModuleHost } from '../../cluster/search-indexes.ts';
 import type { Setup } from '../../cluster/setup.ts';
-import type { ClusterNode, Topology } from '../../cluster/topology.ts';
+import type { ClusterNode, NodeView, Topology } from '../../cluster/topology.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import type { NodeRef, Plan, Step } from '../../plan/plan.ts';
 import type { Prediction } from '../../plan/predict-roles.ts';
@@ -22,6 +22,8 @@ import type { RewriteRisk } from '../../survey/rewrite-risk.ts';
 export interface Facts {
   readonly plan: Plan;
   readonly topology: Topology;
+  /** The nodes that the plan wipes first, as they are now. `topology` has them as they are afterwards. */
+  readonly wiped?: readonly NodeView[];
   readonly options: OperationOptions;
   readonly flows: readonly Flow[];
   readonly denials: readonly Denial[];

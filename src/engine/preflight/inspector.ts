@@ -3,14 +3,16 @@
 import { spareConnections } from '../../client/allowance.ts';
 import type { Peer } from '../../client/peer.ts';
 import { memoryOf } from '../../cluster/memory.ts';
-import { nodeById, type Topology } from '../../cluster/topology.ts';
+import { nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { getOrAdd, groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
+import { asWiped } from '../../plan/after-wipe.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
-import { outsidersOf } from '../../plan/steps/kinds.ts';
+import { outsidersOf, stepsOf } from '../../plan/steps/kinds.ts';
 import { type End, idsOf } from '../../plan/steps/step-kind.ts';
+import { wipedBy } from '../../plan/steps/wipe.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
 import { askSourceInfo, poolOfSource } from '../../transfer/source.ts';
@@ -62,6 +64,13 @@ export class Inspector {
 
   /** Throws a TribError if a server that answered the survey no longer does. */
   async inspect(plan: Plan, topology: Topology): Promise<Facts> {
+    const ids = idsOf(stepsOf(plan.steps, 'wipe').flatMap(wipedBy));
+    if (ids.length === 0) return this.#inspect(plan, topology);
+    const wiped = viewsOf(topology).filter(({ id }) => ids.includes(id));
+    return { ...(await this.#inspect(plan, asWiped(topology))), wiped };
+  }
+
+  async #inspect(plan: Plan, topology: Topology): Promise<Facts> {
     const { pool, pace } = this.#context;
     const sources = poolOfSource(pool, this.#context);
     const external = new Map<string, Peer>();

@@ -90,6 +90,7 @@ export class Apply extends TribCommand {
       await refuseOtherCluster(layout.nodes, nameOfFile(file), session);
       const question = 'Do you want to apply these changes?';
       return this.operate(session, { output, flags, question }, applyLayout, {
+        file,
         layout,
         prune: flags.prune,
         serveAtOnce: true,

@@ -29,6 +29,7 @@ import { isOfPlan, slotsOf } from '../../move/journal/left.ts';
 import { leftEvidence } from '../../move/journal/open.ts';
 import { recoverySteps } from '../../move/recovery/earlier-runs.ts';
 import { mendingSteps } from '../../move/recovery/plan-shards.ts';
+import { withNewIds } from '../../plan/after-wipe.ts';
 import { nodesInPlan, remedyFor, whyStale, withoutDoneMoves } from '../../plan/assess.ts';
 import {
   describeDropped,
@@ -68,7 +69,7 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
     await waitForNodes(seeds.length > 0 ? seeds : nodesInPlan(saved).map(({ address }) => address), context);
     const located = await relocated(saved, seeds, context.pool);
     const found = await surveyFor(located, context);
-    const given = seeds.length > 0 ? relocate(located, found) : located;
+    const given = withNewIds(seeds.length > 0 ? relocate(located, found) : located, viewsOf(found));
     yield { type: 'surveyed', topology: found };
     refuseWhileTargetIsCutOff(given, found);
     const mending = mendingSteps(given, found);

@@ -4,7 +4,7 @@ import { boolean, string } from '@oclif/core/flags';
 import { Asker } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { approvesAll } from '../../cli/environment.ts';
-import { type FlagsOf, planFlags, waitForNodesFlags, wholeNumber } from '../../cli/flags.ts';
+import { type FlagsOf, planFlags, riskFlag, waitForNodesFlags, wholeNumber } from '../../cli/flags.ts';
 import { refuseOtherCluster } from '../../cli/profiles/own-cluster.ts';
 import { Runner } from '../../cli/runner.ts';
 import { clusterOfFile, parseCluster, takeProfile } from '../../cli/seeds.ts';
@@ -26,7 +26,7 @@ export class Create extends TribCommand {
   static override group = { name: 'nodes', position: 1 } as const;
   static override summary = 'Create a cluster from empty nodes.';
   static override description =
-    'Divides the 16384 slots among the masters and assigns each replica to a master, on another host if possible. Nodes must be empty and not part of a cluster.\n\nReturns when the cluster accepts writes: within a second if every master has a replica and the usual settings, otherwise after the node timeout of the masters, at most 5 s.\n\nWith a topology file (docs/topology-file.md) instead of addresses, nodes get the roles, weights and zones in the file. If the nodes already form that cluster, nothing is changed.';
+    'Divides the 16384 slots among the masters and assigns each replica to a master, on another host if possible. Nodes must be empty and not part of a cluster, unless you give --reset.\n\nReturns when the cluster accepts writes: within a second if every master has a replica and the usual settings, otherwise after the node timeout of the masters, at most 5 s.\n\nWith a topology file (docs/topology-file.md) instead of addresses, nodes get the roles, weights and zones in the file. If the nodes already form that cluster, nothing is changed.';
   static override usage = 'create HOST:PORT HOST:PORT HOST:PORT... [--replicas N] | create FILE';
   static override examples = [
     '<%= config.bin %> create 10.0.0.1:7000 10.0.0.2:7000 10.0.0.3:7000',
@@ -58,6 +58,10 @@ export class Create extends TribCommand {
       helpValue: 'HOST:PORT',
       dependsOn: ['if-not-exists'],
     }),
+    reset: boolean({
+      summary: 'First reset the nodes, which must know no other node. Keys need --allow-data-loss.',
+    }),
+    'allow-data-loss': { ...riskFlag('With --reset: delete all keys of the nodes.'), dependsOn: ['reset'] },
     ...waitForNodesFlags,
     ...planFlags,
   };
@@ -84,9 +88,10 @@ export class Create extends TribCommand {
       waitServing: flags.wait === true,
       serveAtOnce: flags.wait !== false,
       ifNotExists: flags['if-not-exists'],
+      reset: flags.reset,
       allowFewMasters: flags['allow-few-masters'],
     };
-    if (layout !== undefined) return runner.run(createFrom({ ...options, layout }));
+    if (layout !== undefined) return runner.run(createFrom({ ...options, layout, file }));
 
     const asker = new Asker(session);
     const nodes = (given.length > 0 ? given : await askForNodes(asker)).map(({ host, port }) => ({

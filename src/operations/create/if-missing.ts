@@ -6,7 +6,7 @@ import type { ClientPool } from '../../client/pool.ts';
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { loads, missingFor } from '../../cluster/readiness.ts';
-import { type ClusterNode, mastersOf, type Topology } from '../../cluster/topology.ts';
+import { mastersOf, type Topology } from '../../cluster/topology.ts';
 import { type Context, notReady } from '../../context/context.ts';
 import { finishedWithoutMoves, note, type TribEvent, unchanged, warning } from '../../context/events.ts';
 import { inTurn } from '../../context/jobs/take-turns.ts';
@@ -14,24 +14,22 @@ import { delay } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
-import { type Address, sameAddress } from '../../protocol/text/addresses.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { misledMasters } from '../../survey/misled-masters.ts';
 import { survey, surveyEach } from '../../survey/survey.ts';
 import { lackingReplicas, runCreatePlan } from './execute.ts';
-import { type Cast, type CreateRequest, planCast } from './plan.ts';
-import { refuseBroken, remarksOn, whyNotReady } from './plan-existing.ts';
+import { type CreateRequest, planCast } from './plan.ts';
+import { haveNoCluster, refuseBroken, remarksOn, whyNotReady } from './plan-existing.ts';
 import { successionsIn } from './plan-rejoin.ts';
 import { restOf } from './plan-rest.ts';
+import type { Wanted } from './plan-used.ts';
+import { nodesAt, refuseAnyUsed } from './plan-used.ts';
 import { rejoinNext, whyNotOnlyCluster } from './rejoin.ts';
 
-interface Wanted {
-  readonly addresses: readonly Address[];
-  readonly request: CreateRequest;
+interface Missing extends Wanted {
   /** See `CreateOptions`. */
   readonly rejoin?: Address | undefined;
-  /** The roles that these nodes would get if they were empty. */
-  readonly castOf: (nodes: readonly ClusterNode[]) => Cast;
 }
 
 /** Why the cluster is not ready. */
@@ -47,7 +45,7 @@ const pauseMs = 250;
 const maxRepairs = 100;
 
 /** Ends with a "finished" event. Throws a TribError: "unsafe" or "timeout" for a cluster that needs a repair. */
-export async function* createIfMissing(wanted: Wanted, context: Context): AsyncGenerator<TribEvent, void> {
+export async function* createIfMissing(wanted: Missing, context: Context): AsyncGenerator<TribEvent, void> {
   const { clock, pool, joinTimeoutMs } = context;
   for (let deadlineMs: number | undefined, repairs = 0; ; await delay(clock, pauseMs)) {
     if (deadlineMs !== undefined && context.signal.aborted) throw new Interrupted();
@@ -67,16 +65,14 @@ export async function* createIfMissing(wanted: Wanted, context: Context): AsyncG
 
 /** Returns undefined after the "finished" event. */
 async function* attempt(
-  { addresses, request, castOf, rejoin }: Wanted,
+  wanted: Missing,
   context: Context,
   hasRepaired: boolean,
 ): AsyncGenerator<TribEvent, Obstacles | undefined> {
   const { pool } = context;
+  const { addresses, request, castOf, rejoin } = wanted;
   const apart = await surveyEach(pool, addresses);
-  const given = addresses.flatMap(
-    (address) =>
-      apart.nodes.find(({ view }) => view !== undefined && sameAddress(view.address, address)) ?? [],
-  );
+  const given = nodesAt(addresses, apart);
   // Its keys are not counted yet.
   const loading = loads(given);
   if (loading.length > 0) return { reasons: loading };
@@ -104,6 +100,7 @@ async function* attempt(
   // A successor joins when its shard has elected another master.
   const successors = rejoin ? successionsIn(cluster).map(({ node }) => node.id) : [];
   const members = given.filter(({ id }) => !successors.includes(id));
+  if (haveNoCluster(members, cluster)) refuseAnyUsed(apart, wanted);
   refuseBroken(members, cluster, hasRepaired);
   if (rejoin) await whyNotOnlyCluster(pool, rejoin, cluster.nodes);
   const reasons = [

@@ -13,7 +13,7 @@ import {
   type Replicate,
   type Step,
 } from '../../plan/plan.ts';
-import { stepsOf } from '../../plan/steps/kinds.ts';
+import { describeStep, stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 
 export const output: Output<CreatePlan> = {
@@ -35,6 +35,7 @@ function planned(plan: Plan, topology: Topology): string[] {
   const assigned = stepsOf(plan.steps, 'assign-slots');
   const replicas = stepsOf(plan.steps, 'replicate');
   const lines = [
+    ...stepsOf(plan.steps, 'wipe').map((step) => `>>> The plan will first ${describeStep(step)}`),
     `>>> Performing hash slots allocation on ${topology.nodes.length} nodes...`,
     ...assigned.map(
       ({ slots: [range] }, index) => `Master[${index}] -> Slots ${range?.first} - ${range?.last}`,
@@ -75,6 +76,7 @@ function plannedNodeLines(
 
 /** Printed when the first step of a kind starts. */
 const firstStepLines: Partial<Record<Step['kind'], string[]>> = {
+  wipe: ['>>> Resetting the nodes'],
   'set-config-epoch': ['>>> Nodes configuration updated', '>>> Assign a different config epoch to each node'],
   meet: ['>>> Sending CLUSTER MEET messages to join the cluster'],
   'wait-joined': ['Waiting for the cluster to join'],
@@ -84,6 +86,9 @@ const firstStepLines: Partial<Record<Step['kind'], string[]>> = {
 export function stepStarted({ kind }: Step, first: boolean): string[] {
   return (first && firstStepLines[kind]) || [];
 }
+
+const wipeWarning =
+  'The nodes are reset first: they lose their slots, roles and node IDs, and their data files are emptied.';
 
 export function preview(plan: CreatePlan): Preview {
   const assigned = stepsOf(plan.steps, 'assign-slots');
@@ -110,6 +115,9 @@ export function preview(plan: CreatePlan): Preview {
       { head: '', cells: cellsAt(2) },
       { head: 'replicas', cells: cellsAt(3) },
     ],
-    warnings: plan.antiAffinity === 'perfect' ? [] : [where],
+    warnings: [
+      ...stepsOf(plan.steps, 'wipe').map(() => wipeWarning),
+      ...(plan.antiAffinity === 'perfect' ? [] : [where]),
+    ],
   };
 }

@@ -20,15 +20,18 @@ import {
 import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { refuseAnyUsed } from '../../plan/empty-node.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { CreateRequest } from './plan.ts';
 
+/** True for separate nodes of which none has all slots. */
+export function haveNoCluster(given: readonly ClusterNode[], cluster: Topology): boolean {
+  const assigned = viewsOf(cluster).map(({ lines }) => countSlots(lines.flatMap(({ slots }) => slots)));
+  return given.every(isAlone) && !assigned.includes(SLOT_COUNT);
+}
+
 /** Throws a TribError ("unsafe") for what waiting does not cure. `cluster`: that of the `given` nodes. */
 export function refuseBroken(given: readonly ClusterNode[], cluster: Topology, hasRepaired: boolean): void {
-  const assigned = viewsOf(cluster).map(({ lines }) => countSlots(lines.flatMap(({ slots }) => slots)));
-  if (given.every(isAlone) && !assigned.includes(SLOT_COUNT)) refuseAnyUsed(given);
   const seed = formatAddress(cluster.seed);
   const findings = findProblems(cluster);
   const refusal = (message: string, ...advice: string[]): TribError =>

@@ -105,7 +105,7 @@ function replicasFor(
   return shards.flatMap(({ master, replicas }) => replicas.map((node) => ({ node, master })));
 }
 
-function knowEachOther(nodes: readonly ClusterNode[]): boolean {
+export function knowEachOther(nodes: readonly ClusterNode[]): boolean {
   return nodes.every(
     ({ view }) => view !== undefined && nodes.every(({ id }) => lineIn(view, id) !== undefined),
   );

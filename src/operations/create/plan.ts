@@ -14,7 +14,7 @@ import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Random } from '../../core/random.ts';
 import type { Weighted } from '../../plan/balance.ts';
-import { refuseAnyUsed, refuseMixture } from '../../plan/empty-node.ts';
+import { refuseMixture } from '../../plan/empty-node.ts';
 import { type CreatePlan, defaultMoveOptions, PLAN_VERSION, refTo, type Step } from '../../plan/plan.ts';
 import type { Activation } from '../../plan/steps/activate-masters.ts';
 import { replicateStep } from '../../plan/steps/replicate.ts';
@@ -43,14 +43,11 @@ export interface Cast {
   readonly antiAffinity: AntiAffinity;
 }
 
-/**
- * `topology` holds each node before it joins. Throws a TribError: "usage" if there are too few nodes or one is listed
- * twice, "unsafe" if one has keys or slots or is in a cluster.
- */
+/** `topology` holds each node, empty and alone. Throws a TribError ("usage") if there are too few. */
 export function planCreate(topology: Topology, request: CreateRequest, random: Random): CreatePlan {
   const { nodes } = topology;
   refuseTooFew(nodes.length, request);
-  refuseAnyUsed(nodes);
+
   return planCast(topology, castOf(nodes, request, random), request);
 }
 
@@ -70,7 +67,6 @@ export function planCreateAs(
   replicas: readonly ReplicaPlace<ClusterNode>[],
   request: CreateRequest,
 ): CreatePlan {
-  refuseAnyUsed(topology.nodes);
   return planCast(topology, weightedCast(masters, replicas, request), request);
 }
 
@@ -130,6 +126,16 @@ export function planCast(
     options: defaultMoveOptions,
     steps,
   };
+}
+
+/** Begins the plan with a reset of all nodes. */
+export function withWipe(plan: CreatePlan, { nodes }: Topology): CreatePlan {
+  const targets = nodes.map((node) => ({
+    node: refTo(node),
+    runId: node.view?.runId ?? '',
+    keys: node.view?.keyCount ?? 0,
+  }));
+  return { ...plan, steps: [{ kind: 'wipe', targets }, ...plan.steps] };
 }
 
 /** Pairs each master with one of its replicas. */

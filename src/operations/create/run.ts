@@ -4,16 +4,28 @@ import type { Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import type { TribEvent } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
+import { TribError } from '../../core/errors.ts';
 import { seededRandom } from '../../core/random.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { asWiped } from '../../plan/after-wipe.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
 import { surveyEach } from '../../survey/survey.ts';
 import { runCreatePlan } from './execute.ts';
 import { createIfMissing } from './if-missing.ts';
-import { type CreateRequest, castOf, planCreate, refuseTooFew, requestOf } from './plan.ts';
+import {
+  type CreateRequest,
+  castOf,
+  planCast,
+  planCreate,
+  refuseTooFew,
+  requestOf,
+  withWipe,
+} from './plan.ts';
+import type { Wanted } from './plan-used.ts';
+import { nodesAt, refuseAnyUsed, refuseOtherMembers } from './plan-used.ts';
 
 export interface CreateOptions
   extends OperationOptions,
@@ -28,6 +40,8 @@ export interface CreateOptions
    * node that announces the hostname of a member which is gone. Promotes no replica. Reconnected replicas copy their masters.
    */
   readonly rejoin?: Address | undefined;
+  /** First reset the nodes, which must know no others. Keys need `allowDataLoss`. Not with `ifNotExists` or `rejoin`. */
+  readonly reset?: boolean | undefined;
 }
 
 /**
@@ -36,30 +50,49 @@ export interface CreateOptions
  */
 export function create(options: CreateOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
+    refuseResetOfExisting(options);
     const request = requestOf(options, options.replicas ?? 0);
     const { nodes: addresses, ifNotExists = false } = options;
-    if (ifNotExists || options.waitForNodesMs !== undefined) refuseTooFew(addresses.length, request);
+    if (ifNotExists || options.reset || options.waitForNodesMs !== undefined)
+      refuseTooFew(addresses.length, request);
     await waitForNodes(addresses, context);
-    if (ifNotExists) {
-      // A fixed seed, so that a run continues with the placement of an interrupted one.
-      yield* createIfMissing(
-        {
-          addresses,
-          request,
-          rejoin: options.rejoin,
-          castOf: (nodes) => castOf(nodes, request, seededRandom(0)),
-        },
-        context,
-      );
-      return;
-    }
+    // A fixed seed, so that a run continues with the placement of an interrupted one.
+    const wanted: Wanted = { addresses, request, castOf: (nodes) => castOf(nodes, request, seededRandom(0)) };
+    if (ifNotExists) return yield* createIfMissing({ ...wanted, rejoin: options.rejoin }, context);
+    if (options.reset === true) return yield* createAnew(wanted, context);
     const topology = await surveyEach(context.pool, addresses);
     yield { type: 'surveyed', topology };
+    refuseTooFew(addresses.length, request);
+    refuseAnyUsed(topology, wanted);
     const promotes =
       request.serveAtOnce === true && request.replicas > 0 && (await mayPromote(context, topology));
     const plan = planCreate(topology, { ...request, mayPromote: promotes }, context.random);
     yield* runCreatePlan(plan, topology, context);
   });
+}
+
+/** Throws a TribError ("usage"). */
+export function refuseResetOfExisting({ reset, ifNotExists, rejoin }: Omit<CreateOptions, 'nodes'>): void {
+  if (reset === true && (ifNotExists === true || rejoin !== undefined))
+    throw new TribError(
+      'usage',
+      '--reset replaces the cluster that --if-not-exists and --rejoin would keep: give only one of them.',
+    );
+}
+
+/** Resets the nodes first. Ends with a "finished" event. */
+export async function* createAnew(wanted: Wanted, context: Context): AsyncGenerator<TribEvent, void> {
+  const { addresses, request } = wanted;
+  const topology = await surveyEach(context.pool, addresses);
+  yield { type: 'surveyed', topology };
+  refuseOtherMembers(topology, wanted);
+  const used = { ...topology, nodes: nodesAt(addresses, topology) };
+  const wiped = asWiped(used);
+  const cast = wanted.castOf(wiped.nodes);
+  const promotes =
+    request.serveAtOnce === true && cast.replicas.length > 0 && (await mayPromote(context, wiped));
+  const plan = planCast(wiped, cast, { ...request, mayPromote: promotes });
+  yield* runCreatePlan(withWipe(plan, used), used, context);
 }
 
 /** Settings that affect the step activate-masters, with the values under which it is known to work. */

@@ -5,10 +5,12 @@ import type { Journal, Unfinished } from '../../cli/journal.ts';
 import { type Left, leftOf, unmovedSlots } from '../../cli/left-of-plan.ts';
 import { asFailure, ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import { nodeById, viewsOf } from '../../cluster/topology.ts';
 import type { RunningJob } from '../../context/jobs/messages.ts';
 import { TribError } from '../../core/errors.ts';
 import { leavesEvidence } from '../../move/journal/open.ts';
 import { splitShardsOf } from '../../move/recovery/plan-shards.ts';
+import { withNewIds } from '../../plan/after-wipe.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import { describeDropped, followFailovers, withSuccessions } from '../../plan/follow-failovers.ts';
 import { describeBarred } from '../../plan/hold-followers.ts';
@@ -107,10 +109,8 @@ export async function ofCluster(
     throw error;
   });
   if (topology === undefined) return ofPassword.map((entry) => beside(entry, undefined));
-  const ids = new Set(topology.nodes.map(({ id }) => id));
-  return plans
-    .filter(({ plan }) => nodesInPlan(plan).some(({ id }) => ids.has(id)))
-    .map((entry) => beside(entry, topology));
+
+  return plans.filter(({ plan }) => isFor(plan, topology)).map((entry) => beside(entry, topology));
 }
 
 /** Compares each plan with its own cluster, if that answers. */
@@ -120,13 +120,10 @@ export async function besideTheirClusters(
 ): Promise<Candidate[]> {
   return Promise.all(
     plans.map(async (entry) => {
-      const nodes = nodesInPlan(entry.plan);
       const topology = await accessFor(entry.plan)
         .then((access) => topologyOf(access.cluster.profile?.addresses ?? addressesIn(entry.plan), access))
         .catch((error: unknown) => asFailure(error).message);
-      const isSame =
-        typeof topology === 'object' && topology.nodes.some(({ id }) => nodes.some((node) => node.id === id));
-      if (isSame) return beside(entry, topology);
+      if (typeof topology === 'object' && isFor(entry.plan, topology)) return beside(entry, topology);
       const other = `Another cluster answers at ${formatAddress(entry.plan.seed)}.`;
       return { ...beside(entry, undefined), failure: typeof topology === 'string' ? topology : other };
     }),
@@ -146,6 +143,10 @@ export async function jobsBeside(
 
 export function changesPassword({ steps }: Plan): boolean {
   return steps.some((step) => step.kind === 'set-config' && step.name === 'requirepass');
+}
+
+function isFor(plan: Plan, topology: Topology): boolean {
+  return nodesInPlan(withNewIds(plan, viewsOf(topology))).some(({ id }) => nodeById(topology, id));
 }
 
 function addressesIn(plan: Plan): Address[] {

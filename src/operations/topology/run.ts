@@ -1,7 +1,9 @@
 /** Compares a cluster with a topology file, creates it, or changes it to match the file. */
 
+import { ifFailed } from '../../client/command.ts';
 import type { Layout } from '../../cluster/layout.ts';
 import { mergeViews } from '../../cluster/merge.ts';
+import { isAlone } from '../../cluster/node-state.ts';
 import { type ClusterNode, nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { finishedWithoutMoves, note, type TribEvent } from '../../context/events.ts';
@@ -15,10 +17,13 @@ import { defaultMoveOptions, type MoveOptions, nameOfRef, type Plan } from '../.
 import type { Comparison } from '../../plan/reports.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { surveyEach } from '../../survey/survey.ts';
 import { runCreatePlan } from '../create/execute.ts';
 import { createIfMissing } from '../create/if-missing.ts';
 import { type Cast, type CreateRequest, planCreateAs, requestOf, weightedCast } from '../create/plan.ts';
-import { type CreateOptions, mayPromote } from '../create/run.ts';
+import type { Wanted } from '../create/plan-used.ts';
+import { refuseAnyUsed } from '../create/plan-used.ts';
+import { type CreateOptions, createAnew, mayPromote, refuseResetOfExisting } from '../create/run.ts';
 import { planApplyLayout, planRenewal } from './plan.ts';
 import { compareLayout } from './plan-differences.ts';
 import { type Found, type Roster, rosterOf } from './plan-roster.ts';
@@ -28,9 +33,12 @@ export interface LayoutOptions extends OperationOptions {
   readonly layout: Layout;
 }
 
-export interface CreateFromOptions extends LayoutOptions, Omit<CreateOptions, 'nodes' | 'replicas'> {}
+export interface CreateFromOptions extends LayoutOptions, Omit<CreateOptions, 'nodes' | 'replicas'> {
+  /** The file of the layout, for the commands that errors advise. */
+  readonly file?: string | undefined;
+}
 
-export interface ApplyLayoutOptions extends Omit<CreateFromOptions, 'ifNotExists'> {
+export interface ApplyLayoutOptions extends Omit<CreateFromOptions, 'ifNotExists' | 'reset'> {
   /** Remove nodes that the layout does not list; otherwise they are only reported. */
   readonly prune?: boolean;
   readonly moveOptions?: MoveOptions;
@@ -53,16 +61,14 @@ export function diff(options: LayoutOptions): AsyncGenerator<TribEvent, void> {
 export function createFrom(options: CreateFromOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
     const { layout } = options;
-    const addresses = addressesIn(layout);
-    await waitForNodes(addresses, context);
-    if (options.ifNotExists === true) {
-      const request = requestOf(options, layout.replicas ?? 0);
-      yield* createIfMissing(
-        { addresses, request, castOf: (nodes) => castOf(layout, nodes, request) },
-        context,
-      );
-      return;
-    }
+    refuseResetOfExisting(options);
+    const wanted = wantedBy(options);
+    await waitForNodes(wanted.addresses, context);
+    if (options.ifNotExists === true) return yield* createIfMissing(wanted, context);
+    if (options.reset === true) return yield* createAnew(wanted, context);
+    // The comparison below is for nodes that have met, and reports those that do not answer.
+    const each = await surveyEach(context.pool, wanted.addresses).catch(ifFailed(undefined));
+    if (each !== undefined && each.nodes.length > 1 && each.nodes.every(isAlone)) refuseAnyUsed(each, wanted);
     const found = await surveyLayout(context, layout);
     if (found.cluster === undefined) return yield* make(found, context);
     const { differences } = yield* compare(options.layout, found);
@@ -71,7 +77,7 @@ export function createFrom(options: CreateFromOptions): AsyncGenerator<TribEvent
         'unsafe',
         '[ERR] The nodes already form a cluster, which differs from the topology file.',
         {
-          hint: 'To show the differences, use trib diff. To change the cluster to match the file, use trib apply.',
+          hint: 'To show the differences, use trib diff. To change the cluster to match the file, use trib apply. To start over, add --reset.',
         },
       );
     }
@@ -147,6 +153,7 @@ async function* make(found: Found, context: Context & CreateFromOptions): AsyncG
   const topology = apart(found);
   yield { type: 'surveyed', topology };
   const { layout } = context;
+  refuseAnyUsed(topology, wantedBy(context));
   const { holders, replicas } = rolesOf(layout, found);
   const request = requestOf(
     context,
@@ -156,6 +163,12 @@ async function* make(found: Found, context: Context & CreateFromOptions): AsyncG
     request.serveAtOnce === true && replicas.length > 0 && (await mayPromote(context, topology));
   const plan = planCreateAs(topology, holders, replicas, { ...request, mayPromote: promotes });
   yield* runCreatePlan(plan, topology, context);
+}
+
+function wantedBy(options: CreateFromOptions): Wanted {
+  const { layout, file = 'FILE' } = options;
+  const request = requestOf(options, layout.replicas ?? 0);
+  return { addresses: addressesIn(layout), file, request, castOf: (nodes) => castOf(layout, nodes, request) };
 }
 
 function rolesOf(layout: Layout, found: Found): Pick<Roster, 'holders'> & Pick<Cast, 'replicas'> {

@@ -37,6 +37,7 @@ import { setNodeTimeoutKind } from './set-node-timeout.ts';
 import { distinctNodes, type NodeRef, type StepKind } from './step-kind.ts';
 import { syncKeysKind } from './sync-keys.ts';
 import { waitAgreementKind, waitReplicaSyncKind, waitServingKind } from './waits.ts';
+import { wipeKind } from './wipe.ts';
 
 /** By the `kind` of their steps. */
 export const stepKinds = {
@@ -64,6 +65,7 @@ export const stepKinds = {
   reconnect: reconnectKind,
   release: releaseKind,
   reset: resetKind,
+  wipe: wipeKind,
   restart: restartKind,
   'fail-back': failBackKind,
   'set-config': setConfigKind,

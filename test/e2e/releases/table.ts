@@ -104,6 +104,10 @@ const loseSomeKeys = (site: Site) => deleteBusyKeys(site, 'all:1*');
 
 const copying: readonly Row[] = [
   row('create', 0, commands.create),
+  row('create --reset', 0, async (site) => {
+    const use = await commands.create(site);
+    return { ...use, words: [...use.words, '--reset'] };
+  }),
   row('delete-keys', 0, commands['delete-keys'], { writesKeys: true, ...deleted('{c}old') }),
   row('backup', 0, line('backup CLUSTER DIR/backup')),
   row('verify with a backup', 0, line('verify CLUSTER --from DIR/backup --ttl-tolerance 1s')),

@@ -53,24 +53,6 @@ describe('planCreate', () => {
     );
   });
 
-  it.each<[string, Topology]>([
-    ['contains 3 keys', apart(fresh(6), { keyCount: 3 })],
-    ['has 11 slots', apart(fresh(6).map((member) => ({ ...member, slots: '0-10' })))],
-    [
-      'knows 1 other node',
-      topologyOf(
-        fresh(6).map(({ number }) => viewOf(number, number < 3 ? fresh(2) : [{ number, epoch: 0 }])),
-      ),
-    ],
-  ])('refuses a node that %s', (reason, topology) => {
-    expect(() => plan(topology)).toThrow(
-      expect.objectContaining({
-        code: 'unsafe',
-        message: `[ERR] Node 127.0.0.1:7001 is not empty: it ${reason}.`,
-      }),
-    );
-  });
-
   it('allows one or two masters if requested', () => {
     const few = plan(apart(fresh(2)), { replicas: 1, waitServing: false, allowFewMasters: true });
     expect(few.steps.map(describeStep).slice(0, 1)).toEqual(['assign slots 0-16383 to 127.0.0.1:7001']);

@@ -10,6 +10,7 @@ import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { type Exit, simulate, type WorldOptions } from '../world/world.ts';
 import { type Cast, type Job, jobs } from './jobs.ts';
+import { startOver } from './start-over.ts';
 
 const victims = ['master', 'replica', 'new node'] as const;
 const ways: readonly Way[] = [
@@ -23,7 +24,7 @@ const ways: readonly Way[] = [
 ];
 
 export interface Kind {
-  readonly job: keyof typeof jobs;
+  readonly job: keyof typeof jobs | 'start over';
   readonly victim: keyof Cast;
   readonly way: Way;
 }
@@ -38,10 +39,11 @@ export interface Case extends Kind {
   readonly moment: string;
 }
 
-export const kinds: readonly Kind[] = Object.entries<Job>(jobs).flatMap(([job, { joins, isAlone }]) =>
-  victims
-    .filter((victim) => (victim === 'new node' ? joins !== undefined : victim === 'master' || !isAlone))
-    .flatMap((victim) => ways.map((way) => ({ job: job as Kind['job'], victim, way }))),
+export const kinds: readonly Kind[] = Object.entries<Partial<Job>>({ ...jobs, 'start over': {} }).flatMap(
+  ([job, { joins, isAlone }]) =>
+    victims
+      .filter((victim) => (victim === 'new node' ? joins !== undefined : victim === 'master' || !isAlone))
+      .flatMap((victim) => ways.map((way) => ({ job: job as Kind['job'], victim, way }))),
 );
 
 /** "replace the master, new node, reboots, redis-7.0, 15000, FORGET 2" */
@@ -86,14 +88,17 @@ export function tryCase(given: Case, options?: WorldOptions): Promise<string[] |
     async (world) => {
       const { family: version, nodeTimeoutMs } = given;
       const config = given.isUnsaved ? inMemory : onDisk;
-      const count = (jobs[given.job] as Job).hasDeadMaster ? 8 : 7;
+      const count = given.job !== 'start over' && (jobs[given.job] as Job).hasDeadMaster ? 8 : 7;
       const settings = { count, version, nodeTimeoutMs, hasAof: false, databases: 1, config };
       await using cluster = await Cluster.start(world, settings);
       await cluster.form(6);
       const application = new Application(world, cluster, [0, 5461, 10_923]);
       await cluster.save();
       await application.fill();
-      return await new Change({ world, cluster, application }, given).run();
+      const stage = { world, cluster, application };
+      const { job, victim, way, moment } = given;
+      if (job !== 'start over') return await new Change(stage, given, jobs[job]).run();
+      return await startOver(stage, cluster.all[victim === 'master' ? 1 : 4] as Server, way, moment);
     },
     options,
   );
@@ -117,11 +122,11 @@ class Change {
   /** At that time it had keys that no other node had. */
   #wasOnlyCopy = false;
 
-  constructor(stage: Stage, given: Case) {
+  constructor(stage: Stage, given: Case, job: Job) {
     const [seed, master, , , replica, , spare] = stage.cluster.all as Server[];
     this.#stage = stage;
     this.#case = given;
-    this.#job = jobs[given.job];
+    this.#job = job;
     this.#cast = { master, replica, 'new node': spare } as Cast;
     this.#seed = (seed as Server).address;
   }

@@ -27,6 +27,7 @@ it.each([
   'replace a master without replicas, new node, stays dead, valkey-8.1, 15000, NUMPAT 2',
   'apply a file that replaces the replica, master, stays dead, valkey-9.1, 15000, NUMPAT 2',
   'apply a file that replaces the replica, new node, freezes, valkey-9.1, 15000, 208',
+  'start over, replica, reboots, redis-7.0, 2000, SOFT 6',
   // A restart loses keys.
   'remove the replica, master, restarts at once, redis-7.0, 15000, NUMPAT 2, unsaved',
   'replace the master, master, restarts at once, redis-6.0, 15000, REPLICATE 1, unsaved',

@@ -1,0 +1,131 @@
+/** Tells the states of used nodes apart, and names for each the command that leads to the wanted cluster. Pure. */
+import { keysOf } from '../../cluster/copies.ts';
+import { isFailing, settledLineIn } from '../../cluster/merge.ts';
+import { isAlone } from '../../cluster/node-state.ts';
+import { redisCli, seedsOf } from '../../cluster/remedy.ts';
+import type { ClusterNode, Topology } from '../../cluster/topology.ts';
+import { mastersOf, nameOfNode, namesOf, slotOwners, viewsOf } from '../../cluster/topology.ts';
+import { advice, inMessage } from '../../core/advice.ts';
+import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
+import { describeUse } from '../../plan/empty-node.ts';
+import { keysByNode } from '../../plan/steps/wipe.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
+import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import type { Cast, CreateRequest } from './plan.ts';
+import { knowEachOther, restOf } from './plan-rest.ts';
+
+/** The cluster that was asked for. */
+export interface Wanted {
+  readonly addresses: readonly Address[];
+  /** The topology file that lists them. */
+  readonly file?: string | undefined;
+  readonly request: CreateRequest;
+  /** The roles that these nodes would get if they were empty. */
+  readonly castOf: (nodes: readonly ClusterNode[]) => Cast;
+}
+
+/** In the order of the addresses, which decides their roles. A topology has nodes that have met in any order. */
+export function nodesAt(addresses: readonly Address[], { nodes }: Topology): ClusterNode[] {
+  return addresses.flatMap(
+    (address) => nodes.find(({ view }) => view !== undefined && sameAddress(view.address, address)) ?? [],
+  );
+}
+
+type Explanation = readonly [cause: string, ...steps: string[]];
+
+/** `topology`: the views of the given nodes. Throws a TribError ("unsafe") unless all are empty. */
+export function refuseAnyUsed(topology: Topology, wanted: Wanted): void {
+  const used = nodesAt(wanted.addresses, topology).find(describeUse);
+  if (used === undefined) return;
+  refuseOtherMembers(topology, wanted);
+  throw notEmpty(used, explainUse(topology, wanted));
+}
+
+/** Throws a TribError ("unsafe") if a given node knows one that was not given. */
+export function refuseOtherMembers(topology: Topology, wanted: Wanted): void {
+  const others = topology.nodes.filter(({ view }) => view === undefined);
+  const members = nodesAt(wanted.addresses, topology).filter(({ view }) =>
+    others.some(({ id }) => settledLineIn(view, id)),
+  );
+  const [member] = members;
+  if (member === undefined) return;
+  const cause = `It is a member of a cluster with nodes that you have not named: ${namesOf(others)}.`;
+  const peer = others.find(({ id }) => {
+    const line = settledLineIn(member.view, id);
+    return line?.linkState === 'connected' && !isFailing(line);
+  });
+  if (peer === undefined) throw notEmpty(member, [cause, ...leaveDeadCluster(member, members, wanted)]);
+  const drain = member.slotCount > 0 ? ['--drain'] : [];
+  throw notEmpty(member, [
+    cause,
+    `Use another node, or take this one out of that cluster: ${advice`trib del-node ${nameOfNode(peer)} ${nameOfNode(member)} ${drain}`}`,
+    'To replace that whole cluster instead, name all its nodes and use --reset.',
+  ]);
+}
+
+/** Soft resets keep the IDs, by which the other given nodes know these. */
+function leaveDeadCluster(first: ClusterNode, members: readonly ClusterNode[], wanted: Wanted): string[] {
+  if (members.some(keysOf))
+    return [
+      `It does not reach them, so the named nodes may have the only copy of their keys. See: ${advice`trib check ${nameOfNode(first)}`}`,
+      `If the keys are not needed, run FLUSHALL on the masters and CLUSTER RESET on ${namesOf(members)}, and then: ${createLine(wanted, '--reset')}`,
+    ];
+  return [
+    'It does not reach them. If they are gone for good, make the named nodes forget them:',
+    ...members.map((node) => `  ${inMessage(redisCli(node, 'cluster', 'reset'))}`),
+    `Then create the cluster: ${createLine(wanted, '--reset')}`,
+  ];
+}
+
+function explainUse(topology: Topology, wanted: Wanted): Explanation {
+  const nodes = nodesAt(wanted.addresses, topology);
+  const cast = wanted.castOf(nodes);
+  if (restOf(topology, cast) !== undefined)
+    return [
+      'A cluster of these nodes is half made.',
+      `To finish it: ${createLine(wanted, '--if-not-exists')}`,
+    ];
+  const loaded = nodes.filter(keysOf);
+  const startOver =
+    loaded.length === 0
+      ? `No node has keys. To start over: ${createLine(wanted, '--reset')}`
+      : `If the keys are not needed, delete them and start over: ${createLine(wanted, '--reset', '--allow-data-loss')}`;
+  if (isFormed(topology)) {
+    const masters = mastersOf(topology).length;
+    const cause = `These nodes already form a cluster, with ${counted(masters, 'master')} and ${counted(nodes.length - masters, 'replica')}.`;
+    if (masters === cast.masters.length)
+      return [cause, `To use it as it is: ${createLine(wanted, '--if-not-exists')}`, startOver];
+    const look = `To see it: ${advice`trib check ${seedsOf(topology)}`}`;
+    return loaded.length === 0 ? [cause, startOver] : [cause, look, startOver];
+  }
+  // A node that loads keys without a nodes.conf claims their slots. A repair of it alone would give it all slots.
+  if (loaded.length > 1 && nodes.every(isAlone))
+    return [
+      `${loaded.length} nodes have keys but know no other node, as after loading the files of an earlier cluster.`,
+      `To rebuild it with these keys: ${advice`trib fix ${loaded.map(nameOfNode)}`}`,
+      startOver,
+    ];
+  if (loaded.length > 0) return [`An earlier use has left ${keysByNode(viewsOf(topology))}.`, startOver];
+  return ['An earlier use has left slots or roles that do not fit this cluster.', startOver];
+}
+
+function isFormed(topology: Topology): boolean {
+  return knowEachOther(topology.nodes) && !slotOwners(topology).includes(undefined);
+}
+
+function createLine({ addresses, file, request }: Wanted, ...flags: string[]): string {
+  const { replicas, allowFewMasters, waitServing, serveAtOnce } = request;
+  const words = [
+    ...(file === undefined ? addresses.map(formatAddress) : [file]),
+    ...(file === undefined && replicas > 0 ? ['--replicas', String(replicas)] : []),
+    ...(allowFewMasters ? ['--allow-few-masters'] : []),
+    ...(waitServing ? ['--wait'] : []),
+    ...(waitServing || serveAtOnce ? [] : ['--no-wait']),
+  ];
+  return advice`trib create ${words} ${flags}`;
+}
+
+function notEmpty(node: ClusterNode, [cause, ...steps]: Explanation): TribError {
+  return new TribError('unsafe', `${describeUse(node)}\n${cause}`, { hint: steps.join('\n') });
+}
