@@ -118,6 +118,12 @@ const afterEarlierMove: Words = ['Safe.', 'The target has the keys that the earl
 const afterSync = 'A sync deletes nothing on its source. The target can lack keys and writes.';
 
 function ofSteps({ plan, steps, earlierMove, hasOutage, deletedKeys }: DataFacts): Words {
+  const wipe = steps.find(({ step }) => step.kind === 'wipe' && wipesKeys(step));
+  if (wipe !== undefined)
+    return [
+      undefined,
+      `The reset ${wipe.isFinished ? 'has' : 'may have'} deleted the keys that the nodes had.`,
+    ];
   const unchanged = steps.length === 0 ? nothingChanged : undefined;
   if (hasOutage) return ['Unknown.', sentences(unchanged, 'The cluster has a problem that can cost keys.')];
   if (earlierMove === 'unchecked')
@@ -130,12 +136,7 @@ function ofSteps({ plan, steps, earlierMove, hasOutage, deletedKeys }: DataFacts
   if (plan?.operation === 'sync') return [undefined, afterSync];
   if (plan?.operation === 'delete-keys')
     return [undefined, `At least ${counted(deletedKeys, 'key')} deleted. Other matching keys may be left.`];
-  const wipe = steps.find(({ step }) => step.kind === 'wipe' && wipesKeys(step));
-  if (wipe !== undefined)
-    return [
-      undefined,
-      `The reset ${wipe.isFinished ? 'has' : 'may have'} deleted the keys that the nodes had.`,
-    ];
+
   if (plan?.operation === 'create' || !steps.some(canCostKeys))
     return [undefined, 'This run has moved and deleted no key.'];
   return ['Unknown.', 'trib has not counted the keys since its last change.'];
