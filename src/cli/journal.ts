@@ -25,10 +25,11 @@ import type { Plan } from '../plan/plan.ts';
 import { plainPlan, type Step } from '../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
+import { databasesOfStep } from '../plan/steps/import-keys.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import type { NodeRef } from '../plan/steps/step-kind.ts';
 import { idsOf } from '../plan/steps/step-kind.ts';
-import { sameAddress } from '../protocol/text/addresses.ts';
+import { formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import { hasRestarted } from '../protocol/text/history.ts';
 import { unmovedSlots } from './left-of-plan.ts';
 import { removeParts, writeWhole } from './plan-store.ts';
@@ -198,6 +199,7 @@ export class Journal {
       const isReplaced =
         isRepeated ||
         setAlike(plan, other.plan) ||
+        copyAlike(plan, other.plan) ||
         (!(isFinishing && other.plan.operation !== 'fix') &&
           [...slotsOfPlan(other.plan)].some((slot) => slots.has(slot)));
       const steps = stepsOf(other.plan.steps, 'keep-rules');
@@ -233,6 +235,23 @@ function setAlike({ steps: [newer] }: Plan, { steps: [older] }: Plan): boolean {
   if (newer?.kind === 'copy-users') return older?.kind === 'copy-users';
   if (newer?.kind !== 'set-config' || older?.kind !== 'set-config' || newer.name !== older.name) return false;
   return older.targets.every(({ node }) => newer.targets.some((target) => target.node.id === node.id));
+}
+
+/** True if both restore or import the same keys. Resuming the older one later would bring deleted keys back. */
+function copyAlike(...plans: readonly [Plan, Plan]): boolean {
+  const [newer, older] = plans.map(({ steps }) =>
+    JSON.stringify([
+      ...stepsOf(steps, 'restore-files').map(({ files, selection, ranges }) => [
+        files.map(({ sha256 }) => sha256),
+        selection?.match,
+        selection?.exclude,
+        selection?.fromDb,
+        ranges,
+      ]),
+      ...stepsOf(steps, 'import-keys').map((step) => [formatAddress(step.source), databasesOfStep(step)]),
+    ]),
+  );
+  return newer === older && newer !== '[]';
 }
 
 function importAlike(...plans: readonly [Plan, Plan]): boolean {
