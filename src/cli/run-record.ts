@@ -3,10 +3,10 @@
 import { findProblems } from '../cluster/health.ts';
 import { seedsOf } from '../cluster/remedy.ts';
 import type { Topology } from '../cluster/topology.ts';
-import { answeringNodes, nameOfNode } from '../cluster/topology.ts';
+import { answeringNodes, nameOfNode, replicasOf } from '../cluster/topology.ts';
 import type { Finished, TribEvent } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
-import { advice, commandLine, inMessage, replaceAdvice } from '../core/advice.ts';
+import { advice, adviceIn, commandLine, inMessage, replaceAdvice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { isCausedBy, TribError } from '../core/errors.ts';
 import { AtomicMigrationFailed } from '../move/atomic/failure.ts';
@@ -145,9 +145,15 @@ export class RunRecord {
       const isMove = left.some(({ kind }) => kind === 'move-slots');
       return isMove ? [commandToContinue(this.#seeds(), undefined, flags, 'fix')] : [];
     }
-    // With --yes, resume takes the latest plan for the cluster.
+    // With --yes, resume takes the latest plan for the cluster, unless one deletes keys.
     const isLatest =
-      this.#journal.holds(file) && this.#journal.others(file, plan).every((other) => other.file < file);
+      this.#journal.holds(file) &&
+      this.#journal
+        .others(file, plan)
+        .every(
+          (other) =>
+            other.file < file && ![plan, other.plan].some(({ operation }) => operation === 'delete-keys'),
+        );
     return [commandToContinue(seedsOf(plan), isLatest ? undefined : file, flags)];
   }
 
@@ -255,8 +261,13 @@ export class RunRecord {
   }
 
   /** An unfinished move is the likely cause, and `trib fix` would finish only its open slots. */
-  #afterRefusal({ message, hint = '' }: TribError): string[] {
+  #afterRefusal({ code, message, hint = '' }: TribError): string[] {
     const isNamed = `${message} ${hint}`.includes('trib resume');
+    const isMasterDown = this.#cluster?.nodes.some(
+      ({ view, slotCount }) => view === undefined && slotCount > 0,
+    );
+    if (isMasterDown && code !== 'usage' && adviceIn(`${message} ${hint}`).length === 0)
+      return [seeCluster(this.#seeds())];
     if (isNamed || !this.#hasEvidence) return [];
     if (this.#isOwnPlan) return [this.#howToResume];
     return hint.includes('--roll-back') ? this.#howToContinue(this.left, onceRemoved) : [];
@@ -271,17 +282,24 @@ export class RunRecord {
     if (left.length === 0 || (this.#texts?.repeat !== undefined && error.code === 'unsafe')) return [];
     // The plan no longer fits the cluster, so it cannot be resumed.
     const isOutdated = isCausedBy(error, [Conflict]);
-    const aim =
-      error.code === 'connect' && this.#hasMoved
-        ? 'Do not start a failed master again yet. To continue, or to see what that needs'
-        : onceRemoved;
+
     const isMoving = this.#hasMoved && slotsLeft(left, this.#movedBefore) > 0;
     return [
       ...(isMoving && !isOutdated && !isCausedBy(error, namingOpenSlots) ? [mayBeOpen] : []),
       ...this.#howToReplace(error),
       this.#whatIsLeft(left),
-      ...(isOutdated ? [] : this.#howToContinue(left, aim)),
+      ...(isOutdated ? [] : this.#howToContinue(left, this.#aimAfter(error))),
     ];
+  }
+
+  /** A master that returns without the moved keys makes its replicas drop them too. */
+  #aimAfter({ code, message }: TribError): string {
+    const cluster = this.#cluster;
+    if (code !== 'connect' || !this.#hasMoved || cluster === undefined) return onceRemoved;
+    const down = cluster.nodes.find((node) => message.split(/[:.,]? /).includes(nameOfNode(node)));
+    return down?.role === 'master' && replicasOf(cluster, down.id).length === 0
+      ? `${nameOfNode(down)} has no replica, so clients get errors while it is down. Start it again, with its data. To continue then`
+      : 'Do not start a failed master again yet. To continue, or to see what that needs';
   }
 
   /** "trib resume" alone would find the same conflict again. */

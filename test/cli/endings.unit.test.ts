@@ -6,7 +6,9 @@ import { Observed } from '../../src/cli/endings/observed.ts';
 import { endingLines } from '../../src/cli/endings/terminal.ts';
 import { linesOfEnding } from '../../src/cli/endings/write.ts';
 import { shortenLists, withShortLists } from '../../src/cli/long-lists.ts';
+import type { Session } from '../../src/cli/session.ts';
 import { paintFor, signsFor } from '../../src/cli/style.ts';
+import { Progress } from '../../src/cli/views/terminal/progress.ts';
 import type { TribEvent } from '../../src/context/events.ts';
 import type { TargetFailure } from '../../src/move/verdict/verdict.ts';
 import { inWords } from '../../src/move/verdict/words.ts';
@@ -117,7 +119,10 @@ describe('a long list', () => {
   it('of slots becomes its bounds, and goes to a file', () => {
     const text = `Open: ${nameSlots(scattered)}.`;
     const [short, file = ''] = withShortLists(text, undefined).split('\nFull text: ');
-    expect([short, readFileSync(file, 'utf8')]).toEqual(['Open: slots 0-3998 (2000 of them).', `${text}\n`]);
+    expect([short, readFileSync(file, 'utf8')]).toEqual([
+      'Open: slots 0-3998 (2000 of these slots).',
+      `${text}\n`,
+    ]);
   });
 
   it('of keys takes one line of a terminal, and stays as it is in a pipe', () => {
@@ -132,4 +137,18 @@ describe('a long list', () => {
     );
     expect(withShortLists(text, undefined)).toBe(text);
   });
+});
+
+it('The progress line names the masters of a move that stands still', () => {
+  const [source, target] = clusterOf(threeMasters).nodes.map(refTo);
+  let nowMs = 0;
+  const progress = new Progress({ ...screen, signs: signsFor({}) } as Session, () => nowMs);
+  progress.saw({
+    type: 'step-started',
+    index: 0,
+    step: { kind: 'move-slots', source, target, slots: [] },
+  } as unknown as TribEvent);
+  expect(progress.standstill).toBeUndefined();
+  nowMs = 4000;
+  expect(progress.standstill).toBe('Waiting for 127.0.0.1:7001 to send keys to 127.0.0.1:7002 (4.0 s)');
 });

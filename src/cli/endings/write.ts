@@ -5,24 +5,26 @@ import { lacksPartOf, saveFullText, shortenLists, withShortLists } from '../long
 import type { Session } from '../session.ts';
 import { usualWidth } from '../session.ts';
 import { writeError } from '../standard-streams.ts';
-import { paintFor, signsFor } from '../style.ts';
+import { paintFor, printable, signsFor } from '../style.ts';
 import type { Mark } from '../views/marks.ts';
 import { paintedSign } from '../views/marks.ts';
 import type { Ending } from './ending.ts';
 import { endingText, mapEnding } from './ending.ts';
 import { endingLines, messageLines } from './terminal.ts';
 
-/** Undefined unless standard error is a terminal. */
-function errorScreen(): Pick<Session, 'width' | 'paint' | 'signs'> | undefined {
-  const { env, argv, stderr } = process;
-  if (stderr.isTTY !== true || stderr.columns === 0) return undefined;
+/** Undefined unless the stream is a terminal. */
+function screenOf(
+  stream: NodeJS.WriteStream = process.stderr,
+): Pick<Session, 'width' | 'paint' | 'signs'> | undefined {
+  const { env, argv } = process;
+  if (stream.isTTY !== true || stream.columns === 0) return undefined;
   const paint = paintFor(true, !argv.includes('--no-color'), env);
-  return { paint, signs: signsFor(env), width: stderr.columns || usualWidth };
+  return { paint, signs: signsFor(env), width: stream.columns || usualWidth };
 }
 
 /** For a wrong command line, and for the errors of commands that only read. */
 export function writeMessage(text: string, mark: Mark | undefined): void {
-  const screen = errorScreen();
+  const screen = screenOf();
   const short = withShortLists(text, screen?.width);
   const isPlain = screen === undefined || mark === undefined;
   writeError(
@@ -31,7 +33,11 @@ export function writeMessage(text: string, mark: Mark | undefined): void {
 }
 
 export function writeEnding(ending: Ending, keyNames: readonly string[], mark?: Mark): void {
-  writeError(`${linesOfEnding(ending, keyNames, mark, errorScreen()).join('\n')}\n`);
+  writeError(`${linesOfEnding(ending, keyNames, mark, screenOf()).join('\n')}\n`);
+  // With --verbose 2>FILE, the operator would not see it.
+  const screen = process.argv.includes('--verbose') && !process.stderr.isTTY && screenOf(process.stdout);
+  if (screen)
+    process.stdout.write(printable(`${linesOfEnding(ending, keyNames, mark, screen).join('\n')}\n`));
 }
 
 /** Saves what it leaves out. Without a `screen`, the lines are for a pipe. */
@@ -39,7 +45,7 @@ export function linesOfEnding(
   ending: Ending,
   keyNames: readonly string[],
   mark: Mark | undefined,
-  screen: ReturnType<typeof errorScreen>,
+  screen: ReturnType<typeof screenOf>,
 ): string[] {
   const text = endingText(ending);
   const hasMoreKeys = keyNames.some((name) => !text.includes(name));

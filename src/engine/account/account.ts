@@ -275,7 +275,9 @@ async function lossesOfFailures(
       missing,
       failures: byCounts('unknown', keys > 0 ? 'target-failed' : 'not-counted', keys),
     };
-  const mayStillFail = failures.length === 0 && tally.failure !== undefined && flows.some(isMove);
+  // A target that evicts shows no sign of a failure.
+  const isSuspect = tally.failure !== undefined && !isCausedBy(tally.failure, [KeysEvicted]);
+  const mayStillFail = failures.length === 0 && isSuspect && flows.some(isMove);
   const doubts = mayStillFail
     ? await Promise.all(guards.map((guard) => doubtAfterStop(guard, recount.pool.clock)))
     : [doubtAbout(batches, failed)];
@@ -350,7 +352,7 @@ function sentElsewhere(sent: number): TribError {
 
 function remedyFor(flows: readonly Flow[]): string {
   return flows.some(isMove)
-    ? 'A backup, or the files of a failed node, may have them. Copy those files before you start that node again.'
+    ? `Copy the RDB file of the source now: it may have the keys until its next save. So may a backup, or the files of a node that is still down.\nThis restores all keys of such a FILE. It overwrites nothing, but can bring deleted keys back: ${advice`trib restore FILE HOST:PORT`}`
     : 'Run the command again to copy them.';
 }
 

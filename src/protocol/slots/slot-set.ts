@@ -170,10 +170,10 @@ export function formatRanges(ranges: readonly SlotRange[], separator = ' '): str
   return ranges.map(formatRange).join(separator);
 }
 
-/** For a message. A long list is shown by its bounds: "3-3999 (2950 of them)". */
+/** For a message. A long list is shown by its bounds: "3-3999 (2950 of these slots)". */
 export function listRanges(ranges: readonly SlotRange[]): string {
   const list = formatRanges(ranges, ',');
   if (list.length <= 40) return list;
   const slots = [...SlotSet.fromRanges(ranges)];
-  return `${slots[0]}-${slots.at(-1)} (${slots.length} of them)`;
+  return `${slots[0]}-${slots.at(-1)} (${slots.length} of these slots)`;
 }

@@ -56,7 +56,9 @@ it('A loss in scattered slots fits the screen, and its command reads them from a
     void target.crash().then(() => target.boot());
   });
   const ended = await move(['--no-promote']);
-  expect(ended.text).toMatch(/in slots 0-\d+ \(\d+ of them\).* and \d+ more\n.*\nData: \d+ keys lost/s);
+  expect(ended.text).toMatch(
+    /in slots 0-\d+ \(\d+ of\s+these\s+slots\).* and \d+ more\n.*\nData: \d+ keys lost/s,
+  );
   const [, file = '', command = ''] = /Full text:\s+(\S+).*\n +trib (restore [^\n]*)/s.exec(ended.text) ?? [];
   expect(readFileSync(file, 'utf8')).toContain(keyOf(40, 0));
   const restored = await startTrib(world(), [...command.replace('FILE', backup).split(' '), '--yes']).exited;
@@ -128,4 +130,34 @@ it('A cancelled atomic move does not warn of unsaved keys', async () => {
   const { stdout, stderr } = await trib.exited;
   expect(stderr).toContain('Data: Safe. This run has sent no key.');
   expect(stdout).not.toContain('has not saved');
+});
+
+it('A restore that was repeated with --replace leaves no plan to resume', async () => {
+  const { source, third, run } = await start();
+  const backup = join(world().dir, 'backup');
+  await run('backup', backup);
+  await source.call('SET', keyOf(0, 0), 'changed');
+  const restore = async (...flags: string[]) =>
+    (await startTrib(world(), ['restore', backup, third.address, '--yes', ...flags]).exited).code;
+  expect([await restore(), await restore('--replace')]).toEqual([5, 0]);
+  expect((await run('resume', '--yes')).text).toContain('nothing to resume');
+});
+
+it('A target without a replica is to be started again', async () => {
+  const { cluster, target, move, run } = await start();
+  await run('del-node', cluster.replicasOf(target)[0]?.address ?? '');
+  const { text } = await move(['--join-timeout=5000'], 5, () => target.crash());
+  expect(text).toMatch(/\nNext: \S+ has no replica, .* Start it again/);
+  const { stderr } = await startTrib(world(), ['config', 'set', cluster.all[0]?.address ?? '', 'hz', '20'])
+    .exited;
+  expect(stderr).toMatch(/\nNext: Bring these nodes back.*\n.*trib check \S+\n$/);
+});
+
+it('The terminal gets the ending although --verbose writes to a file', async () => {
+  const trib = startTrib(world(), ['fix', '127.0.0.1:7999', '--verbose']);
+  const { stderr } = trib.owner.process;
+  trib.owner.useTerminal(80);
+  Object.assign(trib.owner.process, { stderr });
+  const ending = expect.stringContaining('Nothing was changed');
+  expect(await trib.exited).toMatchObject({ stdout: ending, stderr: ending });
 });

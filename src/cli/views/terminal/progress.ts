@@ -6,6 +6,8 @@ import { byteCount } from '../../../core/byte-count.ts';
 import { systemClock } from '../../../core/clock.ts';
 import { counted } from '../../../core/counted.ts';
 import type { SyncProgress } from '../../../plan/reports.ts';
+import type { MoveSlots } from '../../../plan/steps/move-slots.ts';
+import { nameOfRef } from '../../../plan/steps/step-kind.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
 import type { Session } from '../../session.ts';
 import type { EventOf } from '../output.ts';
@@ -13,6 +15,7 @@ import { ProgressText, syncText } from '../progress-text.ts';
 import { duration } from './text.ts';
 
 const barWidth = 20;
+const standstillMs = 3000;
 const wideColumns = 100;
 /** Window in which the speed is measured. */
 const windowMs = 10_000;
@@ -28,6 +31,10 @@ export class Progress {
   #pace: EventOf<'paced'> | undefined;
   #givesWay = false;
   #sync: SyncProgress | undefined;
+  /** The moves in progress, by their place in the plan. */
+  readonly #running = new Map<number, MoveSlots>();
+  readonly #successors = new Map<string, string>();
+  #advance = { done: '', atMs: 0 };
   /** Why a sync waits. Its next report would replace that line at once. */
   #stall: string | undefined;
 
@@ -38,6 +45,9 @@ export class Progress {
 
   /** Returns the new line, or undefined if the event does not change it. */
   saw(event: TribEvent): string | undefined {
+    if (event.type === 'step-started' && event.step.kind === 'move-slots')
+      this.#running.set(event.index, event.step);
+    if (event.type === 'step-finished') this.#running.delete(event.index);
     if (event.type === 'planned') this.#moves = new JobProgress(systemClock);
     this.#moves.saw(event);
     switch (event.type) {
@@ -66,6 +76,10 @@ export class Progress {
         this.#samples = [];
         if (this.#sync !== undefined) return this.#syncing(this.#sync);
         return this.#moves.slots.total > 0 ? this.#moving() : this.#parting();
+      case 'note':
+        if (event.failover)
+          this.#successors.set(formatAddress(event.failover.former), formatAddress(event.failover.master));
+        return undefined;
       case 'giving-way':
         // The next progress shows it.
         this.#givesWay = event.nodes.length > 0;
@@ -87,7 +101,24 @@ export class Progress {
     return share === undefined ? [text, ...this.#paceWords()].join(', ') : this.#line(share, [text]);
   }
 
+  /** The line for a move that stands still. A node that dies or hangs causes no event at first. */
+  get standstill(): string | undefined {
+    const [move] = this.#running.values();
+    const { slots, keys } = this.#moves;
+    const done = `${slots.done} ${keys.done} ${this.#parts.done} ${[...this.#running.keys()]}`;
+    if (done !== this.#advance.done || this.#pace?.paused === true)
+      this.#advance = { done, atMs: this.#nowMs() };
+    const stillMs = this.#nowMs() - this.#advance.atMs;
+    if (move === undefined || stillMs < standstillMs) return undefined;
+    const ends = [move.source, move.target].map(
+      (end) => this.#successors.get(nameOfRef(end)) ?? nameOfRef(end),
+    );
+    return `Waiting for ${ends.join(' to send keys to ')} (${duration(stillMs)})`;
+  }
+
   #moving(): string {
+    const { standstill } = this;
+    if (standstill !== undefined) return standstill;
     const { slots, keys, share } = this.#moves;
     // A repair can move keys without their slots.
     if (slots.total === 0) return [counted(keys.done, 'key'), ...this.#paceWords()].join(', ');
@@ -145,7 +176,8 @@ export function waitingLine(event: EventOf<'waiting' | 'retrying'>): string {
   if (event.waitsFor !== undefined) return `Waiting for ${event.waitsFor}`;
   if (event.type === 'waiting') return `Waiting: ${event.example}`;
   const node = formatAddress(event.node);
-  return event.reason.includes(node)
+  // The reason knows best which node is the cause.
+  return /\S:\d+\b/.test(event.reason)
     ? `${event.reason} (trying again)`
     : `Waiting for ${node}: ${event.reason}`;
 }

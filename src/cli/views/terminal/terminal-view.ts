@@ -6,6 +6,8 @@
 import ora, { type Ora } from 'ora';
 import type { Topology } from '../../../cluster/topology.ts';
 import type { Finished, TribEvent } from '../../../context/events.ts';
+import { systemClock } from '../../../core/clock.ts';
+import type { Timer } from '../../../core/real-time.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { Session } from '../../session.ts';
 import { printable } from '../../style.ts';
@@ -32,6 +34,9 @@ export class TerminalView implements View {
 
   readonly #retried = new Set<string>();
   readonly #showsPlan: boolean;
+  /** Undefined while the spinner shows something else. */
+  #progressLine: string | undefined;
+  #ticker: Timer | undefined;
 
   constructor(session: Session, output: Output, showsPlan: boolean) {
     this.#showsPlan = showsPlan;
@@ -43,7 +48,7 @@ export class TerminalView implements View {
 
   show(event: TribEvent): void {
     const line = this.#progress.saw(event);
-    if (line !== undefined) this.#spin(line);
+    if (line !== undefined) this.#showProgress(line);
     switch (event.type) {
       case 'checked':
         this.#checked = { topology: event.topology, findings: event.findings, reports: [], moves: [] };
@@ -83,7 +88,19 @@ export class TerminalView implements View {
     }
   }
 
+  #showProgress(line: string): void {
+    this.#spin(line);
+    this.#progressLine = line;
+    this.#ticker ??= systemClock.every(1000, () => {
+      // The line of a wait that has an event says more.
+      const standstill = this.#progressLine && this.#progress.standstill;
+      if (standstill) this.#showProgress(standstill);
+    });
+  }
+
   pause(): void {
+    this.#ticker?.cancel();
+    this.#ticker = undefined;
     this.#spinner.stop();
   }
 
@@ -145,6 +162,7 @@ export class TerminalView implements View {
   }
 
   #spin(text: string): void {
+    this.#progressLine = undefined;
     if (this.#session.isQuiet) return;
     // Cut the text to one line, or the display would jump.
     const room = this.#session.width - 3;
