@@ -1,6 +1,8 @@
 /** Records the progress of an operation, to report what is left and how to continue if it ends early. */
 
+import type { Finding } from '../cluster/finding.ts';
 import { findProblems } from '../cluster/health.ts';
+import { isPartial } from '../cluster/merge.ts';
 import { seedsOf } from '../cluster/remedy.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { answeringNodes, nameOfNode, replicasOf } from '../cluster/topology.ts';
@@ -188,9 +190,8 @@ export class RunRecord {
   }
 
   get state(): RunState {
-    // A refusal can quote them. The nodes of a new cluster have none yet.
-    const problems =
-      this.#cluster === undefined || this.#plan?.operation === 'create' ? [] : findProblems(this.#cluster);
+    // A refusal can quote them.
+    const problems = this.#problems;
     return {
       data: this.#observed.describeData(this.#plan, this.#earlierMove, this.#finished?.ok ? [] : problems),
       progress: [
@@ -202,6 +203,13 @@ export class RunRecord {
       ],
       keyNames: [...this.#observed.keyNames],
     };
+  }
+
+  get #problems(): readonly Finding[] {
+    const cluster = this.#cluster;
+    return cluster === undefined || isPartial(cluster) || this.#plan?.operation === 'create'
+      ? []
+      : findProblems(cluster);
   }
 
   get hasBegun(): boolean {
@@ -263,9 +271,7 @@ export class RunRecord {
   /** An unfinished move is the likely cause, and `trib fix` would finish only its open slots. */
   #afterRefusal({ code, message, hint = '' }: TribError): string[] {
     const isNamed = `${message} ${hint}`.includes('trib resume');
-    const isMasterDown = this.#cluster?.nodes.some(
-      ({ view, slotCount }) => view === undefined && slotCount > 0,
-    );
+    const isMasterDown = this.#problems.some(({ kind }) => kind === 'master-unavailable');
     if (isMasterDown && code !== 'usage' && adviceIn(`${message} ${hint}`).length === 0)
       return [seeCluster(this.#seeds())];
     if (isNamed || !this.#hasEvidence) return [];

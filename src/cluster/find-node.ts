@@ -1,7 +1,7 @@
 /** Finds a node by ID, unique ID prefix, host:port or port. survey/named-node.ts adds names that must be resolved. */
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { announcedBy, type ClusterNode, nameOfNode, type Topology } from './topology.ts';
+import { announcedBy, type ClusterNode, hasAddress, nameOfNode, type Topology } from './topology.ts';
 
 /** Throws a TribError ("usage") unless exactly one node matches. */
 export function findNode(topology: Topology, given: string): ClusterNode {
@@ -57,5 +57,5 @@ function fits(node: ClusterNode, word: string): boolean {
 }
 
 function short(node: ClusterNode): string {
-  return `${node.id.slice(0, 8)} (${nameOfNode(node)})`;
+  return `${node.id.slice(0, 8)} (${hasAddress(node) ? nameOfNode(node) : 'gone, and without an address'})`;
 }

@@ -7,6 +7,7 @@ import {
   type ClusterNode,
   countSlots,
   distinctViews,
+  hasAddress,
   lineIn,
   type NodeView,
   type Silence,
@@ -123,7 +124,7 @@ function clusterNode(
     configEpoch: line.configEpoch,
     suspectedBy,
     view,
-    silence: view === undefined ? (silence?.reason ?? 'its address is unknown') : undefined,
+    silence: view === undefined ? (silence?.reason ?? notAsked) : undefined,
     ...(refusal !== undefined && { refusal, loadedPercent: (view ?? silence)?.loadedPercent }),
   };
 }
@@ -138,4 +139,11 @@ function suspicions(views: readonly NodeView[]): Map<string, string[]> {
     }
   }
   return suspectedBy;
+}
+
+const notAsked = 'its address is unknown';
+
+/** True if a node was left out although it has an address, as by a survey of given nodes only. */
+export function isPartial({ nodes }: Topology): boolean {
+  return nodes.some((node) => node.silence === notAsked && hasAddress(node));
 }

@@ -9,7 +9,7 @@ import { addedModules, lackingModules, namesOfModules } from '../protocol/module
 import { familyOfVersion, LAST_SHARED_VERSION, readsRdbVersion } from '../protocol/rdb/version.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import { rdbVersionOf } from '../protocol/text/releases.ts';
-import { nameOfServer, versionFrom } from '../protocol/text/server-replies.ts';
+import { isBundledNode, nameOfServer, versionFrom, versionOf } from '../protocol/text/server-replies.ts';
 import { type Finding, finding } from './finding.ts';
 import { effectOfLimit, hasLowerLimit, memoryOf } from './memory.ts';
 import { isUp } from './node-state.ts';
@@ -44,9 +44,17 @@ export function findUnfitReplicas(topology: Topology): Finding[] {
 }
 
 function ofDisk(info: InfoFields, { settings, address }: NodeView, seed: string): Flaw[] {
+  // Unless it has replica-ignore-disk-write-errors.
+  const crashes =
+    versionOf(info).major >= 7 && !isBundledNode(info)
+      ? 'can crash at the next write of its master, and '
+      : '';
   const flaws = writeRefusalsOf(info, settings ?? new Map(), address, seed)
     .filter(({ code }) => code === 'MISCONF')
-    .map(({ reason, remedy }) => ({ predicate: `would refuse writes as a master: ${reason}`, remedy }));
+    .map(({ reason, remedy }) => ({
+      predicate: `${crashes}would refuse writes as a master: ${reason}`,
+      remedy,
+    }));
   const doubt = saveDoubtOf(info, settings);
   return doubt
     ? [...flaws, { predicate: `may refuse writes as a master: ${doubt.reason}`, remedy: doubt.remedy }]

@@ -82,7 +82,12 @@ export class Inspector {
     const present = followFailovers(plan, topology);
     try {
       const dialect = await chooseDialect(present, topology, pool);
-      const planned = routesOf(present, topology, dialect === undefined ? 'migrate' : 'atomic');
+      const planned = routesOf(
+        present,
+        topology,
+        dialect === undefined ? 'migrate' : 'atomic',
+        this.#context.credentials !== undefined,
+      );
       for (const { source } of planned)
         if (source?.id === '' && !external.has(keyOfEnd(source)))
           external.set(keyOfEnd(source), await serverOfPlan(sources, source.address, source.externalId));

@@ -15,8 +15,8 @@ export const resilienceRule: Rule = {
   name: 'resilience',
   judge({ plan, topology, outlook: { roles, minReplicas } }) {
     const before = rolesOf(topology);
-    // A drain is meant to take the last slot, and reports the new roles itself.
-    const demoted = plan.operation === 'drain' ? [] : demotions(before, roles);
+    // A drain is meant to take the last slot, and reports the new roles itself. So does create.
+    const demoted = ['drain', 'create'].includes(plan.operation) ? [] : demotions(before, roles);
     const gaps = mastersLeftAlone(plan, topology).map(
       (master) =>
         `${nameOfNode(master)} has no replica with its data until its new one has synchronized. If it fails meanwhile, its shard is down, and loses all that it has not saved. To avoid that, first add a further replica.`,

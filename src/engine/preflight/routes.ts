@@ -12,9 +12,15 @@ export interface PlannedRoute extends Pick<Route, 'step' | 'way'> {
 }
 
 /** Leaves out the steps that are done. `moving`: the engine of the moves. */
-export function routesOf(plan: Plan, topology: Topology, moving: 'atomic' | 'migrate'): PlannedRoute[] {
-  // The nodes of a new cluster are empty: only their formats can differ.
-  if (plan.operation === 'create' && new Set(viewsOf(topology).map(nameOfServer)).size < 2) return [];
+export function routesOf(
+  plan: Plan,
+  topology: Topology,
+  moving: 'atomic' | 'migrate',
+  hasLogin = false,
+): PlannedRoute[] {
+  // The nodes of a new cluster are empty: only their formats and passwords can keep them from replicating.
+  if (plan.operation === 'create' && !hasLogin && new Set(viewsOf(topology).map(nameOfServer)).size < 2)
+    return [];
   return plan.steps
     .filter((step) => kindOf(step).needs(step, topology).length > 0)
     .flatMap((step) =>

@@ -7,6 +7,7 @@ import { remedyLines } from '../../cli/views/check-lines.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
 import { movedText } from '../../cli/views/plan-lines.ts';
 import { notice } from '../../cli/views/terminal/text.ts';
+import { nameOfNode } from '../../cluster/topology.ts';
 import { counted } from '../../core/counted.ts';
 import type { Step } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -22,7 +23,17 @@ export const output: Output = {
     finished: ({ outcome }, { findings }) => (outcome === 'done' ? remedyLines(findings) : []),
   },
   terminal: {
-    preview: () => ({ heading: 'Repair the cluster', steps: 'always' }),
+    preview(_, { nodes: [node, other] }) {
+      if (node?.slotCount !== 0 || other !== undefined)
+        return { heading: 'Repair the cluster', steps: 'always' };
+      return {
+        heading: `Make ${nameOfNode(node)} a cluster of one node`,
+        steps: 'always',
+        notes: [
+          'It is in no cluster yet. For a cluster of several nodes, use trib create or trib add-node instead.',
+        ],
+      };
+    },
     ending(event, steps) {
       if (steps.length === 0)
         return `${event.ok ? 'There was nothing to repair' : 'Nothing could be repaired'}; checked in`;

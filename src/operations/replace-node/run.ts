@@ -1,14 +1,19 @@
 /** Replaces a node by a new one. */
 
 import { findProblems } from '../../cluster/health.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import { hasAddress } from '../../cluster/topology.ts';
 import type { TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { advice } from '../../core/advice.ts';
+import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { refTo } from '../../plan/plan.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { pinnable } from '../../steps/replica-migration.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
 import { surveyNewcomer } from '../add-node/newcomer.ts';
@@ -29,7 +34,9 @@ export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEve
   return withContext(options, async function* (context) {
     const topology = await surveySettled(context, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
-    const old = await nodeNamed(context.pool, topology, options.oldId(topology));
+    const old = await nodeNamed(context.pool, topology, options.oldId(topology)).catch((error: unknown) => {
+      throw withLostAddresses(error, topology, options.newNode);
+    });
     const oldId = old.id;
     const successor = mayBeReplaced(topology, old) ? await askSuccessor(context.pool, topology, old) : 'none';
     const newcomer = await surveyNewcomer(context.pool, options.newNode);
@@ -37,4 +44,17 @@ export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEve
     const plan = planReplaceNode(topology, newcomer, oldId, pinned.length > 0, successor);
     yield yield* runPlan(plan, topology, context);
   });
+}
+
+/** The others drop the address of a dead node as soon as a new server answers there. */
+function withLostAddresses(error: unknown, topology: Topology, newNode: Address): unknown {
+  const commands = topology.nodes
+    .filter((node) => !hasAddress(node))
+    .map(({ id }) => advice`trib replace-node ${seedsOf(topology)} ${id} ${formatAddress(newNode)}`);
+  if (!(error instanceof TribError) || error.code !== 'usage' || commands.length === 0) return error;
+  const hint = [
+    'A dead node loses its address when a new server answers there. Name it by its ID:',
+    ...commands,
+  ];
+  return new TribError('usage', error.message, { hint: hint.join('\n  '), cause: error });
 }

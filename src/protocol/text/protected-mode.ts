@@ -10,7 +10,7 @@ export const inProtectedMode =
 /** A sentence without its full stop, and its command line. */
 export function protectedModeRemedy(address: Address): { text: string; command: string } {
   return {
-    text: `Give the nodes a password. Or, in a trusted network, run this on the host of ${formatAddress(address)}, and put the setting into its configuration`,
+    text: `Give all nodes the same requirepass and masterauth. Or, in a trusted network, run this on the host of ${formatAddress(address)} and of each other such node, and put the setting into their configuration`,
     command: commandLine`redis-cli -h 127.0.0.1 -p ${address.port} config set protected-mode no`,
   };
 }

@@ -6,12 +6,12 @@ import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import { loadNewDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost } from '../../helpers/data/intact.ts';
 import { cleanly, trib } from '../../helpers/programs/run.ts';
-import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { type LiveCluster, startAlone, startCluster } from '../../helpers/servers/clusters.ts';
 import { countCopies } from '../../helpers/servers/copies.ts';
 import { describeOn, isRedis6 } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
-import { expectRefused, stayPut } from './membership.shared.ts';
+import { expectRefused, knows, stayPut } from './membership.shared.ts';
 
 simulated();
 
@@ -76,6 +76,38 @@ describeOn(['bundled', 'redis-6.2', 'redis-8.8', 'valkey-9'], (engine) => {
   });
 
   if (engine !== 'bundled') return;
+
+  it('replace-node names the ID of a dead node whose address a new server has', async () => {
+    const { live } = await start(6);
+    await live.call(4, 'CLUSTER', 'RESET', 'HARD');
+    await until(
+      async () =>
+        (await Promise.all([0, 1, 2, 3, 5].map((index) => knows(live, index, 'noaddr')))).every(Boolean),
+      'noaddr',
+    );
+    const { stderr } = await trib(['replace-node', live.seed, at(live, 4), at(live, 4), '--yes']);
+    await cleanly(trib([...(/trib (replace-node .*)/.exec(stderr)?.[1]?.split(' ') ?? []), '--yes']));
+    expect(replicasOf(await live.topology(), live.idOf(1))).toHaveLength(1);
+  });
+
+  it('create on a member of a healthy cluster raises no alarm about its data', async () => {
+    const { live } = await start(6, 2);
+    const { stderr } = await trib(['create', live.seed, at(live, 6), at(live, 7), '--yes']);
+    expect(stderr).toContain('\nData: Nothing was changed.\n');
+  });
+
+  it('create warns of replicas without masterauth', async () => {
+    await using live = await startAlone(6, { engine, password: 'secret' });
+    for (const node of live.nodes) await node.call('CONFIG', 'SET', 'masterauth', '');
+    const { stdout } = await trib([
+      'create',
+      ...live.addresses,
+      '--replicas=1',
+      '--pass=secret',
+      '--dry-run',
+    ]);
+    expect(stdout.match(/Set masterauth/g)).toHaveLength(3);
+  });
 
   it('they refuse nodes of other roles', async () => {
     const { live } = await start(6);
