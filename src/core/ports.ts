@@ -14,7 +14,9 @@ export const BUS_PORT_OFFSET = 10_000;
  * outgoing connection takes one between the probe and the start.
  */
 export const randomPorts = { first: 10_000, count: 12_000 };
-const highestPort = 65_535;
+export const highestPort = 65_535;
+
+export const otherPortHint = 'Choose another --port, or --port 0 for free ones.';
 
 export function isPortFree(port: number, host = '127.0.0.1'): Promise<boolean> {
   return new Promise((resolve) => {
@@ -28,7 +30,12 @@ export function isPortFree(port: number, host = '127.0.0.1'): Promise<boolean> {
  * Returns `count` ports starting at `first`. `hasBus`: the nodes need bus ports too. Throws a TribError that names the
  * first port in use.
  */
-export async function portsFrom(first: number, count: number, hasBus = true): Promise<number[]> {
+export async function portsFrom(
+  first: number,
+  count: number,
+  hasBus = true,
+  host = '127.0.0.1',
+): Promise<number[]> {
   if (!hasBus && first + count - 1 > highestPort)
     throw new TribError('usage', `Port ${first + count - 1} is too high.`, {
       hint: 'Choose a lower --port.',
@@ -44,9 +51,9 @@ export async function portsFrom(first: number, count: number, hasBus = true): Pr
   }
   const ports = Array.from({ length: count }, (_, index) => first + index);
   const requireFree = async (port: number, what: string): Promise<void> => {
-    if (await isPortFree(port)) return;
-    throw new TribError('failed', `The ${what} ${port} on 127.0.0.1 is taken by another program.`, {
-      hint: 'Choose another --port, or --port 0 for free ones.',
+    if (await isPortFree(port, host)) return;
+    throw new TribError('failed', `The ${what} ${port} on ${host} is taken by another program.`, {
+      hint: otherPortHint,
     });
   };
   for (const port of ports) {

@@ -6,6 +6,7 @@ import { generateKeyPair } from 'node:crypto';
 import { promisify } from 'node:util';
 import type { pki } from 'node-forge';
 import type { Random } from '../core/random.ts';
+import { ipFamily } from '../protocol/text/ips.ts';
 
 /** PEM texts. */
 export interface GeneratedCertificates {
@@ -20,8 +21,12 @@ const validDays = 3650;
 /** Types of subject alternative names. Source: RFC 5280, GeneralName. */
 const altNames = { dns: 2, ip: 7 } as const;
 
-/** The certificate is valid for 127.0.0.1, ::1 and localhost, both as a server and, between nodes, as a client. */
-export async function generateCertificates(nowMs: number, random: Random): Promise<GeneratedCertificates> {
+/** The certificate is valid for 127.0.0.1, ::1, localhost and `hosts`, both as a server and, between nodes, as a client. */
+export async function generateCertificates(
+  nowMs: number,
+  random: Random,
+  hosts: readonly string[] = [],
+): Promise<GeneratedCertificates> {
   const { default: forge } = await import('node-forge');
   const [authorityKeys, nodeKeys] = await Promise.all([newKeys(), newKeys()]);
   const authorityName = [{ name: 'commonName', value: `trib up ${random.hex(8)}` }];
@@ -59,6 +64,9 @@ export async function generateCertificates(nowMs: number, random: Random): Promi
           { type: altNames.dns, value: 'localhost' },
           { type: altNames.ip, ip: '127.0.0.1' },
           { type: altNames.ip, ip: '::1' },
+          ...hosts.map((host) =>
+            ipFamily(host) === 0 ? { type: altNames.dns, value: host } : { type: altNames.ip, ip: host },
+          ),
         ],
       },
       { name: 'subjectKeyIdentifier' },

@@ -12,8 +12,9 @@ export function formedCluster(
   ports: readonly number[],
   replicas: number,
   random: Random,
+  host: string,
 ): ReadonlyMap<number, string> {
-  const nodes = ports.map((port) => ({ id: random.hex(40), address: { host: '127.0.0.1', port } }));
+  const nodes = ports.map((port) => ({ id: random.hex(40), address: { host, port } }));
   const placed = placeNodes(nodes, replicas, random);
   const epochs = new Map(placed.masters.map(({ node }, index) => [node.id, index + 1]));
   const lines = nodes.map(({ id, address }): NodeLine => {

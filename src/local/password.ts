@@ -6,6 +6,8 @@ import { randomBytes, scryptSync, timingSafeEqual } from 'node:crypto';
 import { TribError } from '../core/errors.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
 
+export const ALL_RIGHTS = '~* &* +@all';
+
 /** What the state of the cluster stores about the password. */
 export interface PasswordNote {
   /** Undefined: the default user. */
@@ -31,16 +33,14 @@ export function refuseUserName(name: string): void {
 
 /**
  * Returns lines of redis.conf that set the password for the default user; or for another user with all permissions,
- * and disable the default user. Replicas use the same credentials.
+ * and disable the default user. Replicas use the same credentials. `hasAclFile`: servers then take users only from that file.
  */
-export function passwordDirectives({ username, password }: Credentials): string {
-  const lines = isDefault(username)
-    ? [`requirepass ${escaped(password)}`]
-    : [
-        'user default off',
-        `user ${escaped(username ?? '')} on ${escaped(`>${password}`)} ~* &* +@all`,
-        `masteruser ${escaped(username ?? '')}`,
-      ];
+export function passwordDirectives({ username, password }: Credentials, hasAclFile = false): string {
+  const name = escaped(username ?? '');
+  const users = hasAclFile
+    ? []
+    : ['user default off', `user ${name} on ${escaped(`>${password}`)} ${ALL_RIGHTS}`];
+  const lines = isDefault(username) ? [`requirepass ${escaped(password)}`] : [...users, `masteruser ${name}`];
   return `${[...lines, `masterauth ${escaped(password)}`].join('\n')}\n`;
 }
 

@@ -26,6 +26,7 @@ import { type Attempt, poll } from '../core/poll.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
 import { childEnvironment } from './child-environment.ts';
+import { LOOPBACK } from './listening.ts';
 
 export interface NodeProcess {
   readonly pid: number;
@@ -36,11 +37,15 @@ export interface NodeProcess {
 }
 
 export interface StartedNode extends NodeProcess {
+  /** Default: 127.0.0.1. */
+  readonly host?: string | undefined;
   /** Returns how the process ended: "exit 1", "SIGKILL". Undefined while it is running. */
   readonly ended: () => string | undefined;
   /** Allows this program to exit before the node. */
   readonly release: () => void;
 }
+
+type NodePort = Pick<StartedNode, 'host'> & { readonly port: number };
 
 export const LOG_FILE = 'node.log';
 
@@ -139,13 +144,13 @@ function isNode(node: NodeProcess): boolean {
  * Asks a node whose start ID proves nothing, as those of earlier versions on Windows, which process serves its port. Returns
  * undefined if the node has ended. Throws a TribError ("unsafe") if that is unknown.
  */
-export async function provenByPort<Node extends NodeProcess & { readonly port: number }>(
+export async function provenByPort<Node extends NodeProcess & NodePort>(
   node: Node,
   clock: Clock,
 ): Promise<Node | undefined> {
   if (!isRunning(node)) return undefined;
   if (isNode(node)) return node;
-  const info = await askInfo(node.port, clock, {}).catch((error: unknown) => {
+  const info = await askInfo(node, clock, {}).catch((error: unknown) => {
     const failure = asFailure(error);
     return failure instanceof TribError && isRefused(failure) ? new Map() : failure;
   });
@@ -161,7 +166,7 @@ export async function provenByPort<Node extends NodeProcess & { readonly port: n
 }
 
 /**
- * Resolves when the node serves clients on 127.0.0.1:`port`. Throws a TribError with the last lines of the log if the
+ * Resolves when the node serves clients on `port`. Throws a TribError with the last lines of the log if the
  * process ends, or does not reply for `timeoutMs`. There is no limit for the time to load its data.
  */
 export async function waitUntilReady(
@@ -180,7 +185,7 @@ export async function waitUntilReady(
         `The node on port ${port} ended at its start (${end}): ${lastLogLines(dir)}`,
       );
     }
-    const state = await stateOf(port, node.pid, clock, access).catch(ifFailed('silent'));
+    const state = await stateOf({ host: node.host, port }, node.pid, clock, access).catch(ifFailed('silent'));
     if (state === 'loads') renew();
     return state === 'serves';
   };
@@ -194,25 +199,25 @@ export async function waitUntilReady(
  * know does not reveal its pid; any reply is then accepted. Throws a TribError if nothing replies.
  */
 async function stateOf(
-  port: number,
+  at: NodePort,
   pid: number,
   clock: Clock,
   access: NodeAccess,
 ): Promise<'serves' | 'loads' | 'silent'> {
-  const info = await askInfo(port, clock, access);
+  const info = await askInfo(at, clock, access);
   if (info instanceof ReplyError) return info.code === 'NOAUTH' ? 'serves' : 'silent';
   if (infoNumber(info, 'process_id') !== pid) return 'silent';
   return info.get('loading') === '1' ? 'loads' : 'serves';
 }
 
 async function askInfo(
-  port: number,
+  { host = LOOPBACK, port }: NodePort,
   clock: Clock,
   { credentials, tls }: NodeAccess,
 ): Promise<InfoFields | ReplyError> {
   const { username = 'default', password } = credentials ?? {};
   const auth = password === undefined ? [] : [['AUTH', username, password]];
-  const connection = await Connection.open({ host: '127.0.0.1', port }, clock, {
+  const connection = await Connection.open({ host, port }, clock, {
     tls,
     connectTimeoutMs: 1000,
   });
@@ -223,5 +228,13 @@ async function askInfo(
 function lastLogLines(dir: string): string {
   const log = unlessSystemError(() => readFileSync(join(dir, LOG_FILE), 'utf8'));
   if (log === undefined) return 'it has no log';
-  return log.trim().split('\n').slice(-3).join(' | ') || 'it logged nothing';
+  // A server repeats a line that it refuses, and secrets are the values that are escaped.
+  return (
+    log
+      .replace(/"(?:\\x[\da-f]{2})+"/g, '***')
+      .trim()
+      .split('\n')
+      .slice(-3)
+      .join(' | ') || 'it logged nothing'
+  );
 }

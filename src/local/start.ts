@@ -3,13 +3,23 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../core/clock.ts';
-import { inChunks } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { removeFolder } from '../core/platform/files.ts';
-import { freePorts, portsFrom } from '../core/ports.ts';
+import {
+  BUS_PORT_OFFSET,
+  freePorts,
+  highestPort,
+  isPortFree,
+  otherPortHint,
+  portsFrom,
+} from '../core/ports.ts';
 import type { Random } from '../core/random.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
+import type { Directives } from './directives.ts';
+import { configArguments, configText, isConfidential, lastValue } from './directives.ts';
 import { type Engine, programOf } from './engine.ts';
+import type { Listening } from './listening.ts';
+import { announceInCluster, boundIps, hostOfNodes, listenDirectives } from './listening.ts';
 import { passwordDirectives } from './password.ts';
 import {
   prepareNodeProcess,
@@ -19,19 +29,23 @@ import {
   waitUntilReady,
 } from './process.ts';
 import type { LocalCluster, LocalNode } from './state.ts';
-import { type ClusterTls, type Directives, listenDirectives } from './tls.ts';
+import type { ClusterTls } from './tls.ts';
 
-export interface StartRequest {
+export interface StartRequest extends Listening {
   readonly engine: Engine;
   /** Path of a redis-server or valkey-server. Default: redis-server from the PATH. */
   readonly program?: string | undefined;
   readonly count: number;
   /** 0: use random free ports. */
   readonly firstPort: number;
+  /** The same for ports without TLS, beside those with it. Undefined: none. */
+  readonly firstPlainPort?: number | undefined;
   /** An existing folder, in which each node gets its own. */
   readonly dir: string;
   readonly nodeTimeoutMs: number;
   readonly directives: Directives;
+  /** The text of ACL_FILE. Each new node gets its own, because ACL SAVE replaces it. */
+  readonly aclText?: string | undefined;
   /** The password of the nodes. Undefined: none. */
   readonly credentials?: Credentials | undefined;
   /** Undefined: no TLS. */
@@ -43,6 +57,8 @@ export interface StartRequest {
   /** Gets the names of the folders before they are created, so that none is forgotten if this program is killed. */
   readonly onFolders?: ((names: readonly string[]) => void) | undefined;
 }
+
+export const ACL_FILE = 'users.acl';
 
 interface ConfigFile {
   readonly text: (port: number) => string;
@@ -78,16 +94,13 @@ export async function startNodes(
   onStart: (nodes: readonly RunningNode[]) => void = () => {},
 ): Promise<RunningNode[]> {
   for (let attempt = 1; ; attempt++) {
-    const ports =
-      request.firstPort === 0
-        ? await freePorts(request.count, random)
-        : await portsFrom(request.firstPort, request.count, request.file === undefined);
+    const { ports, plainPorts } = await choosePorts(request, random);
     const nodes: PreparedNode[] = [];
     request.onFolders?.(ports.map(String).filter((name) => !existsSync(join(request.dir, name))));
     const nodesConf = request.formed?.(ports);
     try {
-      for (const port of ports) {
-        const node = prepareNewNode(request, port, nodesConf?.get(port));
+      for (const [at, port] of ports.entries()) {
+        const node = prepareNewNode(request, { port, plainPort: plainPorts[at] }, nodesConf?.get(port));
         nodes.push(node);
         onStart(nodes);
         node.run();
@@ -99,10 +112,36 @@ export async function startNodes(
       for (const { dir } of nodes) removeFolder(join(request.dir, dir));
       onStart([]);
       const portTaken = error instanceof TribError && /listening|in use/i.test(error.message);
-      if (request.firstPort !== 0 || !portTaken || attempt === maxPortAttempts) throw error;
+      if (!portTaken || attempt === maxPortAttempts) throw error;
+      if (request.firstPort !== 0) throw new TribError('failed', error.message, { hint: otherPortHint });
     }
   }
 }
+
+async function choosePorts(request: StartRequest, random: Random) {
+  const { count, firstPort, firstPlainPort, file } = request;
+  const [host] = boundIps(request);
+  const free = await freePorts(
+    count * [firstPort, firstPlainPort].filter((first) => first === 0).length,
+    random,
+  );
+  const ports =
+    firstPort === 0 ? free.splice(0, count) : await portsFrom(firstPort, count, file === undefined, host);
+  if (!firstPlainPort) return { ports, plainPorts: free };
+  const plainPorts = ports.map((_, at) => firstPlainPort + at);
+  for (const port of plainPorts) {
+    const isOwn = ports.includes(port) || ports.includes(port - BUS_PORT_OFFSET);
+    if (isOwn || port > highestPort || !(await isPortFree(port, host)))
+      throw new TribError(
+        'failed',
+        `The plain port ${port} is ${isOwn ? 'needed for TLS' : 'not available'}.`,
+        { hint: 'Choose another --plain-port, or --plain-port 0 for free ones.' },
+      );
+  }
+  return { ports, plainPorts };
+}
+
+type Ports = Pick<LocalNode, 'port' | 'plainPort'>;
 
 /** The settings of a node, apart from its port. */
 export type NodeRequest = Omit<StartRequest, 'count' | 'firstPort'>;
@@ -148,7 +187,11 @@ async function waitUntilAllReady(
 }
 
 /** Creates the folder of the node. An existing one is never used, because it could belong to the user. */
-function prepareNewNode(request: NodeRequest, port: number, nodesConf: string | undefined): PreparedNode {
+function prepareNewNode(
+  request: NodeRequest,
+  { port, plainPort }: Ports,
+  nodesConf: string | undefined,
+): PreparedNode {
   const dir = String(port);
   const path = join(request.dir, dir);
   if (existsSync(path)) {
@@ -158,11 +201,12 @@ function prepareNewNode(request: NodeRequest, port: number, nodesConf: string | 
   }
   mkdirSync(path, { mode: 0o700 });
   try {
-    const { file } = request;
+    const { file, aclText } = request;
+    if (aclText !== undefined) writeFileSync(join(path, ACL_FILE), aclText, { mode: 0o600 });
     if (nodesConf !== undefined) writeFileSync(join(path, 'nodes.conf'), nodesConf, { mode: 0o600 });
     if (file !== undefined)
       writeFileSync(join(path, configFileOf(file.isSentinel)), file.text(port), { mode: 0o600 });
-    return prepareNode(request, { port, dir, sentinel: file?.isSentinel || undefined });
+    return prepareNode(request, { port, plainPort, dir, sentinel: file?.isSentinel || undefined });
   } catch (error) {
     removeFolder(path);
     throw error;
@@ -172,37 +216,38 @@ function prepareNewNode(request: NodeRequest, port: number, nodesConf: string | 
 /** A node with a configuration file in its folder gets nothing else. */
 function prepareNode(
   request: NodeRequest,
-  { port, dir, sentinel }: Omit<LocalNode, 'pid' | 'startId'>,
+  { port, plainPort, dir, sentinel }: Omit<LocalNode, 'pid' | 'startId'>,
 ): PreparedNode {
   const program = programOf(request.engine, request.program);
   const path = join(request.dir, dir);
   const file = configFileOf(sentinel === true);
+  const node = { host: request.bind && hostOfNodes(request), port, plainPort, dir };
   if (existsSync(join(path, file))) {
     const command = [...program, file, ...(sentinel ? ['--sentinel'] : [])];
-    return { ...prepareNodeProcess(command, path), port, dir, sentinel };
+    return { ...prepareNodeProcess(command, path), ...node, sentinel };
   }
-  const input = request.credentials && passwordDirectives(request.credentials);
-  const command = [...program, ...(input === undefined ? [] : ['-']), ...clusterArguments(request, port)];
-  return { ...prepareNodeProcess(command, path, input), port, dir };
+  const input = loginText(request) + configText(request.directives.filter(isConfidential));
+  const command = [...program, ...(input === '' ? [] : ['-']), ...clusterArguments(request, node)];
+  return { ...prepareNodeProcess(command, path, input), ...node };
+}
+
+/** The lines of redis.conf for the password of the nodes. */
+export function loginText({ credentials, directives }: NodeRequest): string {
+  return credentials ? passwordDirectives(credentials, Boolean(lastValue(directives, 'aclfile'))) : '';
 }
 
 /** Unless a directive enables persistence, the node only writes nodes.conf. */
-function clusterArguments({ tls, nodeTimeoutMs, directives }: NodeRequest, port: number): string[] {
-  const all: Directives = [
-    ...listenDirectives(port, tls?.files),
+function clusterArguments(request: NodeRequest, { port, plainPort }: Ports): string[] {
+  const { tls, nodeTimeoutMs, directives } = request;
+  return configArguments([
+    ...listenDirectives(port, tls?.files, request, plainPort),
+    ...announceInCluster(request),
     ['cluster-enabled', 'yes'],
     ['cluster-node-timeout', String(nodeTimeoutMs)],
     ['save', ''],
     ['appendonly', 'no'],
     // By default, a master waits five seconds for more replicas before it sends the first snapshot.
     ['repl-diskless-sync-delay', '0'],
-    ...directives,
-  ];
-  return all.flatMap(([name, value]) => (name === 'save' ? saveArguments(value) : [`--${name}`, value]));
-}
-
-/** Redis 6 ignores save points in one argument, and takes only one pair at a time. */
-function saveArguments(value: string): string[] {
-  const words = value.trim().split(/\s+/);
-  return inChunks(words, 2).flatMap((pair) => ['--save', ...pair]);
+    ...directives.filter((directive) => !isConfidential(directive)),
+  ]);
 }

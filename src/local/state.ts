@@ -19,13 +19,20 @@ import { folderOfTrib } from '../core/home-folders.ts';
 import { renameFile } from '../core/platform/files.ts';
 import { integer, tryParseJson } from '../core/schema.ts';
 import type { Address } from '../protocol/text/addresses.ts';
+import type { Directives } from './directives.ts';
 import type { Engine } from './engine.ts';
+import type { Listening } from './listening.ts';
+import { LOOPBACK } from './listening.ts';
 import type { PasswordNote } from './password.ts';
 import type { NodeProcess } from './process.ts';
 import type { TlsChoice } from './tls.ts';
 
 export interface LocalNode extends NodeProcess {
+  /** Default: 127.0.0.1. */
+  readonly host?: string | undefined;
   readonly port: number;
+  /** Present if `port` is for TLS, and the node also accepts clients without it. */
+  readonly plainPort?: number | undefined;
   /** Relative to the folder of the cluster. */
   readonly dir: string;
   /** Present for a Sentinel. */
@@ -37,7 +44,7 @@ interface Settings {
   readonly replicas?: number;
 }
 
-export interface LocalCluster {
+export interface LocalCluster extends Listening {
   readonly version: 1;
   readonly engine: Engine;
   /** The server's name on the PATH, or its path, unless that is redis-server. */
@@ -58,15 +65,17 @@ export interface LocalCluster {
   readonly password?: PasswordNote | undefined;
   /** Present if the cluster uses TLS. */
   readonly tls?: TlsChoice | undefined;
+  /** Those of the user, without their secrets. */
+  readonly directives?: Directives | undefined;
 }
 
 /** Selects the fields of a running node that are saved. */
-export function savedNode({ pid, startId, port, dir, sentinel }: LocalNode): LocalNode {
-  return { pid, startId, port, dir, ...(sentinel === undefined ? {} : { sentinel }) };
+export function savedNode({ pid, startId, host, port, plainPort, dir, sentinel }: LocalNode): LocalNode {
+  return { pid, startId, host, port, plainPort, dir, sentinel };
 }
 
-export function addressOf({ port }: Pick<LocalNode, 'port'>): Address {
-  return { host: '127.0.0.1', port };
+export function addressOf({ host = LOOPBACK, port }: Pick<LocalNode, 'host' | 'port'>): Address {
+  return { host, port };
 }
 
 export function sentinelsIn(nodes: readonly LocalNode[]): LocalNode[] {
@@ -163,7 +172,9 @@ function parseState(text: string): LocalCluster | undefined {
   const node = v.looseObject({
     pid: integer(2),
     startId: v.string(),
+    host: v.optional(v.string()),
     port: integer(),
+    plainPort: v.optional(integer()),
     dir: folder,
     sentinel: v.optional(v.literal(true)),
   });
@@ -180,6 +191,9 @@ function parseState(text: string): LocalCluster | undefined {
     starting: v.optional(v.array(folder)),
     password: v.optional(v.object({ user: v.optional(v.string()), proof: v.optional(v.string()) })),
     tls: v.optional(v.union([v.literal('made'), tlsFiles])),
+    bind: v.optional(v.array(v.string())),
+    announce: v.optional(v.string()),
+    directives: v.optional(v.array(v.tupleWithRest([v.string(), v.string()], v.string()))),
     nodes: v.array(node),
   });
   return tryParseJson(text, cluster);

@@ -53,9 +53,14 @@ export function requireNoTlsFolder(dir: string): void {
 }
 
 /** Generates an authority and a certificate. */
-export async function makeTlsFiles(dir: string, clock: Clock, random: Random): Promise<void> {
+export async function makeTlsFiles(
+  dir: string,
+  clock: Clock,
+  random: Random,
+  hosts: readonly string[] = [],
+): Promise<void> {
   const { generateCertificates } = await import('./certificates.ts');
-  writeTlsFiles(dir, await generateCertificates(clock.nowMs(), random));
+  writeTlsFiles(dir, await generateCertificates(clock.nowMs(), random, hosts));
 }
 
 export function writeTlsFiles(dir: string, { authority, cert, key }: GeneratedCertificates): TlsFiles {
@@ -91,27 +96,6 @@ function readMaterial({ cacert, cert, key }: TlsFiles) {
   const authority = read(cacert);
   if (!holdsCertificate(authority)) throw new TribError('usage', `${cacert} contains no PEM certificate.`);
   return { authority, identity: { cert: read(cert), key: read(key) } };
-}
-
-/** Directives of redis.conf: name and value. */
-export type Directives = readonly (readonly [string, string])[];
-
-/** Makes a node listen on 127.0.0.1; with `files`, for TLS only. */
-export function listenDirectives(port: number, files: TlsFiles | undefined): Directives {
-  const bind = ['bind', '127.0.0.1'] as const;
-  if (files === undefined) return [['port', String(port)], bind];
-  return [
-    ['port', '0'],
-    ['tls-port', String(port)],
-    ['tls-cluster', 'yes'],
-    ['tls-replication', 'yes'],
-    // Clients need no certificate, because they authenticate with a password. Nodes always present theirs.
-    ['tls-auth-clients', 'optional'],
-    ['tls-ca-cert-file', files.cacert],
-    ['tls-cert-file', files.cert],
-    ['tls-key-file', files.key],
-    bind,
-  ];
 }
 
 const reasons: Readonly<Record<string, string>> = {

@@ -88,6 +88,10 @@ const lines: Readonly<Record<string, readonly string[]>> = {
 const values: Readonly<Record<string, string>> = {
   engine: 'valkey-server',
   weight: 'a:1=2',
+  set: 'hz=20',
+  config: join(dir, 'redis.conf'),
+  bind: '::1',
+  announce: 'redis',
   SLOTS: '7',
   'range-file': join(dir, 'slots'),
   URL: 'socks5://a:1080',
@@ -129,6 +133,7 @@ async function* askingOperation(options: Record<string, unknown>): AsyncGenerato
 beforeAll(async () => {
   writeFileSync(`${pem}`, 'pem');
   writeFileSync(join(dir, 'slots'), '7');
+  writeFileSync(join(dir, 'redis.conf'), 'hz 20');
   writeFileSync(`${planFile}`, serialisePlan(plan));
   writeFileSync(`${layoutFile}`, 'nodes:\n  - address: a:1\n  - address: a:2\n  - address: a:3\n');
   for (const file of readdirSync(join(src, 'operations'), { recursive: true, encoding: 'utf8' })) {

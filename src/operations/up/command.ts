@@ -4,16 +4,21 @@ import { boolean, string } from '@oclif/core/flags';
 import { BareCommand } from '../../cli/base-command.ts';
 import { passwordFlags } from '../../cli/connection.ts';
 import { milliseconds, outputFlags, wholeNumber } from '../../cli/flags.ts';
+import { writeWarning } from '../../cli/views/marks.ts';
 import { TribError } from '../../core/errors.ts';
+import { adaptDirectives } from './adapt-directives.ts';
+import { addressFlags, listeningOf } from './address-flags.ts';
+import { directiveFlags, readDirectives } from './directive-flags.ts';
 import { engineOf } from './engine-flag.ts';
 import { startAndShow } from './foreground.ts';
 import { nodeTlsFlags, tlsOfNodes } from './tls-flags.ts';
+import { withUsers } from './users.ts';
 
 export class Up extends BareCommand {
   static override group = { name: 'local', position: 1 } as const;
   static override summary = 'Start a local cluster.';
   static override description =
-    'Starts each node as a process on 127.0.0.1 and creates a cluster from them. The cluster is ready when all nodes agree on all 16384 slots and serve clients, and every replica is connected to its master.\n\nWithout --detach the command keeps running, and stops the cluster when you end it. Nodes hold their data in memory, and nothing is left after that unless --keep is given. With a password, every node requires it; with --tls, nodes accept only TLS.\n\nIf a node of the cluster in --dir was killed, the command starts it again.';
+    'Starts each node as a process, by default on 127.0.0.1, and creates a cluster from them. The cluster is ready when all nodes agree on all 16384 slots and serve clients, and every replica is connected to its master.\n\nWithout --detach the command keeps running, and stops the cluster when you end it. Nodes hold their data in memory, and nothing is left after that unless --keep is given. With a password, every node requires it; with --tls, nodes accept only TLS.\n\nIf a node of the cluster in --dir was killed, the command starts it again.';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --detach --port 0 --json',
@@ -22,6 +27,7 @@ export class Up extends BareCommand {
     '<%= config.bin %> <%= command.id %> --keep --dir ./cluster --detach',
     '<%= config.bin %> <%= command.id %> --tls --askpass',
     '<%= config.bin %> <%= command.id %> --sentinel',
+    '<%= config.bin %> <%= command.id %> --compatibility redis-7.4 --set maxmemory=100mb',
   ];
   static override flags = {
     masters: wholeNumber({ summary: 'Number of masters.', default: 3, min: 3, max: 16_384, helpValue: 'N' }),
@@ -73,6 +79,8 @@ export class Up extends BareCommand {
       min: 500,
       max: 2_147_483_647,
     }),
+    ...directiveFlags,
+    ...addressFlags,
     ...outputFlags,
     pass: {
       ...passwordFlags.pass,
@@ -97,22 +105,32 @@ export class Up extends BareCommand {
     if (flags.keep && flags.dir === undefined && !process.env['TRIB_DIR'])
       throw new TribError('usage', '--keep needs --dir.');
     // Hide the password from the process list.
-    if (flags.pass !== undefined) process.title = 'trib up';
+    if (flags.pass !== undefined || flags.set !== undefined) process.title = 'trib up';
     // These files configure the nodes, not the connections of this process.
     const { tls, cert, key, cacert, ...others } = flags;
-    await startAndShow(await this.session(others), {
+    const server = engineOf(flags.engine);
+    const adapted = adaptDirectives(await readDirectives(flags), { ...flags, ...server });
+    const session = await this.session({ ...others, pass: flags.pass ?? adapted.password });
+    const { credentials } = session.connection;
+    if (adapted.password !== undefined && adapted.password !== credentials?.password)
+      throw new TribError('usage', 'requirepass differs from the given password. Give only one of them.');
+    for (const text of adapted.warnings) writeWarning(text, session);
+    await startAndShow(session, {
+      ...(await withUsers(adapted.directives, credentials)),
+      ...listeningOf(flags),
       masters: flags.masters,
       replicas: flags.replicas,
       sentinels: flags.sentinel ? (flags.sentinels ?? 3) : undefined,
       firstPort: flags.port,
-      ...engineOf(flags.engine),
+      firstPlainPort: flags['plain-port'],
+      ...server,
       ifNotExists: flags['if-not-exists'],
       dir: flags.dir,
-      nodeTimeoutMs: flags['node-timeout'],
+      nodeTimeoutMs: adapted.nodeTimeoutMs ?? flags['node-timeout'],
       keep: flags.keep,
       detach: flags.detach,
-      tls: tlsOfNodes({ tls, cert, key, cacert }),
-      insisted: given,
+      tls: tlsOfNodes({ ...others, tls, cert, key, cacert }),
+      insisted: adapted.nodeTimeoutMs === undefined ? given : given.add('node-timeout'),
     });
   }
 }

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { resolve } from 'node:path';
 import { onSignals, type SignalName, signalCodes } from '../../cli/interrupts.ts';
 import type { Session } from '../../cli/session.ts';
+import { writeWarning } from '../../cli/views/marks.ts';
 import type { Output } from '../../cli/views/output.ts';
 import { writeResult } from '../../cli/views/result.ts';
 import { viewFor } from '../../cli/views/view.ts';
@@ -13,14 +14,16 @@ import { systemClock } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { down } from '../../local/down.ts';
+import { boundIps } from '../../local/listening.ts';
 import { removeIfEmpty, withLock } from '../../local/lock.ts';
 import { refuseUserName } from '../../local/password.ts';
 import { isRunning } from '../../local/process.ts';
 import type { RunningNode, Up } from '../../local/start.ts';
 import { defaultDir, engineName, ensureDir, type LocalCluster, sentinelsIn } from '../../local/state.ts';
 import { stepStarted } from '../create/lines.ts';
+import { checkListening } from './address-flags.ts';
 import { downText, localClusterData, upText } from './lines.ts';
-import { clusterToContinue } from './restart.ts';
+import { clusterToContinue, mayChangeAddress } from './restart.ts';
 import { type UpRequest, up } from './run.ts';
 import type { UpSummary } from './summary.ts';
 
@@ -48,6 +51,13 @@ export async function startAndShow(session: Session, flags: UpSettings): Promise
     const startOrContinue = async () => {
       const former = clusterToContinue({ ...flags, dir });
       if (former !== undefined) refuseOtherLayout(dir, former, flags);
+      const listening = { bind: flags.bind ?? former?.bind, announce: flags.announce ?? former?.announce };
+      const hasSentinels = (former?.masterName ?? flags.sentinels) !== undefined;
+      for (const text of await checkListening(listening, {
+        hasSentinels,
+        hasPassword: (former?.password ?? credentials) !== undefined,
+      }))
+        writeWarning(text, session);
       const detach = flags.detach || belongsToOtherRun(former);
       return { ...(await start(session, { ...flags, dir, ownsDir, credentials }, signal)), detach };
     };
@@ -122,6 +132,13 @@ function refuseOtherLayout(dir: string, former: LocalCluster, { insisted, ...fla
     port: nodes.length > 0 && flags.firstPort !== 0 && flags.firstPort !== nodes[0]?.port,
     engine: engineName(flags) !== engineName(former),
     keep: kept === undefined,
+    bind: String(boundIps(flags)) !== String(boundIps(former)),
+    announce: flags.announce !== former.announce && !mayChangeAddress(former),
+    'plain-port': nodes
+      .slice(0, 1)
+      .some(
+        ({ plainPort }) => plainPort === undefined || ![0, plainPort].includes(flags.firstPlainPort ?? 0),
+      ),
     'node-timeout': flags.nodeTimeoutMs !== nodeTimeoutMs,
   };
   const other = Object.entries(differs).find(([name, isOther]) => isOther && insisted.has(name));

@@ -11,10 +11,13 @@ import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import type { Random } from '../../core/random.ts';
-import { passwordDirectives, sentinelPasswordLines } from '../../local/password.ts';
-import { type RunningNode, type StartRequest, startNodes } from '../../local/start.ts';
+import type { Directives } from '../../local/directives.ts';
+import { configText } from '../../local/directives.ts';
+import type { Listening } from '../../local/listening.ts';
+import { announceIp, hostOfNodes, listenDirectives } from '../../local/listening.ts';
+import { sentinelPasswordLines } from '../../local/password.ts';
+import { loginText, type RunningNode, type StartRequest, startNodes } from '../../local/start.ts';
 import { addressOf, type LocalNode, sentinelsIn } from '../../local/state.ts';
-import { type Directives, listenDirectives } from '../../local/tls.ts';
 import { askLocalServer } from '../../survey/sentinels.ts';
 import { check } from '../check/run.ts';
 import { wait } from '../wait/run.ts';
@@ -59,7 +62,7 @@ export async function startGroup(
   await start(
     replicas,
     firstPort + 1,
-    (port) => `${serverFile(request, port)}replicaof 127.0.0.1 ${masterPort}\n`,
+    (port) => `${serverFile(request, port)}replicaof ${hostOfNodes(request)} ${masterPort}\n`,
   );
   // A Sentinel asks the master for its replicas at its start, and then only every ten seconds.
   await withPool({ credentials, tls: tls?.settings, clock }, (pool) => untilConnected(pool, nodes.slice(1)));
@@ -99,32 +102,32 @@ export async function* untilGroupReady(
   }
 }
 
-function linesOf(directives: Directives): string {
-  return directives.map(([name, value]) => `${name} "${value.replace(/["\\]/g, '\\$&')}"\n`).join('');
-}
-
-function serverFile({ tls, directives, credentials }: GroupRequest, port: number): string {
+function serverFile(request: GroupRequest, port: number): string {
   const common: Directives = [
-    ...listenDirectives(port, tls?.files),
+    ...listenDirectives(port, request.tls?.files, request),
+    ...announceIp(request, 'replica-announce-ip'),
     ['save', ''],
     ['repl-diskless-sync-delay', '0'],
-    ...directives,
+    ...request.directives,
   ];
-  return linesOf(common) + (credentials === undefined ? '' : passwordDirectives(credentials));
+  return loginText(request) + configText(common);
 }
 
-type SentinelSettings = Pick<GroupRequest, 'tls' | 'nodeTimeoutMs' | 'credentials' | 'sentinels'>;
+type SentinelSettings = Pick<GroupRequest, 'tls' | 'nodeTimeoutMs' | 'credentials' | 'sentinels'> & Listening;
 
 /** The configuration file of a new Sentinel. */
 export function sentinelFile(
-  { tls, nodeTimeoutMs, credentials, sentinels }: SentinelSettings,
+  { tls, nodeTimeoutMs, credentials, sentinels, ...listening }: SentinelSettings,
   port: number,
   masterPort: number,
 ): string {
   const quorum = Math.floor(sentinels / 2) + 1;
   return [
-    linesOf(listenDirectives(port, tls?.files)),
-    `sentinel monitor ${MASTER_NAME} 127.0.0.1 ${masterPort} ${quorum}\n`,
+    configText([
+      ...listenDirectives(port, tls?.files, listening),
+      ...announceIp(listening, 'sentinel announce-ip'),
+    ]),
+    `sentinel monitor ${MASTER_NAME} ${hostOfNodes(listening)} ${masterPort} ${quorum}\n`,
     `sentinel down-after-milliseconds ${MASTER_NAME} ${nodeTimeoutMs}\n`,
     credentials === undefined ? '' : sentinelPasswordLines(MASTER_NAME, credentials),
   ].join('');

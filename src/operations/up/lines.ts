@@ -11,18 +11,28 @@ import { type Table, tableLines } from '../../cli/views/table.ts';
 import { commandLine } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import type { Down } from '../../local/down.ts';
-import { engineName, type LocalCluster, type LocalNode, sentinelsIn, serversIn } from '../../local/state.ts';
+import {
+  addressOf,
+  engineName,
+  type LocalCluster,
+  type LocalNode,
+  sentinelsIn,
+  serversIn,
+} from '../../local/state.ts';
 import type { Status } from '../../local/status.ts';
 import { tlsFilesOf } from '../../local/tls.ts';
-import { accessWords, endedText, pidAt, type UpSummary } from './summary.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { accessWords, endedText, entryOf, pidAt, plainAddressesOf, type UpSummary } from './summary.ts';
 
 /** The document of `trib up --json`, and the first fields of `trib status --json`. */
 export function localClusterData(dir: string, cluster: LocalCluster): Record<string, unknown> {
+  const plainAddresses = plainAddressesOf(cluster);
   return {
     dir,
     engine: engineName(cluster),
     startedAtMs: cluster.startedAtMs,
     addresses: addressesOf(serversIn(cluster.nodes)),
+    ...(plainAddresses.length === 0 ? {} : { plainAddresses }),
     ...(cluster.masterName === undefined
       ? {}
       : { masterName: cluster.masterName, sentinels: addressesOf(sentinelsIn(cluster.nodes)) }),
@@ -33,7 +43,7 @@ export function localClusterData(dir: string, cluster: LocalCluster): Record<str
 }
 
 function addressesOf(nodes: readonly LocalNode[]): string[] {
-  return nodes.map(({ port }) => `127.0.0.1:${port}`);
+  return nodes.map((node) => formatAddress(addressOf(node)));
 }
 
 export async function upText(summary: UpSummary, session: Session): Promise<string> {
@@ -50,6 +60,7 @@ export async function upText(summary: UpSummary, session: Session): Promise<stri
 
 function upLines({ dir, cluster, topology, group, tookMs, down }: UpSummary): string[] {
   const access = accessWords(dir, cluster);
+  const { address, cliWords } = entryOf(cluster);
   const ready = (what: string): string =>
     `[OK] ${what} are ready after ${(tookMs / 1000).toFixed(2)} s, in ${dir}.`;
   if (group !== undefined) {
@@ -60,18 +71,19 @@ function upLines({ dir, cluster, topology, group, tookMs, down }: UpSummary): st
         `${counted(serversIn(cluster.nodes).length, 'server')} and ${counted(sentinels.length, 'Sentinel')}`,
       ),
       `To connect: ask the Sentinels for ${cluster.masterName}: ${addressesOf(sentinels).join(', ')}`,
-      `To check:   ${commandLine`trib check 127.0.0.1:${sentinels[0]?.port ?? ''} ${access}`}`,
+      `To check:   ${commandLine`trib check ${address} ${access}`}`,
       `To stop:    ${down}`,
     ];
   }
   const masters = topology.nodes.filter(({ role }) => role === 'master').length;
   const replicas = topology.nodes.length - masters;
-  const port = cluster.nodes[0]?.port ?? '';
+  const plain = plainAddressesOf(cluster);
   return [
     ...withPids(nodeTable(topology), cluster),
     ready(`${masters} masters${replicas > 0 ? ` and ${replicas} replicas` : ''}`),
-    `To connect: ${commandLine`redis-cli -c -p ${port} ${access}`}`,
-    ...(access.length === 0 ? [] : [`To check:   ${commandLine`trib check 127.0.0.1:${port} ${access}`}`]),
+    `To connect: ${commandLine`redis-cli -c ${cliWords} ${access}`}`,
+    ...(plain.length === 0 ? [] : [`No TLS:     ${plain.join(',')}`]),
+    ...(access.length === 0 ? [] : [`To check:   ${commandLine`trib check ${address} ${access}`}`]),
     `To stop:    ${down}`,
   ];
 }

@@ -1,5 +1,6 @@
 /** Continues with an existing local cluster: nodes that have ended are restarted with the files on their disk. */
 
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { TribEvent } from '../../context/events.ts';
@@ -7,7 +8,12 @@ import { withPool } from '../../context/open-pool.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { renameFile } from '../../core/platform/files.ts';
 import { withContext } from '../../engine/with-context.ts';
+import type { Directives } from '../../local/directives.ts';
+import { NOT_SAVED, savedDirectives } from '../../local/directives.ts';
+import type { Listening } from '../../local/listening.ts';
+import { hostOfNodes } from '../../local/listening.ts';
 import { credentialsFor, requireSamePassword } from '../../local/password.ts';
 import { isRunning, type NodeAccess, stopProcesses, waitUntilReady } from '../../local/process.ts';
 import { type RunningNode, restartNodes, type Up } from '../../local/start.ts';
@@ -21,7 +27,7 @@ import {
   serversIn,
   writeState,
 } from '../../local/state.ts';
-import { type Directives, type TlsChoice, testTls, tlsFilesOf } from '../../local/tls.ts';
+import { type TlsChoice, testTls, tlsFilesOf } from '../../local/tls.ts';
 import type { Address, Credentials } from '../../protocol/text/addresses.ts';
 import { askLocalServer } from '../../survey/sentinels.ts';
 import { checkedParts, checkTopology } from '../check/run.ts';
@@ -31,7 +37,7 @@ import { readiness, untilGroupReady } from './group.ts';
 import { replaceEndedMasters } from './successors.ts';
 
 /** What `trib up` is told also about a cluster that exists. */
-export interface ClusterRequest {
+export interface ClusterRequest extends Listening {
   /** The caller holds its lock. */
   readonly dir: string;
   /** Accept a cluster that runs already, and finish one that is half made. */
@@ -39,6 +45,8 @@ export interface ClusterRequest {
   /** Per master. */
   readonly replicas: number;
   readonly nodeTimeoutMs: number;
+  /** Those of the user. */
+  readonly directives: Directives;
   /** The password of the nodes, and its user. Undefined: none. */
   readonly credentials: Credentials | undefined;
   /** Undefined: no TLS. */
@@ -78,9 +86,13 @@ export async function* restartCluster(
   const ended = former.nodes.filter((node) => !running.includes(node));
   const { engine, program, kept } = former;
   const { nodeTimeoutMs, replicas = given.replicas } = kept ?? former.inMemory ?? given;
-  const directives = kept === undefined ? [] : persistenceDirectives;
-  const request = { engine, program, dir, nodeTimeoutMs, directives, credentials, tls };
-  let cluster = former;
+  const directives = [
+    ...(kept === undefined ? [] : persistenceDirectives),
+    ...requireSameDirectives(dir, former, given.directives),
+  ];
+  let cluster = mayChangeAddress(former) ? changeAddress(dir, former, given.announce) : former;
+  const { bind, announce } = cluster;
+  const request = { engine, program, dir, nodeTimeoutMs, directives, credentials, tls, bind, announce };
   const started: RunningNode[] = [];
   const restart = async (nodes: readonly LocalNode[]): Promise<void> => {
     if (nodes.length === 0) return;
@@ -180,6 +192,46 @@ function requireSameCredentials(
   const credentials = credentialsFor(dir, password, given);
   requireSamePassword(dir, password, credentials);
   return credentials;
+}
+
+/** Returns the saved directives, or the given ones, which also have their secrets. */
+function requireSameDirectives(
+  dir: string,
+  { directives = [] }: LocalCluster,
+  given: Directives,
+): Directives {
+  if (isDeepStrictEqual(savedDirectives(given), directives)) return given;
+  if (given.length > 0)
+    throw new TribError('usage', `The directives differ from those of the cluster in ${dir}.`, {
+      hint: 'Omit --set, --config and --compatibility to go on with that cluster, or choose another --dir for a new one.',
+    });
+  const secret = directives.find(([, value]) => value === NOT_SAVED);
+  if (secret === undefined) return directives;
+  throw new TribError(
+    'usage',
+    `The cluster in ${dir} needs ${secret[0]}, which is secret and was not saved.`,
+    { hint: 'Give all directives again that it was made with.' },
+  );
+}
+
+/** A container returns with another address. Running nodes and the files of Sentinels would keep the old one. */
+export function mayChangeAddress({ nodes, masterName }: LocalCluster): boolean {
+  return masterName === undefined && !nodes.some(isRunning);
+}
+
+/** Nodes look for each other at the addresses in their nodes.conf. */
+function changeAddress(dir: string, former: LocalCluster, announce = former.announce): LocalCluster {
+  const cluster = { ...former, announce };
+  const [from, to] = [hostOfNodes(former), hostOfNodes(cluster)];
+  if (from === to) return cluster;
+  for (const node of former.nodes) {
+    const path = join(dir, node.dir, 'nodes.conf');
+    if (!existsSync(path)) continue;
+    const text = readFileSync(path, 'utf8').replaceAll(` ${from}:`, ` ${to}:`);
+    writeFileSync(`${path}.new`, text, { mode: 0o600, flush: true });
+    renameFile(`${path}.new`, path);
+  }
+  return cluster;
 }
 
 function requireSameTls(dir: string, { tls }: LocalCluster, given: TlsChoice | undefined): void {

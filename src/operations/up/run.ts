@@ -9,8 +9,10 @@ import { advice } from '../../core/advice.ts';
 import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { systemRandom } from '../../core/random.ts';
+import { savedDirectives } from '../../local/directives.ts';
 import { removeCluster } from '../../local/down.ts';
 import { formedCluster } from '../../local/formed.ts';
+import { announcedName, boundIps, hostOfNodes, LOOPBACK } from '../../local/listening.ts';
 import { passwordNote } from '../../local/password.ts';
 import { isRunning } from '../../local/process.ts';
 import { type RunningNode, type StartRequest, startNodes, type Up } from '../../local/start.ts';
@@ -23,6 +25,7 @@ import {
   writeState,
 } from '../../local/state.ts';
 import { makeTlsFiles, readTls, requireNoTlsFolder, testTls, tlsFilesOf } from '../../local/tls.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { create } from '../create/run.ts';
 import { MASTER_NAME, startGroup, untilGroupReady } from './group.ts';
 import {
@@ -33,7 +36,9 @@ import {
   untilServing,
 } from './restart.ts';
 
-export interface UpRequest extends ClusterRequest, Pick<StartRequest, 'engine' | 'program' | 'firstPort'> {
+export interface UpRequest
+  extends ClusterRequest,
+    Pick<StartRequest, 'engine' | 'program' | 'firstPort' | 'firstPlainPort' | 'aclText'> {
   readonly masters: number;
   /** Number of Sentinels that watch one master and its replicas. Undefined: start a cluster. */
   readonly sentinels?: number | undefined;
@@ -58,11 +63,15 @@ export async function* up(request: UpRequest, signal: AbortSignal): AsyncGenerat
     yield note('The cluster was half made and has no keys, so it is made anew.');
     await removeCluster(dir, readState(dir) ?? former);
   }
-  requireNoCluster(dir);
+  const ended = endedCluster(dir);
+  if (ended !== undefined) {
+    yield note('The former cluster has ended and was started without --keep, so it is made anew.');
+    await removeCluster(dir, ended);
+  }
   // Check the user's files before creating anything.
   if (request.tls === 'made') requireNoTlsFolder(dir);
   else if (request.tls !== undefined) await testTls(request.tls);
-  const ownsDir = ensureDir(dir) || request.ownsDir || former?.ownsDir === true;
+  const ownsDir = ensureDir(dir) || request.ownsDir || (former ?? ended)?.ownsDir === true;
   let saved = firstState({ ...request, ownsDir });
   const save = (change: Partial<LocalCluster>): void => {
     saved = { ...saved, ...change };
@@ -92,6 +101,9 @@ function firstState(request: UpRequest): LocalCluster {
     ...(keep ? { kept: settings } : { inMemory: settings }),
     password: credentials && passwordNote(credentials, keep),
     tls,
+    bind: request.bind,
+    announce: request.announce,
+    directives: savedDirectives(request.directives),
     nodes: [],
     starting: [],
   };
@@ -107,11 +119,17 @@ async function* startNew(
   const onStart = (processes: readonly RunningNode[]): void => save({ nodes: processes.map(savedNode) });
   if (request.tls === 'made') {
     onStart([]);
-    await makeTlsFiles(dir, systemClock, systemRandom);
+    const hosts = new Set([...boundIps(request), request.announce ?? LOOPBACK]);
+    await makeTlsFiles(
+      dir,
+      systemClock,
+      systemRandom,
+      [...hosts].filter((host) => host !== LOOPBACK),
+    );
   }
   const tls = request.tls && readTls(tlsFilesOf(dir, request.tls));
   const access = { signal, credentials, tls: tls?.settings };
-  const directives = request.keep ? persistenceDirectives : [];
+  const directives = [...(request.keep ? persistenceDirectives : []), ...request.directives];
   const common = {
     ...request,
     directives,
@@ -123,9 +141,12 @@ async function* startNew(
     yield* untilGroupReady(processes, access);
     return processes;
   }
+  // Nodes learn names and second ports from each other, so they must have met before clients are redirected.
   const formed =
-    request.engine === 'bundled'
-      ? (ports: readonly number[]) => formedCluster(ports, replicas, systemRandom)
+    request.engine === 'bundled' &&
+    request.firstPlainPort === undefined &&
+    announcedName(request) === undefined
+      ? (ports: readonly number[]) => formedCluster(ports, replicas, systemRandom, hostOfNodes(request))
       : undefined;
   const count = request.masters * (replicas + 1);
   const processes = await startNodes({ ...common, count, formed }, systemClock, systemRandom, onStart);
@@ -148,16 +169,17 @@ function requireSuccess({ outcome, ok }: Finished): void {
     throw new TribError('failed', 'The cluster was created, but its check found errors, so it was removed.');
 }
 
-/** A folder holds one cluster. Even if its nodes have ended, its files must be removed by `trib down`. */
-function requireNoCluster(dir: string): void {
+/** Returns a cluster of which only files without kept data are left, as after a reboot. Throws for any other. */
+function endedCluster(dir: string): LocalCluster | undefined {
   const cluster = readState(dir);
-  if (cluster === undefined) return;
+  if (cluster === undefined) return undefined;
   const first = cluster.nodes[0];
   const running = cluster.nodes.some(isRunning);
+  if (!running && cluster.kept === undefined) return cluster;
   throw new TribError(
     'failed',
     running
-      ? `A cluster is already running from ${dir}${first === undefined ? '' : `, at 127.0.0.1:${first.port}`}.`
+      ? `A cluster is already running from ${dir}${first === undefined ? '' : `, at ${formatAddress(addressOf(first))}`}.`
       : `${join(dir, 'cluster.json')} describes a cluster that is no longer running.`,
     {
       hint: `Remove it with: ${advice`trib down --dir ${dir}`}${running ? '; or use another --dir.' : ''}\nTo go on with that cluster, add --if-not-exists.`,

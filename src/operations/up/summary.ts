@@ -1,7 +1,10 @@
 /** What pipes and terminals both show about a local cluster. */
 import type { Topology } from '../../cluster/topology.ts';
+import { LOOPBACK } from '../../local/listening.ts';
 import type { LocalCluster, LocalNode } from '../../local/state.ts';
+import { addressOf, sentinelsIn } from '../../local/state.ts';
 import { tlsFilesOf } from '../../local/tls.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { Group } from '../../sentinel/group.ts';
 
 export interface UpSummary {
@@ -30,4 +33,19 @@ export function pidAt(address: string, nodes: readonly LocalNode[]): string {
 
 export function endedText({ port, pid }: LocalNode): string {
   return `The node on port ${port} (process ${pid}) is not running.`;
+}
+
+/** The node that clients ask first: its address for trib, and its flags for redis-cli. */
+export function entryOf({ nodes }: LocalCluster): { address: string; cliWords: string[] } {
+  const { host, port } = addressOf(sentinelsIn(nodes)[0] ?? nodes[0] ?? { port: 0 });
+  return {
+    address: formatAddress({ host, port }),
+    cliWords: [...(host === LOOPBACK ? [] : ['-h', host]), '-p', String(port)],
+  };
+}
+
+export function plainAddressesOf({ nodes }: LocalCluster): string[] {
+  return nodes.flatMap(({ host, plainPort }) =>
+    plainPort === undefined ? [] : formatAddress(addressOf({ host, port: plainPort })),
+  );
 }

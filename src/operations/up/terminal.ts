@@ -7,9 +7,8 @@ import { nodeLines } from '../../cli/views/terminal/nodes.ts';
 import { duration, notice } from '../../cli/views/terminal/text.ts';
 import { commandLine } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
-import { sentinelsIn } from '../../local/state.ts';
 import type { Status } from '../../local/status.ts';
-import { accessWords, endedText, pidAt, type UpSummary } from './summary.ts';
+import { accessWords, endedText, entryOf, pidAt, plainAddressesOf, type UpSummary } from './summary.ts';
 
 export function upLines(
   { dir, cluster, topology, group, tookMs, down }: UpSummary,
@@ -17,15 +16,18 @@ export function upLines(
 ): string[] {
   const access = accessWords(dir, cluster);
   const pidOf = (address: string): string => pidAt(address, cluster.nodes);
-  const port = (group === undefined ? cluster.nodes : sentinelsIn(cluster.nodes))[0]?.port ?? '';
+  const { address, cliWords } = entryOf(cluster);
   const hints = [
     group === undefined
-      ? ['connect', commandLine`redis-cli -c -p ${port} ${access}`]
+      ? ['connect', commandLine`redis-cli -c ${cliWords} ${access}`]
       : [
           'ask',
-          commandLine`redis-cli -p ${port} ${access} sentinel get-master-addr-by-name ${cluster.masterName ?? ''}`,
+          commandLine`redis-cli ${cliWords} ${access} sentinel get-master-addr-by-name ${cluster.masterName ?? ''}`,
         ],
-    ['check', commandLine`trib check 127.0.0.1:${port} ${access}`],
+    ...plainAddressesOf(cluster)
+      .slice(0, 1)
+      .map((plain) => ['no TLS', plain]),
+    ['check', commandLine`trib check ${address} ${access}`],
     ['stop', down],
   ];
   const what = group === undefined ? 'The cluster' : 'The master with its Sentinels';

@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
-import { type FlagsOf, inGroup } from '../../cli/flags.ts';
+import { type FlagsOf, inGroup, wholeNumber } from '../../cli/flags.ts';
 import { TribError } from '../../core/errors.ts';
 import type { TlsChoice } from '../../local/tls.ts';
 
@@ -10,6 +10,14 @@ import type { TlsChoice } from '../../local/tls.ts';
 export const nodeTlsFlags = inGroup('TLS', {
   tls: boolean({
     summary: 'Accept only TLS; without the files below, trib generates a CA and a certificate.',
+  }),
+  'plain-port': wholeNumber({
+    summary: 'With --tls: also accept clients without TLS, from this port on. 0: use free ports.',
+    min: 0,
+    max: 65535,
+    helpValue: 'PORT',
+    dependsOn: ['tls'],
+    exclusive: ['sentinel'],
   }),
   cert: string({ summary: 'Certificate for all nodes, valid for servers and clients.', helpValue: 'FILE' }),
   key: string({ summary: 'Private key of the certificate.', helpValue: 'FILE' }),

@@ -1,0 +1,97 @@
+/** Adapts directives that were written for one server to nodes that share a machine, and refuses those that would break them. */
+import { basename, resolve } from 'node:path';
+import { TribError } from '../../core/errors.ts';
+import type { Directive, Directives } from '../../local/directives.ts';
+import { lastValue } from '../../local/directives.ts';
+import type { Engine } from '../../local/engine.ts';
+import { canonicalName } from '../../protocol/text/directives.ts';
+import type { GivenDirective } from './directive-flags.ts';
+
+interface Purpose {
+  readonly engine: Engine;
+  readonly keep: boolean;
+  readonly sentinel: boolean;
+}
+
+interface Adapted {
+  readonly directives: Directives;
+  /** trib itself needs requirepass and cluster-node-timeout, so they take the place of their flags. */
+  readonly password: string | undefined;
+  readonly nodeTimeoutMs: number | undefined;
+  readonly warnings: readonly string[];
+}
+
+const remedies: readonly (readonly [RegExp, string])[] = [
+  [/^port$/, 'use --port'],
+  [/^tls-port$/, 'use --tls with --port, and --plain-port for clients without TLS'],
+  [/^cluster-port$|-announce-.*port$/, 'each node has its own, which follows from --port'],
+  [/^bind$/, 'use --bind'],
+  [/^(?:cluster|replica)-announce-ip$/, 'use --announce'],
+  [/^replicaof$/, 'use --replicas'],
+  [/^sentinel$/, 'use --sentinel'],
+  [/^tls-(?:cluster|replication)$/, 'use --tls'],
+  [/^tls-(?:cert|key|ca-cert)-file$/, 'use --tls with --cert, --key and --cacert'],
+];
+
+/** trib sets these itself: it watches the process that it has started, and reads in its log why it has ended. */
+const leftOut =
+  /^(?:requirepass|cluster-node-timeout|cluster-enabled|cluster-config-file|dir|daemonize|supervised|logfile)$/;
+const writtenFiles = /^(?:pidfile|unixsocket|dbfilename|appendfilename|appenddirname)$/;
+const readFiles = /^(?:loadmodule|aclfile|tls-.*-(?:file|dir))$/;
+
+/** Throws a TribError ("usage") that lists all refused directives. */
+export function adaptDirectives(given: readonly GivenDirective[], purpose: Purpose): Adapted {
+  const refusals = given.flatMap(({ directive, place }) => {
+    const remedy = remedyFor(directive, purpose);
+    return remedy === undefined ? [] : `${place}: ${directive[0]} is refused; ${remedy}.`;
+  });
+  if (refusals.length > 0) throw new TribError('usage', refusals.join('\n'));
+  const all = given.map(({ directive }) => directive);
+  if (purpose.keep && lastValue(all, 'appendonly')?.toLowerCase() === 'no')
+    throw new TribError('usage', '--keep needs append only files. Remove "appendonly no", or omit --keep.');
+  return {
+    directives: all.filter(([name]) => !leftOut.test(name)).map(forNodeFolder),
+    password: lastValue(all, 'requirepass') || undefined,
+    nodeTimeoutMs: Number(lastValue(all, 'cluster-node-timeout')) || undefined,
+    warnings: all
+      .filter(isSharedFile)
+      .map(
+        ([name, path]) =>
+          `Nodes cannot share the ${name} ${path}, so each has ${basename(path)} in its own folder.`,
+      ),
+  };
+}
+
+function remedyFor([name, value, ...more]: Directive, { engine, sentinel }: Purpose): string | undefined {
+  const remedyIf = (isWrong: boolean, remedy: string) => (isWrong ? remedy : undefined);
+  switch (name) {
+    case 'dir':
+      return remedyIf(!/^\.\/?$/.test(value), 'use --dir');
+    case 'cluster-enabled':
+      return remedyIf(
+        (value.toLowerCase() === 'yes') === sentinel,
+        'nodes form a cluster unless --sentinel is given',
+      );
+    case 'cluster-node-timeout':
+      return remedyIf(!/^[1-9]\d{0,8}$/.test(value), 'give it in milliseconds, or use --node-timeout');
+    case 'requirepass':
+      return remedyIf(more.length > 0, 'put a password with spaces in quotes, and a comment on its own line');
+    case 'loadmodule':
+      return remedyIf(engine === 'bundled', 'modules need --engine redis-server or --engine valkey-server');
+    case 'compatibility':
+      return remedyIf(engine !== 'bundled', 'only bundled nodes have it, so omit it or --engine');
+    default:
+      return remedies.find(([names]) => names.test(canonicalName(name)))?.[1];
+  }
+}
+
+function isSharedFile([name, path]: Directive): boolean {
+  return writtenFiles.test(name) && basename(path) !== path;
+}
+
+/** Each node runs in a folder of its own. */
+function forNodeFolder(directive: Directive): Directive {
+  const [name, path, ...more] = directive;
+  if (isSharedFile(directive)) return [name, basename(path), ...more];
+  return readFiles.test(name) && path !== '' ? [name, resolve(path), ...more] : directive;
+}

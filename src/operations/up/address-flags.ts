@@ -1,0 +1,90 @@
+/** Reads and checks the flags --bind and --announce of `trib up`. */
+import { isIP, SocketAddress } from 'node:net';
+import { string } from '@oclif/core/flags';
+import type { FlagsOf } from '../../cli/flags.ts';
+import { TribError } from '../../core/errors.ts';
+import { isPortFree } from '../../core/ports.ts';
+import type { Listening } from '../../local/listening.ts';
+import { announcedName, boundIp, boundIps, hostOfNodes, isExposed, LOOPBACK } from '../../local/listening.ts';
+import { isLoopback } from '../../protocol/text/addresses.ts';
+
+export const addressFlags = {
+  bind: string({
+    summary: 'Address to listen on; 127.0.0.1 by default. Can be given several times.',
+    helpValue: 'IP',
+    multiple: true,
+    multipleNonGreedy: true,
+  }),
+  announce: string({
+    summary: 'IP address or name to which clients are redirected; by default the first of --bind.',
+    helpValue: 'HOST',
+  }),
+};
+
+const wildcards = ['0.0.0.0', '::'];
+
+/** Throws a TribError ("usage"). */
+export function listeningOf(flags: FlagsOf<typeof addressFlags>): Listening {
+  const bind = flags.bind
+    ?.flatMap((list) => list.trim().split(/[\s,]+/))
+    .map((word) => (word === 'localhost' ? LOOPBACK : asServersPrint(word)));
+  const wrong = bind?.find((word) => isIP(boundIp(word)) === 0);
+  if (wrong !== undefined)
+    throw new TribError('usage', `--bind takes an IP address such as 0.0.0.0 or ::1, not "${wrong}".`);
+  const announce = flags.announce && asServersPrint(flags.announce);
+  if (
+    announce !== undefined &&
+    (isIP(announce) === 0 ? !/^(?![\d.]+$)[a-z\d][a-z\d.-]*$/i.test(announce) : wildcards.includes(announce))
+  )
+    throw new TribError(
+      'usage',
+      `--announce takes the IP address or the name that clients connect to, without a port, not "${announce}".`,
+    );
+  return { bind, announce };
+}
+
+function asServersPrint(host: string): string {
+  const address = host.replace(/^\[(.*)\]$/, '$1');
+  return isIP(address) === 6 ? new SocketAddress({ address, family: 'ipv6' }).address : host;
+}
+
+/** Returns warnings. Throws a TribError ("usage") if the nodes could not listen, or could not reach each other. */
+export async function checkListening(
+  listening: Listening,
+  { hasPassword, hasSentinels }: { hasPassword: boolean; hasSentinels: boolean },
+): Promise<string[]> {
+  const ips = boundIps(listening);
+  const host = hostOfNodes(listening);
+  for (const word of listening.bind ?? [])
+    if (!word.startsWith('-') && !(await isOwnAddress(boundIp(word))))
+      throw new TribError(
+        'usage',
+        `This machine cannot listen on ${word}. Give --bind one of its addresses.`,
+      );
+  const wildcard = isIP(host) === 4 ? '0.0.0.0' : '::';
+  if (!ips.includes(host) && !ips.includes(wildcard))
+    throw new TribError(
+      'usage',
+      `The nodes would announce ${host} without listening there. Add --bind ${host} or --bind ${wildcard}.`,
+    );
+  if (hasSentinels && announcedName(listening) !== undefined)
+    throw new TribError('usage', 'With --sentinel, --announce takes an IP address.');
+  if (!isExposed(listening)) return [];
+  const where = ips.filter((ip) => !isLoopback(ip)).join(' and ');
+  return [
+    !hasPassword &&
+      `The nodes listen on ${where} without a password: anyone who reaches them controls them. Set REDISCLI_AUTH.`,
+    hasPassword &&
+      hasSentinels &&
+      `The Sentinels listen on ${where} and have no password of their own. Use a trusted network.`,
+    listening.announce === undefined &&
+      isLoopback(host) &&
+      `Clients are redirected to ${host}. For those in containers or on other machines, add --announce.`,
+    !(await isOwnAddress(host)) &&
+      `${host} is not an address of this machine. The nodes must reach their ports and bus ports there.`,
+  ].filter((text) => text !== false);
+}
+
+function isOwnAddress(ip: string): Promise<boolean> {
+  return isPortFree(0, ip);
+}

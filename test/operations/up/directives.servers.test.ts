@@ -1,0 +1,44 @@
+/** Directives, addresses and second ports reach the nodes of `trib up`, also when it starts them again. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { systemClock } from '../../../src/core/clock.ts';
+import { killProcesses } from '../../../src/local/process.ts';
+import { expectFailure, redisCli, run, trib } from '../../helpers/programs/run.ts';
+import { describeOn, programOf } from '../../helpers/servers/engines.ts';
+import { nodes, succeed, upWords } from './again.shared.ts';
+import { dir, parent, useSetUp } from './folder.shared.ts';
+
+useSetUp();
+
+describeOn(['bundled', 'valkey-9'], (server) => {
+  it('a kept cluster remembers all but the passwords, and can move to another address', async () => {
+    const acl = join(parent, 'users.acl');
+    writeFileSync(acl, 'user app on >sesame2 ~* +@all\n');
+    await succeed(
+      ...upWords('--engine', server === 'bundled' ? server : programOf(server), '--set', `aclfile=${acl}`),
+      ...'--keep --replicas 0 --tls --plain-port 0 --bind 127.0.0.2,127.0.0.3 --set hz=17 --set requirepass=sesame'.split(
+        ' ',
+      ),
+    );
+    await succeed('down', '--dir', dir);
+    expect(await run('grep', ['-r', 'sesame', dir])).toMatchObject({ code: 1 });
+    expectFailure(await trib(upWords('--pass', 'sesame', '--set', 'hz=18')), 2, 'directives differ');
+    const { plainAddresses } = JSON.parse(
+      await succeed(...upWords('--pass', 'sesame', '--announce', '127.0.0.3', '--json')),
+    );
+    const { stdout } = await redisCli(['-h', '127.0.0.2', '-p', String(nodes()[0]?.plainPort)], {
+      input: 'ping\nauth app sesame2\nconfig get hz\nget a\n',
+    });
+    expect(stdout).toMatch(/^NOAUTH.*OK\nhz\n17\nMOVED 15495 127.0.0.3:/s);
+    expect(stdout).toContain(plainAddresses[2]);
+  });
+});
+
+it('starts anew after a reboot, with other flags', async () => {
+  await succeed(...upWords('--replicas', '0'));
+  await killProcesses(nodes(), systemClock);
+  await succeed(...upWords('--replicas', '0', '--compatibility', 'redis-7.4', '--announce', 'localhost'));
+  const { stdout } = await redisCli(['-p', String(nodes()[0]?.port)], { input: 'delifeq b 1\nget a\n' });
+  expect(stdout).toMatch(/unknown command.*MOVED 15495 localhost:/s);
+});
