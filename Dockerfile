@@ -4,5 +4,5 @@ WORKDIR /trib
 COPY trib-*.tgz scripts/service.mjs ./
 RUN npm install --no-audit --no-fund ./trib-*.tgz
 EXPOSE 7000-7005
-HEALTHCHECK --interval=2s CMD npx trib wait 127.0.0.1:${PORT:-7000} --timeout 1000
+HEALTHCHECK --interval=2s --start-period=60s CMD node service.mjs --health
 ENTRYPOINT ["node", "service.mjs"]

@@ -1,36 +1,121 @@
-// Runs a cluster in a container, for other containers and for the host; see docs/ci.md. Arguments are directives of
-// every node: --maxmemory 100mb.
-import { mkdtempSync } from 'node:fs';
+// The entry point of the image: runs `trib up` for other containers and for the host; see docs/ci.md. Arguments are
+// its flags, or directives as redis-server takes them: --maxmemory 100mb. With --health, it is the health check.
+import { spawn, spawnSync } from 'node:child_process';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { create, startNode } from 'trib';
+import { createInterface } from 'node:readline';
 
-const [masters, replicas, firstPort] = ['MASTERS', 'REPLICAS', 'PORT'].map((name, index) =>
-  Number(process.env[name] ?? [3, 1, 7000][index]),
-);
+const root = join(createRequire(import.meta.url).resolve('trib/package.json'), '..');
+const trib = join(root, 'bin/run.js');
+/** Has the result of `trib up` while the cluster runs. */
+const readyFile = join(tmpdir(), 'trib-service.json');
+const { env } = process;
 
-process.once('SIGTERM', () => process.exit());
+const readJson = (file) => JSON.parse(readFileSync(file, 'utf8'));
 
-const addresses = Object.values(networkInterfaces()).flat();
-const ownAddress = addresses.find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
-const argv = ['--protected-mode', 'no', '--cluster-announce-ip', ownAddress ?? '127.0.0.1'];
-const dir = mkdtempSync(join(tmpdir(), 'trib-service-'));
-const nodes = Array.from({ length: masters * (1 + replicas) }, (_, index) => ({
-  host: '127.0.0.1',
-  port: firstPort + index,
-}));
-for (const { port } of nodes)
-  await startNode({
-    argv: [...argv, ...process.argv.slice(2)],
-    config: {
-      port: String(port),
-      dir,
-      dbfilename: `${port}.rdb`,
-      save: '',
-      'cluster-enabled': 'yes',
-      'cluster-config-file': `nodes-${port}.conf`,
-    },
+function refuse(message) {
+  console.error(message);
+  process.exit(2);
+}
+
+/** Groups the arguments by option. `text` is the option as a line of redis.conf. */
+function optionsIn(words) {
+  const options = [];
+  for (const word of words) {
+    const [, name, separator, value] = /^--([\w.-]+)(?:([= ])(.*))?$/s.exec(word) ?? [];
+    if (name !== undefined) options.push({ name: name.toLowerCase(), values: [], text: name });
+    const option =
+      options.at(-1) ??
+      refuse(
+        'Arguments begin with a flag or a directive, such as --maxmemory 100mb. For a file, use --config FILE.',
+      );
+    const next = name === undefined ? word : value;
+    if (next === undefined) continue;
+    option.values.push(next);
+    option.text += ` ${separator === ' ' ? next : JSON.stringify(next)}`;
+  }
+  return options;
+}
+
+/** Returns the flags of `trib up` as pairs, and the directives as lines. */
+function translate(words) {
+  const known = readJson(join(root, 'oclif.manifest.json')).commands.up.flags;
+  const flags = [];
+  const lines = [];
+  for (const { name, values, text } of optionsIn(words)) {
+    const value = values.length === 0 ? undefined : values.join(' ');
+    const hasRules = name === 'user' && value?.includes(' ');
+    if (['detach', 'askpass', 'json', 'events', 'quiet', 'help'].includes(name))
+      refuse(
+        `The image takes no --${name}. It takes directives of redis.conf, and the flags of trib up that describe the cluster.`,
+      );
+    if (name === 'cluster-announce-ip') flags.push(['announce', value]);
+    else if (name === 'pass' && value) lines.push(`requirepass ${JSON.stringify(value)}`);
+    else if (Object.hasOwn(known, name) && !hasRules) flags.push([name, value]);
+    else lines.push(text === 'save' ? 'save ""' : text);
+  }
+  return { flags, lines };
+}
+
+function defaultsBeside(flags) {
+  const given = new Map(flags);
+  const bind = given.get('bind') ?? '0.0.0.0 -::*';
+  const own = Object.values(networkInterfaces())
+    .flat()
+    .find(({ family, internal }) => family === 'IPv4' && !internal);
+  return Object.entries({
+    masters: env.MASTERS,
+    replicas: env.REPLICAS,
+    port: env.PORT,
+    'node-timeout': '15000',
+    bind,
+    announce: /(?:^|[ ,])(?:0\.0\.0\.0|\*)/.test(bind) && (own?.address ?? '127.0.0.1'),
+  }).filter(([name, value]) => value && !given.has(name));
+}
+
+function serve(words) {
+  // The arguments can have passwords: hide them here, and pass directives through a pipe.
+  process.title = 'trib service';
+  rmSync(readyFile, { force: true });
+  const { flags, lines } = translate(words);
+  const args = [...defaultsBeside(flags), ...flags].map(([name, value]) =>
+    value === undefined ? `--${name}` : `--${name}=${value}`,
+  );
+  const up = spawn(process.execPath, [trib, 'up', '--events', ...args, '--config=-'], {
+    stdio: ['pipe', 'pipe', 'inherit'],
   });
-for await (const event of create({ nodes, replicas, waitServing: true }))
-  if (event.type === 'finished')
-    console.log(event.ok ? 'The cluster is ready.' : 'The cluster has problems.');
+  // If trib refuses a flag, it exits without reading.
+  up.stdin.on('error', () => {}).end(lines.join('\n'));
+  createInterface(up.stdout).on('line', (line) => {
+    const event = JSON.parse(line);
+    if (['note', 'failed'].includes(event.type))
+      console.error(`${event.message}\n${event.hint ?? ''}`.trim());
+    if (event.type !== 'finished' || event.processes === undefined) return;
+    writeFileSync(readyFile, line);
+    console.log('The cluster is ready.');
+  });
+  for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => up.kill(signal));
+  up.on('close', (code) => {
+    rmSync(readyFile, { force: true });
+    process.exitCode = up.killed ? 0 : (code ?? 1);
+  });
+}
+
+function isHealthy() {
+  if (!existsSync(readyFile)) return false;
+  const { addresses, sentinels = addresses, processes, user, tls } = readJson(readyFile);
+  // A password from the arguments is not saved, so the nodes cannot be asked.
+  if (user !== undefined && !env.REDISCLI_AUTH && !env.VALKEYCLI_AUTH)
+    return processes.every(({ pid }) => existsSync(`/proc/${pid}`));
+  const access = [
+    ...(user === undefined ? [] : ['--user', user]),
+    ...(tls === undefined ? [] : ['--tls', '--cacert', tls.cacert, '--cert', tls.cert, '--key', tls.key]),
+  ];
+  const wait = [trib, 'wait', sentinels[0], '--timeout', '1000', ...access];
+  return spawnSync(process.execPath, wait, { stdio: 'inherit' }).status === 0;
+}
+
+if (process.argv[2] === '--health') process.exitCode = isHealthy() ? 0 : 1;
+else serve(process.argv.slice(2));

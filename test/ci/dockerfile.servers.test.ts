@@ -2,12 +2,12 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { portsFrom } from '../../src/core/ports.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
-import { outputOf } from '../helpers/programs/run.ts';
+import { expectFailure, outputOf, run } from '../helpers/programs/run.ts';
 import { freePort } from '../helpers/servers/servers.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -22,7 +22,7 @@ async function firstOfFreePorts(): Promise<number> {
   }
 }
 
-it('the Dockerfile installs trib and starts a healthy cluster', async () => {
+it('the Dockerfile installs trib and starts a healthy cluster with a password, TLS and append only files', async () => {
   const context = tempDir();
   const image = join(context, 'image');
   mkdirSync(image);
@@ -30,8 +30,12 @@ it('the Dockerfile installs trib and starts a healthy cluster', async () => {
     outputOf('sh', ['-c', command], { cwd, env, timeoutMs: 600_000 });
   await shell(`npm pack --ignore-scripts --pack-destination ${context} && cp -r scripts ${context}`, root);
   const port = await firstOfFreePorts();
+  const dir = join(context, 'cluster');
   const env = {
     PORT: String(port),
+    REDISCLI_AUTH: 'sesame',
+    TMPDIR: context,
+    TRIB_DIR: dir,
     npm_config_prefer_offline: 'true',
     NODE_EXTRA_CA_CERTS: process.env['TRIB_NPM_CA_CERTS'] ?? '',
   };
@@ -46,7 +50,10 @@ it('the Dockerfile installs trib and starts a healthy cluster', async () => {
   }
   const [program = '', ...args] = entryPoint;
   const onlyHere = ['--bind', '127.0.0.1', '--cluster-announce-ip', '127.0.0.1'];
-  const service = spawn(program, [...args, ...onlyHere], {
+  const tooFew = await run(program, args, { cwd: image, env: { ...env, MASTERS: '1' } });
+  expectFailure(tooFew, 2, '--masters');
+  await expect(shell(healthCheck, image, env)).rejects.toThrow();
+  const service = spawn(program, [...args, ...onlyHere, '--tls', '--appendonly', 'yes'], {
     cwd: image,
     env: { ...process.env, ...env },
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -56,6 +63,11 @@ it('the Dockerfile installs trib and starts a healthy cluster', async () => {
     const [printed] = await Promise.race([once(service.stdout, 'data'), ended]);
     expect(String(printed)).toBe('The cluster is ready.\n');
     await shell(healthCheck, image, env);
+    await shell(healthCheck, image, { ...env, REDISCLI_AUTH: '' });
+    await expect(shell(healthCheck, image, { ...env, REDISCLI_AUTH: 'wrong' })).rejects.toThrow();
+    expect(readdirSync(dir).filter((name) => existsSync(join(dir, name, 'appendonlydir')))).toHaveLength(
+      nodeCount,
+    );
   } finally {
     service.kill('SIGTERM');
   }
