@@ -7,7 +7,7 @@ export type Directive = readonly [name: string, value: string, ...more: string[]
 export type Directives = readonly Directive[];
 
 /** A module can take a password among its arguments, after a word that names it. */
-export function hasSecret([name, , ...more]: Directive): boolean {
+function hasSecret([name, , ...more]: Directive): boolean {
   return isSecretSetting(name) || (name === 'loadmodule' && more.some(isSecretSetting));
 }
 
