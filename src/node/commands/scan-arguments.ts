@@ -13,11 +13,11 @@ const DEFAULT_COUNT = 10;
 const CURSOR_BITS = 46;
 
 /**
- * Parses a 64-bit cursor. Returns undefined if it is invalid. Before Redis 7.2, it may be negative or empty, as for
+ * Parses a 64-bit cursor. Returns undefined if it is invalid. Before Redis 7.4, it may be negative or empty, as for
  * strtoul.
  */
 export function parseCursor({ node }: Context, text: string): number | undefined {
-  const valid = node.commands.has('7.2.0') ? /^\s*\+?\d+$/ : /^(?:[+-]?\d+)?$/;
+  const valid = node.commands.answersAs('7.4.0,valkey-8.0.0') ? /^\s*\+?\d+$/ : /^(?:[+-]?\d+)?$/;
   if (!valid.test(text)) return undefined;
   const value = BigInt(text.trim().replace(/^\+/, '') || '0');
   if (value >= 2n ** 64n || value <= -(2n ** 64n)) return undefined;

@@ -59,7 +59,7 @@ export class Interpreter {
         redisTable = vm.api.luaL_ref(L, REGISTRY);
       },
       ...(this.api.hasServerTable && { server: (L) => vm.api.lua_rawgeti(L, REGISTRY, redisTable) }),
-      ...(!lacks('7.2.0', host.release) && {
+      ...(!lacks('7.4.0,valkey-8.0.0', host.release) && {
         os: (L) => {
           vm.api.lua_createtable(L, 0, 1);
           this.api.setFunctions(L, { clock: (thread) => this.api.pushCpuSeconds(thread) });

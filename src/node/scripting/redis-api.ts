@@ -6,7 +6,7 @@
 import { formatDouble, formatShortest } from '../../protocol/text/double.ts';
 import type { WriteTargets } from '../commands/dispatch/write-stream.ts';
 import type { LogLevel } from '../config/log.ts';
-import { lacks, type Release } from '../config/releases.ts';
+import { lacks, type Release, reportedRelease } from '../config/releases.ts';
 import { identityOf } from '../config/version.ts';
 import { RANDOM_MAX, type ScriptRandom } from './lua/random.ts';
 import type { LuaFunction, LuaVm } from './lua/vm.ts';
@@ -290,7 +290,13 @@ export class RedisApi {
     if (api.lua_isnumber(L, 1) === 0) raiseError(vm, L, 'First argument must be a number (log level).');
     const level = levels[Math.trunc(api.lua_tonumber(L, 1))];
     if (level === undefined)
-      return raiseError(vm, L, this.#isOld ? 'Invalid debug level.' : 'Invalid log level.');
+      return raiseError(
+        vm,
+        L,
+        lacks('7.4.0,valkey-8.0.0', this.#host.release ?? reportedRelease)
+          ? 'Invalid debug level.'
+          : 'Invalid log level.',
+      );
     const texts: string[] = [];
     for (let i = 2; i <= count; i++) {
       const text = vm.text(L, i);

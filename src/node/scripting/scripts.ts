@@ -66,7 +66,7 @@ export class Scripts {
     this.#runner = runner;
     this.#host = {
       random: new ScriptRandom(),
-      release: parts.commands.release,
+      release: parts.commands.limit,
       get run() {
         return runner.current;
       },

@@ -73,7 +73,7 @@ describe('slow scripts', () => {
   it('a script that has written cannot be killed and stays atomic', async () => {
     const reply = node.client.call(
       'EVAL',
-      "redis.call('set', 'a', 1) local t = redis.call('time')[1] while redis.call('time')[1] - t < 4 do end redis.call('set', 'b', 1) return 'done'",
+      "redis.call('set', 'a', 1) local t = os.clock() while os.clock() - t < 3 do end redis.call('set', 'b', 1) return 'done'",
       0,
     );
     await untilBusy();

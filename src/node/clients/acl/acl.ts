@@ -14,7 +14,7 @@ import type { ClientsNode } from '../node.ts';
 import { CommandIndex } from './command-index.ts';
 import { userLine } from './describe.ts';
 import { AclLog, type AclLogEvent } from './log.ts';
-import { isLikeRedis72, refusalInExecText, refusalInScriptText, refusalText } from './refusals.ts';
+import { refusalInExecText, refusalInScriptText, refusalText } from './refusals.ts';
 import { applyRule, mergeSelectors, type RuleSettings } from './rules.ts';
 import type { Denial } from './selector.ts';
 import { User } from './user.ts';
@@ -39,8 +39,8 @@ export class Acl {
 
   constructor(parts: ClientsNode, commands: CommandTable) {
     this.#parts = parts;
-    this.#isNewer = isLikeRedis72(commands);
-    this.#commands = new CommandIndex(commands.rows, commands.has('7.2.0'), this.#isNewer);
+    this.#isNewer = commands.answersAs('7.2.0');
+    this.#commands = new CommandIndex(commands.rows, this.#isNewer);
     const { config } = parts;
     this.defaultUser = makeDefaultUser(this.#settings());
     this.superuser = makeUnrestricted('(superuser)', this.#settings());
@@ -171,7 +171,7 @@ export class Acl {
     const { clock, stats } = this.#parts;
     const nowMs = clock.nowMs();
     stats.accessDenied[refused.reason]++;
-    this.log.add({ ...refused, clientInfo: describeClient(client, nowMs) }, nowMs);
+    this.log.add({ ...refused, clientInfo: describeClient(client, nowMs, this.#parts.commands) }, nowMs);
   }
 
   /** ACL SETUSER: applies all rules or none. Returns an error text without a code if a rule is invalid. */

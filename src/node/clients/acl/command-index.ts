@@ -19,9 +19,9 @@ export class CommandIndex {
   /** Since Redis 7.2, new users have the rule sanitize-payload. */
   readonly sanitizes: boolean;
 
-  constructor(rows: readonly Command[], keepsRules = true, sanitizes = false) {
-    this.keepsRules = keepsRules;
-    this.sanitizes = sanitizes;
+  constructor(rows: readonly Command[], isNewer = true) {
+    this.keepsRules = isNewer;
+    this.sanitizes = isNewer;
     this.all = withSubcommands(rows);
     this.shared = new SharedCommandSets(this.all);
     this.#byName = new Map(this.all.map((command) => [command.fullName.toLowerCase(), command]));

@@ -1,5 +1,5 @@
 /** Error texts for commands that the ACL denies. Source: Redis acl.c getAclErrorMessage. */
-import type { Command, CommandTable } from '../../commands/table/table.ts';
+import type { Command } from '../../commands/table/table.ts';
 import type { Denial } from './selector.ts';
 
 const inExec: Readonly<Record<Denial['reason'], string>> = {
@@ -13,11 +13,6 @@ const inScript: Readonly<Record<Denial['reason'], string>> = {
   key: "can't access at least one of the keys mentioned in the command arguments",
   channel: "can't publish to the channel mentioned in the command",
 };
-
-/** True if the node is limited to Redis 7.2 or later, which reworded the texts and names the user. */
-export function isLikeRedis72({ release, has }: Pick<CommandTable, 'has' | 'release'>): boolean {
-  return release !== undefined && has('7.2.0');
-}
 
 /** The text for a client, with its code. */
 export function refusalText(denial: Denial, command: Command, userName: string, isNewer: boolean): string {

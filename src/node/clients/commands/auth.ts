@@ -87,8 +87,9 @@ function hello(context: Context, argv: readonly string[]): Reply {
   }
   if (login !== undefined && !authenticate(context, argv, ...login)) return WRONG_PASSWORD;
   if (!client.authenticated) {
+    const proto = node.commands.answersAs('7.2.0') ? '<proto> ' : '';
     return error(
-      'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> ' +
+      `NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO ${proto}AUTH <user> <pass> ` +
         'option can be used to authenticate the client and select the RESP protocol version at the same time',
     );
   }

@@ -53,7 +53,7 @@ const filters: Readonly<
   Record<string, (value: string, context: Context, negated: string) => ClientTest | string>
 > = {
   type(value, { node }) {
-    const kind = parseClientType(value, node.commands.release);
+    const kind = parseClientType(value, node.commands.limit);
     return kind === undefined
       ? error(`ERR Unknown client type '${value}'`)
       : (client) => client.kind === kind;

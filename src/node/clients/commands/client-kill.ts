@@ -31,8 +31,14 @@ function clientsById({ node }: Context, ids: readonly string[]): Client[] | stri
 }
 
 export function list(context: Context, argv: readonly string[]): Reply {
+  const { commands } = context.node;
+  // Valkey reads ID as one filter among others.
+  const hasFilters =
+    commands.has('valkey-8.1.0') &&
+    argv.length > 5 &&
+    argv.slice(4).some((word) => parseInteger(word) === undefined);
   const byId =
-    context.node.commands.release?.brand === 'redis' && argv.length > 3 && argv[2]?.toLowerCase() === 'id';
+    commands.release.brand === 'redis' && argv.length > 3 && argv[2]?.toLowerCase() === 'id' && !hasFilters;
   let shown: readonly Client[] | string;
   if (byId) shown = clientsById(context, argv.slice(3));
   else {
@@ -41,7 +47,7 @@ export function list(context: Context, argv: readonly string[]): Reply {
   }
   if (typeof shown === 'string') return shown;
   return verbatim(
-    shown.map((client) => `${describeClient(client, context.nowMs, context.node.commands)}\n`).join(''),
+    shown.map((client) => `${describeClient(client, context.nowMs, commands)}\n`).join(''),
     context.resp,
   );
 }

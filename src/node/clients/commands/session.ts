@@ -7,7 +7,6 @@ import { bulk, bulkArray, error, OK, PONG, simple } from '../../../protocol/resp
 import { parseInt32 } from '../../commands/table/arguments.ts';
 import { DB_INDEX_OUT_OF_RANGE } from '../../commands/table/errors.ts';
 import type { CommandRow, Reply } from '../../commands/table/row.ts';
-import { isIn } from '../../config/releases.ts';
 import type { Context } from '../node.ts';
 
 function ping(context: Context, argv: readonly string[]): Reply {
@@ -25,7 +24,7 @@ function select(context: Context, argv: readonly string[]): Reply {
   const index = parseInt32(argv[1] as string);
   if (typeof index === 'string') return index;
   const { cluster, databases, commands } = context.node;
-  const mayHaveSeveral = commands.release !== undefined && isIn('valkey-9.0.0', commands.release);
+  const mayHaveSeveral = commands.answersAs('valkey-9.0.0');
   if (cluster !== undefined && databases.length === 1 && index !== 0 && !mayHaveSeveral)
     return error('ERR SELECT is not allowed in cluster mode');
   const db = databases[index];

@@ -27,10 +27,14 @@ export function flagsOf(session: Client): string {
 export const capabilitiesOf = ({ takesRedirects }: Client): string => (takesRedirects ? 'r' : '');
 
 /** "id=3 addr=127.0.0.1:50000 ...", without a line break. `commands` leaves out fields that the release lacks. */
-export function describeClient(session: Client, nowMs: number, commands?: Pick<CommandTable, 'has'>): string {
+export function describeClient(
+  session: Client,
+  nowMs: number,
+  commands?: Pick<CommandTable, 'answersAs'>,
+): string {
   const seconds = (sinceMs: number): number => Math.max(0, Math.trunc((nowMs - sinceMs) / 1000));
   const since = (release: Since, field: string): string[] =>
-    commands?.has(release) === false ? [] : [field];
+    commands?.answersAs(release) === false ? [] : [field];
   return [
     `id=${session.id}`,
     `addr=${session.address}`,

@@ -40,7 +40,7 @@ export class Router {
   /** Since Valkey 9, keys of several slots are an error even if one of the slots is not served. */
   readonly #comparesFirst: boolean;
 
-  constructor(state: ClusterState, config: Config, release: Release | undefined) {
+  constructor(state: ClusterState, config: Config, release: Release) {
     this.#comparesFirst = !lacks('valkey-9.0.0', release);
     this.#state = state;
     this.#config = config;

@@ -57,7 +57,7 @@ const firstLines: readonly string[] = [
   '    Return information about all network links between this node and its peers.',
   '    Output format is an array where each array element is a map containing attributes of a link',
   'HELP',
-  '    Prints this help.',
+  '    Print this help.',
 ];
 
 /** In the order of Redis 7.2 and later. Those with a release are in Valkey only. */
@@ -124,11 +124,11 @@ function byName(lines: readonly string[]): Map<string, string[]> {
   return found;
 }
 
-/** Without a release, the text of the newest Valkey. */
+/** Without a release, lists the subcommands of all. */
 export function helpLines(release: Release | undefined): readonly string[] {
   if (lacks('7.2.0', release)) return firstLines;
   const texts = new Map([...byName(firstLines.slice(1)), ...byName(laterLines)]);
-  const isValkey = release?.brand !== 'redis';
+  const isValkey = release?.brand === 'valkey';
   const lines = laterOrder
     .filter(([, since]) => !lacks(since, release))
     .flatMap(([name]) => texts.get(name) ?? [])

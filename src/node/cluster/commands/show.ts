@@ -111,7 +111,7 @@ const showShards: ClusterHandler = (cluster, context) => {
         .map((node) => shardNode(cluster, context, node));
       const shard = [bulk('slots'), array(edges), bulk('nodes'), array(nodes)];
       const [{ shardId, id }] = masters as readonly [ClusterNode];
-      if (commands.has('valkey-9.0.0')) shard.push(bulk('id'), bulk(shardId || id));
+      if (commands.answersAs('valkey-9.0.0')) shard.push(bulk('id'), bulk(shardId || id));
       return map(shard, context.resp);
     }),
   );
@@ -166,7 +166,7 @@ export const showRows: readonly CommandRow<Context>[] = [
     2,
     ['loading', 'stale'],
     { summary: 'Lists the subcommands', since: '5.0.0' },
-    (_cluster, { node }) => array(helpLines(node.commands.release).map(simple)),
+    (_cluster, { node }) => array(helpLines(node.commands.limit).map(simple)),
   ),
   subcommand(
     'info',
@@ -176,7 +176,7 @@ export const showRows: readonly CommandRow<Context>[] = [
     (cluster, { node, resp }) =>
       verbatim(
         cluster
-          .infoLines(node.commands.has('valkey-9.0.0'))
+          .infoLines(node.commands.answersAs('valkey-9.0.0'))
           .map((line) => `${line}\r\n`)
           .join(''),
         resp,

@@ -85,8 +85,8 @@ function countRange(argv: readonly string[], isStrict: boolean): Range | string 
 
 function bitcount(context: Context, argv: readonly string[]): Reply {
   const { commands } = context.node;
-  // Since Redis 7.2 all arguments must be valid, even for an empty range or a key that does not exist.
-  const isStrict = commands.has('7.2.0');
+  // Since Redis 7.4 all arguments must be valid, even for an empty range or a key that does not exist.
+  const isStrict = commands.answersAs('7.4.0,valkey-8.0.0');
   const range =
     argv.length === 3 && !commands.has('valkey-8.0.0') ? SYNTAX_ERROR : countRange(argv, isStrict);
   if (typeof range === 'string' && isStrict) return range;
@@ -116,7 +116,7 @@ function bitpos(context: Context, argv: readonly string[]): Reply {
   if (bit === undefined) return NOT_AN_INTEGER;
   if (bit !== 0 && bit !== 1) return BIT_NOT_0_OR_1;
   const range = positionRange(argv);
-  if (typeof range === 'string' && context.node.commands.has('7.2.0')) return range;
+  if (typeof range === 'string' && context.node.commands.answersAs('7.4.0,valkey-8.0.0')) return range;
   const value = context.db.lookupRead(argv[1] as string)?.value;
   if (value === undefined) return integer(bit === 1 ? -1 : 0);
   if (!isString(value)) return WRONG_TYPE;

@@ -30,7 +30,7 @@ export class ErrorCounter {
       isFromScript &&
       stats.errors.size >= MAX_CODES &&
       !stats.errors.has(code) &&
-      commands.has('valkey-8.0.0')
+      commands.answersAs('valkey-8.0.0')
     )
       code = 'ERRORSTATS_OVERFLOW';
     stats.errors.set(code, (stats.errors.get(code) ?? 0) + 1);

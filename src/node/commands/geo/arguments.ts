@@ -102,11 +102,9 @@ export function distanceReply(distance: number): string {
   return bulk(`${digits.slice(0, -4)}.${digits.slice(-4)}`);
 }
 
-/** Redis uses the shortest form since 7.2, Valkey 17 decimals. */
+/** Redis uses the shortest form since 8.0, other releases 17 decimals. */
 export function pointReply({ longitude, latitude }: Point, { node, resp }: Context): string {
-  const { release } = node.commands;
-  const isShort = release?.brand === 'redis' && node.commands.has('7.2.0');
-  const format = isShort ? formatShortest : formatHuman;
+  const format = node.commands.answersAs('8.0.0') ? formatShortest : formatHuman;
   const number = (value: number): string => double(value, resp, format);
   return array([number(longitude), number(latitude)]);
 }

@@ -48,12 +48,14 @@ class Reader {
   readonly #argv: readonly string[];
   readonly #form: SearchForm;
   readonly #set: SortedSet | undefined;
-  /** True if polygons exist, and errors name the missing member. */
+  readonly #hasPolygons: boolean;
+  /** True if errors name the missing member, and polygons. */
   readonly #isValkey9: boolean;
   #from: 'member' | 'point' | undefined;
 
   constructor({ node }: Context, argv: readonly string[], form: SearchForm, set: SortedSet | undefined) {
-    this.#isValkey9 = node.commands.has('valkey-9.0.0');
+    this.#hasPolygons = node.commands.has('valkey-9.0.0');
+    this.#isValkey9 = node.commands.answersAs('valkey-9.0.0');
     this.#argv = argv;
     this.#form = form;
     this.#set = set;
@@ -160,7 +162,7 @@ class Reader {
     const isPolygon = options.extent?.kind === 'polygon';
     if (
       word === 'bypolygon' &&
-      this.#isValkey9 &&
+      this.#hasPolygons &&
       left >= 1 &&
       options.extent === undefined &&
       this.#from === undefined

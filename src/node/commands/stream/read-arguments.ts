@@ -6,10 +6,10 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../table/errors.ts';
 import { parseTimeoutMs } from '../timeout.ts';
 import type { Reader } from './deliver.ts';
 
-function unbalanced(has: Context['node']['commands']['has'], command: string, hasGroup: boolean): string {
-  const name = has('7.2.0') ? `'${command.toLowerCase()}'` : 'XREAD';
-  const last = hasGroup && has('7.2.0') ? "an ID or '>'" : "an ID or '$'";
-  const ids = has('7.4.0') && !hasGroup ? "an ID, '+', or '$'" : last;
+function unbalanced({ answersAs }: Context['node']['commands'], command: string, hasGroup: boolean): string {
+  const name = answersAs('7.2.0') ? `'${command.toLowerCase()}'` : 'XREAD';
+  const last = hasGroup && answersAs('7.2.0') ? "an ID or '>'" : "an ID or '$'";
+  const ids = answersAs('7.4.0') && !hasGroup ? "an ID, '+', or '$'" : last;
   return error(`ERR Unbalanced ${name} list of streams: for each stream key ${ids} must be specified.`);
 }
 const GROUP_NOT_HERE = error(
@@ -58,7 +58,7 @@ export function parseReadArguments(
       if (given === undefined) return NOT_AN_INTEGER;
       count = Math.max(0, given);
     } else if (word === 'streams' && more > 0) {
-      if (more % 2 === 1) return unbalanced(node.commands.has, argv[0] as string, hasGroup);
+      if (more % 2 === 1) return unbalanced(node.commands, argv[0] as string, hasGroup);
       firstKey = at + 1;
     } else if (word === 'group' && more > 1) {
       if (!hasGroup) return GROUP_NOT_HERE;

@@ -51,7 +51,7 @@ function docs({ node, resp }: CommandContext, argv: readonly string[]): Reply {
   const commands =
     argv.length === 2 ? node.commands.rows : argv.slice(2).flatMap((name) => node.commands.find(name) ?? []);
   return map(
-    commands.flatMap((command) => [bulk(command.fullName), docsReply(command, resp, node.commands.release)]),
+    commands.flatMap((command) => [bulk(command.fullName), docsReply(command, resp, node.commands.limit)]),
     resp,
   );
 }

@@ -9,8 +9,8 @@ import type { CommandTable } from './table.ts';
 
 const VERSION = 1;
 
-function modulesOf({ release, rows }: CommandTable): readonly string[] {
-  return release === undefined ? [] : [...new Set(rows.flatMap(({ module }) => module ?? []))];
+function modulesOf({ limit, rows }: CommandTable): readonly string[] {
+  return limit === undefined ? [] : [...new Set(rows.flatMap(({ module }) => module ?? []))];
 }
 
 /** The reply of MODULE LIST, and the field `modules` of HELLO. */

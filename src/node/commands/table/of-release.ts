@@ -47,7 +47,7 @@ function helpOfRelease(
       return isKnown;
     });
     const texts = [header, ...kept].map((line) =>
-      line.slice(1).replace(/^( *)Prints this help\.$/, `$1${ending}`),
+      line.slice(1).replace(/^( *)Print this help\.$/, `$1${ending}`),
     );
     return array(texts.map(simple));
   };

@@ -24,7 +24,8 @@ const changes: readonly RowChange[] = [
     commands: 'blmove blpop brpop brpoplpush bzpopmax bzpopmin',
     removes: ['noscript'],
   },
-  { since: '7.2.0', commands: 'wait', removes: ['noscript'], adds: ['blocking'] },
+  { since: '7.2.0', commands: 'wait', removes: ['noscript'] },
+  { since: '7.4.0,valkey-8.0.0', commands: 'wait', adds: ['blocking'] },
   { since: '7.2.0', commands: 'zrank zrevrank command|getkeys command|getkeysandflags', arity: -3 },
   { since: '7.2.0', commands: 'cluster|shards cluster|slots', adds: ['loading'] },
   {
@@ -76,13 +77,13 @@ const byName = new Map<string, RowChange[]>();
 for (const change of changes)
   for (const name of change.commands.split(' ')) byName.set(name, [...(byName.get(name) ?? []), change]);
 
-/** Returns the row as the release has it. By default it has all changes but those that refuse what worked before. */
+/** Returns the row as the release has it. Without one, commands that the reported release lacks have all changes. */
 export function rowIn(row: AnyCommandRow, fullName: string, release: Release | undefined): AnyCommandRow {
+  const followed = release ?? (lacks(row.since, reportedRelease) ? undefined : reportedRelease);
   let result = row;
   for (const change of byName.get(fullName) ?? []) {
     const { since, arity = result.arity, adds = [], removes = [], tips, keySpecs = result.keySpecs } = change;
-    const refuses = adds.includes('no_multi');
-    if (lacks(since, release ?? (refuses ? reportedRelease : undefined))) continue;
+    if (lacks(since, followed)) continue;
     const kept = result.flags.filter((flag) => !removes.includes(flag) && !adds.includes(flag));
     result = { ...result, arity, keySpecs, flags: [...kept, ...adds], ...(tips !== undefined && { tips }) };
   }

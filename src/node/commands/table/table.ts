@@ -73,14 +73,13 @@ export interface Command extends AnyCommandRow {
 }
 
 export interface CommandTable {
-  /** The release that the commands are limited to, if any. */
-  readonly release: Release | undefined;
-  /** True if the release has what was introduced in `since`; always true without a release. */
+  /** The release that the node reports. It decides every reply in which releases differ. */
+  readonly release: Release;
+  /** The release in `compatibility`, if any. It decides only which commands and options exist. */
+  readonly limit: Release | undefined;
+  /** True if the command or option that `since` introduced exists; always true without a limit. */
   has(since: Since): boolean;
-  /**
-   * True if old requests are answered as since the release `since`, which changed the answer. Without a release, they are
-   * answered as by the version that the node reports.
-   */
+  /** True if the node's release has the reply that `since` changed. */
   answersAs(since: Since): boolean;
   /** Finds a command by name in any case; "config|get" finds a subcommand, "config" the container. */
   find(name: string): Command | undefined;
@@ -109,9 +108,9 @@ function nameOf({ name, module }: AnyCommandRow): string {
   return module === undefined ? name : name.toUpperCase();
 }
 
-function compile(base: AnyCommandRow, container: Command | undefined, release: Release | undefined): Command {
+function compile(base: AnyCommandRow, container: Command | undefined, limit: Release | undefined): Command {
   const fullName = container ? `${container.name}|${base.name}` : nameOf(base);
-  const row = rowIn(base, fullName, release);
+  const row = rowIn(base, fullName, limit);
   let bits = movableKeys(row) ? flagBits.movablekeys : 0;
   for (const flag of row.flags) bits |= flagBits[flag];
   if (row.module !== undefined) bits |= flagBits.module;
@@ -147,7 +146,7 @@ function compile(base: AnyCommandRow, container: Command | undefined, release: R
   if (children) {
     const byName = command.subcommandByName as Map<string, Command>;
     for (const child of children) {
-      const compiled = compile(child, command, release);
+      const compiled = compile(child, command, limit);
       subcommands.push(compiled);
       byName.set(compiled.name, compiled);
     }
@@ -162,9 +161,9 @@ function compile(base: AnyCommandRow, container: Command | undefined, release: R
 export function createCommandTable(
   rows: readonly AnyCommandRow[],
   renames: readonly (readonly [from: string, to: string])[] = [],
-  release?: Release,
+  limit?: Release,
 ): CommandTable {
-  const commands = rows.map((row) => compile(row, undefined, release));
+  const commands = rows.map((row) => compile(row, undefined, limit));
   // Store names in lower and upper case, so that most lookups need no conversion.
   const byName = new Map<string, Command>();
   for (const command of commands) {
@@ -184,22 +183,19 @@ export function createCommandTable(
   }
   const top = (name: string): Command | undefined => byName.get(name) ?? byName.get(name.toLowerCase());
 
-  const had = new Map<Since, boolean>();
+  const release = limit ?? reportedRelease;
   const answered = new Map<Since, boolean>();
+  const answersAs = (since: Since): boolean => {
+    const known = answered.get(since) ?? !lacks(since, release);
+    answered.set(since, known);
+    return known;
+  };
 
   return {
     release,
-    has(since) {
-      if (release === undefined) return true;
-      const known = had.get(since) ?? !lacks(since, release);
-      had.set(since, known);
-      return known;
-    },
-    answersAs(since) {
-      const known = answered.get(since) ?? !lacks(since, release ?? reportedRelease);
-      answered.set(since, known);
-      return known;
-    },
+    limit,
+    has: (since) => limit === undefined || answersAs(since),
+    answersAs,
     rows: commands,
     find(name) {
       const bar = name.indexOf('|');

@@ -5,12 +5,9 @@ import { formatDigits, formatDouble, formatShortest } from '../../../protocol/te
 import type { ScoredMember } from '../../keyspace/types/zset/sorted-set.ts';
 import type { Context } from '../dispatch/context.ts';
 
-/**
- * Before Redis 7.2, scores have 17 digits. Without `compatibility` they keep them: programs compare the texts of a node
- * with what they saved earlier.
- */
+/** Before Redis 7.2, scores have 17 digits. */
 function scoreFormat({ node: { commands } }: Pick<Context, 'node'>): (score: number) => string {
-  return commands.release !== undefined && commands.has('7.2.0') ? formatShortest : formatDouble;
+  return commands.answersAs('7.2.0') ? formatShortest : formatDouble;
 }
 
 /** Formats scores for DEBUG DIGEST. */

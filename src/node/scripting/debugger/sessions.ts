@@ -110,7 +110,7 @@ export class DebugSessions {
       task: {
         ...{ module: compiled(), name: script.sha, body: script.body, shebangLength: script.shebangLength },
         ...{ keys, args: argv.slice(3 + keys.length), resp: client.resp },
-        release: parts.commands.release,
+        release: parts.commands.limit,
         timeoutMs: parts.config.number('busy-reply-threshold') || DEFAULT_TIMEOUT_MS,
       },
       onEnd: () => this.#sessions.delete(debugged),

@@ -14,12 +14,8 @@ function info({ node, resp }: Context, argv: readonly string[]): Reply {
 }
 
 function time({ node, client, nowMs: startedMs }: Context): Reply {
-  // Since Redis 7.2, the time stands still in scripts and transactions. Without a release it does not, so that scripts
-  // that wait for a time end.
-  const isFixed =
-    (client.isScript || client.queue !== undefined) &&
-    node.commands.release !== undefined &&
-    node.commands.has('7.2.0');
+  // Since Redis 7.2, the time stands still in scripts and transactions.
+  const isFixed = (client.isScript || client.queue !== undefined) && node.commands.answersAs('7.2.0');
   const nowMs = isFixed ? startedMs : node.clock.nowMs();
   const seconds = Math.trunc(nowMs / 1000);
   // The system clock has milliseconds only. Take the microseconds from the monotonic clock, so that two calls differ.

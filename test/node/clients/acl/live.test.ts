@@ -148,7 +148,9 @@ describe('ACL users of a running node', () => {
           .map((line) => `${line}\n`)
           .join(''),
       );
-      expect(saved).toMatch(/^user ann on #[0-9a-f]{64} ~a\* resetchannels \+@all -config\n/);
+      expect(saved).toMatch(
+        /^user ann on sanitize-payload #[0-9a-f]{64} ~a\* resetchannels \+@all -config\n/,
+      );
       const ben = await open();
       await ben.expect('AUTH ben x\r\n', OK);
       writeFileSync(file(), saved.replace(/user ben.*\n/, 'user cleo on\n'));
@@ -181,7 +183,7 @@ describe('ACL users of a running node', () => {
     const admin = await start([conf]);
     await admin.expect(
       'FLUSHDB\r\n',
-      "-NOPERM this user has no permissions to run the 'flushdb' command\r\n",
+      "-NOPERM User default has no permissions to run the 'flushdb' command\r\n",
     );
     await admin.expect(
       'ACL SETUSER ben on nopass\r\nACL DELUSER ann\r\nCONFIG REWRITE\r\n',

@@ -7,7 +7,6 @@ import { NOT_AN_INTEGER, unknownSubcommand, wrongArity } from '../../../commands
 import type { Reply } from '../../../commands/table/row.ts';
 import { hasWrongArity, withSubcommands } from '../../../commands/table/table.ts';
 import type { AclLogEntry } from '../../acl/log.ts';
-import { isLikeRedis72 } from '../../acl/refusals.ts';
 import type { Context } from '../../node.ts';
 
 export function categories({ node }: Context, argv: readonly string[]): Reply {
@@ -31,7 +30,7 @@ export function dryRun({ node }: Context, argv: readonly string[]): Reply {
   if (hasWrongArity(command, call.length)) return wrongArity(command.fullName);
   const denial = user.denial(command, call);
   if (denial === undefined) return OK;
-  const who = isLikeRedis72(node.commands) ? `User ${user.name}` : 'This user';
+  const who = node.commands.answersAs('7.2.0') ? `User ${user.name}` : 'This user';
   if (denial.reason === 'command')
     return bulk(`${who} has no permissions to run the '${command.fullName}' command`);
   return bulk(`${who} has no permissions to access the '${call[denial.index]}' ${denial.reason}`);
