@@ -103,7 +103,7 @@ const setSlot: ClusterHandler = ({ machine: { core } }, { client, node, mayBlock
     return OK;
   }
   let apply = (): string | undefined => void setStable(core, slot);
-  if (action !== 'stable' || (own.length > 1 && !node.commands.has('valkey-8.0.0'))) {
+  if (action !== 'stable' || (own.length > 1 && !node.commands.answersAs('valkey-8.0.0'))) {
     const change = slotChanges.get(action);
     if (change === undefined || nodeId === undefined || own.length !== 2)
       return error('ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP');
