@@ -9,7 +9,7 @@ import { until } from '../../../helpers/servers/servers.ts';
 
 const OK = '+OK\r\n';
 const WRONGPASS = '-WRONGPASS invalid username-password pair or user is disabled.\r\n';
-const allRights = 'on nopass ~* &* +@all';
+const allRights = 'on nopass sanitize-payload ~* &* +@all';
 
 describe('ACL users of a running node', () => {
   let dir: string;
@@ -103,7 +103,7 @@ describe('ACL users of a running node', () => {
       "SET a 1\r\nSET a 1\r\nGET b\r\nEVAL \"return redis.call('set','a',1)\" 0\r\nMULTI\r\nGET b\r\nAUTH ann wrong\r\n",
     );
     const entries = () => node?.parts.acl.log.latest(20) ?? [];
-    await ann.take(400);
+    await until(() => ann.received.endsWith('+QUEUED\r\n'), 'the replies');
     expect(entries()).toMatchObject([
       { count: 1, reason: 'key', context: 'multi', object: 'b', username: 'ann' },
       { count: 1, reason: 'command', context: 'lua', object: 'set', username: 'ann' },
