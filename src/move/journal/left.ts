@@ -1,13 +1,18 @@
 /** Compares the journal that an earlier run has left with a plan and with the cluster. */
 
+import { ifFailed } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
 import { slotsInDoubt } from '../../cluster/slot-facts.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { nodeById, slotOwners } from '../../cluster/topology.ts';
+import { sumOf } from '../../core/collections.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import type { NodeRef } from '../../plan/steps/step-kind.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
+import { askPresence, unseen } from '../../survey/key-presence.ts';
+import { countKeys } from '../../survey/slot-keys.ts';
 import { readBatches } from './batches.ts';
 import { Evidence } from './evidence.ts';
 import type { EvidenceFolder, LeftEvidence } from './folder.ts';
@@ -49,13 +54,14 @@ export async function readEvidence(folder: EvidenceFolder, left: readonly LeftEv
 }
 
 /**
- * True if somebody else has finished or undone the move: no slot is open, and those that the run has begun are all back, or have all left
- * their sources, one of them without its command. Throws the errors of the system.
+ * True if somebody else has finished or undone the move: no slot is open, and one that the run has begun is back with its keys, or has left
+ * its source without the run's command. Throws the errors of the system.
  */
 export async function isEndedByAnother(
   left: LeftEvidence,
   folder: EvidenceFolder,
   topology: Topology,
+  pool: ClientPool,
 ): Promise<boolean> {
   // A repair on this machine closes the slots whose keys are lost.
   const hasVerdict = damageIn(left.records).some(({ keys }) => keys > 0);
@@ -68,12 +74,18 @@ export async function isEndedByAnother(
   for (const attempt of evidence.attempts)
     for await (const { slot, keys } of readBatches(attempt, evidence.batchesOf(attempt)))
       sent.set(slot, (sent.get(slot) ?? 0) + keys.length);
-  // A failover or a restart of the source can close its slots too.
-  if (entries.every((entry) => isSameRun(attemptOf(entry).source, owners[entry.slot]?.view)))
-    return sent.size > 0 && !hasVerdict;
+
   const hasLeft = (entry: Entry): boolean =>
     [attemptOf(entry).source, ...attemptOf(entry).sourceReplicas].every(
       ({ id }) => id !== owners[entry.slot]?.id,
+    );
+  const closed = entries.filter((entry) => !hasLeft(entry) && sent.has(entry.slot));
+  // A failover or a restart of the source can close its slots too.
+  const isSourceSame = closed.every((entry) => isSameRun(attemptOf(entry).source, owners[entry.slot]?.view));
+  if (closed.length > 0)
+    return (
+      !hasVerdict &&
+      (isSourceSame || areBack(new SlotSet(closed.map(({ slot }) => slot)), evidence, topology, pool))
     );
   const taken = SlotSet.fromRanges(
     left.records.flatMap((record) => (record.type === 'taking' ? record.slots : [])),
@@ -82,10 +94,49 @@ export async function isEndedByAnother(
   const wasUnfinished = ({ slot, keys, fromOffset }: Entry): boolean =>
     fromOffset === undefined &&
     (taken.size > 0 || hasVerdict ? !taken.has(slot) : (sent.get(slot) ?? 0) < keys);
-  return (
-    entries.every((entry) => hasLeft(entry) || !sent.get(entry.slot)) &&
-    entries.filter(hasLeft).some(wasUnfinished)
-  );
+  return entries.filter(hasLeft).some(wasUnfinished);
+}
+
+/**
+ * For a source that has failed over since. Only a roll-back gives its successor most of the sent keys, and leaves none on the
+ * target. Clients may have deleted the others.
+ */
+async function areBack(
+  closed: SlotSet,
+  evidence: Evidence,
+  topology: Topology,
+  pool: ClientPool,
+): Promise<boolean> {
+  const owners = slotOwners(topology);
+  let [asked, found] = [0, 0];
+  for (const attempt of evidence.attempts) {
+    const targets = [attempt.target, ...attempt.targetReplicas].flatMap(
+      ({ id }) => nodeById(topology, id) ?? [],
+    );
+    const slots = [...evidence.stateOf(attempt).slots.within(closed.ranges())];
+    const counts = await Promise.all(
+      targets.map((node) => countKeys(pool.at(node), slots).catch(ifFailed([1]))),
+    );
+    if (sumOf(counts.flat()) > 0) return false;
+    for await (const { slot, database, keys } of readBatches(attempt, evidence.batchesOf(attempt))) {
+      if (!closed.has(slot)) continue;
+      const owner = owners[slot];
+      // A source that has restarted can have them from a snapshot.
+      if (owner === undefined || owner.id === attempt.source.id) return false;
+      asked += keys.length;
+      found += (
+        await askPresence(
+          pool.at(owner),
+          unseen(
+            keys.map(({ name }) => name),
+            database,
+          ),
+          pool.clock,
+        )
+      ).present.length;
+    }
+  }
+  return found * 2 > asked;
 }
 
 /** The slots that the run has begun to move with MIGRATE, and that the shard of their source still owns. */

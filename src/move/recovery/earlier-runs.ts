@@ -133,7 +133,7 @@ export async function* refuseBesideUnfinished(
   );
   const unfinished = await filterAsync(
     left,
-    async (one) => !(await isEndedByAnother(one, folder, topology).catch(ifSystemError(false))),
+    async (one) => !(await isEndedByAnother(one, folder, topology, context.pool).catch(ifSystemError(false))),
   );
   if (unfinished.length > 0) yield unfinishedMove(topology);
   const moves = stepsOf(plan.steps, 'move-slots');
