@@ -152,6 +152,8 @@ class Life {
     exits.push(...(await this.#removeStaleCopies()));
     await this.#judge(exits, failure, resumes || exit.code !== null);
     const { stdout } = await this.#succeed('check', this.#seed);
+    // After `fix`, a reported loss blocks later moves of these slots until the operator gives that move up.
+    if (!resumes && stdout.includes('did not finish')) await this.#succeed('resume', this.#seed, '--forget');
     if (stdout.includes('that are closed on its master')) await this.#succeed('fix', this.#seed, '--yes');
     this.#application.downs.length = 0;
   }
