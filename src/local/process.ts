@@ -232,6 +232,9 @@ function lastLogLines(dir: string): string {
   return (
     log
       .replace(/"(?:\\x[\da-f]{2})+"/g, '***')
+      // The line numbers are not those of the user's file, and a misspelled name can have a password.
+      .replace(/(configuration file), at line \d+/, '$1')
+      .replace(/^(>>> '\S+) .*'(\r?\nBad directive)/m, "$1 ...'$2")
       .trim()
       .split('\n')
       .slice(-3)

@@ -10,7 +10,7 @@ import type { GivenDirective } from './directive-flags.ts';
 interface Purpose {
   readonly engine: Engine;
   readonly keep: boolean;
-  readonly sentinel: boolean;
+  readonly sentinel?: boolean | undefined;
 }
 
 interface Adapted {
@@ -36,6 +36,8 @@ const remedies: readonly (readonly [RegExp, string])[] = [
 /** trib sets these itself: it watches the process that it has started, and reads in its log why it has ended. */
 const leftOut =
   /^(?:requirepass|cluster-node-timeout|cluster-enabled|cluster-config-file|dir|daemonize|supervised|logfile)$/;
+const notKept =
+  'The append only files are deleted when the cluster ends, also by a reboot. To keep the data, add --keep and --dir.';
 const writtenFiles = /^(?:pidfile|unixsocket|dbfilename|appendfilename|appenddirname)$/;
 const readFiles = /^(?:loadmodule|aclfile|tls-.*-(?:file|dir))$/;
 
@@ -58,7 +60,8 @@ export function adaptDirectives(given: readonly GivenDirective[], purpose: Purpo
       .map(
         ([name, path]) =>
           `Nodes cannot share the ${name} ${path}, so each has ${basename(path)} in its own folder.`,
-      ),
+      )
+      .concat(!purpose.keep && lastValue(all, 'appendonly')?.toLowerCase() === 'yes' ? notKept : []),
   };
 }
 
@@ -69,7 +72,7 @@ function remedyFor([name, value, ...more]: Directive, { engine, sentinel }: Purp
       return remedyIf(!/^\.\/?$/.test(value), 'use --dir');
     case 'cluster-enabled':
       return remedyIf(
-        (value.toLowerCase() === 'yes') === sentinel,
+        (value.toLowerCase() === 'yes') === Boolean(sentinel),
         'nodes form a cluster unless --sentinel is given',
       );
     case 'cluster-node-timeout':

@@ -4,6 +4,8 @@ import { string } from '@oclif/core/flags';
 import type { FlagsOf } from '../../cli/flags.ts';
 import { TribError } from '../../core/errors.ts';
 import { isPortFree } from '../../core/ports.ts';
+import type { Directives } from '../../local/directives.ts';
+import { lastValue } from '../../local/directives.ts';
 import type { Listening } from '../../local/listening.ts';
 import { announcedName, boundIp, boundIps, hostOfNodes, isExposed, LOOPBACK } from '../../local/listening.ts';
 import { isLoopback } from '../../protocol/text/addresses.ts';
@@ -87,4 +89,14 @@ export async function checkListening(
 
 function isOwnAddress(ip: string): Promise<boolean> {
   return isPortFree(0, ip);
+}
+
+/** For nodes without a password. Throws a TribError ("usage"). */
+export function refuseProtected(listening: Listening, directives: Directives): void {
+  const host = hostOfNodes(listening);
+  if (!isLoopback(host) && lastValue(directives, 'protected-mode')?.toLowerCase() === 'yes')
+    throw new TribError(
+      'usage',
+      `With protected-mode yes and no password, the nodes refuse clients at ${host}. Set REDISCLI_AUTH, or add --set protected-mode=no.`,
+    );
 }

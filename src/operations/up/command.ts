@@ -7,7 +7,7 @@ import { milliseconds, outputFlags, wholeNumber } from '../../cli/flags.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import { TribError } from '../../core/errors.ts';
 import { adaptDirectives } from './adapt-directives.ts';
-import { addressFlags, listeningOf } from './address-flags.ts';
+import { addressFlags, listeningOf, refuseProtected } from './address-flags.ts';
 import { directiveFlags, readDirectives } from './directive-flags.ts';
 import { engineOf } from './engine-flag.ts';
 import { startAndShow } from './foreground.ts';
@@ -114,6 +114,7 @@ export class Up extends BareCommand {
     const { credentials } = session.connection;
     if (adapted.password !== undefined && adapted.password !== credentials?.password)
       throw new TribError('usage', 'requirepass differs from the given password. Give only one of them.');
+    if (credentials === undefined) refuseProtected(listeningOf(flags), adapted.directives);
     for (const text of adapted.warnings) writeWarning(text, session);
     await startAndShow(session, {
       ...(await withUsers(adapted.directives, credentials)),

@@ -4,11 +4,13 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { TribEvent } from '../../context/events.ts';
+import { warning } from '../../context/events.ts';
 import { withPool } from '../../context/open-pool.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { renameFile } from '../../core/platform/files.ts';
+import { shortList } from '../../core/short-list.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { Directives } from '../../local/directives.ts';
 import { NOT_SAVED, savedDirectives } from '../../local/directives.ts';
@@ -92,6 +94,10 @@ export async function* restartCluster(
   ];
   let cluster = mayChangeAddress(former) ? changeAddress(dir, former, given.announce) : former;
   const { bind, announce } = cluster;
+  if (former.tls === 'made' && announce !== former.announce)
+    yield warning(
+      `The certificate has the addresses of the first start, so clients that verify ${announce} can refuse it. A cluster in another --dir gets a new one.`,
+    );
   const request = { engine, program, dir, nodeTimeoutMs, directives, credentials, tls, bind, announce };
   const started: RunningNode[] = [];
   const restart = async (nodes: readonly LocalNode[]): Promise<void> => {
@@ -201,10 +207,19 @@ function requireSameDirectives(
   given: Directives,
 ): Directives {
   if (isDeepStrictEqual(savedDirectives(given), directives)) return given;
+  const named = (all: Directives, name: string): Directives => all.filter(([other]) => other === name);
+  const names = [...new Set([...given, ...directives].map(([name]) => name))].filter(
+    (name) => !isDeepStrictEqual(named(savedDirectives(given), name), named(directives, name)),
+  );
+  if (given.length > 0 && names.length === 0) return given;
   if (given.length > 0)
-    throw new TribError('usage', `The directives differ from those of the cluster in ${dir}.`, {
-      hint: 'Omit --set, --config and --compatibility to go on with that cluster, or choose another --dir for a new one.',
-    });
+    throw new TribError(
+      'usage',
+      `The directives differ from those of the cluster in ${dir}: ${shortList(names)}.`,
+      {
+        hint: 'Omit --set, --config and --compatibility to go on with that cluster, or choose another --dir for a new one. While it runs, trib config set changes a setting.',
+      },
+    );
   const secret = directives.find(([, value]) => value === NOT_SAVED);
   if (secret === undefined) return directives;
   throw new TribError(

@@ -1,5 +1,6 @@
 /** What pipes and terminals both show about a local cluster. */
 import type { Topology } from '../../cluster/topology.ts';
+import { lastValue } from '../../local/directives.ts';
 import { LOOPBACK } from '../../local/listening.ts';
 import type { LocalCluster, LocalNode } from '../../local/state.ts';
 import { addressOf, sentinelsIn } from '../../local/state.ts';
@@ -19,11 +20,14 @@ export interface UpSummary {
 }
 
 /** Flags that redis-cli and trib need to connect. */
-export function accessWords(dir: string, { password, tls }: LocalCluster): string[] {
+export function accessWords(dir: string, { password, tls, directives = [] }: LocalCluster): string[] {
+  const files = tls && tlsFilesOf(dir, tls);
+  const needsCertificate = lastValue(directives, 'tls-auth-clients')?.toLowerCase() === 'yes';
   return [
     ...(password === undefined ? [] : ['--askpass']),
     ...(password?.user === undefined ? [] : ['--user', password.user]),
-    ...(tls === undefined ? [] : ['--tls', '--cacert', tlsFilesOf(dir, tls).cacert]),
+    ...(files === undefined ? [] : ['--tls', '--cacert', files.cacert]),
+    ...(files && needsCertificate ? ['--cert', files.cert, '--key', files.key] : []),
   ];
 }
 

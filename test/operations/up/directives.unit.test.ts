@@ -3,14 +3,16 @@ import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { NOT_SAVED, savedDirectives } from '../../../src/local/directives.ts';
+import type { LocalCluster } from '../../../src/local/state.ts';
 import { adaptDirectives } from '../../../src/operations/up/adapt-directives.ts';
-import { checkListening } from '../../../src/operations/up/address-flags.ts';
+import { checkListening, refuseProtected } from '../../../src/operations/up/address-flags.ts';
 import { readDirectives } from '../../../src/operations/up/directive-flags.ts';
+import { accessWords } from '../../../src/operations/up/summary.ts';
 import { withUsers } from '../../../src/operations/up/users.ts';
 import { useTempDir } from '../../helpers/data/temp-dirs.ts';
 
 const temp = useTempDir();
-const purpose = { engine: 'redis-server', keep: true, sentinel: false } as const;
+const purpose = { engine: 'redis-server', keep: true } as const;
 const login = { username: undefined, password: 'sesame' };
 const adapt = async (...set: string[]) => adaptDirectives(await readDirectives({ set }), purpose);
 const prepare = async (...set: string[]) => withUsers((await adapt(...set)).directives, login);
@@ -89,4 +91,24 @@ it('warns of open nodes, and refuses an address on which none listens', async ()
   ]);
   expect(await checkListening(listening, { ...open, hasPassword: true })).toEqual([]);
   await expect(checkListening({ announce: '::1' }, open)).rejects.toThrow('Add --bind ::1');
+});
+
+it('warns that append only files are not kept without --keep', async () => {
+  const given = await readDirectives({ set: ['appendonly=yes'] });
+  expect([true, false].map((keep) => adaptDirectives(given, { ...purpose, keep }).warnings)).toEqual([
+    [],
+    [expect.stringContaining('add --keep')],
+  ]);
+});
+
+it('refuses protected mode only at an address that is not loopback', () => {
+  const refuse = (announce: string) => () =>
+    refuseProtected({ bind: ['0.0.0.0'], announce }, [['protected-mode', 'yes']]);
+  expect(refuse('10.0.0.1')).toThrow('protected-mode=no');
+  expect(refuse('127.0.0.1')).not.toThrow();
+});
+
+it('advises a client certificate if the nodes require one', () => {
+  const cluster = { tls: 'made', directives: [['tls-auth-clients', 'yes']] } as unknown as LocalCluster;
+  expect(accessWords('dir', cluster)).toEqual(expect.arrayContaining(['--cert', '--key']));
 });
