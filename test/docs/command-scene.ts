@@ -48,7 +48,7 @@ export const commandScene: Scene = {
       before: ['trib add-node 127.0.0.1:7007 127.0.0.1:7000 --replica'],
       ids: { '8f30': '127.0.0.1:7007' },
     },
-    'trib del-node 127.0.0.1:7000 127.0.0.1:7006 --drain --yes': {
+    'trib del-node 127.0.0.1:7000 127.0.0.1:7006 --drain --with-replicas --yes': {
       fresh: ['127.0.0.1:7006'],
       before: [
         'trib add-node 127.0.0.1:7006 127.0.0.1:7000',
@@ -103,6 +103,10 @@ export const commandScene: Scene = {
     },
     'trib replace-node 127.0.0.1:7000 8f30 127.0.0.1:7010': { ids: { '8f30': '127.0.0.1:7001' } },
     'trib replace-node 127.0.0.1:7000 127.0.0.1:7002 127.0.0.1:7010 --yes': { fresh: ['127.0.0.1:7010'] },
+    'trib replicate 127.0.0.1:7000 127.0.0.1:7006 127.0.0.1:7001': {
+      fresh: [...withMasters.fresh, '127.0.0.1:7006'],
+      before: [...withMasters.before, 'trib add-node 127.0.0.1:7006 127.0.0.1:7000'],
+    },
     'trib reshard --from 7000 --to 7001 --slots 100': withMasters,
     'trib reshard 127.0.0.1:7000 --from all --to 127.0.0.1:7003 --slots 4096': withMasters,
     'trib reshard 127.0.0.1:7000 --range 100-200,5000 --to 8f30': { ids: { '8f30': '127.0.0.1:7002' } },

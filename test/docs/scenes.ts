@@ -33,6 +33,7 @@ export const notRun: readonly (readonly [page: string, example: string, reason: 
   ],
   ['docs/ci.md', 'yaml 2', 'is for GitHub'],
   ['docs/command-line.md', 'text 1', needsCertificates],
+  ['docs/command-line.md', 'text 2', 'is a log, which test/cli/verbose/ checks'],
   ['docs/command-line.md', 'yaml 1', 'is read by test/cli/profiles/file.test.ts'],
   [
     'docs/commands.md',

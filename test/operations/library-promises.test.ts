@@ -9,6 +9,7 @@ import type { Scene } from '../e2e/networks/commands.ts';
 import { withScene } from '../e2e/networks/plain-scene.ts';
 import { eventsOf } from '../helpers/programs/events-of.ts';
 import { textsOf } from '../helpers/servers/clusters.ts';
+import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
 simulated();
@@ -92,6 +93,11 @@ const withPlan: Table = {
     return (common) => trib.createFrom({ ...common, layout });
   },
   deleteKeys: () => (common) => trib.deleteKeys({ ...common, match: '*1*' }),
+  async delFailedNodes({ live }) {
+    await live.kill(5);
+    await until(async () => (await live.linesOf(0)).some((line) => line.includes(',fail ')), 'the FAIL flag');
+    return trib.delFailedNodes;
+  },
   delNode: (scene) => (common) =>
     trib.delNode({ ...common, request: () => ({ nodeId: scene.addressOf(4), drain: false, options }) }),
   drain: (scene) => (common) =>
@@ -115,6 +121,8 @@ const withPlan: Table = {
   },
   replaceNode: (scene) => (common) =>
     trib.replaceNode({ ...common, newNode: at(scene, 6), oldId: () => scene.addressOf(4) }),
+  replicate: (scene) => (common) =>
+    trib.replicate({ ...common, replica: scene.addressOf(4), master: scene.addressOf(0) }),
   reshard,
   restart: () => (common) => trib.restart({ ...common, restartNode: () => expect.unreachable() }),
   async restore(scene) {
@@ -156,8 +164,10 @@ describe('an operation', () => {
       const state = () =>
         Promise.all([
           scene.live.fingerprint(0, 6),
-          textsOf(scene.live, 'DBSIZE'),
-          textsOf(scene.live, 'CONFIG', 'GET', '*'),
+          // That scene has a node that does not answer.
+          ...(name === 'delFailedNodes'
+            ? []
+            : [textsOf(scene.live, 'DBSIZE'), textsOf(scene.live, 'CONFIG', 'GET', '*')]),
         ]);
       const before = await state();
       expect(await endOf({ dryRun: true })).toMatchObject({ outcome: 'planned' });
