@@ -27,7 +27,7 @@ export async function reset({ node }: Reset, context: MoveContext): Promise<Outc
     const other = await displacementOf(node, context);
     const message =
       other === undefined
-        ? `${name} does not answer, so it was not reset and still has the cluster's configuration. When it returns, run CLUSTER RESET HARD on it. If it returns as a master with keys, it needs FLUSHALL first, which deletes them.`
+        ? `${name} does not answer, so it was not reset and still has the cluster's configuration. Delete its nodes.conf and its data before you start it again, or clients may write to its old slots. If it returns by itself, run CLUSTER RESET HARD on it. If it returns as a master with keys, it needs FLUSHALL first, which deletes them.`
         : `${other.message} It was not reset.`;
     context.emit(warning(message));
     return 'already';

@@ -104,8 +104,8 @@ export const commandScene: Scene = {
     'trib replace-node 127.0.0.1:7000 8f30 127.0.0.1:7010': { ids: { '8f30': '127.0.0.1:7001' } },
     'trib replace-node 127.0.0.1:7000 127.0.0.1:7002 127.0.0.1:7010 --yes': { fresh: ['127.0.0.1:7010'] },
     'trib replicate 127.0.0.1:7000 127.0.0.1:7006 127.0.0.1:7001': {
-      fresh: [...withMasters.fresh, '127.0.0.1:7006'],
-      before: [...withMasters.before, 'trib add-node 127.0.0.1:7006 127.0.0.1:7000'],
+      fresh: [...(withMasters.fresh ?? []), '127.0.0.1:7006'],
+      before: [...(withMasters.before ?? []), 'trib add-node 127.0.0.1:7006 127.0.0.1:7000'],
     },
     'trib reshard --from 7000 --to 7001 --slots 100': withMasters,
     'trib reshard 127.0.0.1:7000 --from all --to 127.0.0.1:7003 --slots 4096': withMasters,

@@ -3,7 +3,7 @@
 import { describeState, isUp } from '../../cluster/node-state.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import type { ClusterNode, Topology } from '../../cluster/topology.ts';
-import { nameOfId, nameOfNode, nodeById, replicasOf } from '../../cluster/topology.ts';
+import { nameOfId, nameOfNode, replicasOf } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
@@ -51,16 +51,4 @@ function refuseRoles(topology: Topology, node: ClusterNode, master: ClusterNode)
     throw new TribError('unsafe', `${name} has a replica, which would follow it into that shard.`, {
       hint: `Nothing was changed. Give that one a master first: ${advice`trib replicate ${seeds} ${nameOfNode(follower)} ${nameOfNode(master)}`}`,
     });
-}
-
-/** The master that would be without a replica while the new one has a spare. The cluster then moves one there by itself. */
-export function orphanAfter(
-  topology: Topology,
-  node: ClusterNode,
-  master: ClusterNode,
-): ClusterNode | undefined {
-  const hasOther = ({ id }: ClusterNode): boolean =>
-    replicasOf(topology, id).some((one) => one.id !== node.id && isUp(one));
-  const former = nodeById(topology, node.masterId ?? '');
-  return former?.slotCount && !hasOther(former) && hasOther(master) ? former : undefined;
 }

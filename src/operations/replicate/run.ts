@@ -3,15 +3,13 @@
 import { isUp } from '../../cluster/node-state.ts';
 import { nameOfNode } from '../../cluster/topology.ts';
 import type { TribEvent } from '../../context/events.ts';
-import { unchanged, warning } from '../../context/events.ts';
+import { unchanged } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
-import { refTo } from '../../plan/steps/step-kind.ts';
-import { askMigration } from '../../steps/replica-migration.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
-import { orphanAfter, planReplicate } from './plan.ts';
+import { planReplicate } from './plan.ts';
 
 export interface ReplicateOptions extends SeededOptions {
   /** IDs or addresses. */
@@ -32,11 +30,7 @@ export function replicate(options: ReplicateOptions): AsyncGenerator<TribEvent, 
       return yield* unchanged('replicate', state, context.elapsedMs());
     }
     const plan = planReplicate(topology, node, master);
-    const orphan = orphanAfter(topology, node, master);
-    if (orphan !== undefined && (await askMigration(refTo(node), pool)) !== 'no')
-      yield warning(
-        `The cluster can undo this within seconds: it moves a spare replica to a master that has none, here ${nameOfNode(orphan)}. To prevent that, give that master another replica first, or raise cluster-migration-barrier.`,
-      );
+
     yield yield* runPlan(plan, topology, context);
   });
 }
