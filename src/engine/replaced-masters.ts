@@ -31,7 +31,7 @@ const answering = { timeoutMs: 1000 };
 
 /** `run` calls its argument right before the promotion: an earlier restart of the new node costs nothing. Throws a TribError. */
 export async function handingOver<Result>(
-  { node, master }: StepOf<'take-over'>,
+  { node, master, refusedSyncs = 0 }: StepOf<'take-over'>,
   { evidence, pool, allowDataLoss }: MoveContext,
   run: (beforePromotion: () => Promise<void>) => Promise<Result>,
 ): Promise<Result> {
@@ -50,7 +50,11 @@ export async function handingOver<Result>(
   const [keys, slots] = [infoKeyCount(now), own?.slots ?? []];
   if (copy !== undefined && hasRestarted(copy, now)) recordRestart({ ...copy, slots }, now, keys, evidence);
   else reviewFormer(former, ofFormer, now, evidence);
-  if (result === 'already' && allowDataLoss !== true && (await hasRefusedFormerStream(successor)))
+  if (
+    result === 'already' &&
+    allowDataLoss !== true &&
+    (await hasRefusedFormerStream(successor, refusedSyncs))
+  )
     recordVerdicts(evidence, [doubtOfElection('unseen-election', { master, replica: node, slots })]);
   const replicas = [master, ...(former?.replicas ?? [])].filter(({ id }) => id !== node.id);
   evidence.setHoldings([
@@ -64,9 +68,11 @@ export async function handingOver<Result>(
 }
 
 /** After a clean hand-over, the former master continues the stream of its successor. After a restart of that, no replica can. */
-async function hasRefusedFormerStream(successor: NodeClient): Promise<boolean> {
+async function hasRefusedFormerStream(successor: NodeClient, refusedBefore: number): Promise<boolean> {
   const info = (await askInfo(successor)) ?? new Map();
-  return commandStats(info).has('cluster|failover') && (infoNumber(info, 'sync_partial_err') ?? 0) > 0;
+  return (
+    commandStats(info).has('cluster|failover') && (infoNumber(info, 'sync_partial_err') ?? 0) > refusedBefore
+  );
 }
 
 /** The snapshot of a replica can be much older than its promotion, so any restart after that is a doubt. Throws a TribError. */

@@ -1,5 +1,6 @@
 /** Replaces a node by a new one. */
 
+import type { ClientPool } from '../../client/pool.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import type { Topology } from '../../cluster/topology.ts';
@@ -11,9 +12,12 @@ import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import type { PlainPlan } from '../../plan/plan.ts';
 import { refTo } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { infoNumber } from '../../protocol/text/info.ts';
 import { pinnable } from '../../steps/replica-migration.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
 import { surveyNewcomer } from '../add-node/newcomer.ts';
@@ -42,7 +46,7 @@ export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEve
     const newcomer = await surveyNewcomer(context.pool, options.newNode);
     const pinned = await pinnable([{ node: refTo(newcomer.node), emptiedId: oldId }], context.pool);
     const plan = planReplaceNode(topology, newcomer, oldId, pinned.length > 0, successor);
-    yield yield* runPlan(plan, topology, context);
+    yield yield* runPlan(await withRefusedSyncs(plan, context.pool), topology, context);
   });
 }
 
@@ -57,4 +61,12 @@ function withLostAddresses(error: unknown, topology: Topology, newNode: Address)
     ...commands,
   ];
   return new TribError('usage', error.message, { hint: hint.join('\n  '), cause: error });
+}
+
+/** A server that was reset keeps its statistics, by which a resumed plan judges the hand-over. */
+async function withRefusedSyncs(plan: PlainPlan, pool: ClientPool): Promise<PlainPlan> {
+  const [takeOver] = stepsOf(plan.steps, 'take-over');
+  const refusedSyncs = takeOver && infoNumber(await pool.at(takeOver.node).info('stats'), 'sync_partial_err');
+  if (!refusedSyncs) return plan;
+  return { ...plan, steps: plan.steps.map((step) => (step === takeOver ? { ...step, refusedSyncs } : step)) };
 }

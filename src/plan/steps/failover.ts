@@ -24,6 +24,8 @@ export interface Failover {
  */
 export interface TakeOver {
   readonly kind: 'take-over';
+  /** sync_partial_err of the node when the plan was made, if it has been a master before. */
+  readonly refusedSyncs?: number;
   readonly node: NodeRef;
   readonly master: NodeRef;
 }
@@ -60,7 +62,7 @@ export const failoverKind: StepKind<Failover> = {
 };
 
 export const takeOverKind: StepKind<TakeOver> = {
-  schema: ({ node }) => ({ node, master: node }),
+  schema: ({ node, count }) => ({ node, master: node, refusedSyncs: v.optional(count) }),
   describe: ({ node, master }) =>
     `make ${nameOfRef(node)} a replica of ${nameOfRef(master)}, wait until it is synchronized, then promote it`,
   needs: ({ node, master }, topology) => (hasTakenOver(topology, node.id) ? [] : [node, master]),
