@@ -13,6 +13,8 @@ const trib = join(root, 'bin/run.js');
 const readyFile = join(tmpdir(), 'trib-service.json');
 const { env } = process;
 
+const ofOtherImages = { REDIS_PASSWORD: 'REDISCLI_AUTH', REDIS_TLS_ENABLED: '--tls', INITIAL_PORT: 'PORT' };
+
 const readJson = (file) => JSON.parse(readFileSync(file, 'utf8'));
 
 function refuse(message) {
@@ -80,6 +82,12 @@ function serve(words) {
   process.title = 'trib service';
   rmSync(readyFile, { force: true });
   const { flags, lines } = translate(words);
+  const password = env.VALKEYCLI_AUTH || env.REDISCLI_AUTH;
+  const passwords = optionsIn(words).filter(({ name }) => name === 'requirepass' || name === 'pass');
+  if (password && passwords.some(({ values }) => values[0] !== password))
+    refuse('The arguments and the environment have different passwords. Give only one of them.');
+  for (const [name, ours] of Object.entries(ofOtherImages))
+    if (env[name]) console.error(`[WARNING] This image ignores ${name}. Use ${ours}.`);
   const args = [...defaultsBeside(flags), ...flags].map(([name, value]) =>
     value === undefined ? `--${name}` : `--${name}=${value}`,
   );

@@ -37,7 +37,7 @@ const remedies: readonly (readonly [RegExp, string])[] = [
 const leftOut =
   /^(?:requirepass|cluster-node-timeout|cluster-enabled|cluster-config-file|dir|daemonize|supervised|logfile)$/;
 const notKept =
-  'The append only files are deleted when the cluster ends, also by a reboot. To keep the data, add --keep and --dir.';
+  'Snapshots and append only files are deleted when the cluster ends, also by a reboot. To keep the data, add --keep and --dir.';
 const writtenFiles = /^(?:pidfile|unixsocket|dbfilename|appendfilename|appenddirname)$/;
 const readFiles = /^(?:loadmodule|aclfile|tls-.*-(?:file|dir))$/;
 
@@ -61,7 +61,11 @@ export function adaptDirectives(given: readonly GivenDirective[], purpose: Purpo
         ([name, path]) =>
           `Nodes cannot share the ${name} ${path}, so each has ${basename(path)} in its own folder.`,
       )
-      .concat(!purpose.keep && lastValue(all, 'appendonly')?.toLowerCase() === 'yes' ? notKept : []),
+      .concat(
+        !purpose.keep && (lastValue(all, 'appendonly')?.toLowerCase() === 'yes' || lastValue(all, 'save'))
+          ? notKept
+          : [],
+      ),
   };
 }
 

@@ -1,6 +1,6 @@
 /** Continues with an existing local cluster: nodes that have ended are restarted with the files on their disk. */
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { TribEvent } from '../../context/events.ts';
@@ -13,7 +13,7 @@ import { renameFile } from '../../core/platform/files.ts';
 import { shortList } from '../../core/short-list.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { Directives } from '../../local/directives.ts';
-import { NOT_SAVED, savedDirectives } from '../../local/directives.ts';
+import { lastValue, NOT_SAVED, savedDirectives } from '../../local/directives.ts';
 import type { Listening } from '../../local/listening.ts';
 import { hostOfNodes } from '../../local/listening.ts';
 import { credentialsFor, requireSamePassword } from '../../local/password.ts';
@@ -94,6 +94,11 @@ export async function* restartCluster(
   ];
   let cluster = mayChangeAddress(former) ? changeAddress(dir, former, given.announce) : former;
   const { bind, announce } = cluster;
+  const aclFile = lastValue(given.directives, 'aclfile');
+  if (aclFile && (statSync(aclFile, { throwIfNoEntry: false })?.mtimeMs ?? 0) > former.startedAtMs)
+    yield warning(
+      `${aclFile} has changed since the first start, but the nodes keep their own copies, with the old passwords. To change a user, send ACL SETUSER and ACL SAVE with trib call.`,
+    );
   if (former.tls === 'made' && announce !== former.announce)
     yield warning(
       `The certificate has the addresses of the first start, so clients that verify ${announce} can refuse it. A cluster in another --dir gets a new one.`,
@@ -217,7 +222,7 @@ function requireSameDirectives(
       'usage',
       `The directives differ from those of the cluster in ${dir}: ${shortList(names)}.`,
       {
-        hint: 'Omit --set, --config and --compatibility to go on with that cluster, or choose another --dir for a new one. While it runs, trib config set changes a setting.',
+        hint: 'Omit --set, --config and --compatibility to go on with that cluster, or choose another --dir for a new one. trib config set changes a setting until the next start.',
       },
     );
   const secret = directives.find(([, value]) => value === NOT_SAVED);

@@ -93,13 +93,16 @@ it('warns of open nodes, and refuses an address on which none listens', async ()
   await expect(checkListening({ announce: '::1' }, open)).rejects.toThrow('Add --bind ::1');
 });
 
-it('warns that append only files are not kept without --keep', async () => {
-  const given = await readDirectives({ set: ['appendonly=yes'] });
-  expect([true, false].map((keep) => adaptDirectives(given, { ...purpose, keep }).warnings)).toEqual([
-    [],
-    [expect.stringContaining('add --keep')],
-  ]);
-});
+it.each(['appendonly=yes', 'save=1 1'])(
+  'warns that the files of %s are not kept without --keep',
+  async (word) => {
+    const given = await readDirectives({ set: [word] });
+    expect([true, false].map((keep) => adaptDirectives(given, { ...purpose, keep }).warnings)).toEqual([
+      [],
+      [expect.stringContaining('add --keep')],
+    ]);
+  },
+);
 
 it('refuses protected mode only at an address that is not loopback', () => {
   const refuse = (announce: string) => () =>
