@@ -7,6 +7,7 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as v from 'valibot';
+import type { ClusterNode } from '../cluster/topology.ts';
 import { nodeById, type Topology } from '../cluster/topology.ts';
 import { systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
@@ -92,6 +93,15 @@ export class Journal {
       const { role, view } = nodeById(topology, id) ?? {};
       return ids.includes(id) && role === 'master' && hasRestarted({ runId }, view);
     });
+  }
+
+  /** True if an unfinished move has seen another process of this node. */
+  hasOtherRunOf(node: ClusterNode): boolean {
+    const left = this.dir === undefined ? [] : new EvidenceFolder(this.dir).leftFor([node]);
+    return left
+      .flatMap(({ records }) => attemptsIn(records))
+      .flatMap(({ source, target }) => [source, target])
+      .some((end) => end.id === node.id && hasRestarted(end, node.view));
   }
 
   /** Returns true if that has deleted copies of --durable. */

@@ -60,7 +60,7 @@ export function checkRepetition(
       ? undefined
       : `The slots of an earlier ${nameOfCandidate(earlier)}, have all moved. This run moves further ones.`;
   const isCurrent = isExpected(earlier) && !wantsNewPlan;
-  const failed = failedMaster(earlier, topology);
+  const failed = failedMaster(earlier, topology, journal);
   if (isCurrent && failed === undefined && whyStale(earlier.plan, topology).length === 0)
     throw new Repeated(earlier, request.options);
   const unfinished = `There is an unfinished ${describeCandidate(earlier)}.`;
@@ -100,12 +100,18 @@ function isPlanOf(request: Request, plan: Plan, topology: Topology): boolean {
   );
 }
 
-function failedMaster({ plan, begunMs = 0 }: Candidate, topology: Topology): NodeRef | undefined {
+function failedMaster(
+  { plan, begunMs = 0 }: Candidate,
+  topology: Topology,
+  journal: Journal,
+): NodeRef | undefined {
   const ends = stepsOf(plan.steps, 'move-slots').flatMap(({ source, target }) => [source, target]);
   return ends.find((end) => {
-    const view = nodeById(topology, end.id)?.view;
-    const upMs = (view?.uptimeSeconds ?? Number.POSITIVE_INFINITY) * 1000 + uptimeSlackMs;
+    const node = nodeById(topology, end.id);
+    if (node?.view === undefined || journal.hasOtherRunOf(node)) return true;
+    // Ctrl-C leaves no run IDs.
+    const upMs = (node.view.uptimeSeconds ?? Number.POSITIVE_INFINITY) * 1000 + uptimeSlackMs;
     const isReplaced = masterNow(end, topology, shardsIn(plan)).id !== end.id;
-    return view === undefined || isReplaced || upMs < systemClock.nowMs() - begunMs;
+    return isReplaced || upMs < systemClock.nowMs() - begunMs;
   });
 }
