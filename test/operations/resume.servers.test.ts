@@ -41,8 +41,8 @@ describeOnRedis7(
     it('removes plans that are done or replaced by a newer one', async () => {
       await interrupt(0, 1, 150);
       const [first] = plans();
-      // The same command again moves the remaining slots and more.
-      await interrupt(0, 1, 150);
+      // Another reshard takes the remaining slots.
+      await interrupt(0, 1, 149);
       expect(plans()).toHaveLength(1);
       expect(plans()).not.toContain(first);
       await moveWithRedisCli(0, 1, 150);

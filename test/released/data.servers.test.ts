@@ -79,7 +79,7 @@ describe('files from commit bbbe43d', () => {
     const state = ['--state-dir', copyOf('bbbe43d/sync-state'), '--allow-data-loss'];
     const sync = ['sync', target, '--from', source, '--once', '--yes', ...state];
     // The state has no fingerprints, and the target has restarted. The hint is that for a known sync.
-    expectFailure(await trib(sync), 5, /delete 1 key:\n +- gone\n.*do not sync again/);
+    expectFailure(await trib(sync), 5, /delete 1 key:\n +- gone\nData: .*\nNext: .*do not sync again/);
     await expectDone([...sync, '--replace-target']);
     await expectDone(['verify', target, '--from', join(released, 'bbbe43d/backup')]);
   });

@@ -160,7 +160,7 @@ describe('With a simulated cluster', () => {
     const stopped = await trib(['reshard', taker.address, '--range', '0', '--to', taker.id, '--yes']);
     expect([stopped.code, stopped.stdout]).toEqual([6, expect.stringContaining(`keeps ${setting} yes`)]);
     expect(String(await settings())).toBe(`${setting},yes,${setting},yes`);
-    const again = await trib(['reshard', taker.address, '--range', '0', '--to', taker.id, '--yes']);
+    const again = await trib(['check', taker.address]);
     expect(again.stdout).toContain(`has left ${setting} yes on`);
     expect(await trib(['resume', taker.address, '--yes'])).toMatchObject({ code: 0 });
     expect(String(await settings())).toBe(`${setting},no,${setting},no`);

@@ -26,7 +26,9 @@ async function expectScreen(
     .replace(/lists.\w{8}/g, 'lists/01234567')
     .replace(/\d{4}-\d\d-\d\d \d\d:\d\d/g, 'YYYY-MM-DD HH:MM')
     .replace(/\d+(\.\d)? s\b/g, 'N s')
-    .split('\n');
+    .split('\n')
+    // With the variable CI, the spinner prints lines.
+    .filter((line) => !line.startsWith('- '));
   await expect(`${lines.slice(-24).join('\n')}\n`).toMatchFileSnapshot(`../../screens/80/${name}.txt`);
 }
 

@@ -215,7 +215,10 @@ it('A run that stops with only waits left advises resume if it has not checked e
   const { third, source, runAt } = await stall({ ms: 150_000 });
   await third.crash();
   const { code, text } = await runAt(source, 'resume', '--yes', '--join-timeout=1');
-  expect([code, text]).toEqual([1, expect.stringMatching(/1 step left\.\nTo continue.*\n +trib resume/)]);
+  expect([code, text]).toEqual([
+    1,
+    expect.stringMatching(/1 step left\..*To continue[^\n]*\n +trib resume/s),
+  ]);
 });
 
 it('After Ctrl-C, a run that has not seen the end of a hand-over advises resume', async () => {

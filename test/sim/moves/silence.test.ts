@@ -216,7 +216,8 @@ it('On Redis 6, MIGRATE to a silent target does not hold its election up for lon
     while (successor.role !== 'master') await world().sleep(100);
     tookMs = nowMs() - beginMs;
   }).finally(() => reading.cancel());
-  expect(tookMs).toBeLessThan(1.5 * cluster.nodeTimeoutMs);
+  // The first unanswered ping can follow the failure by half the timeout, and a replica waits up to a second.
+  expect(tookMs).toBeLessThan(1.5 * cluster.nodeTimeoutMs + 1000);
 });
 
 it('Without a majority of masters, resume soon names the way out', async () => {

@@ -130,7 +130,7 @@ describe('After trib was killed, and the target was replaced', () => {
     const { winBack, move, run } = await replaced();
     await winBack();
     await settle();
-    expect((await move([])).text).toContain('did not finish');
+    expect((await move(['--range=4'])).text).toContain('did not finish');
     expect(await run('resume', '--yes')).toEqual(reportsLoss);
   });
 

@@ -16,7 +16,11 @@ function runner(): (...argv: string[]) => string {
   return (...argv) => {
     const row = rows.get(argv[0] ?? '') as CommandRow;
     const context = {
-      node: { config, commands: { has: () => true }, replication: { role: 'master', loading: false } },
+      node: {
+        config,
+        commands: { has: () => true, answersAs: () => true },
+        replication: { role: 'master', loading: false },
+      },
       client: { kind: 'normal' },
       db,
       row,
