@@ -137,6 +137,7 @@ export const commandScene: Scene = {
     'trib up': { before: ['trib down', 'trib down --dir ./cluster'], until: /Ctrl-C/ },
     'trib up --masters 5 --replicas 2 --port 30001': { before: ['trib down'], until: /Ctrl-C/ },
     'trib up --engine redis-server --dir ./cluster': { until: /Ctrl-C/ },
+    'trib up --compatibility redis-7.4 --set maxmemory=100mb': { until: /Ctrl-C/ },
     'trib up --sentinel': { until: /Ctrl-C/ },
     'trib up --tls --askpass': { input: 'secret\n', until: /Ctrl-C/ },
     'trib wait 127.0.0.1:7000': withReplicas,
