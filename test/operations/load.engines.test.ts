@@ -33,6 +33,8 @@ describeOn(allEngines, (engine) => {
 
   it('slowlog puts the read of a large key first, and shows no password', async () => {
     await master.call('HSET', '{b}\x1b[2J', ...Array.from({ length: 40_000 }, (_, index) => `f${index}`));
+    // trib/testing polls the node meanwhile, which can fill a log of the default length.
+    await set('slowlog-max-len', 10_000);
     await master.call('SLOWLOG', 'RESET');
     await set('slowlog-log-slower-than', 0);
     for (let count = 0; count < 20; count++) await master.call('HGETALL', '{b}\x1b[2J');
