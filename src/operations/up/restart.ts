@@ -1,6 +1,6 @@
 /** Continues with an existing local cluster: nodes that have ended are restarted with the files on their disk. */
 
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { TribEvent } from '../../context/events.ts';
@@ -9,16 +9,18 @@ import { withPool } from '../../context/open-pool.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { unlessSystemError } from '../../core/expected-errors.ts';
 import { renameFile } from '../../core/platform/files.ts';
 import { shortList } from '../../core/short-list.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { Directives } from '../../local/directives.ts';
-import { lastValue, NOT_SAVED, savedDirectives } from '../../local/directives.ts';
+import { NOT_SAVED, savedDirectives } from '../../local/directives.ts';
 import type { Listening } from '../../local/listening.ts';
 import { hostOfNodes } from '../../local/listening.ts';
 import { credentialsFor, requireSamePassword } from '../../local/password.ts';
 import { isRunning, type NodeAccess, stopProcesses, waitUntilReady } from '../../local/process.ts';
-import { type RunningNode, restartNodes, type Up } from '../../local/start.ts';
+import type { StartRequest } from '../../local/start.ts';
+import { ACL_FILE, type RunningNode, restartNodes, type Up } from '../../local/start.ts';
 import {
   addressOf,
   type LocalCluster,
@@ -39,7 +41,7 @@ import { readiness, untilGroupReady } from './group.ts';
 import { replaceEndedMasters } from './successors.ts';
 
 /** What `trib up` is told also about a cluster that exists. */
-export interface ClusterRequest extends Listening {
+export interface ClusterRequest extends Listening, Pick<StartRequest, 'aclText'> {
   /** The caller holds its lock. */
   readonly dir: string;
   /** Accept a cluster that runs already, and finish one that is half made. */
@@ -94,10 +96,10 @@ export async function* restartCluster(
   ];
   let cluster = mayChangeAddress(former) ? changeAddress(dir, former, given.announce) : former;
   const { bind, announce } = cluster;
-  const aclFile = lastValue(given.directives, 'aclfile');
-  if (aclFile && (statSync(aclFile, { throwIfNoEntry: false })?.mtimeMs ?? 0) > former.startedAtMs)
+  const aclCopy = join(dir, former.nodes[0]?.dir ?? '', ACL_FILE);
+  if (given.aclText !== undefined && given.aclText !== unlessSystemError(() => readFileSync(aclCopy, 'utf8')))
     yield warning(
-      `${aclFile} has changed since the first start, but the nodes keep their own copies, with the old passwords. To change a user, send ACL SETUSER and ACL SAVE with trib call.`,
+      `The aclfile differs from the copies that the nodes keep, such as ${aclCopy}, and is not used. To change a user, send ACL SETUSER and ACL SAVE with trib call.`,
     );
   if (former.tls === 'made' && announce !== former.announce)
     yield warning(

@@ -38,7 +38,7 @@ import {
 
 export interface UpRequest
   extends ClusterRequest,
-    Pick<StartRequest, 'engine' | 'program' | 'firstPort' | 'firstPlainPort' | 'aclText'> {
+    Pick<StartRequest, 'engine' | 'program' | 'firstPort' | 'firstPlainPort'> {
   readonly masters: number;
   /** Number of Sentinels that watch one master and its replicas. Undefined: start a cluster. */
   readonly sentinels?: number | undefined;

@@ -24,14 +24,22 @@ describeOn(['bundled', 'valkey-9'], (server) => {
     await succeed('down', '--dir', dir);
     expect(await run('grep', ['-r', 'sesame', dir])).toMatchObject({ code: 1 });
     expectFailure(await trib(upWords('--pass', 'sesame', '--set', 'hz=18')), 2, 'directives differ');
-    const { plainAddresses } = JSON.parse(
-      await succeed(...upWords('--pass', 'sesame', '--announce', '127.0.0.3', '--json')),
-    );
+    const moved = await trib(upWords('--pass', 'sesame', '--announce', '127.0.0.3', '--json'));
+    expect([moved.code, moved.stderr]).toEqual([
+      0,
+      expect.stringContaining('The certificate has the addresses of the first start'),
+    ]);
+    const { plainAddresses } = JSON.parse(moved.stdout);
     const { stdout } = await redisCli(['-h', '127.0.0.2', '-p', String(nodes()[0]?.plainPort)], {
       input: 'ping\nauth app sesame2\nconfig get hz\nget a\n',
     });
     expect(stdout).toMatch(/^NOAUTH.*OK\nhz\n17\nMOVED 15495 127.0.0.3:/s);
     expect(stdout).toContain(plainAddresses[2]);
+    writeFileSync(acl, 'user app on >other ~* +@all\n');
+    const again = await trib(
+      upWords('--pass=sesame', '--if-not-exists', '--set', `aclfile=${acl}`, '--set', 'hz=17'),
+    );
+    expect(again.stdout + again.stderr).toContain('The aclfile differs');
   });
 });
 
