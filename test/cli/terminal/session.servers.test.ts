@@ -6,10 +6,13 @@ import { needs } from '../../helpers/servers/engines.ts';
 
 /** Replaces counts that depend on when Ctrl-C arrived. */
 function withoutCounts(screen: string): string {
-  return screen.replace(/^(Stopped:|Unfinished:|Finish the plan:| {2}. move |. Moved|. Keys:).*$/gm, (line) =>
-    line
-      .replace(/\d+(?= slots| keys| left| of | sent| found)/g, 'N')
-      .replace(/\d{4}-\d\d-\d\d \d\d:\d\d/, 'TIME'),
+  return screen.replace(
+    /^( {2}Stopped:|Unfinished:|Finish the plan:| {2}. move |. Moved|Data:).*(?:\n {6}.*)?$/gm,
+    (line) =>
+      line
+        .replace(/\n +/, ' ')
+        .replace(/\d+(?= slots| keys| left| of | sent| found)/g, 'N')
+        .replace(/\d{4}-\d\d-\d\d \d\d:\d\d/, 'TIME'),
   );
 }
 

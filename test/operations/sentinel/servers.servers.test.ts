@@ -56,7 +56,7 @@ describeOn(['redis-server'], (engine) => {
 
   it('trib wait says what is missing', async () => {
     await group.call(group.servers[1], 'REPLICAOF', '127.0.0.1', '1');
-    const { code, stderr } = await trib(['wait', seed, '--timeout', '300'], { env });
+    const { code, stderr } = await trib(['wait', seed, '--timeout', '300ms'], { env });
     expect([code, group.normalise(stderr)]).toEqual([
       6,
       'The cluster is not ready after 300 ms:\n  ok: replica replica-1 is not up to date: it does not follow master yet\n',
