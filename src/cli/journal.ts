@@ -195,7 +195,7 @@ export class Journal {
     );
   }
 
-  /** Removes older plans about the same slots, restarts or setting, and older deletions: the new plan supersedes them. */
+  /** Removes older plans about the same slots, restarts, setting or copied keys, and older deletions: the new plan supersedes them. */
   async #removeReplaced(file: string, plan: Plan): Promise<void> {
     // A repair that finishes the open slots of a plan leaves its other slots to `trib resume`.
     const isFinishing = plan.operation === 'fix' && stepsOf(plan.steps, 'roll-back').length === 0;

@@ -20,11 +20,8 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Candidate } from '../resume/candidates.ts';
 import { beside, isExpected, needsResume } from '../resume/candidates.ts';
 import { describeCandidate, nameOfCandidate } from '../resume/lines.ts';
-import type { ReshardRequest } from './plan.ts';
-import type { RangeRequest } from './plan-range.ts';
 
-/** With nodes named by their IDs. */
-type Request = ReshardRequest | RangeRequest;
+import type { Request } from './run.ts';
 
 /** Servers round their uptime to seconds. */
 const uptimeSlackMs = 2000;
@@ -43,7 +40,7 @@ export class Repeated extends Error {
 
 /**
  * Returns the warning if the request gets a plan of its own beside an earlier one. Throws `Repeated`, or a TribError ("unsafe").
- * `wantsNewPlan`: with --plan.
+ * `request` names its nodes by their IDs. `wantsNewPlan`: with --plan.
  */
 export function checkRepetition(
   request: Request,

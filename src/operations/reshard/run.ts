@@ -14,7 +14,7 @@ import { planRange, type RangeRequest } from './plan-range.ts';
 /** Throws a TribError ("usage") unless the word names a master. */
 export type MasterIdOf = (word: string) => Promise<string>;
 
-type Request = ReshardRequest | RangeRequest;
+export type Request = ReshardRequest | RangeRequest;
 
 export interface ReshardOptions extends SeededOptions {
   /** Returns the request for the surveyed cluster, with nodes named by ID or address. */
