@@ -3,12 +3,12 @@
 import { planRecovery } from '../cluster/recovery.ts';
 import { openSlotsOf } from '../cluster/replica-slots.ts';
 import type { Topology } from '../cluster/topology.ts';
-import { mastersOf, nodeById } from '../cluster/topology.ts';
+import { mastersOf, namesOf, nodeById } from '../cluster/topology.ts';
 import { counted } from '../core/counted.ts';
-import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Plan } from './plan.ts';
+import { slotsOfPlan } from './slots-of-plan.ts';
 import { stepsOf } from './steps/kinds.ts';
-import { distinctNodes, nameOfRef } from './steps/step-kind.ts';
+import { distinctNodes, idsOf, nameOfRef } from './steps/step-kind.ts';
 
 /** A sentence for each reason. */
 export function whyPointless(plan: Plan, topology: Topology): string[] {
@@ -27,24 +27,56 @@ function returnedMasters({ steps }: Plan, topology: Topology): string[] {
   });
 }
 
+function unplannedSlots(plan: Plan, topology: Topology): string[] {
+  const planned = slotsOfPlan(plan);
+  const isHalfMoved = mastersOf(topology)
+    .flatMap(openSlotsOf)
+    .some((slot) => planned.has(slot));
+  // A refusal would leave these slots open.
+  return isHalfMoved ? [] : slotsLeftOut(plan, topology);
+}
+
+/** What a plan that still runs will not do; a sentence each. */
+export function whatIsLeftOut(plan: Plan, topology: Topology): string[] {
+  return [...slotsLeftOut(plan, topology), ...nodesLeftOut(plan, topology)];
+}
+
 /** Masters that are to give away all their slots, but have got more. */
-function unplannedSlots({ operation, steps }: Plan, topology: Topology): string[] {
-  const moves = stepsOf(steps, 'move-slots');
-  const unplanned = SlotSet.fromRanges(moves.flatMap(({ slots }) => slots)).complement();
-  // A refusal would leave them open.
-  if (
-    mastersOf(topology)
-      .flatMap(openSlotsOf)
-      .some((slot) => !unplanned.has(slot))
-  )
-    return [];
-  const leaving = stepsOf(steps, 'forget').map(({ id }) => id);
-  return distinctNodes(moves.map(({ source }) => source))
-    .filter(({ id }) => operation === 'drain' || operation === 'del-node' || leaving.includes(id))
+function slotsLeftOut(plan: Plan, topology: Topology): string[] {
+  const unplanned = slotsOfPlan(plan).complement();
+  return distinctNodes(stepsOf(plan.steps, 'move-slots').map(({ source }) => source))
+    .filter(({ id }) => isToBeEmptied(id, plan, topology))
     .flatMap((source) => {
       const { size } = unplanned.within(nodeById(topology, source.id)?.slots ?? []);
       return size === 0
         ? []
         : `${nameOfRef(source)} has got ${counted(size, 'slot')} that the plan does not move.`;
     });
+}
+
+function isToBeEmptied(id: string, plan: Plan, topology: Topology): boolean {
+  if (plan.operation === 'drain' || plan.operation === 'del-node') return true;
+  if (plan.operation !== 'rebalance') return stepsOf(plan.steps, 'forget').some((step) => step.id === id);
+  // The shares name the masters from before any failover.
+  return plan.shares.some(
+    ({ node, weight }) => weight === 0 && (node.id === id || nodeById(topology, node.id)?.masterId === id),
+  );
+}
+
+/** Nodes that have joined, or changed their role, since a change of settings or users was planned. */
+function nodesLeftOut({ operation, steps }: Plan, { nodes }: Topology): string[] {
+  const planned = idsOf(
+    [
+      ...stepsOf(steps, 'set-config').flatMap(({ targets }) => targets),
+      ...stepsOf(steps, 'copy-users').flatMap(({ targets }) => targets),
+      ...stepsOf(steps, 'set-node-timeout'),
+    ].map(({ node }) => node),
+  );
+  if (planned.length === 0) return [];
+  // A plan does not record --masters or --replicas.
+  const roles = nodes
+    .filter(({ id }) => operation !== 'config-set' || planned.includes(id))
+    .map(({ role }) => role);
+  const others = nodes.filter(({ id, role }) => !planned.includes(id) && roles.includes(role));
+  return others.length === 0 ? [] : [`The plan leaves out ${namesOf(others)}.`];
 }

@@ -41,6 +41,7 @@ import { describeBarred } from '../../plan/hold-followers.ts';
 import { futureMaster } from '../../plan/new-masters.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { type NodeRef, plainPlan } from '../../plan/plan.ts';
+import { whatIsLeftOut } from '../../plan/purpose.ts';
 import { relocate } from '../../plan/relocate.ts';
 import { kindOf, outsidersOf, stepsOf } from '../../plan/steps/kinds.ts';
 import { isRecoveryStep } from '../../plan/steps/recovery.ts';
@@ -130,6 +131,8 @@ async function* runRest(
   const recovery = [...putBacks, ...deletions];
   const reasons = whyStale(plan, topology);
   if (reasons.length === 0) {
+    for (const gap of whatIsLeftOut(plan, topology))
+      yield warning(`${gap} To complete the change afterwards, repeat the command that made the plan.`);
     const { steps } = withoutDoneMoves(plan, topology);
     const hasWork = steps.some((step) => kindOf(step).isAuxiliary !== true);
     const earlierTargets = hasWork ? targetsWithSlots(plan, topology) : [];

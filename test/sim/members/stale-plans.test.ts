@@ -1,4 +1,5 @@
 /** A saved plan is applied after the cluster has changed. */
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { world } from '../moves/faults.ts';
@@ -26,13 +27,33 @@ it('A master that has got more slots is neither drained nor removed, also after 
   const { cluster, target, run, move } = await start();
   await run('drain', target.address, ...saving('drain'));
   await run('del-node', target.address, '--drain', ...saving('del-node'));
+  await run('rebalance', '--weight', `${target.address}=0`, ...saving('rebalance'));
   await move([]);
   const successor = cluster.replicasOf(target)[0];
   await successor?.failover();
   while (successor?.role !== 'master') await world().sleep(100);
   await cluster.untilQuiet();
-  for (const name of ['drain', 'del-node'])
+  for (const name of ['drain', 'del-node', 'rebalance'])
     expect(await apply(name)).toMatchObject({ code: 5, stderr: expect.stringContaining('has got 4 slots') });
+});
+
+it('A change of settings names the nodes that have joined since it was planned', async () => {
+  const { cluster, third, run } = await start({ spares: 1 });
+  const trib = (...words: string[]) => startTrib(world(), words).exited;
+  const setting = ['config', 'set', third.address, 'timeout', '900'];
+  await trib(...setting, ...saving('all'));
+  await trib(...setting, '--replicas', ...saving('replicas'));
+  const { plan } = JSON.parse((await run('set-timeout', '6000', '--dry-run', '--json')).text);
+  writeFileSync(join(world().dir, 'timeout'), JSON.stringify(plan));
+  await third.call('ACL', 'SETUSER', 'app', 'on', 'nopass');
+  await trib('acl', 'sync', third.address, '--from', third.address, ...saving('users'));
+  const spare = `${cluster.all[6]?.address}`;
+  expect(await trib('add-node', spare, `${cluster.all[0]?.address}`, '--yes')).toMatchObject({ code: 0 });
+  for (const name of ['replicas', 'all', 'timeout', 'users']) {
+    const { code, stdout, stderr } = await apply(name);
+    const named = /The plan leaves out (.*?)\. To/.exec(stdout + stderr)?.[1];
+    expect([name, code, named], stderr).toEqual([name, 0, name === 'replicas' ? undefined : spare]);
+  }
 });
 
 it('A dry run with nothing to do leaves no earlier plan in its file', async () => {
