@@ -2,7 +2,7 @@
 import { type Command, type Reply, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { DatabaseKeys } from '../protocol/text/info.ts';
-import { countKeysIn, keysIn, listKeys } from './slot-keys.ts';
+import { completeCounts, countKeysIn, keysIn, listKeys } from './slot-keys.ts';
 
 const commandsAtOnce = 1000;
 
@@ -22,9 +22,7 @@ export async function sampleSlots(
   known: ReadonlyMap<number, number> = new Map(),
 ): Promise<KeySample> {
   const client = node.in(database);
-  const replies = await inParts(client, slots.filter((slot) => !known.has(slot)).map(countKeysIn));
-  let next = 0;
-  const counts = slots.map((slot) => known.get(slot) ?? (Number(replies[next++]) || 0));
+  const counts = await completeCounts(slots, known, (others) => inParts(client, others.map(countKeysIn)));
   const count = counts.reduce((sum, keys) => sum + keys, 0);
   const share = Math.min(1, maxKeys / count);
   let due = 0;

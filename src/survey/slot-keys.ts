@@ -26,15 +26,21 @@ export async function countKeys(
     keyspaceCommand,
     ...(slots.length < fewestForRange ? [] : [['INFO', 'server']]),
   ]);
-  const counts = await countOwned(client, slots, info);
-  const others = slots.filter((slot) => !counts.has(slot));
-  const ofOthers = await countEach(
-    client,
-    others,
-    infoDatabases(info).map(({ database }) => database),
+  const inUse = infoDatabases(info).map(({ database }) => database);
+  return completeCounts(slots, await countOwned(client, slots, info), (others) =>
+    countEach(client, others, inUse),
   );
+}
+
+/** The counts in the order of `slots`. `ask` gets the slots that are not `known`. */
+export async function completeCounts(
+  slots: readonly number[],
+  known: ReadonlyMap<number, number>,
+  ask: (slots: readonly number[]) => Promise<readonly Reply[]>,
+): Promise<number[]> {
+  const replies = await ask(slots.filter((slot) => !known.has(slot)));
   let next = 0;
-  return slots.map((slot) => counts.get(slot) ?? ofOthers[next++] ?? 0);
+  return slots.map((slot) => known.get(slot) ?? (Number(replies[next++]) || 0));
 }
 
 /**

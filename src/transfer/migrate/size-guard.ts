@@ -7,7 +7,7 @@
  * the operator wants large keys skipped, or if a sample of keys leaves so much of the data unexplained that it
  * indicates large keys, or could hide one that must not be sent.
  */
-import { type Command, ifFailed, isBarred, ReplyError } from '../../client/command.ts';
+import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { countSlots } from '../../cluster/topology.ts';
 import type { StepContext } from '../../context/context.ts';
@@ -20,12 +20,11 @@ import type { BigKeys, MoveOptions } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import { infoDatabases, infoKeyCount, infoNumber, parseInfo } from '../../protocol/text/info.ts';
-import { crashesAtExpiry } from '../../protocol/text/server-bugs.ts';
-import { isUnknownCommand } from '../../protocol/text/server-replies.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { keyspaceCommand } from '../../survey/databases.ts';
-import { sampleDatabase, sizeQuestion } from '../../survey/key-samples.ts';
+import { sampleDatabase } from '../../survey/key-samples.ts';
+import { freshMs, type GuardedSource, KeySizes } from './key-sizes.ts';
 import type { SizeEstimate } from './size-sample.ts';
 import { accountsFor, estimateOf, evenShareOf } from './size-sample.ts';
 
@@ -42,9 +41,8 @@ const sizesAtOnce = 500;
 const largeKeyFactor = 4;
 /** The sizes of this many further keys decide which it was. */
 const keysAfterSlowBatch = 500;
-/** A key can grow during a move. So the memory of the source is read again this often, and no size counts for longer than `freshMs`. */
+/** A key can grow during a move. So the memory of the source is read again this often. */
 const readEveryMs = 250;
-const freshMs = 1000;
 
 /** Keys for the next MIGRATE, and the key after them if it must stay. */
 export interface Portion {
@@ -61,15 +59,6 @@ export interface StayingKey {
 
 export type MoveLimits = Pick<StepContext, 'moveOptions' | 'pace' | 'clock' | 'emit'>;
 
-/** The node whose keys are checked. */
-export interface GuardedSource {
-  readonly source: NodeClient;
-  /** Connection to the source for size queries. */
-  readonly stream: NodeClient;
-  /** True if the source imports the slots, so that it needs ASKING. */
-  readonly sourceImports?: boolean;
-}
-
 export class SizeGuard {
   readonly nodeTimeoutMs: number;
   readonly #stream: NodeClient;
@@ -77,9 +66,8 @@ export class SizeGuard {
   readonly #limits: Pick<MoveOptions, 'maxPauseMs'>;
   readonly #neverBytes: number;
   readonly #policy: BigKeys;
-  readonly #imports: boolean;
   readonly #pace: Pace | undefined;
-  readonly #usesScript: boolean;
+  readonly #sizes: KeySizes;
   readonly #source: NodeClient;
   readonly #clock: Clock;
   readonly #emit: MoveLimits['emit'];
@@ -90,24 +78,21 @@ export class SizeGuard {
   #estimates: readonly SizeEstimate[] | undefined;
   /** For how many more keys the sizes are queried in spite of that. */
   #toAsk = 0;
-  /** Sizes of keys of database 0, by their names in latin1. */
-  #ahead: { readonly atMs: number; readonly sizes: ReadonlyMap<string, number> } | undefined;
   #hasWarned = false;
 
   private constructor(
-    { source, stream, sourceImports = false }: GuardedSource,
+    guarded: GuardedSource,
     { moveOptions, pace, clock, emit }: MoveLimits,
     nodeTimeoutMs: number,
     info: InfoFields,
   ) {
     this.nodeTimeoutMs = nodeTimeoutMs;
-    this.#stream = stream;
-    this.#imports = sourceImports;
+    this.#stream = guarded.stream;
     this.#limits = pace ?? moveOptions;
     this.#pace = pace;
-    this.#usesScript = crashesAtExpiry(info);
+    this.#sizes = new KeySizes(guarded, info, { pace, clock }, (command) => this.#warnOfDenied(command));
     this.#info = info;
-    this.#source = source;
+    this.#source = guarded.source;
     this.#clock = clock;
     this.#emit = emit;
     this.#readMs = clock.monotonicMs();
@@ -160,7 +145,7 @@ export class SizeGuard {
       const { keys } = await sampleDatabase(this.#stream, counted, maxKeys);
       const sizes: number[] = [];
       for (const part of inChunks(keys, sizesAtOnce))
-        sizes.push(...(await this.#sizesOf(part, counted.database)));
+        sizes.push(...(await this.#sizes.ask(part, counted.database)));
       if (sizes.some((bytes) => bytes > this.#pauseBytes)) return;
       estimates.push(estimateOf(counted, { evenShare, keys, sizes }));
     }
@@ -202,28 +187,14 @@ export class SizeGuard {
 
   /** Asks in one request for the keys of database 0 that are about to move, if `fit` would ask for them. */
   async askAhead(keys: readonly Buffer[]): Promise<void> {
-    if (!this.#asks) return;
-    const atMs = this.#clock.monotonicMs();
-    // After a failure, each batch asks again.
-    const sizes = await this.#sizesOf(keys, 0).catch(ifFailed([]));
-    this.#ahead = {
-      atMs,
-      sizes: new Map(sizes.map((bytes, index) => [keys[index]?.latin1Slice() ?? '', bytes])),
-    };
-  }
-
-  #sizesAhead(keys: readonly Buffer[]): number[] {
-    const ahead = this.#ahead;
-    if (ahead === undefined || this.#clock.monotonicMs() - ahead.atMs > freshMs) return [];
-    return keys.flatMap((key) => ahead.sizes.get(key.latin1Slice()) ?? []);
+    if (this.#asks) await this.#sizes.askAhead(keys);
   }
 
   /** The first keys, as many as one MIGRATE should take, up to one that must stay. */
   async fit(keys: readonly Buffer[], database = 0): Promise<Portion> {
     await this.#watchMemory();
     if (!this.#asks) return { now: keys, stays: undefined };
-    const ahead = database === 0 ? this.#sizesAhead(keys) : [];
-    const sizes = ahead.length === keys.length ? ahead : await this.#sizesOf(keys, database);
+    const sizes = this.#sizes.recall(keys, database) ?? (await this.#sizes.ask(keys, database));
     this.#toAsk -= keys.length;
     if (sizes.some((bytes) => bytes > this.#pauseBytes)) this.askSizes();
     const now: Buffer[] = [];
@@ -241,7 +212,7 @@ export class SizeGuard {
 
   /** Keys that are too large for the allowed pause. */
   async tooBig(keys: readonly Buffer[], database: number): Promise<Buffer[]> {
-    const sizes = await this.#sizesOf(keys, database);
+    const sizes = await this.#sizes.ask(keys, database);
     return keys.filter((_, index) => (sizes[index] ?? 0) > this.#pauseBytes);
   }
 
@@ -250,39 +221,14 @@ export class SizeGuard {
     return bytes > this.#pauseBytes && this.#policy !== 'alone' ? 'skipped' : undefined;
   }
 
-  /** 0 for deleted keys and if the server does not report sizes; MIGRATE handles these. */
-  async #sizesOf(keys: readonly Buffer[], database: number): Promise<number[]> {
-    if (keys.length === 0) return [];
-    if (this.#usesScript) this.#pace?.throttle.noteOwn(this.#stream, ['EVAL_RO']);
-    const asking: Command[] = this.#imports ? [['ASKING']] : [];
-    const replies = await this.#stream.in(database).pipeline(
-      keys.flatMap((key): Command[] => [...asking, sizeQuestion(key, this.#usesScript)]),
-      { repeatable: true },
-    );
-    const sizes = this.#imports ? replies.filter((_, index) => index % 2 === 1) : replies;
-    if (sizes.some((size) => size instanceof ReplyError && isUnknownCommand(size.message)))
-      return this.#serializedSizesOf(keys, database);
-    if (sizes.some(isBarred)) this.#warnOfUnknownSizes();
-    return sizes.map((size) => (size instanceof ReplyError ? 0 : Number(size ?? 0)));
-  }
-
-  #warnOfUnknownSizes(): void {
+  #warnOfDenied(command: string): void {
     if (this.#hasWarned || this.#dataBytes <= this.#neverBytes) return;
     this.#hasWarned = true;
     const [name, limit] = [formatAddress(this.#source.address), byteCount(this.#neverBytes)];
     this.#emit(
       warning(
-        `${name} denies ${this.#usesScript ? 'EVAL_RO' : 'MEMORY USAGE'}, so trib cannot hold back a key above ${limit}, whose move could cause a failover.`,
+        `${name} denies ${command}, so trib cannot hold back a key above ${limit}, whose move could cause a failover.`,
       ),
     );
-  }
-
-  /** For Redis before 4.0, which lacks MEMORY USAGE: the bytes that MIGRATE would send. */
-  async #serializedSizesOf(keys: readonly Buffer[], database: number): Promise<number[]> {
-    const replies = await this.#stream.in(database).pipeline(
-      keys.map((key) => ['DEBUG', 'OBJECT', key]),
-      { repeatable: true },
-    );
-    return replies.map((reply) => Number(/serializedlength:(\d+)/.exec(String(reply))?.[1] ?? 0));
   }
 }
