@@ -11,6 +11,7 @@ import { TribError, type TribErrorOptions } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { inProtectedMode, protectedModeRemedy } from '../protocol/text/protected-mode.ts';
 import {
+  echoedArguments,
   isAccessDenied,
   isRefusedForNow,
   isUnknownCommand,
@@ -150,7 +151,6 @@ export function nameOf(command: Command): string {
   return /^(CLUSTER|CONFIG|CLIENT|ACL|SCRIPT)$/.test(word) ? `${word} ${String(sub).toUpperCase()}` : word;
 }
 
-const echoedArguments = /,? with args beginning with:.*/s;
 const beforeSecret = /^(?:auth2?|setuser|requirepass|(?:master|primary)auth|.*-pass)$/i;
 
 /**

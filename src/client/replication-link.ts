@@ -11,8 +11,15 @@ import { growing, poll } from '../core/poll.ts';
 import { RequestParser } from '../protocol/resp/request-parser.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
-import { versionOf } from '../protocol/text/server-replies.ts';
-import { type Command, ConnectionLost, encodeCommands, ReplyError, refusal } from './command.ts';
+import { isInvalidPsync, versionOf } from '../protocol/text/server-replies.ts';
+import {
+  type Command,
+  ConnectionLost,
+  encodeCommands,
+  ReplyError,
+  refusal,
+  withoutArguments,
+} from './command.ts';
 import type { NodeClient } from './node-client.ts';
 import { SocketReader } from './socket-reader.ts';
 import { isWaitedFor } from './waiting.ts';
@@ -29,8 +36,9 @@ export async function whyNoStream(client: NodeClient, info: InfoFields): Promise
   const probe = ['PSYNC', '?', 'trib-probe', ...(versionOf(info).major < 7 ? ['FAILOVER'] : [])];
   const replies = await client.pipeline([probe, capabilities], { repeatable: true });
   const isDenial = (reply: unknown): reply is ReplyError =>
-    reply instanceof ReplyError && !/not an integer|PSYNC FAILOVER|wrong number/.test(reply.message);
-  return replies.find(isDenial)?.message.replace(/,? with args.*/s, '');
+    reply instanceof ReplyError && !isInvalidPsync(reply.message);
+  const denial = replies.find(isDenial);
+  return denial && withoutArguments(denial);
 }
 
 /** A master has no backlog before its first replica. Requests an empty snapshot, and leaves when there is one. */

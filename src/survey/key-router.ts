@@ -14,6 +14,7 @@ import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
+import { redirectionIn } from '../protocol/text/server-replies.ts';
 import { survey } from './survey.ts';
 
 export interface Redirection {
@@ -86,14 +87,13 @@ export class KeyRouter {
     return line && { host: line.ip, port: line.port };
   }
 
-  /** Finds "MOVED 3999 127.0.0.1:6381" or its ASK anywhere in an error of `from`. MOVED changes the slot's owner. */
+  /** Finds a redirection in an error of `from`. MOVED changes the slot's owner. */
   follow(message: string, from: Peer): Redirection | undefined {
-    const [, kind, number, host = '', port] =
-      /\b(MOVED|ASK) (\d+) \[?(\S*?)\]?:(\d+)(?![\w:.])/.exec(message) ?? [];
-    if (kind !== 'MOVED' && kind !== 'ASK') return undefined;
-    const slot = Number(number);
+    const redirection = redirectionIn(message);
+    if (redirection === undefined) return undefined;
+    const { kind, slot, host, port } = redirection;
     const name = `${from.id} ${host} ${port}`;
-    if (!this.#found.has(name)) this.#found.set(name, this.#memberAt({ host, port: Number(port) }, from));
+    if (!this.#found.has(name)) this.#found.set(name, this.#memberAt({ host, port }, from));
     const node = this.#found.get(name) ?? (kind === 'ASK' ? this.importerOf(slot) : undefined);
     if (kind === 'MOVED' && node !== undefined) this.#owners[slot] = node;
     return { kind, slot, node };

@@ -7,7 +7,12 @@ import type { NodeClient } from '../client/node-client.ts';
 import { isUnrestricted, parseUsers } from '../cluster/acl-users.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { isAccessDenied, isUnknownCommand } from '../protocol/text/server-replies.ts';
+import {
+  isAccessDenied,
+  isUnknownCommand,
+  isUnknownName,
+  lacksKeyPermission,
+} from '../protocol/text/server-replies.ts';
 
 export interface DeniedCommand {
   readonly node: string;
@@ -145,7 +150,7 @@ async function allowsAll(send: Send, user: string, commands: readonly string[]):
 function reasonIn(reply: Reply | undefined): Reason {
   if (!(reply instanceof ReplyError)) return undefined;
   const { message } = reply;
-  if (isAccessDenied(message)) return /permissions to access/.test(message) ? 'key' : 'command';
-  // Redis 6 reports invalid arguments as an unknown subcommand, and only whole commands can be renamed.
-  return /unknown command .*with args/.test(message) ? 'disabled' : undefined;
+  if (isAccessDenied(message)) return lacksKeyPermission(message) ? 'key' : 'command';
+  // Only whole commands can be renamed.
+  return isUnknownName(message) ? 'disabled' : undefined;
 }

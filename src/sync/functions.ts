@@ -1,7 +1,7 @@
 /** Compares the function libraries of a source with those of each master of a target, and makes them equal. */
 
 import { createHash } from 'node:crypto';
-import { NotNow, ReplyError } from '../client/command.ts';
+import { NotNow, ReplyError, withoutArguments } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -113,7 +113,7 @@ export async function copyLibraries(
   for (const [{ name, node }, ...args] of commands) {
     const [reply] = await ends.target.pool.at(node).pipeline([['FUNCTION', ...args]]);
     if (!(reply instanceof ReplyError)) continue;
-    const reason = reply.message.replace(/,? with args.*/s, '');
+    const reason = withoutArguments(reply);
     const message = `${formatAddress(node.address)} refused the function library ${name}: ${reason}`;
     if (reply.isPassing) throw new NotNow(message);
     problems.set(name, message);

@@ -1,6 +1,7 @@
 /** Copies a list, set, sorted set or hash element by element, if it is too large for one DUMP or one RESTORE. */
 import { type Command, NotNow, type Reply } from '../client/command.ts';
 import { TribError } from '../core/errors.ts';
+import { isWrongType } from '../protocol/text/server-replies.ts';
 import { keysIn } from '../survey/slot-keys.ts';
 import type { Answer, DataSet } from '../transfer/live/data-set.ts';
 import { accepted, askWithExpiry, type SizedKey } from '../transfer/live/read-keys.ts';
@@ -120,7 +121,7 @@ async function fieldExpiries(key: Buffer, pairs: readonly Buffer[], ask: Ask): P
 /** A client may replace the key by one of another type at any time. */
 function asReplaced(name: SizedKey): (error: unknown) => never {
   return (error) => {
-    const isReplaced = error instanceof Error && /\bWRONGTYPE\b/.test(error.message);
+    const isReplaced = error instanceof Error && isWrongType(error.message);
     throw isReplaced ? new NotNow(`The key ${nameOfKey(name)} was replaced.`) : error;
   };
 }

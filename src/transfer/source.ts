@@ -8,7 +8,7 @@ import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { type DatabaseKeys, type InfoFields, infoDatabases } from '../protocol/text/info.ts';
-import { brandedVersion, isSentinelInfo } from '../protocol/text/server-replies.ts';
+import { brandedVersion, isSentinelInfo, lacksLogin } from '../protocol/text/server-replies.ts';
 import { findMasterNamed } from '../sentinel/find.ts';
 import { findServer } from '../survey/addresses.ts';
 import { findListedServer, surveySentinel } from '../survey/sentinels.ts';
@@ -84,7 +84,7 @@ export function hintForSource(hint: string): string {
 
 function withPasswordHint(error: unknown): never {
   if (!(error instanceof TribError) || error.code !== 'auth') throw error;
-  if (!error.message.includes(': NOAUTH'))
+  if (!lacksLogin(error.message))
     throw error.hint?.includes('--pass')
       ? new TribError('auth', error.message, { hint: hintForSource(error.hint), cause: error })
       : error;

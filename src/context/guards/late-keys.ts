@@ -15,6 +15,7 @@ import { escapeKey } from '../../core/escape.ts';
 import { growing, poll } from '../../core/poll.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { hostOfClient, type ListedClient, parseClients } from '../../protocol/text/client-list.ts';
+import { hasNotConnected } from '../../protocol/text/server-replies.ts';
 import { type TribEvent, warning } from '../events.ts';
 
 const limitMs = 30_000;
@@ -62,8 +63,7 @@ export class LateKeys {
     if (String(reply) === 'OK') this.#usedMs.set(name, sentMs);
     if (!(reply instanceof ReplyError) || reply.code !== 'IOERR') return;
     this.#usedMs.delete(name);
-    // No key was sent without a connection.
-    if (reply.message.includes('connecting')) return;
+    if (hasNotConnected(reply.message)) return;
     const abandoned = getOrAdd(this.#abandoned, name, () => ({ sentMs, keys: [] }));
     for (const key of keys) abandoned.keys.push(key);
   }

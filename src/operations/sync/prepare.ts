@@ -10,7 +10,7 @@ import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-ke
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { replicationIdOf } from '../../protocol/text/history.ts';
 import { canLockWrites } from '../../protocol/text/server-bugs.ts';
-import { versionOf } from '../../protocol/text/server-replies.ts';
+import { lacksPermission, versionOf } from '../../protocol/text/server-replies.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { type Admission, admit, continuing, isSourceLocked } from '../../sync/admit.ts';
 import { Checkpoint } from '../../sync/checkpoint.ts';
@@ -114,7 +114,7 @@ async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<bo
       throw new TribError(
         'auth',
         `trib cannot follow the changes of ${name}, which denies PSYNC or REPLCONF: ${reason}`,
-        { hint: reason.includes('NOPERM') ? aclHint : hint },
+        { hint: lacksPermission(reason) ? aclHint : hint },
       );
     if (until === 'cutover' && !canLockWrites(info))
       throw new TribError(

@@ -2,6 +2,7 @@
  * Recognises error replies and versions of servers. Each entry names its source in Redis or Valkey.
  * test/protocol/text/server-replies.engines.test.ts compares them with real servers.
  */
+import type { Address } from './addresses.ts';
 import type { InfoFields } from './info.ts';
 import { hasTrait, type ServerVersion } from './releases.ts';
 
@@ -17,6 +18,11 @@ export const isAccessDenied = matching(
 );
 
 export const lacksPermission = matching(/\bNOPERM\b/);
+
+/** NOPERM for a key or channel, not for the command. */
+export const lacksKeyPermission = matching(/permissions to access/);
+
+export const lacksLogin = matching(/\bNOAUTH\b/);
 
 export const isWrongPassword = matching(/\bWRONGPASS\b|invalid password/);
 
@@ -34,6 +40,9 @@ export const lacksMasterLink = matching(/^NOMASTERLINK/);
 /** MIGRATE could not connect to its target, or got no reply. */
 export const isSocketFailure = matching(/^IOERR\b/);
 
+/** An IOERR before MIGRATE has sent any key. */
+export const hasNotConnected = matching(/^IOERR .*connecting/);
+
 /** MIGRATE could not reach its target, or the target refused keys for now. It may have moved others. */
 export const failsForNow = matching(
   /\b(IOERR|LOADING|CLUSTERDOWN|TRYAGAIN|BUSY|MASTERDOWN)\b|timeout connecting/i,
@@ -47,6 +56,19 @@ export function replyOfTarget(text: string): string {
 /** The slot is being migrated to another node, or already belongs to it. */
 export const isRedirection = matching(/^(ASK|MOVED|TRYAGAIN)\b/);
 
+interface RedirectionReply extends Address {
+  readonly kind: 'MOVED' | 'ASK';
+  readonly slot: number;
+}
+
+/** Finds "MOVED 3999 127.0.0.1:6381" or its ASK anywhere in an error. The host may be empty. */
+export function redirectionIn(text: string): RedirectionReply | undefined {
+  const [, kind, slot, host = '', port] = /\b(MOVED|ASK) (\d+) \[?(\S*?)\]?:(\d+)(?![\w:.])/.exec(text) ?? [];
+  return kind === 'MOVED' || kind === 'ASK'
+    ? { kind, slot: Number(slot), host, port: Number(port) }
+    : undefined;
+}
+
 /** The command was not executed, and this node or its successor will accept it later. */
 export function isRefusedForNow(text: string): boolean {
   return stateIn(text) !== undefined || /^(TRYAGAIN|CLUSTERDOWN|READONLY|ASK)\b/.test(text);
@@ -54,6 +76,8 @@ export function isRefusedForNow(text: string): boolean {
 
 /** TS.INFO of a key that is missing or has another type. */
 export const isNoSeries = matching(/\bWRONGTYPE\b|TSDB: the key (does not exist|is not a TSDB key)/);
+
+export const isWrongType = matching(/\bWRONGTYPE\b/);
 
 export const isReadOnly = matching(/\bREADONLY\b/);
 
@@ -63,6 +87,12 @@ export const isOutOfMemory = matching(/\bOOM\b/);
 
 /** server.c processCommand; since 7.0 also "unknown subcommand". */
 export const isUnknownCommand = matching(/unknown (?:sub)?command/i);
+
+/** Redis 6 also reports invalid arguments as an unknown subcommand. This is only about the first word. */
+export const isUnknownName = matching(/unknown command .*with args/);
+
+/** The end of that error, which repeats the arguments. */
+export const echoedArguments = /,? with args beginning with:.*/s;
 
 // AUTH (acl.c authCommand; networking.c before 6.0).
 
@@ -113,6 +143,9 @@ export function isSentinelInfo(info: InfoFields): boolean {
 }
 
 // Other commands.
+
+/** PSYNC is allowed, but has rejected its arguments (replication.c syncCommand). */
+export const isInvalidPsync = matching(/not an integer|PSYNC FAILOVER|wrong number/);
 
 /** CONFIG REWRITE (config.c configRewriteCommand). */
 export const hasNoConfigFile = matching(/without a config file/i);

@@ -1,5 +1,5 @@
 /** Learns from the masters of the target which keys change without the sync, and in which slots it may have missed some. */
-import { NotNow, ReplyError } from '../../client/command.ts';
+import { NotNow, ReplyError, withoutArguments } from '../../client/command.ts';
 import { Invalidations } from '../../client/invalidations.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
@@ -111,7 +111,7 @@ export class Watch {
     }).finally(() => listener.close());
     const invalidations = opened instanceof ReplyError ? undefined : opened;
     if (opened instanceof ReplyError) {
-      const reply = `${formatAddress(shard.address)} replied: ${opened.message.replace(/,? with args.*/s, '')}`;
+      const reply = `${formatAddress(shard.address)} replied: ${withoutArguments(opened)}`;
       if (opened.isPassing) throw new NotNow(reply);
       this.refusal ??= reply;
     }

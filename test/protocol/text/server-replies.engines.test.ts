@@ -51,6 +51,12 @@ describeOn(['bundled', ...serversAnd('redis-6', 'redis-8', 'valkey-8')], (engine
         async () => replies.isRedirection(await errorOf(replica, 'GET', 'key')),
         'the replica to redirect',
       );
+      expect(replies.redirectionIn(await errorOf(replica, 'GET', 'key'))).toEqual({
+        kind: 'MOVED',
+        slot: Number(slot),
+        host: '127.0.0.1',
+        port: master.port,
+      });
       expect(replies.hasNoSuchDatabase(await errorOf(master, 'SELECT', 5))).toBe(true);
     });
   });
@@ -59,12 +65,17 @@ describeOn(['bundled', ...serversAnd('redis-6', 'redis-8', 'valkey-8')], (engine
     const { client, port, stop } = await startStandalone(engine);
     onTestFinished(() => stop());
     expect(replies.needsNoPassword(await errorOf(client, 'AUTH', 'password'))).toBe(true);
-    expect(replies.isUnknownCommand(await errorOf(client, 'NOSUCHCOMMAND'))).toBe(true);
+    const unknown = await errorOf(client, 'NOSUCHCOMMAND', 'secret');
+    expect([replies.isUnknownCommand(unknown), replies.isUnknownName(unknown)]).toEqual([true, true]);
+    expect(unknown.replace(replies.echoedArguments, '')).not.toContain('secret');
+    expect(replies.isUnknownName(await errorOf(client, 'CONFIG', 'NOSUCHCOMMAND'))).toBe(false);
+    expect(replies.isInvalidPsync(await errorOf(client, 'PSYNC', '?', 'offset', 'FAILOVER'))).toBe(true);
     expect(replies.isClusterDisabledError(await errorOf(client, 'CLUSTER', 'NODES'))).toBe(true);
     expect(replies.hasNoSuchDatabase(await errorOf(client, 'SELECT', 99))).toBe(true);
     expect(replies.hasNoConfigFile(await errorOf(client, 'CONFIG', 'REWRITE'))).toBe(true);
 
     await client.text('SET', 'key', 'value');
+    expect(replies.isWrongType(await errorOf(client, 'LLEN', 'key'))).toBe(true);
     const payload = (await client.call('DUMP', 'key')) as Buffer;
     expect(replies.isBusyKeyError(await errorOf(client, 'RESTORE', 'key', 0, payload))).toBe(true);
     const probe = probeOf(versionIn(payload));
@@ -88,6 +99,12 @@ describeOn(['bundled', ...serversAnd('redis-6', 'redis-8', 'valkey-8')], (engine
     expect(replies.isOutOfMemory(await errorOf(client, 'SET', 'key', 'value'))).toBe(true);
     await client.text('CONFIG', 'SET', 'requirepass', 'password');
     using unauthenticated = await RawConnection.open(port);
-    expect(replies.isAccessDenied(await errorOf(unauthenticated, 'GET', 'key'))).toBe(true);
+    const anonymous = await errorOf(unauthenticated, 'GET', 'key');
+    expect([replies.isAccessDenied(anonymous), replies.lacksLogin(anonymous)]).toEqual([true, true]);
+    await client.text('AUTH', 'password');
+    await client.text('ACL', 'SETUSER', 'reader', 'on', '>password', '+get');
+    await client.text('AUTH', 'reader', 'password');
+    expect(replies.lacksKeyPermission(await errorOf(client, 'GET', 'key'))).toBe(true);
+    expect(replies.lacksKeyPermission(await errorOf(client, 'DBSIZE'))).toBe(false);
   });
 });

@@ -43,8 +43,8 @@ export interface VectorSetForm {
   readonly projection?: Projection | undefined;
 }
 
-/** The number of vector sets that were created, for VINFO. */
-let created = 0;
+/** The number of vector sets that each node has created, for VINFO. */
+const created = new WeakMap<ValueHost, number>();
 
 export class VectorSet extends Counted implements Collection {
   readonly typeName = 'vectorset';
@@ -58,7 +58,8 @@ export class VectorSet extends Counted implements Collection {
 
   constructor(host: ValueHost, form: VectorSetForm) {
     super(EMPTY_BYTES + (form.projection?.matrix.byteLength ?? 0));
-    this.id = created++;
+    this.id = created.get(host) ?? 0;
+    created.set(host, this.id + 1);
     this.host = host;
     this.form = form;
     this.vectors = createVectorTable(form.quantization, form.dimension);
