@@ -9,13 +9,18 @@ import { countMovedSlots } from '../plan/slots-of-plan.ts';
 const compilerThreads = 4;
 
 export class Optimizer {
+  readonly #countCores: () => number;
   #movesSlots = false;
   #setFlags: ((flags: string) => void) | undefined;
+
+  constructor(countCores = availableParallelism) {
+    this.#countCores = countCores;
+  }
 
   saw(event: TribEvent): void {
     if (event.type === 'planned') this.#movesSlots = countMovedSlots(event.plan) > 0;
     const givesWay = event.type === 'giving-way' && event.nodes.length > 0;
-    if (!givesWay || !this.#movesSlots || availableParallelism() > compilerThreads) return;
+    if (!givesWay || !this.#movesSlots || this.#countCores() > compilerThreads) return;
     // An import would delay the start of every command. Node.js 21 to 22.2 lacks this function.
     this.#setFlags = process.getBuiltinModule?.('node:v8').setFlagsFromString;
     this.#setFlags?.('--no-opt');
