@@ -1,12 +1,10 @@
-/** Updates a plan to the addresses at which trib reaches its nodes now, such as other forwarded ports. Pure. */
+/** Updates plans and journals to the addresses at which trib reaches their nodes now, such as other forwarded ports. Pure. */
 import type { Topology } from '../cluster/topology.ts';
 import { type Address, sameAddress } from '../protocol/text/addresses.ts';
 import type { NodeRef, Plan } from './plan.ts';
 
-export function relocate(plan: Plan, { nodes, outsiders = [] }: Topology): Plan {
-  const present = new Map(
-    [...outsiders, ...nodes].flatMap(({ id, address, view }) => (view === undefined ? [] : [[id, address]])),
-  );
+export function relocate(plan: Plan, topology: Topology): Plan {
+  const present = addressesIn(topology);
   let seed: Address | undefined;
   const moved = mapNodes(plan, (node) => {
     const address = present.get(node.id) ?? node.address;
@@ -14,18 +12,30 @@ export function relocate(plan: Plan, { nodes, outsiders = [] }: Topology): Plan 
     return { ...node, address };
   });
   const isSeedThere = [...present.values()].some((address) => sameAddress(address, plan.seed));
-  return { ...moved, seed: seed ?? (isSeedThere ? plan.seed : (nodes[0]?.address ?? plan.seed)) };
+  return { ...moved, seed: seed ?? (isSeedThere ? plan.seed : (topology.nodes[0]?.address ?? plan.seed)) };
 }
 
-/** Steps name nodes in many fields, but always as a NodeRef. */
-export function mapNodes(plan: Plan, change: (node: NodeRef) => NodeRef): Plan {
+/** For the records of earlier runs. A node that does not answer keeps its address. */
+export function relocateRecords<Item>(records: readonly Item[], topology: Topology): readonly Item[] {
+  const present = addressesIn(topology);
+  return mapNodes(records, (node) => ({ ...node, address: present.get(node.id) ?? node.address }));
+}
+
+function addressesIn({ nodes, outsiders = [] }: Topology): Map<string, Address> {
+  return new Map(
+    [...outsiders, ...nodes].flatMap(({ id, address, view }) => (view === undefined ? [] : [[id, address]])),
+  );
+}
+
+/** Steps and records name nodes in many fields, but always as a NodeRef. `data` is as from JSON. */
+export function mapNodes<Data>(data: Data, change: (node: NodeRef) => NodeRef): Data {
   const visit = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(visit);
     if (typeof value !== 'object' || value === null) return value;
-    if (isRef(value)) return change(value);
-    return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, visit(each)]));
+    const visited = Object.fromEntries(Object.entries(value).map(([name, each]) => [name, visit(each)]));
+    return isRef(visited) ? change(visited) : visited;
   };
-  return visit(plan) as Plan;
+  return visit(data) as Data;
 }
 
 function isRef(value: object): value is NodeRef {

@@ -9,6 +9,7 @@ import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
 import type { Plan } from '../../plan/plan.ts';
+import { relocateRecords } from '../../plan/relocate.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { Evidence } from './evidence.ts';
@@ -22,8 +23,9 @@ export function folderOf({ options }: Plan, { journalDir }: Context): EvidenceFo
 }
 
 /** Empty for a plan that has nothing to do with moves. */
-export function leftEvidence(plan: Plan, { nodes }: Topology, context: Context): LeftEvidence[] {
-  return (moving.includes(plan.operation) && folderOf(plan, context)?.leftFor(nodes)) || [];
+export function leftEvidence(plan: Plan, topology: Topology, context: Context): LeftEvidence[] {
+  const all = (moving.includes(plan.operation) && folderOf(plan, context)?.leftFor(topology.nodes)) || [];
+  return all.map((left) => ({ ...left, records: relocateRecords(left.records, topology) }));
 }
 
 /** Throws a TribError ("usage") if a durable move has no place for its copies. */

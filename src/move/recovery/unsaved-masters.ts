@@ -10,6 +10,7 @@ import { note, restartNote, type TribEvent, warning } from '../../context/events
 import { sumOf } from '../../core/collections.ts';
 import { emptiedShards } from '../../plan/hold-followers.ts';
 import { type Plan, skipsSave } from '../../plan/plan.ts';
+import { relocateRecords } from '../../plan/relocate.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { idsOf, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
@@ -65,7 +66,7 @@ export class UnsavedMasters {
   /** Call it before the evidence has any other records. */
   async *inherit(topology: Topology): AsyncGenerator<TribEvent, void> {
     const evidence = this.#evidence;
-    const all = unsavedFor(this.#plan, this.#context);
+    const all = relocateRecords(unsavedFor(this.#plan, this.#context), topology);
     const own = all.filter((one) => isResumed(one, this.#plan, this.#context));
     this.hasEarlier = all.length > 0;
     const reported = own.flatMap((one) => one.reported);
