@@ -158,7 +158,7 @@ async function* runApproved(
     reviewElections(evidence, present.topology);
     evidence.beginHoldings(holdingsOf(plan.steps, present.topology));
 
-    const staying = await sampleStayingKeys(present, context.pool);
+    const staying = await sampleStayingKeys(present, context);
     context.pace?.start(plan.options, countMovedSlots(plan) > 0);
     const restarts = restartsOf(plan, present.topology, inspector);
     const atomic = atomicOf(present);

@@ -14,7 +14,7 @@ import { describeOn, needs } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { startUndelayed } from '../helpers/servers/standalone.ts';
 import { simulated } from '../sim/world/vitest.ts';
-import { load, moveWords, start } from './busy-masters.shared.ts';
+import { expectFullSpeedWhenIdle, load, moveWords, start } from './busy-masters.shared.ts';
 
 /** The ports on which a run with --events gave way. */
 function gaveWayOn({ code, stdout, stderr }: Ran): number[] {
@@ -158,3 +158,7 @@ it('import, restore, sync and verify give way on busy servers only', needs('redi
   const both = [server.port, target].sort();
   expect(await runAll('busy')).toEqual([both, [target], both, both]);
 });
+
+it('trib does not give way to its own commands on Redis 7.0', needs('redis-server'), () =>
+  expectFullSpeedWhenIdle('redis-server', 'migrate'),
+);

@@ -9,9 +9,13 @@ import { fillSlots } from '../helpers/data/filled-slots.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
 import { simulated } from '../sim/world/vitest.ts';
-import { moveWords, start } from './busy-masters.shared.ts';
+import { expectFullSpeedWhenIdle, moveWords, start } from './busy-masters.shared.ts';
 
 simulated();
+
+it.each(['migrate', 'atomic'])('trib does not give way to its own commands (%s)', (engine) =>
+  expectFullSpeedWhenIdle('bundled', engine),
+);
 
 describe('--max-load', () => {
   it.each(['0', '101', '0.2', 'half'])('refuses %s', async (value) => {

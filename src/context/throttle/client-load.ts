@@ -8,7 +8,7 @@ import { type CommandStats, commandStats, type InfoFields, infoNumber } from '..
 const notOfApplications: ReadonlySet<string> = new Set(
   [
     'acl asking auth client cluster command config dbsize debug exec function hello info latency memory migrate multi',
-    'psync pubsub randomkey replconf restore restore-asking select slowlog sync time',
+    'ping psync pubsub randomkey replconf restore restore-asking select slowlog sync time',
   ].flatMap((line) => line.split(' ')),
 );
 
@@ -50,9 +50,7 @@ export type Traffic = 'none' | 'single keys' | 'several keys';
 
 /** Commands that show no application: they name no key, or trib's own checks send them. */
 const notOfKeys: ReadonlySet<string> = new Set(
-  'dump echo monitor pexpiretime ping psubscribe pttl publish role scan subscribe type unsubscribe'.split(
-    ' ',
-  ),
+  'dump echo monitor pexpiretime psubscribe pttl publish role scan subscribe type unsubscribe'.split(' '),
 );
 /** Most other commands take several keys only at times, which the count of TRYAGAIN then shows. A script fails with other errors too. */
 const ofSeveralKeys = /^(?:mget|mset|eval|fcall)/;

@@ -1,6 +1,7 @@
 /** Samples keys that a plan leaves in place. They show how fast the keys of this cluster vanish by themselves. */
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
+import type { Context } from '../../context/context.ts';
 import { sampleSize, shareOf } from '../../context/guards/spot-check.ts';
 import { addShares, type Share } from '../../core/shares.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
@@ -15,7 +16,10 @@ const fewestKeys = 200;
 
 export type StayingKeys = ReadonlyMap<Server, readonly SeenKey[]>;
 
-export async function sampleStayingKeys({ plan, flows }: Facts, pool: ClientPool): Promise<StayingKeys> {
+export async function sampleStayingKeys(
+  { plan, flows }: Facts,
+  { pool, pace }: Context,
+): Promise<StayingKeys> {
   const written = flows.filter((flow) => isWritten(flow) && flow.way !== 'sync');
   if (written.reduce((sum, { keys }) => sum + keys, 0) < fewestKeys) return new Map();
   const moving = slotsOfPlan(plan);
@@ -24,6 +28,7 @@ export async function sampleStayingKeys({ plan, flows }: Facts, pool: ClientPool
     const [counted] = infoDatabases(server.info);
     if (counted === undefined) return [server, []];
     const client = pool.at(server);
+    pace?.throttle.noteOwn(client, ['SCAN', 'PTTL']);
     const drawing = sampleDatabase(client, counted, Math.ceil(sampleSize / servers.length));
     const { keys } = await drawing.catch(ifFailed({ keys: [] }));
     const staying = keys.filter((key) => !moving.has(keySlot(key.latin1Slice())));

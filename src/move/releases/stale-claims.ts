@@ -127,6 +127,7 @@ export async function clearStaleBits(
   const own = owner.id === step.target.id;
   // The target must not win the slot.
   if (own && ownerHigher) await source.callOrFail(['CLUSTER', 'BUMPEPOCH']);
+  context.pace?.throttle.noteOwn(target, ['PUBLISH']);
   await sendAtomically(target, [
     ...setSlots([slot], 'NODE', owner.id),
     ...(own ? setSlots([slot], 'MIGRATING', step.source.id) : []),

@@ -120,7 +120,7 @@ export class OwnCopies {
   async check(isHurried: boolean): Promise<void> {
     this.refuseTaken();
     const { surveys, shards, pool } = this.#ends.target;
-    for (const shard of shards) this.#context.pace?.throttle.noteOwn(pool.at(shard), ['PING', 'SUBSCRIBE']);
+    for (const shard of shards) this.#context.pace?.throttle.noteOwn(pool.at(shard), ['SUBSCRIBE']);
     const keepEvidence = isHurried || !this.allowsEdits ? undefined : await this.edited.collectEvidence();
     await this.#watch.catchUp();
     await this.#judgeReported();
