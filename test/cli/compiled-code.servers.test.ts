@@ -12,7 +12,7 @@ const hasOwnCache = 'enableCompileCache' in Module;
 
 const cache = tempDir();
 
-it.runIf(hasOwnCache)('is given to Node.js', () => {
+it.runIf(hasOwnCache)('is given to Node.js (only from 22.8 on)', () => {
   const home = join(cache, 'given');
   spawnSync(process.execPath, [join(import.meta.dirname, '../../bin/run.js'), 'completion', 'bash'], {
     env: { ...process.env, XDG_CACHE_HOME: home, NODE_DISABLE_COMPILE_CACHE: undefined },

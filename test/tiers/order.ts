@@ -26,6 +26,7 @@ const longest = [
   'lives/life.servers',
   'e2e/moves/main-job.servers',
   'testing/options.servers',
+  'house/commands',
   'sim/lives/lives',
   'sim/chaos.unit',
 ];

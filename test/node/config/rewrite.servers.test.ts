@@ -45,7 +45,7 @@ describe('CONFIG REWRITE', () => {
       };
     });
     const ours = await run(async () => {
-      const node = await startNode({ argv: [path] });
+      const node = await startNode({ argv: [path], version: 'redis-7.0' });
       return () => node.close();
     });
     expect(ours).toEqual(theirs);

@@ -37,7 +37,9 @@ const doubt = {
 const refusal = { code: 5, text: expect.stringMatching(/lacks \d+ moved keys.*trib resume.*--forget/s) };
 
 describe.each(['redis-6.0', 'redis-7.0'] as const)('After Ctrl-C on %s', (version) => {
-  it('resume reports a reboot of the target', async () => {
+  const onceInQuick = version === 'redis-7.0' ? it : slowIt;
+
+  onceInQuick('resume reports a reboot of the target', async () => {
     const scene = await stopped({ version });
     await reboot(scene, scene.target);
     expect(await scene.run('resume', '--yes')).toEqual(doubt);
@@ -186,7 +188,7 @@ it('A roll-back needs --allow-data-loss while --durable has keys to put back', a
   expect(await target.call('DBSIZE')).toBe(21);
 });
 
-it('resume of a failover reports a reboot of the new master', async () => {
+slowIt('resume of a failover reports a reboot of the new master', async () => {
   const scene = await start({ nodeTimeoutMs: 15_000 });
   const { cluster, source, third, run } = scene;
   const replica = cluster.replicasOf(source)[0] as Server;
@@ -271,7 +273,7 @@ describe('After trib was killed right before the save of a move of other slots',
     expect(await scene.target.call('DBSIZE')).toBe(80);
   });
 
-  it('that drain is refused if the target has lost the keys', async () => {
+  slowIt('that drain is refused if the target has lost the keys', async () => {
     const scene = await killed();
     await reboot(scene, scene.target);
     expect(await scene.drain()).toEqual({ code: 5, text: expect.stringContaining('lacks 80 moved keys') });
