@@ -10,6 +10,7 @@ import { expectNoErrors, expectNothingLost } from '../helpers/data/intact.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { cleanly, trib } from '../helpers/programs/run.ts';
 import { simulated } from '../sim/world/vitest.ts';
+import { slowIt } from '../tiers/slow.ts';
 
 simulated();
 
@@ -75,18 +76,18 @@ describe.each([
   it('trib rebalance follows weights', () =>
     expectMove(['rebalance', first, '--weight', `${first}=0.75,${last}=1.25`], 5120));
 
-  it('trib drain empties a master', async () => {
+  slowIt('trib drain empties a master', async () => {
     await shrinkLast();
     await expectMove(['drain', first, last], 0);
   });
 
-  it('trib del-node --drain removes a master', async () => {
+  slowIt('trib del-node --drain removes a master', async () => {
     await shrinkLast();
     await expectMove(['del-node', first, last, '--drain'], 0);
     expect(await cluster.nodes[0]?.call('CLUSTER', 'NODES')).not.toContain(last);
   });
 
-  it('trib apply follows a topology file', async () => {
+  slowIt('trib apply follows a topology file', async () => {
     const weights = [3, 4, 4, 5];
     const nodes = cluster.nodes.map(({ address }, index) => ({ address, weight: weights[index] }));
     const file = join(dir, 'cluster.yaml');

@@ -1,10 +1,13 @@
-/** For the files that table.ts lists as `sampled`. */
-import { inject, it } from 'vitest';
+/** Declares the tests that `npm test` leaves to `.ci/run`, in the files that table.ts lists as `sampled`. */
+import { describe, inject, it } from 'vitest';
 
 const leaveOut = (): void => {};
 
-/** Declares a test that `npm test` leaves to `.ci/run`. */
-export const slowIt =
-  inject('mode') === 'quick'
-    ? (Object.assign(leaveOut, { each: () => leaveOut }) as unknown as typeof it)
-    : it;
+function unlessQuick<Declare>(declare: Declare): Declare {
+  return inject('mode') === 'quick'
+    ? (Object.assign(leaveOut, { each: () => leaveOut }) as Declare)
+    : declare;
+}
+
+export const slowIt = unlessQuick(it);
+export const slowDescribe = unlessQuick(describe);

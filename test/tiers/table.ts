@@ -33,7 +33,7 @@ export const quick: readonly string[] = [
   // What a move relies on.
   'client/',
   'node/cluster/migrate/',
-  ...within('operations', 'check', 'create', 'membership/del-node'),
+  'operations/check',
 ];
 
 /** Searches, failures of machines, and what takes long and is not about the main job. */
@@ -62,17 +62,35 @@ export const slow: readonly string[] = [
     'won-back',
   ),
   ...within('sim', 'bus/failover', 'chaos', 'lives/lives', 'lives/races', 'members/'),
-  'engine/hazards',
-  'engine/put-off',
+  ...within('engine', 'claim', 'hazards', 'healthy', 'judge-keys', 'put-off'),
+  'client/lost-connections',
+  'cluster/placement',
+  'transfer/copies',
   'move/slot-rounds',
   'house/flags',
-  ...within('node', 'keyspace/', 'persistence/', 'replication/', 'scripting/'),
-  'protocol/rdb/',
+  ...within(
+    'node',
+    'cluster/atomic/',
+    'cluster/bus/',
+    'commands/',
+    'keyspace/',
+    'persistence/',
+    'replication/',
+    'scripting/',
+  ),
+  ...within('protocol', 'bus/', 'rdb/'),
+  'plan/hot-slots',
   'operations/watch/',
+  'sentinel/',
+  'sync/',
 ];
 
-/** `npm test` runs one case of each kind from these files, and `.ci/run` also those that `slowIt` declares. */
-export const sampled: readonly string[] = within('sim/moves', 'hand-over', 'moves', 'precautions', 'unsaved');
+/** `npm test` runs one case of each kind from these files, and `.ci/run` also those of slow.ts. */
+export const sampled: readonly string[] = [
+  ...within('sim/moves', 'hand-over', 'moves', 'precautions', 'unsaved'),
+  ...within('operations', 'both-engines', 'plans/rebalance'),
+  'e2e/clusters/local-cluster',
+];
 
 /** After `npm test`, `.ci/run` runs the rest of the unit and bundled tiers and, of the server tier, these files. */
 export const ci: readonly string[] = [

@@ -7,6 +7,7 @@ import { expectFailure, expectOutput, trib } from '../../helpers/programs/run.ts
 import { startTrib } from '../../helpers/programs/running-program.ts';
 import { freePort, until, untilShown } from '../../helpers/servers/servers.ts';
 import { dir, parent, useSetUp } from '../../operations/up/folder.shared.ts';
+import { slowDescribe, slowIt } from '../../tiers/slow.ts';
 import { expectServing, interrupt, isGone, type UpData, upDetached } from './local-cluster.shared.ts';
 
 useSetUp();
@@ -29,7 +30,7 @@ describe('trib up --detach', () => {
     expect(readdirSync(parent)).toEqual([]);
   });
 
-  it('status reports a killed node, and down cleans up after it', async () => {
+  slowIt('status reports a killed node, and down cleans up after it', async () => {
     const { processes } = await upDetached('--replicas', '0');
     const [first] = processes;
     if (first === undefined) throw new Error('no processes');
@@ -42,7 +43,7 @@ describe('trib up --detach', () => {
     expect(readdirSync(parent)).toEqual([]);
   });
 
-  it("down keeps the user's folder and files", async () => {
+  slowIt("down keeps the user's folder and files", async () => {
     mkdirSync(dir);
     writeFileSync(join(dir, 'notes.txt'), 'mine');
     await upDetached('--replicas', '0');
@@ -51,7 +52,7 @@ describe('trib up --detach', () => {
   });
 });
 
-describe('trib up in the foreground', () => {
+slowDescribe('trib up in the foreground', () => {
   itOnPosix('reports a node that ends, and stops the cluster on SIGINT with exit code 130', async () => {
     const up = startTrib(['up', '--port', '0', '--dir', dir]);
     await until(() => up.stdout.includes('To stop:    Ctrl-C'), 'the cluster');

@@ -45,9 +45,9 @@ describe('CONFIG REWRITE', () => {
       };
     });
     const ours = await run(async () => {
-      const node = await startNode({ argv: [path], version: 'redis-7.0' });
+      const node = await startNode({ argv: [path, '--compatibility', 'redis-7.0'] });
       return () => node.close();
     });
-    expect(ours).toEqual(theirs);
+    expect(ours.filter((line) => !line.startsWith('compatibility '))).toEqual(theirs);
   });
 });

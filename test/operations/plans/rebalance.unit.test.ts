@@ -22,6 +22,7 @@ import {
   viewOf,
 } from '../../helpers/fakes/views.ts';
 import { expectThrown } from '../../helpers/programs/events-of.ts';
+import { slowDescribe } from '../../tiers/slow.ts';
 
 interface Wishes {
   readonly weights?: Readonly<Record<number, number>>;
@@ -191,7 +192,7 @@ function expectSound(
   return sets;
 }
 
-describe('For random clusters', () => {
+slowDescribe('For random clusters', () => {
   const seed = 20_251_120;
 
   it('slots reach their shares with the fewest moves and few ranges', () => {

@@ -175,7 +175,7 @@ slowIt.each<[string, NonNullable<Stall['beside']>, number]>([
   ]);
 });
 
-it('A cancel by another client that ends the pause of the source is no success', async () => {
+slowIt('A cancel by another client that ends the pause of the source is no success', async () => {
   const beside: Stall['beside'] = (_, { source }) =>
     source.send([
       ['CLUSTER', 'CANCELSLOTMIGRATIONS'],
@@ -222,7 +222,7 @@ slowIt('A run that stops with only waits left advises resume if it has not check
   ]);
 });
 
-it('After Ctrl-C, a run that has not seen the end of a hand-over advises resume', async () => {
+slowIt('After Ctrl-C, a run that has not seen the end of a hand-over advises resume', async () => {
   const { cluster, source, target, third } = await start({ version: 'valkey-9.1', nodeTimeoutMs: 2000 });
   const trib = startMove(third, target);
   await whenArrives(

@@ -13,7 +13,7 @@ async function endsTruthfully(_: string, name: string): Promise<void> {
 it.each([
   ['trib is killed', 'redis-7.0, migrate, trib, stays dead, NODE 2, writes'],
   ['the target fails over', 'redis-7.0, migrate, target, restarts late, IMPORTING 1'],
-  ['a replica fails', 'valkey-8.1, migrate, replica of target, restarts late, MIGRATE 2, writes'],
+
   [
     'the source returns during the election',
     'redis-7.0, migrate, source, returns during the election, 97, early, writes, aof',
@@ -25,6 +25,7 @@ it.each([
 ])('A move ends truthfully if %s', endsTruthfully);
 
 slowIt.each([
+  ['a replica fails', 'valkey-8.1, migrate, replica of target, restarts late, MIGRATE 2, writes'],
   ['a source reboots with an old mark', 'redis-7.0, migrate, source, reboots, 135, lag, aof'],
   [
     'a replica is the master for a moment',

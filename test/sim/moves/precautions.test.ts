@@ -10,7 +10,7 @@ import { askNode } from '../../../src/survey/ask-node.ts';
 import { probeClientPort, probeFromOutside } from '../../../src/transfer/migrate/probe-port.ts';
 import { testPool } from '../../helpers/fakes/step-context.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { slowIt } from '../../tiers/slow.ts';
+import { slowDescribe, slowIt } from '../../tiers/slow.ts';
 import type { Server } from '../servers/server.ts';
 import type { SimSocket } from '../world/socket.ts';
 import { simulated } from '../world/vitest.ts';
@@ -119,7 +119,7 @@ describe('A replica is elected', () => {
   });
 });
 
-describe('The election after a restart', () => {
+slowDescribe('The election after a restart', () => {
   const key = keyOf(6000, 0);
   type Scene = { replica: Server; voters: Server[]; links: SimSocket[] };
 
@@ -164,7 +164,7 @@ describe('The election after a restart', () => {
     for (const node of nodes) node.resume();
   };
 
-  slowIt('undoes no write if the votes come late', async () => {
+  it('undoes no write if the votes come late', async () => {
     expect(await electBeside(({ voters }) => stall(voters, 3500))).toMatchObject({
       code: 0,
       isPromoted: true,
@@ -172,7 +172,7 @@ describe('The election after a restart', () => {
     });
   });
 
-  slowIt('says that it may have, if CLIENT PAUSE is denied', async () => {
+  it('says that it may have, if CLIENT PAUSE is denied', async () => {
     expect(await electBeside(({ voters }) => stall(voters, 3500), true)).toEqual({
       code: 1,
       text: expect.stringContaining('cannot tell whether writes were lost in slots'),
@@ -185,7 +185,7 @@ describe('The election after a restart', () => {
     expect(await electBeside(() => {}, true)).toMatchObject({ code: 0, isPromoted: true, isUndone: false });
   });
 
-  slowIt.each([
+  it.each([
     [
       'a proxy holds the command',
       ({ links }: Scene) => links.map((link) => link.holdUntil(nowMs() + 12_000)),
@@ -246,7 +246,7 @@ describe('A MIGRATE that arrives after its timeout', () => {
   });
 });
 
-describe('The last MIGRATE of a source that is cut off and replaced', () => {
+slowDescribe('The last MIGRATE of a source that is cut off and replaced', () => {
   async function deleteAndHeal(prepare = async (_: Server): Promise<unknown> => 0) {
     const { cluster, source, target, move } = await start({ range: '0' });
     await prepare(target);
@@ -269,7 +269,7 @@ describe('The last MIGRATE of a source that is cut off and replaced', () => {
     expect(await deleteAndHeal()).toEqual({ text: expect.not.stringContaining('old values'), back: 0 });
   });
 
-  slowIt('is named with its keys if CLIENT KILL is denied', async () => {
+  it('is named with its keys if CLIENT KILL is denied', async () => {
     const { text } = await deleteAndHeal((target) => deny(target, 'client|kill'));
     expect(text).toMatch(/may still have its connection.*of 10 keys: \{/);
   });

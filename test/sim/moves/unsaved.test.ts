@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { slowIt } from '../../tiers/slow.ts';
+import { slowDescribe, slowIt } from '../../tiers/slow.ts';
 import type { Settings } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
@@ -36,10 +36,8 @@ const doubt = {
 
 const refusal = { code: 5, text: expect.stringMatching(/lacks \d+ moved keys.*trib resume.*--forget/s) };
 
-describe.each(['redis-6.0', 'redis-7.0'] as const)('After Ctrl-C on %s', (version) => {
-  const onceInQuick = version === 'redis-7.0' ? it : slowIt;
-
-  onceInQuick('resume reports a reboot of the target', async () => {
+function afterCtrlC(version: Settings['version']): void {
+  it('resume reports a reboot of the target', async () => {
     const scene = await stopped({ version });
     await reboot(scene, scene.target);
     expect(await scene.run('resume', '--yes')).toEqual(doubt);
@@ -55,9 +53,12 @@ describe.each(['redis-6.0', 'redis-7.0'] as const)('After Ctrl-C on %s', (versio
       text: expect.stringContaining('has restarted meanwhile'),
     });
   });
-});
+}
 
-describe('After Ctrl-C and a planned failover of the target', () => {
+slowDescribe('After Ctrl-C on redis-6.0', () => afterCtrlC('redis-6.0'));
+describe('After Ctrl-C on redis-7.0', () => afterCtrlC('redis-7.0'));
+
+slowDescribe('After Ctrl-C and a planned failover of the target', () => {
   async function failOver({ cluster, target }: Scene): Promise<Server> {
     const successor = cluster.replicasOf(target)[0] as Server;
     await successor.failover();
@@ -72,7 +73,7 @@ describe('After Ctrl-C and a planned failover of the target', () => {
     expect(await scene.run('resume', '--yes')).toMatchObject({ code: 0 });
   });
 
-  slowIt.each(['before', 'after'])('resume reports a reboot %s it', async (when) => {
+  it.each(['before', 'after'])('resume reports a reboot %s it', async (when) => {
     const scene = await stopped();
     if (when === 'before') await reboot(scene, scene.target);
     const successor = await failOver(scene);
@@ -84,7 +85,7 @@ describe('After Ctrl-C and a planned failover of the target', () => {
   });
 });
 
-describe('After Ctrl-C and two restarts of the target, a new reshard', () => {
+slowDescribe('After Ctrl-C and two restarts of the target, a new reshard', () => {
   async function restartTwice(scene: Scene): Promise<void> {
     await reboot(scene, scene.target);
     await scene.target.call('SAVE');
@@ -98,7 +99,7 @@ describe('After Ctrl-C and two restarts of the target, a new reshard', () => {
     expect(await scene.move([])).toEqual(refusal);
   });
 
-  slowIt('says nothing of a few deletions', async () => {
+  it('says nothing of a few deletions', async () => {
     const scene = await stopped();
     await scene.target.call('DEL', keyOf(0, 0));
     await scene.target.call('SAVE');
@@ -247,7 +248,7 @@ slowIt('A fix that has ended the journal without a save leaves the reboot to res
   expect(await run('resume', '--yes')).toEqual(doubt);
 });
 
-describe('After trib was killed right before the save of a move of other slots', () => {
+slowDescribe('After trib was killed right before the save of a move of other slots', () => {
   async function killed() {
     const scene = await start();
     const { source, target, third, run } = scene;
@@ -266,14 +267,14 @@ describe('After trib was killed right before the save of a move of other slots',
     return { ...scene, drain: () => run('drain', source.address, '--yes') };
   }
 
-  slowIt('a drain of its source has its target save', async () => {
+  it('a drain of its source has its target save', async () => {
     const scene = await killed();
     expect(await scene.drain()).toMatchObject({ code: 0 });
     await reboot(scene, scene.target);
     expect(await scene.target.call('DBSIZE')).toBe(80);
   });
 
-  slowIt('that drain is refused if the target has lost the keys', async () => {
+  it('that drain is refused if the target has lost the keys', async () => {
     const scene = await killed();
     await reboot(scene, scene.target);
     expect(await scene.drain()).toEqual({ code: 5, text: expect.stringContaining('lacks 80 moved keys') });
