@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os';
 import { join, resolve } from 'node:path';
 import { defineConfig, type Plugin, type TestProjectConfiguration } from 'vitest/config';
 import { LongestFirst } from './test/tiers/order.ts';
@@ -28,7 +29,10 @@ const announceImports: Plugin = {
 
 function projectOf(tier: Tier, mode: string, setupFiles: string[] = []): TestProjectConfiguration {
   const include = filesOf(tier, mode).map((file) => `test/${file}`);
-  return { extends: true, test: { name: tier, provide: { tier, mode }, include, setupFiles } };
+  // Servers are separate processes and tests wait for them: two workers leave a third of two cores idle, four tighten timeouts.
+  // `npm test` hardly waits, and each worker loads src/ again.
+  const maxWorkers = mode === 'quick' ? Math.min(3, availableParallelism()) : 3;
+  return { extends: true, test: { name: tier, provide: { tier, mode }, maxWorkers, include, setupFiles } };
 }
 
 export default defineConfig(({ mode }) => ({
@@ -46,8 +50,6 @@ export default defineConfig(({ mode }) => ({
     setupFiles: ['private-state', 'no-extra-authorities', 'own-ports'].map(
       (name) => `test/helpers/programs/${name}.ts`,
     ),
-    // Servers are separate processes and tests wait for them: two workers leave a third of two cores idle, four tighten timeouts.
-    maxWorkers: 3,
     sequence: { sequencer: LongestFirst },
     // Test files share the modules of their worker: loading src/ again for each takes longer than the tests of pure code.
     isolate: false,
