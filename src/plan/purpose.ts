@@ -64,7 +64,7 @@ function isToBeEmptied(id: string, plan: Plan, topology: Topology): boolean {
 }
 
 /** Nodes that have joined, or changed their role, since a change of settings or users was planned. */
-function nodesLeftOut({ operation, steps }: Plan, { nodes }: Topology): string[] {
+function nodesLeftOut({ steps }: Plan, { nodes }: Topology): string[] {
   const planned = idsOf(
     [
       ...stepsOf(steps, 'set-config').flatMap(({ targets }) => targets),
@@ -73,10 +73,9 @@ function nodesLeftOut({ operation, steps }: Plan, { nodes }: Topology): string[]
     ].map(({ node }) => node),
   );
   if (planned.length === 0) return [];
-  // A plan does not record --masters or --replicas.
-  const roles = nodes
-    .filter(({ id }) => operation !== 'config-set' || planned.includes(id))
-    .map(({ role }) => role);
-  const others = nodes.filter(({ id, role }) => !planned.includes(id) && roles.includes(role));
+  const only = stepsOf(steps, 'set-config')[0]?.only;
+  const others = nodes.filter(
+    ({ id, role }) => !planned.includes(id) && (only === undefined || only === `${role}s`),
+  );
   return others.length === 0 ? [] : [`The plan leaves out ${namesOf(others)}.`];
 }

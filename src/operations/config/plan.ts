@@ -47,7 +47,7 @@ export function planSetConfig(
   }));
   const shown = (!isSecret || value === '') && { value };
   return plainPlan('config-set', topology.seed, [
-    { kind: 'set-config', name, ...shown, targets, rewrite, downtime },
+    { kind: 'set-config', name, ...shown, targets, ...(only && { only }), rewrite, downtime },
   ]);
 }
 

@@ -1,5 +1,6 @@
 /** Plans the step that changes one setting on several nodes, or on none. */
 import * as v from 'valibot';
+import { nodeById } from '../../cluster/topology.ts';
 import { groupBy } from '../../core/collections.ts';
 import { idsOf, type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
 import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
@@ -12,6 +13,8 @@ export interface SetConfig {
   readonly value?: string | undefined;
   /** In the order of the changes. `old` is absent for a secret. */
   readonly targets: readonly { readonly node: NodeRef; readonly old?: string | undefined }[];
+  /** The role for which the value is meant. trib 0.5 did not record it. */
+  readonly only?: 'masters' | 'replicas' | undefined;
   readonly rewrite: boolean;
   /** The operator accepts that nodes refuse writes or connections. */
   readonly downtime: boolean;
@@ -28,6 +31,7 @@ export const setConfigKind: StepKind<SetConfig> = {
     name: text,
     value: v.optional(text),
     targets: v.array(v.object({ node, old: v.optional(text) })),
+    only: v.optional(v.picklist(['masters', 'replicas'])),
     rewrite: flag,
     downtime: flag,
   }),
@@ -44,5 +48,11 @@ export const setConfigKind: StepKind<SetConfig> = {
   changes: (step) => idsOf(nodesOf(step)),
   ...leavesNoTrace,
   ...keepsKeysAndRoles,
+  whyNot: ({ targets, only }, topology) =>
+    targets.flatMap(({ node }) => {
+      const role = nodeById(topology, node.id)?.role;
+      const fits = only === undefined || role === undefined || only === `${role}s`;
+      return fits ? [] : `${nameOfRef(node)} is a ${role} now, but the value is for ${only}.`;
+    }),
   runs: 'alone',
 };

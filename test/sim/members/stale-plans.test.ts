@@ -56,6 +56,21 @@ it('A change of settings names the nodes that have joined since it was planned',
   }
 });
 
+it('A value for replicas is not given to one that has been promoted', async () => {
+  const { cluster, target } = await start();
+  const setting = ['config', 'set', target.address, 'hz', '20', '--replicas'];
+  await startTrib(world(), [...setting, ...saving('plan')]).exited;
+  const successor = cluster.replicasOf(target)[0];
+  await successor?.failover();
+  while (successor?.role !== 'master') await world().sleep(100);
+  await cluster.untilQuiet();
+  expect(await apply('plan')).toMatchObject({
+    code: 5,
+    stderr: expect.stringContaining(`${successor.address} is a master now`),
+  });
+  expect(String(await successor.call('CONFIG', 'GET', 'hz'))).toBe('hz,10');
+});
+
 it('A dry run with nothing to do leaves no earlier plan in its file', async () => {
   const { source, target, run } = await start();
   await run('reshard', '--range=0-3', '--to', target.address, ...saving('plan'));
