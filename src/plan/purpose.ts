@@ -58,12 +58,13 @@ function isToBeEmptied(id: string, plan: Plan, topology: Topology): boolean {
   if (plan.operation === 'drain' || plan.operation === 'del-node') return true;
   if (plan.operation !== 'rebalance') return stepsOf(plan.steps, 'forget').some((step) => step.id === id);
   // The shares name the masters from before any failover.
-  return plan.shares.some(
-    ({ node, weight }) => weight === 0 && (node.id === id || nodeById(topology, node.id)?.masterId === id),
-  );
+  const share =
+    plan.shares.find(({ node }) => node.id === id) ??
+    plan.shares.find(({ node }) => nodeById(topology, node.id)?.masterId === id);
+  return share?.weight === 0;
 }
 
-/** Nodes that have joined, or changed their role, since a change of settings or users was planned. */
+/** Nodes that a change of settings or users lacks, such as those that have joined since it was planned. */
 function nodesLeftOut({ steps }: Plan, { nodes }: Topology): string[] {
   const planned = idsOf(
     [

@@ -1,7 +1,11 @@
 /** A saved plan is applied after the cluster has changed. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { parsePlan } from '../../../src/plan/plan-file.ts';
+import { stepsOf } from '../../../src/plan/steps/kinds.ts';
+import type { MoveSlots } from '../../../src/plan/steps/move-slots.ts';
+import { nameOfRef } from '../../../src/plan/steps/step-kind.ts';
 import { world } from '../moves/faults.ts';
 import { start } from '../moves/four-slots.ts';
 import { startTrib } from '../world/trib.ts';
@@ -35,6 +39,37 @@ it('A master that has got more slots is neither drained nor removed, also after 
   await cluster.untilQuiet();
   for (const name of ['drain', 'del-node', 'rebalance'])
     expect(await apply(name)).toMatchObject({ code: 5, stderr: expect.stringContaining('has got 4 slots') });
+});
+
+it('A drain with an open slot is finished, and names the slots that it leaves', async () => {
+  const { cluster, target, run, move } = await start();
+  await run('drain', target.address, ...saving('plan'));
+  await move([]);
+  const [step] = stepsOf(parsePlan(readFileSync(join(world().dir, 'plan'), 'utf8')).steps, 'move-slots') as [
+    MoveSlots,
+  ];
+  const taker = cluster.all.find(({ address }) => address === nameOfRef(step.target));
+  const slot = step.slots[0]?.first ?? 0;
+  await taker?.call('CLUSTER', 'SETSLOT', slot, 'IMPORTING', step.source.id);
+  await target.call('CLUSTER', 'SETSLOT', slot, 'MIGRATING', step.target.id);
+  const { code, stdout, stderr } = await apply('plan');
+  expect([code, /has got \d+ slots/.exec(stdout + stderr)?.[0]], stderr).toEqual([0, 'has got 4 slots']);
+});
+
+it('A source is not taken for the successor of an emptied master that replicates it', async () => {
+  const { cluster, source, target, third, run } = await start();
+  await run(
+    'rebalance',
+    '--weight',
+    `${target.address}=0`,
+    '--weight',
+    `${third.address}=2.1`,
+    ...saving('plan'),
+  );
+  expect((await apply('plan')).code).toBe(0);
+  await target.call('CLUSTER', 'REPLICATE', String(await source.call('CLUSTER', 'MYID')));
+  await cluster.untilQuiet();
+  expect(await apply('plan')).toMatchObject({ code: 0, stderr: '' });
 });
 
 it('A change of settings names the nodes that have joined since it was planned', async () => {
