@@ -41,7 +41,7 @@ const searches = {
   hazards: {
     does: 'runs each command against full, lagging and restricted targets, and 50 seeds on healthy ones',
     env: { TRIB_HAZARDS: 'all', TRIB_SEEDS: '50' },
-    vitest: ['test/engine/hazards.', 'test/engine/healthy.'],
+    vitest: ['test/preflight/hazards.', 'test/engine/healthy.'],
   },
   healthy: {
     does: 'takes 1000 simulated clusters through commands beside an ordinary application, and looks for false alarms',

@@ -7,12 +7,12 @@ import type { TribEvent } from '../context/events.ts';
 import { notesForServers } from '../context/jobs/job.ts';
 import type { PaceChange } from '../context/jobs/messages.ts';
 import { RateMeter } from '../context/jobs/rate-meter.ts';
-import type { Pace, PaceLimits } from '../context/throttle/pace.ts';
 import { systemClock, type Timer } from '../core/clock.ts';
 import { unlessSystemError } from '../core/expected-errors.ts';
 import { isInForeground, signalFromKey } from '../core/platform/processes.ts';
 import { isWindows } from '../core/platform/shell.ts';
 import { kindOf } from '../plan/steps/kinds.ts';
+import type { Pace, PaceLimits } from '../throttle/pace.ts';
 
 /** Signals that the terminal driver does not send in raw mode. */
 const signals: Readonly<Record<string, NodeJS.Signals>> = {

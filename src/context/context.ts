@@ -18,7 +18,7 @@ import type { Guards } from './guards/guards.ts';
 import type { Job } from './jobs/job.ts';
 import type { Observer } from './observer.ts';
 import type { OperationOptions } from './options.ts';
-import type { Restarts } from './restarts.ts';
+import type { Restarts } from './restart-options.ts';
 import type { RulesInTransit } from './rules-in-transit.ts';
 
 /** The options of an operation, with their defaults, and what was opened for it. */

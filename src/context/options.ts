@@ -7,8 +7,8 @@ import type { Clock } from '../core/clock.ts';
 import type { Random } from '../core/random.ts';
 import type { Plan, SafetyOptions } from '../plan/plan.ts';
 import type { Address, Credentials } from '../protocol/text/addresses.ts';
-import type { RestartMeans } from './restarts.ts';
-import type { Pace } from './throttle/pace.ts';
+import type { Pace } from '../throttle/pace.ts';
+import type { RestartMeans } from './restart-options.ts';
 
 /** `ClientOptions` as released, where `patienceMs` was required. */
 export type PublicClientOptions = ClientOptions & { readonly patienceMs: number };

@@ -18,18 +18,18 @@ import type { NodeRef, Plan } from '../plan/plan.ts';
 import { withShards } from '../plan/shards.ts';
 import { describeStep, stepsOf } from '../plan/steps/kinds.ts';
 import { distinctNodes, idsOf } from '../plan/steps/step-kind.ts';
+import { withLibraries } from '../preflight/applications.ts';
+import { hasJoined } from '../preflight/ask-setups.ts';
+import { withRules } from '../preflight/compactions.ts';
+import type { Facts } from '../preflight/facts.ts';
+import type { Inspector } from '../preflight/inspector.ts';
+import { askMisplacedKeys } from '../preflight/misplaced-keys.ts';
+import { setupSteps } from '../preflight/newcomers.ts';
+import { withCaches } from '../preflight/room.ts';
 import { nameOfServer } from '../protocol/text/server-replies.ts';
 import { nodesToHold } from '../steps/replica-failover.ts';
 import { pinnable } from '../steps/replica-migration.ts';
 import { readsFormatOf } from '../transfer/readable/format.ts';
-import { withLibraries } from './preflight/applications.ts';
-import { hasJoined } from './preflight/ask-setups.ts';
-import { withRules } from './preflight/compactions.ts';
-import type { Facts } from './preflight/facts.ts';
-import type { Inspector } from './preflight/inspector.ts';
-import { askMisplacedKeys } from './preflight/misplaced-keys.ts';
-import { setupSteps } from './preflight/newcomers.ts';
-import { withCaches } from './preflight/room.ts';
 
 /** Returns the complete plan with the facts about it. */
 export async function completePlan(

@@ -10,8 +10,8 @@ import { note, warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { Interrupted } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
+import { type Facts, isWritten, serversOf } from '../preflight/facts.ts';
 import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
-import { type Facts, isWritten, serversOf } from './preflight/facts.ts';
 
 /** A master begins a snapshot after repl-diskless-sync-delay, 5 s by default. */
 const firstCopyMs = 10_000;

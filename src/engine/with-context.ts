@@ -4,7 +4,6 @@ import { NotNow } from '../client/command.ts';
 import { dialProxy, ProxyWatch } from '../client/dial.ts';
 import { Waiting } from '../client/waiting.ts';
 import type { Topology } from '../cluster/topology.ts';
-import { Channel } from '../context/channel.ts';
 import { type Context, defaultJoinTimeoutMs } from '../context/context.ts';
 import type { TribEvent } from '../context/events.ts';
 import { CrashWatch } from '../context/guards/crash-watch.ts';
@@ -13,12 +12,13 @@ import { nameJobsIn } from '../context/jobs/refuse-beside-jobs.ts';
 import { Observer } from '../context/observer.ts';
 import { openPool } from '../context/open-pool.ts';
 import type { OperationOptions } from '../context/options.ts';
-import { Pace } from '../context/throttle/pace.ts';
 import { anySignal } from '../core/any-signal.ts';
 import { systemClock } from '../core/clock.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { systemRandom } from '../core/random.ts';
 import type { Address } from '../protocol/text/addresses.ts';
+import { Pace } from '../throttle/pace.ts';
+import { Channel } from './channel.ts';
 
 /**
  * The operation continues after a `yield` only when its caller has handled the event; `context.emit` does not wait.

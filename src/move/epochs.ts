@@ -5,6 +5,7 @@ import type { NodeClient } from '../client/node-client.ts';
 import { type Peer, peerOfLine } from '../client/peer.ts';
 import { isFailing } from '../cluster/merge.ts';
 import type { StepContext } from '../context/context.ts';
+import { introduce } from '../context/meets.ts';
 import { within } from '../core/clock.ts';
 import { growing, poll } from '../core/poll.ts';
 import { nodesOfShard, shardsIn } from '../plan/shards.ts';
@@ -14,7 +15,6 @@ import { parseInfo } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { isMaster, ownLineOf } from '../protocol/text/nodes.ts';
 import { fetchOwnNode } from '../survey/cluster-nodes.ts';
-import { introduce } from '../transfer/meets.ts';
 import type { Ends } from './ends.ts';
 import { learnsOwner } from './gossip.ts';
 

@@ -12,10 +12,10 @@ import { formatAddress } from '../protocol/text/addresses.ts';
 import { isMaster, ownLineOf } from '../protocol/text/nodes.ts';
 import { replicatesSetSlot } from '../protocol/text/server-replies.ts';
 import { countKeys } from '../survey/slot-keys.ts';
-import { SetSlotNotReplicated, sendAll } from '../transfer/slot-commands.ts';
 import type { MoveContext } from './context.ts';
 import { fetchViews } from './ends.ts';
 import { commandsOf, isHalfMoved, readStates, setStable, type Views } from './protocol.ts';
+import { SetSlotNotReplicated, sendAll } from './slot-commands.ts';
 
 export const noOpenSlot = 'No slot of this move is open.';
 

@@ -1,6 +1,6 @@
 /**
  * Reads and writes the descriptions in a backup as text: the manifest, without which the backup is incomplete, and
- * nodes.json in redis-cli's format. transfer/backup/ handles the files. Source of nodes.json: redis-cli.c
+ * nodes.json in redis-cli's format. backup/ handles the files. Source of nodes.json: redis-cli.c
  * clusterManagerNodeGetJSON.
  */
 import * as v from 'valibot';

@@ -6,6 +6,7 @@
 import { ReplyError } from '../client/command.ts';
 import { lineIn, type NodeView } from '../cluster/topology.ts';
 import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
+import { introduce } from '../context/meets.ts';
 import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -13,7 +14,6 @@ import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { ActivateMasters, Activation } from '../plan/steps/activate-masters.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
-import { introduce } from '../transfer/meets.ts';
 import { isServing } from './failover/promote.ts';
 import { failover } from './failover/run.ts';
 import { takeOver } from './failover/take-over.ts';

@@ -5,12 +5,12 @@ import { type Outcome, type StepContext, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { setSlots, setStable } from '../move/protocol.ts';
 import { warnOfHiddenKeys } from '../move/recovery/hidden-keys.ts';
+import { sendAll } from '../move/slot-commands.ts';
 import { type CloseOnReplica, type CloseSlots, nameOfRef, type OpenSlots } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { OpenSlot } from '../protocol/text/nodes.ts';
 import { isMaster } from '../protocol/text/nodes.ts';
 import { fetchOwnNode } from '../survey/cluster-nodes.ts';
-import { sendAll } from '../transfer/slot-commands.ts';
 
 /** Skips slots that the source no longer owns. */
 export async function openSlotsBetween(

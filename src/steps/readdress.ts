@@ -6,12 +6,12 @@
 import { listedIp } from '../cluster/listed-addresses.ts';
 import { lineIn } from '../cluster/topology.ts';
 import { type Outcome, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
+import { sendMeets } from '../context/meets.ts';
 import { TribError } from '../core/errors.ts';
 import { nameOfRef } from '../plan/plan.ts';
 import type { Readdress } from '../plan/steps/readdress.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { askNetwork } from '../survey/peer-address.ts';
-import { sendMeets } from '../transfer/meets.ts';
 
 const holdMs = 1500;
 const repeatAfterMs = 500;

@@ -7,12 +7,12 @@ import { ifFailed } from '../client/command.ts';
 import { type StepContext, stillWaiting } from '../context/context.ts';
 import { note, warning } from '../context/events.ts';
 import { claimOf } from '../context/jobs/named-connections.ts';
-import { namesKeys } from '../context/throttle/client-load.ts';
 import { counted } from '../core/counted.ts';
 import { Interrupted } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import { defaultRedirectTimeMs, type NodeRef, nameOfRef } from '../plan/plan.ts';
 import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
+import { namesKeys } from '../throttle/client-load.ts';
 
 const pauseMs = 250;
 const questions = [

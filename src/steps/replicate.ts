@@ -3,6 +3,7 @@
 import { ReplyError, refusal } from '../client/command.ts';
 import { lineIn, type NodeView } from '../cluster/topology.ts';
 import { type Outcome, waitFor } from '../context/context.ts';
+import { saveConfig } from '../context/save-config.ts';
 import { TribError } from '../core/errors.ts';
 import { untilTrimmed } from '../move/atomic/tasks.ts';
 import type { MoveContext } from '../move/context.ts';
@@ -12,7 +13,6 @@ import { substitutesOf } from '../plan/steps/replicate.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { isAbsent } from '../survey/presence.ts';
-import { saveConfig } from '../transfer/save-config.ts';
 import { untilMasterAnswers, untilMasterIsReached } from './reach-master.ts';
 import { untilCopyIsSpare } from './spare-copy.ts';
 

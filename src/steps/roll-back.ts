@@ -22,10 +22,12 @@ import { BatchLog } from '../move/migrate/batch-log.ts';
 import type { DrainEnds } from '../move/migrate/drain-ends.ts';
 import { Leftovers } from '../move/migrate/leftovers.ts';
 import { SlotDrainer } from '../move/migrate/slot-drainer.ts';
+import { StuckSlot } from '../move/migrate/stuck-slot.ts';
 import { isTaken, readStates, setSlots, setStable } from '../move/protocol.ts';
 import { warnOfHiddenKeys, warnOfOldCopies } from '../move/recovery/hidden-keys.ts';
 import { findPossibleCopies } from '../move/recovery/possible-copies.ts';
 import { reviewTargets } from '../move/recovery/review.ts';
+import { refuseAny, sendAll, sendInOrder } from '../move/slot-commands.ts';
 import type { NodeRef, Shard } from '../plan/plan.ts';
 import type { RollBack } from '../plan/steps/roll-back.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
@@ -40,8 +42,6 @@ import { fetchNodes, fetchOwnNode, replicasIn } from '../survey/cluster-nodes.ts
 import { countKeysBySlot } from '../survey/slot-keys.ts';
 import { SizeGuard } from '../transfer/migrate/size-guard.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
-import { refuseAny, sendAll, sendInOrder } from '../transfer/slot-commands.ts';
-import { StuckSlot } from '../transfer/stuck-slot.ts';
 import { whyLeft } from './gather-keys.ts';
 
 /** Time for clients that the owner has just redirected with ASK to finish their command. */

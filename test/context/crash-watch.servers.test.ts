@@ -1,11 +1,11 @@
 /** Masters that die while they serve trib. */
 import { describe, expect, it } from 'vitest';
 import { ifFailed } from '../../src/client/command.ts';
-import { Pace } from '../../src/context/throttle/pace.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { deleteKeys, reshard, type TribEvent } from '../../src/index.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import type { TestCluster, TestNode } from '../../src/testing/index.ts';
+import { Pace } from '../../src/throttle/pace.ts';
 import { runToEnd } from '../engine/scene.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
 import { byDefault, describeOn, type TestEngine } from '../helpers/servers/engines.ts';

@@ -58,8 +58,8 @@ export const notRun: readonly (readonly [page: string, example: string, reason: 
   ['docs/ci.md', 'yaml 3', 'is for Docker; test/e2e/clusters/start-up.engines.test.ts runs its command'],
   ['docs/guides/kubernetes.md', 'yaml 1', 'is run by test/stress/kubernetes.ts'],
   ['docs/guides/kubernetes.md', 'sh 1', 'is run by test/stress/kubernetes.ts'],
-  ['docs/rights.md', 'text 1', 'is run by test/engine/acl-users.servers.test.ts'],
-  ['docs/rights.md', 'text 2', 'is run by test/engine/acl-users.servers.test.ts'],
+  ['docs/rights.md', 'text 1', 'is run by test/preflight/acl-users.servers.test.ts'],
+  ['docs/rights.md', 'text 2', 'is run by test/preflight/acl-users.servers.test.ts'],
 ];
 
 const remote = addresses('10.0.0.', 6, 6379);

@@ -1,8 +1,8 @@
 /** What the tests of account.*test.ts share. */
 
-import { Pace } from '../../src/context/throttle/pace.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import type { OperationOptions, TribEvent } from '../../src/index.ts';
+import { Pace } from '../../src/throttle/pace.ts';
 import { runToEnd, type Scene } from './scene.ts';
 
 /** Runs the command slowly, and pauses it for `work` after its first keys. */

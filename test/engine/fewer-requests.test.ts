@@ -1,13 +1,13 @@
 /** What a move leaves unasked, and when it asks after all. */
 import { expect, it } from 'vitest';
-import { Throttle } from '../../src/context/throttle/throttle.ts';
 import { delay, systemClock } from '../../src/core/clock.ts';
 import { array, bulk } from '../../src/protocol/resp/encode.ts';
 import { parseInfo } from '../../src/protocol/text/info.ts';
 import { countKeys } from '../../src/survey/slot-keys.ts';
+import { Throttle } from '../../src/throttle/throttle.ts';
 import { SizeGuard } from '../../src/transfer/migrate/size-guard.ts';
+import { serve } from '../helpers/fakes/scripted-node.ts';
 import { simulated } from '../sim/world/vitest.ts';
-import { serve } from './scripted-node.ts';
 
 simulated();
 

@@ -1,9 +1,9 @@
 /** `keys` and `deleteKeys` while slots move and masters change. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Pace } from '../../src/context/throttle/pace.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { deleteKeys, keys } from '../../src/index.ts';
 import type { TestCluster, TestNode } from '../../src/testing/index.ts';
+import { Pace } from '../../src/throttle/pace.ts';
 import { runToEnd } from '../engine/scene.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { byDefault, describeOn } from '../helpers/servers/engines.ts';

@@ -1,7 +1,7 @@
 /** A target that has had the slot before restarts, and shows no history. */
 import { expect, it } from 'vitest';
 import { Gaps, withDoubts } from '../../src/move/verdict/doubts.ts';
-import { judgeKeys, type Sighting, Survivors } from '../../src/move/verdict/judge.ts';
+import { judgeKeys, type Sighting, Survivors } from '../../src/move/verdict/judge-batches.ts';
 
 const keys = ['a', 'b', 'c'].map((name) => ({ name: Buffer.from(name) }));
 const sighting: Sighting = {

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
 import type { TribEvent } from '../../src/context/events.ts';
-import { chooseDialect } from '../../src/engine/preflight/choose-engine.ts';
 import type { MoveContext } from '../../src/move/context.ts';
 import { moveSlots } from '../../src/move/run.ts';
 import { defaultMoveOptions, type MoveOptions, type MoveSlots, PLAN_VERSION } from '../../src/plan/plan.ts';
+import { chooseDialect } from '../../src/preflight/choose-engine.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
 import { AtomicPeers } from '../helpers/fakes/atomic-peers.ts';
 import { stepContext, testPool } from '../helpers/fakes/step-context.ts';

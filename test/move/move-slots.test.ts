@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ClientPool } from '../../src/client/pool.ts';
 import type { TribEvent } from '../../src/context/events.ts';
-import { Pace } from '../../src/context/throttle/pace.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { TribError } from '../../src/core/errors.ts';
 import { seededRandom } from '../../src/core/random.ts';
@@ -9,6 +8,7 @@ import type { MoveContext } from '../../src/move/context.ts';
 import { moveSlots } from '../../src/move/run.ts';
 import { defaultMoveOptions, type MoveOptions, type MoveSlots } from '../../src/plan/plan.ts';
 import { rangesOf } from '../../src/protocol/slots/slot-set.ts';
+import { Pace } from '../../src/throttle/pace.ts';
 import { FakeCluster, type FakeNode, noFaults } from '../helpers/fakes/fake-cluster.ts';
 import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 import { simulated } from '../sim/world/vitest.ts';

@@ -1,10 +1,10 @@
 /** How many slots a move with MIGRATE keeps open, and when. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Pace } from '../../src/context/throttle/pace.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { reshard } from '../../src/index.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../src/plan/plan.ts';
 import type { TestCluster, TestNode } from '../../src/testing/index.ts';
+import { Pace } from '../../src/throttle/pace.ts';
 import { runToEnd } from '../engine/scene.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
 import { until } from '../helpers/servers/servers.ts';

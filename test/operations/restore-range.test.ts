@@ -2,10 +2,10 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { listFiles } from '../../src/backup/list-files.ts';
 import { restore } from '../../src/index.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
-import { listFiles } from '../../src/transfer/backup/list-files.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { expectFailure, trib } from '../helpers/programs/run.ts';
 

@@ -4,8 +4,8 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
+import { BackupFolder } from '../../src/backup/folder.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { BackupFolder } from '../../src/transfer/backup/folder.ts';
 import { withChecksum } from '../helpers/data/rdb-file.ts';
 import {
   dataFoldersOf,

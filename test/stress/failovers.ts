@@ -1,5 +1,5 @@
 /** `npm run test:long -- failovers [RUNS [SEED]]`: kills masters in the middle of operations. */
-import { failovers } from '../engine/failovers.ts';
+import { failovers } from '../engine/failovers/failovers.ts';
 import { searchSeeds } from '../sim/world/seeds.ts';
 
 await searchSeeds(failovers, 200);

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { defaultClientOptions, NodeClient } from '../../src/client/node-client.ts';
 import { readSnapshot } from '../../src/client/snapshot.ts';
-import { Pace } from '../../src/context/throttle/pace.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { addNode } from '../../src/operations/add-node/run.ts';
 import type { TestNode } from '../../src/testing/index.ts';
+import { Pace } from '../../src/throttle/pace.ts';
 import { inTier, runsSlowTests, titleOf } from '../helpers/servers/engines.ts';
 import { untilIs, untilShown } from '../helpers/servers/servers.ts';
 import {

@@ -7,7 +7,8 @@ const within = (folder: string, ...names: string[]): string[] => names.map((name
 /** The subjects of `npm run test:all`. A file belongs to the subject of the longest pattern that matches it. */
 export const subjects: Readonly<Record<string, readonly string[]>> = {
   moves: [
-    ...['context/', 'engine/', 'lives/', 'modules/', 'move/', 'plan/', 'sim/', 'steps/', 'transfer/'],
+    ...['context/', 'engine/', 'lives/', 'modules/', 'move/', 'plan/', 'preflight/', 'sim/', 'steps/'],
+    ...['throttle/', 'transfer/'],
     ...within('e2e', 'failures/', 'moves/'),
     ...within('operations', 'balance-by-load', 'both-engines', 'fix', 'rebalance', 'reshard', 'resume'),
     ...within('operations/plans', 'fix', 'rebalance', 'reshard'),
@@ -62,7 +63,8 @@ export const slow: readonly string[] = [
     'won-back',
   ),
   ...within('sim', 'bus/failover', 'chaos', 'lives/lives', 'lives/races', 'members/'),
-  ...within('engine', 'claim', 'hazards', 'healthy', 'judge-keys', 'put-off'),
+  ...within('engine', 'claim', 'healthy', 'judge-missing-keys', 'put-off'),
+  'preflight/hazards',
   'client/lost-connections',
   'cluster/placement',
   'transfer/copies',

@@ -1,5 +1,5 @@
 /** Defines what a command does differently when it runs in the place of `redis-cli --cluster`. */
-import type { Judge } from '../../cluster/judge.ts';
+import type { Judge } from '../../cluster/judge-findings.ts';
 
 export interface Dialect {
   /** Gives findings the severity that they have for the other program. */

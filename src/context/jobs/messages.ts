@@ -7,7 +7,7 @@ import { integer, tryParseJson } from '../../core/schema.ts';
 import { type PlanOperation, planOperations } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { PaceLimits } from '../throttle/pace.ts';
+import type { PaceLimits } from '../../throttle/pace.ts';
 
 /** Channel on which every running job listens. */
 export const jobsChannel = '__trib__:jobs';

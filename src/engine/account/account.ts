@@ -18,18 +18,18 @@ import { isCausedBy, TribError } from '../../core/errors.ts';
 import type { Evidence } from '../../move/journal/evidence.ts';
 import type { Damage } from '../../move/journal/records.ts';
 import type { Account, FailureReport } from '../../plan/reports.ts';
+import { type Facts, type Flow, isWritten } from '../../preflight/facts.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
 import { areContinuous, callsBetween } from '../../survey/removals.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
-import { type Facts, type Flow, isWritten } from '../preflight/facts.ts';
 import type { Tally } from '../tally.ts';
 import { countSourceEvictions, findEvictions } from './evictions.ts';
 import { batchesAtRisk, doubtAbout, doubtAfterStop, findMissing } from './in-flight.ts';
+import { doubtsAboutUnsaved, findUnchecked, warnOfRestartedSources } from './late-restarts.ts';
 import { examineKeys } from './observe.ts';
 import { type Counts, Recount } from './recount.ts';
-import { doubtsAboutUnsaved, findUnchecked, warnOfRestartedSources } from './restarts.ts';
 import type { StayingKeys } from './staying-keys.ts';
 
 /** What a plan has recorded while it ran. */

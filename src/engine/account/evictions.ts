@@ -6,9 +6,9 @@ import type { Guards } from '../../context/guards/guards.ts';
 import { keysEvicted } from '../../context/guards/stops.ts';
 import { sumOf } from '../../core/collections.ts';
 import type { TribError } from '../../core/errors.ts';
-import type { Facts, Flow } from '../preflight/facts.ts';
-import { isWritten } from '../preflight/facts.ts';
-import { mayEvict } from '../preflight/room.ts';
+import type { Facts, Flow } from '../../preflight/facts.ts';
+import { isWritten } from '../../preflight/facts.ts';
+import { mayEvict } from '../../preflight/room.ts';
 import type { Recount } from './recount.ts';
 
 /** Those of targets. */

@@ -5,11 +5,11 @@ import type { Context } from '../../context/context.ts';
 import { sampleSize, shareOf } from '../../context/guards/spot-check.ts';
 import { addShares, type Share } from '../../core/shares.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
+import { type Facts, isWritten, type Server, serversOf } from '../../preflight/facts.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { infoDatabases } from '../../protocol/text/info.ts';
 import { askPresence, type SeenKey, unseen } from '../../survey/key-presence.ts';
 import { sampleDatabase } from '../../survey/key-samples.ts';
-import { type Facts, isWritten, type Server, serversOf } from '../preflight/facts.ts';
 
 /** With fewer keys in the plan, no comparison could decide anything. */
 const fewestKeys = 200;

@@ -8,10 +8,10 @@ import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { countSlots } from '../../cluster/topology.ts';
 import type { StepContext } from '../../context/context.ts';
-import { hasServedReads, type Traffic } from '../../context/throttle/client-load.ts';
 import { within } from '../../core/clock.ts';
 import { sumOf } from '../../core/collections.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
+import { hasServedReads, type Traffic } from '../../throttle/client-load.ts';
 import type { Ends } from '../ends.ts';
 
 interface Size {

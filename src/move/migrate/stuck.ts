@@ -13,6 +13,8 @@ import {
   keysOfSlots,
   type SlotKeys,
 } from '../../transfer/keys-differ.ts';
+import type { Ends } from '../ends.ts';
+import type { MoveAttempt } from '../journal/records.ts';
 import {
   allowMore,
   keysSkipped,
@@ -20,9 +22,7 @@ import {
   raiseTimeout,
   type StuckSlot,
   stuckBecause,
-} from '../../transfer/stuck-slot.ts';
-import type { Ends } from '../ends.ts';
-import type { MoveAttempt } from '../journal/records.ts';
+} from './stuck-slot.ts';
 
 const chooseCopies =
   'Delete the wrong copies, or move the slots again with --replace to keep the values of the source.';

@@ -24,13 +24,13 @@ import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { databasesOf } from '../../survey/databases.ts';
 import { askInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot, keysIn, listKeys } from '../../survey/slot-keys.ts';
-import { sendAll } from '../../transfer/slot-commands.ts';
 import type { MoveContext } from '../context.ts';
 import type { Evidence } from '../journal/evidence.ts';
 import type { EvidenceFolder } from '../journal/folder.ts';
 import type { MoveAttempt } from '../journal/records.ts';
 import { deleteImported } from '../migrate/settle-copies.ts';
 import { setSlots, setStable } from '../protocol.ts';
+import { sendAll } from '../slot-commands.ts';
 import { byShards, mastersOf } from '../verdict/observe-target.ts';
 import { SetAside } from './set-aside.ts';
 

@@ -10,11 +10,11 @@ import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isBusyKeyError } from '../../protocol/text/server-replies.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
-import { refuseAny } from '../../transfer/slot-commands.ts';
 import type { MoveContext } from '../context.ts';
 import type { Masters } from '../journal/attempt.ts';
 import type { EvidenceFolder } from '../journal/folder.ts';
 import type { Batch, JournalKey } from '../journal/records.ts';
+import { refuseAny } from '../slot-commands.ts';
 import { isWithheld, mayBeDeleted, type Restore } from '../verdict/examine.ts';
 import { SetAside } from './set-aside.ts';
 

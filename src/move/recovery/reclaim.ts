@@ -13,10 +13,10 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
-import { sendAll } from '../../transfer/slot-commands.ts';
 import type { MoveContext } from '../context.ts';
 import { commandsOf } from '../protocol.ts';
 import { takeGivenUp } from '../releases/given-up-slots.ts';
+import { sendAll } from '../slot-commands.ts';
 
 const answering = { timeoutMs: 1000, waitMs: 0 };
 /** The source may have heard of the claim just now. trib asks a node that was silent again after 5 s. */

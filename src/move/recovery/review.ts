@@ -34,13 +34,13 @@ import {
   observeTarget,
 } from '../verdict/observe-target.ts';
 import { Scene } from '../verdict/scene.ts';
-import type { Verdict } from '../verdict/verdict.ts';
+import type { FailureVerdict } from '../verdict/verdict.ts';
 import { copyFilesNow, inWords } from '../verdict/words.ts';
 import { Restorer } from './put-back.ts';
 
 const answering = { timeoutMs: 1000 };
 
-export function recordVerdicts(evidence: Evidence, verdicts: readonly Verdict[]): void {
+export function recordVerdicts(evidence: Evidence, verdicts: readonly FailureVerdict[]): void {
   for (const verdict of verdicts) evidence.add({ type: 'damage', damage: inWords(verdict) });
 }
 
@@ -136,7 +136,7 @@ function reviewTarget(
 function leaveToResume(
   evidence: Evidence,
   failed: readonly { readonly attempt: MoveAttempt }[],
-  verdicts: readonly Verdict[],
+  verdicts: readonly FailureVerdict[],
 ): void {
   const damage = verdicts.map(inWords);
   for (const { attempt } of failed) evidence.unresolved.set(attempt.id, damage);

@@ -11,6 +11,7 @@ import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import { isFailing } from '../../cluster/merge.ts';
+import type { Means } from '../../context/meets.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { isMaster, ownLineOf } from '../../protocol/text/nodes.ts';
@@ -18,10 +19,9 @@ import { hasBug } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
-import type { Means } from '../../transfer/meets.ts';
-import { sendAll, sendAtomically } from '../../transfer/slot-commands.ts';
-import { untilHeard } from '../../transfer/until-heard.ts';
 import { setSlots, setStable } from '../protocol.ts';
+import { sendAll, sendAtomically } from '../slot-commands.ts';
+import { untilHeard } from './until-heard.ts';
 
 /** Lets `take` give slots to a master, which keeps no such mark for them. Throws a TribError. */
 export async function takeGivenUp(

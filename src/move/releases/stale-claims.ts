@@ -30,10 +30,10 @@ import { isMaster, ownsAll } from '../../protocol/text/nodes.ts';
 import { hasBug, hasTrait } from '../../protocol/text/releases.ts';
 import { versionFrom, versionOf } from '../../protocol/text/server-replies.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
-import { sendAll, sendAtomically } from '../../transfer/slot-commands.ts';
-import { askAgainMs, untilHeard } from '../../transfer/until-heard.ts';
 import type { Ends } from '../ends.ts';
 import { setSlots, setStable } from '../protocol.ts';
+import { sendAll, sendAtomically } from '../slot-commands.ts';
+import { askAgainMs, untilHeard } from './until-heard.ts';
 
 /** A slot of the source, and the master that the target is made to see as its owner. */
 export interface DecoyOwner {

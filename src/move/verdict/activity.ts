@@ -8,7 +8,7 @@ import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { askInfo, askWrites } from '../../survey/removals.ts';
 import type { Masters } from '../journal/attempt.ts';
 import type { MoveAttempt, Witness } from '../journal/records.ts';
-import type { Activity } from './judge.ts';
+import type { Activity } from './judge-batches.ts';
 
 /** An atomic migration arrives as ordinary commands. These would count as removals. */
 const ofAtomicImports = ['pexpireat', 'hpexpireat', 'hsetex', 'xgroup', 'xsetid', 'xclaim'];

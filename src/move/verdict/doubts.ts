@@ -1,7 +1,7 @@
 /** Finds the absent keys that --durable must not put back. This is no proof of a deletion, so it acquits no key. Pure. */
 import { getOrAdd } from '../../core/collections.ts';
 import type { Batch, Found } from '../journal/records.ts';
-import { connectionOf, runOfKeys, type Sighting, type Survivors } from './judge.ts';
+import { connectionOf, runOfKeys, type Sighting, type Survivors } from './judge-batches.ts';
 
 export interface Evident {
   readonly proven: Survivors;

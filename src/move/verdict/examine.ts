@@ -1,4 +1,4 @@
-/** Takes the batches and counts of attempts from the journal, and has judge.ts compare them with the present masters. */
+/** Takes the batches and counts of attempts from the journal, and has judge-batches.ts compare them with the present masters. */
 
 import type { Fate } from '../../protocol/text/history.ts';
 import {
@@ -17,7 +17,7 @@ import type { Evidence } from '../journal/evidence.ts';
 import type { LeftEvidence } from '../journal/folder.ts';
 import type { Batch, Found, MoveAttempt } from '../journal/records.ts';
 import { type Evident, Gaps, withDoubts } from './doubts.ts';
-import { isKeyAbsent, judgeCount, judgeKeys, mayBeWhole, type Sighting, Survivors } from './judge.ts';
+import { isKeyAbsent, judgeCount, judgeKeys, mayBeWhole, type Sighting, Survivors } from './judge-batches.ts';
 import { KeyFates } from './key-fates.ts';
 import type { Scene } from './scene.ts';
 

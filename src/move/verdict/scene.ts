@@ -19,14 +19,14 @@ import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import { infoOnceLoaded } from '../../survey/once-loaded.ts';
 import { askInfo, fullInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot } from '../../survey/slot-keys.ts';
-import { refuseAny } from '../../transfer/slot-commands.ts';
 import { EndChanged } from '../ends.ts';
 import type { Masters } from '../journal/attempt.ts';
 import type { Batch, Found, JournalKey } from '../journal/records.ts';
 import { type MoveAttempt, membersOf, type Witness } from '../journal/records.ts';
 import { isHalfMoved, type Move, readStates, type SlotState, type Views } from '../protocol.ts';
+import { refuseAny } from '../slot-commands.ts';
 import { askActivity, askFormer, formerWithinMs, isOfOtherStream } from './activity.ts';
-import type { Activity } from './judge.ts';
+import type { Activity } from './judge-batches.ts';
 
 export interface Looking extends Pick<Context, 'pool' | 'clock' | 'joinTimeoutMs'> {
   /** For a plan: a cluster that is down hides its keys, and is not waited for. */

@@ -42,7 +42,7 @@ type Cause =
 
 type ElectionCause = Extract<FailureReport['cause'], `${string}-election`>;
 
-export type Verdict = FailureReport &
+export type FailureVerdict = FailureReport &
   Cause & {
     /** Escaped names of some of the keys. */
     readonly names?: readonly string[];
@@ -56,7 +56,7 @@ export function doubtOfElection(
     replica,
     slots,
   }: { readonly master: NodeRef; readonly replica: NodeRef; readonly slots: readonly SlotRange[] },
-): Verdict {
+): FailureVerdict {
   return {
     is: 'unknown',
     cause,

@@ -9,24 +9,24 @@ import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatRanges, nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Damage, HandOver, Holding, MoveAttempt, Witness } from '../journal/records.ts';
 import type { KeyFates } from './key-fates.ts';
-import type { TargetFailure, Verdict } from './verdict.ts';
+import type { FailureVerdict, TargetFailure } from './verdict.ts';
 
 type Words = readonly [message: string, hint: string];
 
-export function inWords(verdict: Verdict): Damage {
+export function inWords(verdict: FailureVerdict): Damage {
   const { is, cause, slots, keys, checked, names = [] } = verdict;
   const [message, hint] = wordsOf(verdict, nameSlots(SlotSet.fromRanges(slots)));
   return { is, cause, slots, keys, checked, names, message, hint };
 }
 
-function wordsOf(verdict: Verdict, slots: string): Words {
+function wordsOf(verdict: FailureVerdict, slots: string): Words {
   if ('failure' in verdict) return ofTarget(verdict, slots);
   if ('handOver' in verdict) return ofMigration(verdict, slots);
   if ('replica' in verdict) return ofElection(verdict, slots);
   return 'master' in verdict ? ofMaster(verdict, slots) : ofOwners(verdict, slots);
 }
 
-function ofTarget(verdict: Extract<Verdict, { failure: unknown }>, slots: string): Words {
+function ofTarget(verdict: Extract<FailureVerdict, { failure: unknown }>, slots: string): Words {
   const { failure } = verdict;
   const { fates, change } = failure;
   const [former, master] = [nameOfRef(failure.attempt.target), nameOfRef(failure.master)];
@@ -58,7 +58,7 @@ function describeChange({ attempt, change, master }: TargetFailure): string {
   return change.is === 'restarted empty' ? 'has restarted without data' : 'has restarted';
 }
 
-function ofKeys({ is, keys }: Verdict, slots: string, event: string, fates?: KeyFates): string {
+function ofKeys({ is, keys }: FailureVerdict, slots: string, event: string, fates?: KeyFates): string {
   if (is === 'lost')
     return `${fates?.isExact ? '' : 'About '}${counted(keys, 'key was', 'keys were')} lost in ${slots}: ${event}.`;
   const ofPresent = fates?.mayHaveOldCopies
@@ -72,7 +72,7 @@ function ofKeys({ is, keys }: Verdict, slots: string, event: string, fates?: Key
   return `trib cannot tell whether keys were lost in ${slots}: ${event}. ${seen}`;
 }
 
-function ofOwners({ attempt, keys }: Extract<Verdict, { attempt: unknown }>, slots: string): Words {
+function ofOwners({ attempt, keys }: Extract<FailureVerdict, { attempt: unknown }>, slots: string): Words {
   const target = nameOfRef(attempt.target);
   const what = `${target} has lost its claim to ${slots}, and no master that answers has their keys`;
   return attempt.engine === 'durable'
@@ -86,7 +86,7 @@ function ofOwners({ attempt, keys }: Extract<Verdict, { attempt: unknown }>, slo
       ];
 }
 
-function ofMaster(verdict: Extract<Verdict, { master: Holding }>, slots: string): Words {
+function ofMaster(verdict: Extract<FailureVerdict, { master: Holding }>, slots: string): Words {
   const { master, isReplaced, sources = [] } = verdict;
   const [name, [replica]] = [nameOfRef(master), master.replicas];
   if (verdict.cause === 'master-silent')
@@ -106,7 +106,7 @@ function ofMaster(verdict: Extract<Verdict, { master: Holding }>, slots: string)
   ];
 }
 
-function ofElection(verdict: Extract<Verdict, { replica: unknown }>, slots: string): Words {
+function ofElection(verdict: Extract<FailureVerdict, { replica: unknown }>, slots: string): Words {
   const [master, replica] = [nameOfRef(verdict.master), nameOfRef(verdict.replica)];
   switch (verdict.cause) {
     case 'late-election':
@@ -133,7 +133,7 @@ function ofElection(verdict: Extract<Verdict, { replica: unknown }>, slots: stri
 }
 
 function ofMigration(
-  { cause, handOver, isSeen }: Extract<Verdict, { handOver: unknown }>,
+  { cause, handOver, isSeen }: Extract<FailureVerdict, { handOver: unknown }>,
   slots: string,
 ): Words {
   const [source, target] = [nameOfRef(handOver.source), nameOfRef(handOver.target)];

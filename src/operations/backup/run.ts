@@ -6,6 +6,8 @@
  * move, and checks this again at the end.
  */
 
+import { BackupFolder, type SavedFile } from '../../backup/folder.ts';
+import { chooseSources, type ShardSource } from '../../backup/sources.ts';
 import { asFailure, ConnectionLost, NotNow } from '../../client/command.ts';
 import { readSnapshot } from '../../client/snapshot.ts';
 import type { Finding } from '../../cluster/finding.ts';
@@ -34,8 +36,6 @@ import {
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { IsSentinel } from '../../survey/ask-node.ts';
 import { NotClustered } from '../../survey/outage.ts';
-import { BackupFolder, type SavedFile } from '../../transfer/backup/folder.ts';
-import { chooseSources, type ShardSource } from '../../transfer/backup/sources.ts';
 
 export interface BackupOptions extends SeededOptions {
   /** A new or an empty folder. */

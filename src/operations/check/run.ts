@@ -2,7 +2,7 @@
 
 import type { Finding } from '../../cluster/finding.ts';
 import { hasErrors } from '../../cluster/health.ts';
-import type { Judge } from '../../cluster/judge.ts';
+import type { Judge } from '../../cluster/judge-findings.ts';
 import { isPutOff } from '../../cluster/node-state.ts';
 import { misplacedKeys, type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';

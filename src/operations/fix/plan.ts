@@ -1,7 +1,7 @@
 /**
  * Plans the repair of slots that are open, unassigned, claimed by several masters, or have misplaced keys. Pure.
  *
- * plan-slot.ts judges each slot; this file turns the verdicts into steps: first those that make keys reachable. A
+ * plan-slot.ts judges each slot; this file turns the repairs into steps: first those that make keys reachable. A
  * slot changes its owner only when that cannot lose keys.
  */
 
@@ -20,7 +20,7 @@ import { rollBackOf, rollBackSteps } from '../../plan/steps/roll-back.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { recoverySteps, refuseRecovery } from './plan-recovery.ts';
-import { judge, Picture, type Verdict } from './plan-slot.ts';
+import { judge, Picture, type SlotRepair } from './plan-slot.ts';
 
 export interface FixRequest {
   /** Gather misplaced keys of slots that are otherwise in order, too. */
@@ -70,8 +70,8 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   const strays = slotsWithStrays(topology, facts);
   for (const slot of strays) if (request.searchOwners || request.wereOpen?.has(slot)) doubtful.add(slot);
   for (const slot of request.leave ?? []) doubtful.delete(slot);
-  const verdicts = judgeAll(picture, doubtful);
-  const emptied = emptiedHolders(picture, verdicts, strays);
+  const repairs = judgeAll(picture, doubtful);
+  const emptied = emptiedHolders(picture, repairs, strays);
   const isOnEmptied = (slot: number): boolean => [...emptied].some((node) => picture.keysOn(slot, node) > 0);
   const others = [...strays].filter((slot) => !doubtful.has(slot) && !request.leave?.has(slot));
   const early = judgeAll(picture, new SlotSet(others.filter(isOnEmptied)));
@@ -85,10 +85,10 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   );
   const cancels = cancelFailedMigrations(topology, request.leave);
   const [groups, isBack] = [new Groups(), request.rollBack === true];
-  for (const verdict of [...verdicts, ...early]) addSlot(groups, verdict, emptied, isBack);
+  for (const repair of [...repairs, ...early]) addSlot(groups, repair, emptied, isBack);
   // Gossip does not change the owner of an importing slot, and a node that knows only a former one refuses all clients.
   const spared = new SlotSet([...(facts.withOldCopies ?? [])].filter((slot) => !doubtful.has(slot)));
-  for (const verdict of judgeAll(picture, spared)) addAnnouncement(groups, verdict);
+  for (const repair of judgeAll(picture, spared)) addAnnouncement(groups, repair);
   // After a failover, these slots are open only once the earlier steps have run.
   const reversed = (step: Step): Step =>
     isBack && step.kind === 'move-slots'
@@ -121,7 +121,7 @@ function planOf(topology: Topology, steps: readonly Step[], { options }: FixRequ
   return plainPlan('fix', topology.seed, waits ? [...steps, wait] : [], { ...options, engine: 'migrate' });
 }
 
-function judgeAll(picture: Picture, slots: SlotSet): Verdict[] {
+function judgeAll(picture: Picture, slots: SlotSet): SlotRepair[] {
   const unassigned = [...slots].filter(
     (slot) =>
       (picture.claimants[slot] ?? []).length === 0 &&
@@ -153,19 +153,19 @@ function takersOf(slots: readonly number[], picture: Picture): ReadonlyMap<numbe
  */
 function emptiedHolders(
   picture: Picture,
-  verdicts: readonly Verdict[],
+  repairs: readonly SlotRepair[],
   strays: SlotSet,
 ): ReadonlySet<ClusterNode> {
   return new Set(
     picture.masters.filter((node) => {
-      const gives = verdicts.filter(({ owner, target }) => owner === node && target !== undefined);
-      const gets = verdicts.filter(({ owner, takes }) => owner === node && takes);
-      const drops = verdicts.filter((verdict) => verdict.drops.includes(node));
+      const gives = repairs.filter(({ owner, target }) => owner === node && target !== undefined);
+      const gets = repairs.filter(({ owner, takes }) => owner === node && takes);
+      const drops = repairs.filter((repair) => repair.drops.includes(node));
       if (gives.length === 0 || node.slotCount + gets.length - drops.length > gives.length) return false;
       const holdsStray = [...strays].some(
         (slot) => picture.keysOn(slot, node) > 0 && picture.claimants[slot]?.[0] !== node,
       );
-      return holdsStray || verdicts.some(({ gathers }) => gathers.includes(node));
+      return holdsStray || repairs.some(({ gathers }) => gathers.includes(node));
     }),
   );
 }
@@ -195,9 +195,14 @@ class Groups {
   }
 }
 
-function addSlot(groups: Groups, verdict: Verdict, emptied: ReadonlySet<ClusterNode>, isBack: boolean): void {
-  const { slot, target, closes, drops, takes, opens, gathers } = verdict;
-  const owner = refTo(verdict.owner);
+function addSlot(
+  groups: Groups,
+  repair: SlotRepair,
+  emptied: ReadonlySet<ClusterNode>,
+  isBack: boolean,
+): void {
+  const { slot, target, closes, drops, takes, opens, gathers } = repair;
+  const owner = refTo(repair.owner);
   const towards = target === undefined ? undefined : refTo(target);
   const slots = rangesOf([slot]);
   for (const { node, state, otherId } of closes) {
@@ -216,8 +221,8 @@ function addSlot(groups: Groups, verdict: Verdict, emptied: ReadonlySet<ClusterN
     groups.add('open', slot, [owner.id, towards.id], step);
   }
   // Announce before any key moves: nodes that miss the owner of a slot refuse commands.
-  addAnnouncement(groups, verdict);
-  if (towards !== undefined && !isBack && emptied.has(verdict.owner)) return;
+  addAnnouncement(groups, repair);
+  if (towards !== undefined && !isBack && emptied.has(repair.owner)) return;
   const last = isBack ? owner : (towards ?? owner);
   for (const node of gathers) {
     const step: Step = { kind: 'gather-keys', source: refTo(node), target: last, slots };
@@ -228,7 +233,7 @@ function addSlot(groups: Groups, verdict: Verdict, emptied: ReadonlySet<ClusterN
   groups.add('move', slot, [owner.id, towards.id], step);
 }
 
-function addAnnouncement(groups: Groups, { slot, owner, strangers }: Verdict): void {
+function addAnnouncement(groups: Groups, { slot, owner, strangers }: SlotRepair): void {
   if (strangers.length === 0) return;
   const nodes = strangers.map(refTo);
   const step: Step = { kind: 'announce-slots', owner: refTo(owner), slots: rangesOf([slot]), nodes };

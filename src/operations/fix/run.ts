@@ -6,7 +6,7 @@
 
 import type { Finding } from '../../cluster/finding.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
-import type { Judge } from '../../cluster/judge.ts';
+import type { Judge } from '../../cluster/judge-findings.ts';
 import { addressFault, addressMismatches, listedAtLoopback } from '../../cluster/listed-addresses.ts';
 import { isUp } from '../../cluster/node-state.ts';
 import { thoseInDoubt } from '../../cluster/old-copies.ts';
@@ -17,11 +17,6 @@ import { reportSlots } from '../../cluster/slot-report.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { type Finished, note, type TribEvent, warning } from '../../context/events.ts';
-import {
-  type ExternalMigrations,
-  findExternalMigrations,
-  noMoves,
-} from '../../context/jobs/moves-by-others.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
@@ -40,6 +35,7 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { survey } from '../../survey/survey.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
+import { type ExternalMigrations, findExternalMigrations, noMoves } from './moves-by-others.ts';
 import { fixingEvent, leftNotes, lossNotes, refusalNotes, strayNote, unknownLossNotes } from './notes.ts';
 import {
   askOldCopies,

@@ -7,7 +7,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Journal } from '../../cli/journal.ts';
 import type { RestartFlags } from '../../cli/restart-flags.ts';
-import type { NodeToRestart, RestartMeans } from '../../context/restarts.ts';
+import type { NodeToRestart, RestartMeans } from '../../context/restart-options.ts';
 import { TribError } from '../../core/errors.ts';
 import { passwordVariables } from '../../core/password-variables.ts';
 import { terminateGroup } from '../../core/platform/processes.ts';

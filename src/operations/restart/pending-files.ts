@@ -2,7 +2,7 @@
 
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { NodeToRestart, PendingRestarts } from '../../context/restarts.ts';
+import type { NodeToRestart, PendingRestarts } from '../../context/restart-options.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { makeFolder } from '../../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';

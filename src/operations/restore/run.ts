@@ -3,6 +3,10 @@
  * and checks that the cluster can hold every key, before it writes the first one.
  */
 
+import { Choice } from '../../backup/choice.ts';
+import { askLeftOut } from '../../backup/left-out.ts';
+import { listFiles } from '../../backup/list-files.ts';
+import { type Validating, validateFiles } from '../../backup/validate-files.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { slotHolders } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
@@ -18,13 +22,9 @@ import type { CompactionRule } from '../../protocol/modules/compaction.ts';
 import { isSeries, rulesInValue } from '../../protocol/modules/time-series.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import { Choice } from '../../transfer/backup/choice.ts';
-import { askLeftOut } from '../../transfer/backup/left-out.ts';
-import { listFiles } from '../../transfer/backup/list-files.ts';
-import { type Validating, validateFiles } from '../../transfer/backup/validate-files.ts';
 import { clockWarnings } from '../../transfer/clock-warnings.ts';
-import { Holdable } from '../../transfer/readable/holdable.ts';
 import { clocksOf } from '../../transfer/server-clock.ts';
+import { Holdable } from './holdable.ts';
 import { planRestore } from './plan.ts';
 
 export interface RestoreOptions extends SeededOptions, Selection {

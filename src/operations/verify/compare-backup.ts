@@ -1,9 +1,10 @@
 /** Compares a data set with the files of a backup. */
+
+import { KeyChecksums } from '../../backup/key-checksums.ts';
+import { readKeysOf } from '../../backup/validate.ts';
 import type { FoundFile } from '../../plan/steps/restore-files.ts';
 import { isSeries } from '../../protocol/modules/time-series.ts';
 import type { Ends } from '../../sync/ends.ts';
-import { KeyChecksums } from '../../transfer/backup/key-checksums.ts';
-import { readKeysOf } from '../../transfer/backup/validate.ts';
 import { type ReadKey, readKeys } from '../../transfer/live/read-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import { orOtherRules, withOtherSavedRules } from './compare-rules.ts';

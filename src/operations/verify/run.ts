@@ -1,5 +1,9 @@
 /** Compares the keys and functions of a cluster with those of another cluster, a server or a backup. Only reads. */
 
+import { Choice } from '../../backup/choice.ts';
+import { askLeftOut } from '../../backup/left-out.ts';
+import { listFiles } from '../../backup/list-files.ts';
+import { validateFiles } from '../../backup/validate-files.ts';
 import type { Context } from '../../context/context.ts';
 import { finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
@@ -12,10 +16,6 @@ import { librariesIn } from '../../plan/steps/restore-files.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { type Ends, type SourceAddress, withEnds } from '../../sync/ends.ts';
 import { compareLibraries, type LibraryDifference, librariesOn, merged } from '../../sync/functions.ts';
-import { Choice } from '../../transfer/backup/choice.ts';
-import { askLeftOut } from '../../transfer/backup/left-out.ts';
-import { listFiles } from '../../transfer/backup/list-files.ts';
-import { validateFiles } from '../../transfer/backup/validate-files.ts';
 import { clocksBetween, clockWarnings } from '../../transfer/clock-warnings.ts';
 import { emptyDatabase } from '../../transfer/live/from-db.ts';
 import { forReading, openDataSet } from '../../transfer/live/open.ts';

@@ -14,6 +14,7 @@ import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { setSlots } from '../../move/protocol.ts';
 import { takeGivenUp } from '../../move/releases/given-up-slots.ts';
+import { sendAll } from '../../move/slot-commands.ts';
 import type { DropClaim, TakeSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -22,7 +23,6 @@ import { isMaster, ownLineOf, ownsAll } from '../../protocol/text/nodes.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { fetchNodes, fetchOwnNode } from '../../survey/cluster-nodes.ts';
-import { sendAll } from '../../transfer/slot-commands.ts';
 
 /**
  * Takes the slots with an epoch that wins. The last slot is taken like an imported one, which makes the node

@@ -4,8 +4,8 @@
  */
 
 import type { Peer } from '../../client/peer.ts';
+import { listingOf, type Means, type Meeting, type Pair, sendMeets } from '../../context/meets.ts';
 import type { Meet } from '../../plan/plan.ts';
-import { listingOf, type Means, type Meeting, type Pair, sendMeets } from '../../transfer/meets.ts';
 import { type Group, meetingPoints } from './addresses.ts';
 
 const maxNodesInPairs = 16;

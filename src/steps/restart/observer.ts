@@ -19,7 +19,7 @@ import {
   uninterruptible,
 } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
-import { defaultRestartTimeoutMs } from '../../context/restarts.ts';
+import { defaultRestartTimeoutMs } from '../../context/restart-options.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, defaultPauseMs, poll } from '../../core/poll.ts';

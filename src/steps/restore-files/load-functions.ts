@@ -1,11 +1,11 @@
 /** Loads the function libraries of a backup into every master that lacks them. */
 
+import { readItems, refuseChanged } from '../../backup/validate.ts';
 import type { Outcome, StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import { type LoadFunctions, librariesIn } from '../../plan/steps/restore-files.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { librariesOf } from '../../survey/libraries.ts';
-import { readItems, refuseChanged } from '../../transfer/backup/validate.ts';
 
 /** Throws a TribError ("unsafe") before anything is loaded if a master has another library of the same name. */
 export async function loadFunctions(

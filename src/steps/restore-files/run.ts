@@ -3,6 +3,8 @@
  * master of its slot. Running it again completes the restore: equal keys are skipped.
  */
 
+import { describedFile } from '../../backup/list-files.ts';
+import { readKeysOf, refuseChanged } from '../../backup/validate.ts';
 import type { Outcome, StepContext } from '../../context/context.ts';
 import { keyProgress } from '../../context/events.ts';
 import { allEnded } from '../../core/all-ended.ts';
@@ -14,8 +16,6 @@ import { type RestoreFiles, selectionOfStep, type VerifiedFile } from '../../pla
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { takesRestoreOptions } from '../../protocol/text/server-replies.ts';
 import { openRouter } from '../../survey/key-router.ts';
-import { describedFile } from '../../transfer/backup/list-files.ts';
-import { readKeysOf, refuseChanged } from '../../transfer/backup/validate.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { nameOfKey, Scope } from '../../transfer/live/scope.ts';
 import { commonPayloadVersion, formatsOf } from '../../transfer/readable/masters.ts';

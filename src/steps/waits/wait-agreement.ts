@@ -17,6 +17,7 @@ import {
   waitFor,
   watchElection,
 } from '../../context/context.ts';
+import { introduce } from '../../context/meets.ts';
 import { advice } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
@@ -27,7 +28,6 @@ import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import { ownLineOf } from '../../protocol/text/nodes.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { askFailedIds } from '../../survey/presence.ts';
-import { introduce } from '../../transfer/meets.ts';
 
 /** Time before the first MEET, and between further ones. */
 const nudgeAfterMs = 30;

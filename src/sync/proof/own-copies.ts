@@ -24,7 +24,7 @@ import type { Target } from '../target.ts';
 import { Comparison, compareKeys } from './comparison.ts';
 import { echoesRestore } from './echo.ts';
 import { type Edit, EditedKeys } from './edited-keys.ts';
-import { type Excuses, Judge, latestTime } from './judge.ts';
+import { type Excuses, Judge, latestTime } from './judge-differences.ts';
 import type { Ledger } from './ledger.ts';
 import { OthersWrote, othersWrote, replaceHint } from './losses.ts';
 import { compareLevels, jobsTaken, type Queue } from './queues.ts';

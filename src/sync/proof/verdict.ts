@@ -35,7 +35,7 @@ export interface Circumstances {
 }
 
 /** "unknown": there is no fingerprint and no other evidence, or a restart may have lost the key. */
-export type Verdict = 'own' | 'foreign' | 'unknown';
+export type KeyOrigin = 'own' | 'foreign' | 'unknown';
 
 /** MIGRATE adds its own delay to an expiry. */
 const maxShiftMs = 5000;
@@ -56,7 +56,7 @@ export function verdictOn(
   copy: Copy | undefined,
   history: readonly Written[],
   circumstances: Circumstances,
-): Verdict {
+): KeyOrigin {
   const { isReported, mayBeOlder, areEditsOwn } = circumstances;
   if (copy !== undefined && copy.object === undefined)
     return isAbsenceOwn(history, circumstances) ? 'own' : mayBeOlder ? 'unknown' : 'foreign';

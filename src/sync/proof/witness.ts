@@ -5,7 +5,7 @@ import { idOfKey } from '../../transfer/live/scope.ts';
 import { allSlots } from '../../transfer/live/shard.ts';
 import type { EarlierRun, TargetMark } from '../checkpoint.ts';
 import { lossesSince } from '../target.ts';
-import { type Excuses, Judge } from './judge.ts';
+import { type Excuses, Judge } from './judge-differences.ts';
 import { Ledger } from './ledger.ts';
 import type { Losses } from './losses.ts';
 import { markOfFeed } from './source-loss.ts';

@@ -72,7 +72,7 @@ export function replyTimeoutMs(timeoutMs: number): number {
 }
 
 /** "gone": the source no longer has any of the keys. "busy": the target already has some of them. */
-export type Verdict = 'moved' | 'gone' | 'busy';
+export type MigrateOutcome = 'moved' | 'gone' | 'busy';
 
 /** The source has lost its connection to the target, or has given up waiting. The target may still get the keys. */
 export function isBroken(reply: Reply | undefined): boolean {
@@ -90,7 +90,7 @@ export function transferTimeoutMs({ joinTimeoutMs }: Context, cause: unknown, us
 }
 
 /** Throws NotNow for temporary errors, a TribError for others. */
-export function judgeMigrate(reply: Reply, source: Address, target: Address): Verdict {
+export function judgeMigrate(reply: Reply, source: Address, target: Address): MigrateOutcome {
   if (!(reply instanceof ReplyError)) return String(reply) === 'NOKEY' ? 'gone' : 'moved';
   const text = reply.message;
   if (isBusyKeyError(text)) return 'busy';

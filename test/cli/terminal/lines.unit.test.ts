@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { unknownFormat } from '../../../src/backup/unknown-format.ts';
 import { Asker } from '../../../src/cli/ask.ts';
 import { messageLines } from '../../../src/cli/endings/terminal.ts';
 import { Runner } from '../../../src/cli/runner.ts';
@@ -15,7 +16,6 @@ import { planDelNode } from '../../../src/operations/del-node/plan.ts';
 import { output as failoverOutput } from '../../../src/operations/failover/lines.ts';
 import { output as fixOutput } from '../../../src/operations/fix/lines.ts';
 import { defaultMoveOptions, plainPlan } from '../../../src/plan/plan.ts';
-import { unknownFormat } from '../../../src/transfer/backup/unknown-format.ts';
 import { clusterOf, idOf, threeMasters, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 const written: string[] = [];

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { runningJobs } from '../../../src/context/jobs/running-jobs.ts';
-import { Pace } from '../../../src/context/throttle/pace.ts';
 import { systemClock } from '../../../src/core/clock.ts';
+import { Pace } from '../../../src/throttle/pace.ts';
 import { testPool } from '../../helpers/fakes/step-context.ts';
 import { startCluster, textsOf } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';

@@ -1,9 +1,9 @@
 /** What the tests of running-jobs.*test.ts share. */
 
 import type { TribEvent } from '../../../src/context/events.ts';
-import type { Pace } from '../../../src/context/throttle/pace.ts';
 import { defaultMoveOptions, reshard } from '../../../src/index.ts';
 import type { Credentials } from '../../../src/protocol/text/addresses.ts';
+import type { Pace } from '../../../src/throttle/pace.ts';
 import { fillSlots } from '../../helpers/data/filled-slots.ts';
 import type { LiveCluster } from '../../helpers/servers/clusters.ts';
 

@@ -7,7 +7,6 @@ import { CrashWatch } from '../../../src/context/guards/crash-watch.ts';
 import { Guards } from '../../../src/context/guards/guards.ts';
 import { Job } from '../../../src/context/jobs/job.ts';
 import { Observer } from '../../../src/context/observer.ts';
-import { Pace } from '../../../src/context/throttle/pace.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { seededRandom } from '../../../src/core/random.ts';
 import type { MoveContext } from '../../../src/move/context.ts';
@@ -16,6 +15,7 @@ import { defaultMoveOptions } from '../../../src/plan/plan.ts';
 import { mastersIn } from '../../../src/plan/steps/kinds.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
 import { survey } from '../../../src/survey/survey.ts';
+import { Pace } from '../../../src/throttle/pace.ts';
 
 /** A pool that is closed after the test. */
 export function testPool(options: Partial<ClientOptions> = {}): ClientPool {

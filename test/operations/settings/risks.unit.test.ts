@@ -1,7 +1,7 @@
 /** The risks of settings that are hard to bring about on real servers, and the names of secrets. */
 import { expect, it } from 'vitest';
-import type { Facts } from '../../../src/engine/preflight/facts.ts';
-import { settingRule } from '../../../src/engine/preflight/settings.ts';
+import type { Facts } from '../../../src/preflight/facts.ts';
+import { settingRule } from '../../../src/preflight/settings.ts';
 import { isSecretSetting } from '../../../src/protocol/text/directives.ts';
 
 it.each([

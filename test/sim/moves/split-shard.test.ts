@@ -1,6 +1,6 @@
 /** A target returns as a master of its last slots, beside its promoted replica. */
 import { expect, it, onTestFinished } from 'vitest';
-import { MasterTracker } from '../../../src/engine/master-tracker.ts';
+import { MasterTracker } from '../../../src/engine/failovers/master-tracker.ts';
 import type { ClusterNode } from '../../../src/node/cluster/bus/cluster-node.ts';
 import { plainPlan } from '../../../src/plan/plan.ts';
 import { withShards } from '../../../src/plan/shards.ts';

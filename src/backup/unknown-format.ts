@@ -1,0 +1,37 @@
+/** Refuses a file that only a newer server can read, and names the way to use it. */
+
+import { basename } from 'node:path';
+import { advice, scriptLines } from '../core/advice.ts';
+import { TribError } from '../core/errors.ts';
+import { shellWord } from '../core/shell-words.ts';
+import { beginsCompressed, familyOfVersion, MAGIC_BYTES } from '../protocol/rdb/version.ts';
+import { readBytesAt } from './append-only.ts';
+
+export function unknownFormat(file: string, version: number, reason: string): TribError {
+  const message = `${basename(file)} (RDB version ${version}) cannot be restored: ${reason}.`;
+  return needsServer(message, file, `${familyOfVersion(version)}-server`);
+}
+
+/** Throws a TribError ("unsafe"), or the system's error. */
+export async function refuseCompressed(file: string): Promise<void> {
+  if (!beginsCompressed(await readBytesAt(file, 0, MAGIC_BYTES))) return;
+  const message = `${basename(file)} cannot be restored: it is compressed as a whole.`;
+  throw needsServer(message, file, 'valkey-server');
+}
+
+/** The server gets a copy, because it may save. A sync converts values, but takes only one source. */
+function needsServer(message: string, file: string, server: string): TribError {
+  const port = 6399;
+  const source = `127.0.0.1:${port}`;
+  const hint = [
+    'Use a newer trib, or load the file into a server with the version and modules that wrote it:',
+    ...scriptLines(
+      `d=$(mktemp -d) && cp ${shellWord(file)} "$d/dump.rdb" && ${server} --dir "$d" --bind 127.0.0.1 --port ${port}`,
+    ),
+    `To copy it into an empty cluster, even an older one, run: ${advice`trib sync HOST:PORT --from ${source} --once`}`,
+    `To compare it with a cluster, run: ${advice`trib verify HOST:PORT --from ${source}`}`,
+    `If the backup has several files, load each in turn and add it to a cluster of that version: ${advice`trib import HOST:PORT --from ${source} --copy`}`,
+    'An import leaves out function libraries. That cluster can then be the source of the first two commands.',
+  ].join('\n');
+  return new TribError('unsafe', message, { hint });
+}

@@ -1,0 +1,109 @@
+/** Decides whether the keys that are missing after a plan are lost, explained by clients and expiry, or in doubt. Pure. */
+
+import { lossChance } from '../../context/guards/spot-check.ts';
+import { counted } from '../../core/counted.ts';
+import { addShares, chanceOf, type Share } from '../../core/shares.ts';
+import type { Removals } from '../../survey/removals.ts';
+
+/** Warn if the probability that the samples differ this much by chance is below this. */
+const doubtChance = 1e-3;
+/** If more than this share of a sample is missing on arrival, deletions by clients must explain it with `likelyChance`. */
+const manyShare = 0.05;
+const likelyChance = 0.05;
+
+/** The sample of one target. */
+export interface TargetSample {
+  readonly name: string;
+  /** The keys missing right after their arrival. `control`: those that vanish in an equally long time afterwards. */
+  readonly arrivals: Share;
+  readonly control: Share;
+  /** At the end, of those that had arrived. */
+  readonly later: Share;
+  /** Keys of the sample that have expired meanwhile. */
+  readonly expired: number;
+  readonly isDenied: boolean;
+}
+
+export interface Observations {
+  readonly sent: number;
+  readonly found: number | null;
+  /** Keys that the targets lack by their counts; 0 unless these are exact. */
+  readonly shortfall: number;
+  /** Keys of the samples that were missing at any check. */
+  readonly missing: number;
+  readonly samples: readonly TargetSample[];
+  /** Of sources and targets together. */
+  readonly removals: Removals;
+  /** Keys of the servers that can expire. One that expires during an atomic migration is in no statistics. */
+  readonly volatile: number;
+  readonly staying: Share;
+}
+
+export type MissingKeysVerdict =
+  | { readonly is: 'complete' }
+  /** `why`: a sentence. */
+  | { readonly is: 'lost' | 'in doubt'; readonly why: string }
+  /** In doubt, unless the keys go on vanishing at this rate. */
+  | { readonly is: 'vanishing'; readonly why: string };
+
+export function judgeKeys(observed: Observations): MissingKeysVerdict {
+  const { sent, found, samples, removals, missing, staying } = observed;
+  const unexplained = unexplainedShortfall(observed);
+  if (removals.isBound && Math.max(unexplained, missing - removals.counted) > 0)
+    return { is: 'lost', why: beyondRemovals(observed) };
+
+  for (const { name, arrivals, control } of samples) {
+    if (!areArrivalsExplained(arrivals, control, removals))
+      return doubt(
+        `${arrivals.missing} of ${arrivals.asked} sampled keys were not on ${name} right after their arrival, and ${control.missing} of ${control.asked} vanished in as much time afterwards`,
+      );
+  }
+  if (samples.some(({ isDenied }) => isDenied) && (found !== sent || removals.counted > 0))
+    return doubt('the counts do not decide it, and trib may not look for single keys (PTTL and ASKING)');
+
+  const later = addShares(...samples.map((sample) => sample.later));
+  if (later.asked === 0 && (found === null || unexplained > 0))
+    return doubt(
+      found === null
+        ? 'they could not be counted'
+        : `${counted(observed.shortfall, 'key')} fewer were found than sent`,
+    );
+  // Scale the missing keys of the sample up to all keys, and halve that to allow for sampling error.
+  const exceedsRemovals = later.missing > 0 && (later.missing * sent) / later.asked / 2 > removals.counted;
+  if (!exceedsRemovals && chanceOf(later, staying) >= lossChance) return { is: 'complete' };
+  const isFaster = staying.missing * later.asked < later.missing * staying.asked;
+  const others = isFaster
+    ? `, and ${staying.missing} of ${staying.asked} in slots that did not move`
+    : ', which is more than the deletions and expiries that the servers have counted';
+  const why = `${later.missing} of ${later.asked} sampled keys have vanished from the target since their arrival${others}`;
+  return { ...doubt(why), is: 'vanishing' };
+}
+
+function areArrivalsExplained(arrivals: Share, control: Share, removals: Removals): boolean {
+  if (arrivals.missing <= arrivals.asked * manyShare) return chanceOf(arrivals, control) >= doubtChance;
+  if (control.missing > 0) return chanceOf(arrivals, control) >= likelyChance;
+  // A small sample can lose a large share by chance. Accept that if the server has counted a removal for each missing key.
+  const quiet = { asked: Math.max(arrivals.asked, control.asked), missing: 0 };
+  return arrivals.missing <= removals.counted && chanceOf(arrivals, quiet) >= likelyChance;
+}
+
+function doubt(reason: string): { readonly is: 'in doubt'; readonly why: string } {
+  return { is: 'in doubt', why: `trib cannot tell whether keys were lost: ${reason}.` };
+}
+
+/** Missing keys beyond removals and expiries. Allows for some expiries even if the sample has none. */
+function unexplainedShortfall({ shortfall, removals, volatile, samples, sent }: Observations): number {
+  const asked = samples.reduce((sum, { later, expired }) => sum + later.asked + expired, 0);
+  const expired = samples.reduce((sum, sample) => sum + sample.expired, 0);
+  const mayHaveExpired = asked === 0 ? volatile : Math.min(volatile, (sent * (2 * expired + 15)) / asked);
+  return shortfall - removals.counted - mayHaveExpired;
+}
+
+function beyondRemovals({ shortfall, missing, removals }: Observations): string {
+  const lacking = shortfall >= missing ? `${shortfall} of the keys` : `At least ${missing} of the keys`;
+  const others =
+    removals.counted === 0
+      ? 'none was deleted or has expired'
+      : `at most ${removals.counted} were deleted or have expired`;
+  return `${lacking} that were sent are not on their target, although ${others}.`;
+}

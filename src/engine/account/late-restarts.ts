@@ -1,0 +1,108 @@
+/** Looks a last time for restarts, which can come after the journal has ended. Only reads. */
+
+import { ifFailed } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
+import { restartNote, type TribEvent, warning } from '../../context/events.ts';
+import { advice } from '../../core/advice.ts';
+import { filterAsync, sumOf } from '../../core/collections.ts';
+import { counted } from '../../core/counted.ts';
+import type { Evidence } from '../../move/journal/evidence.ts';
+import type { Damage } from '../../move/journal/records.ts';
+import { assess } from '../../move/verdict/assess.ts';
+import { restartOfUnsaved } from '../../move/verdict/observe-master.ts';
+import { inWords } from '../../move/verdict/words.ts';
+import { nodesInPlan } from '../../plan/assess.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { distinctNodes, idsOf, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
+import type { Flow } from '../../preflight/facts.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { hasRestarted, isSameRun } from '../../protocol/text/history.ts';
+import { infoKeyCount } from '../../protocol/text/info.ts';
+import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
+import { askInfo } from '../../survey/removals.ts';
+import { countKeys } from '../../survey/slot-keys.ts';
+import type { Recount } from './recount.ts';
+
+const answering = { timeoutMs: 1000, waitMs: 0 };
+const answerWithinMs = 2000;
+/** These expect restarts, or copy again what one has cost. */
+const unconcerned: readonly Plan['operation'][] = ['restart', 'sync'];
+
+/** Mentions the masters that have restarted without a loss that trib could find. `before`: the cluster when the plan began. */
+export async function noteRestarts(
+  plan: Plan,
+  before: Topology,
+  evidence: Evidence,
+  pool: ClientPool,
+): Promise<TribEvent[]> {
+  const examined = [...evidence.restartedIds, ...idsOf(evidence.holdings.filter(({ keys }) => keys > 0))];
+  const others = distinctNodes([...before.nodes.map(refTo), ...nodesInPlan(plan)]).filter(
+    ({ id }) =>
+      pool.directory.restarted.has(id) && !examined.includes(id) && nodeById(before, id)?.role !== 'replica',
+  );
+  const serving = await filterAsync(unconcerned.includes(plan.operation) ? [] : others, async (node) => {
+    const own = await fetchOwnNode(pool.at(node), answering).catch(ifFailed(undefined));
+    return (own?.slots.length ?? 0) > 0;
+  });
+  return [...evidence.restartedUnharmed, ...serving].map(restartNote);
+}
+
+/** For a plan that is complete. A source that has restarted from a snapshot has old copies. */
+export async function warnOfRestartedSources(flows: readonly Flow[], recount: Recount): Promise<TribEvent[]> {
+  const warningOf = async ({ step, source }: Flow): Promise<TribEvent[]> => {
+    if (step.kind !== 'move-slots' || source === undefined) return [];
+    const info = await recount.infoAt(source);
+    if (info?.get('role') !== 'master' || isSameRun(source.info, info)) return [];
+    const counting = countKeys(recount.pool.at(source), [...SlotSet.fromRanges(step.slots)]);
+    const keys = sumOf(await counting.catch(ifFailed([])));
+    const message = `${source.name} has restarted with old copies of ${counted(keys, 'moved key')}, which clients do not see. See ${advice`trib check ${source.name}`}.`;
+    return keys === 0 ? [] : [warning(message)];
+  };
+  return (await Promise.all(flows.map(warningOf))).flat();
+}
+
+/** For the masters that have keys of the plan in none of their files. Call it after the count, so that it covers that time too. */
+export async function doubtsAboutUnsaved(evidence: Evidence, recount: Recount): Promise<Damage[]> {
+  const doubts = evidence.unsaved.map(async (master): Promise<Damage[]> => {
+    const info = await askInfo(recount.pool.at(master), answerWithinMs);
+    if (info !== undefined && (!hasRestarted(master, info) || info.get('role') === 'slave')) return [];
+    const topology = await recount.topology();
+    if (master.replicas.some(({ id }) => nodeById(topology, id)?.slotCount)) return [];
+    return info === undefined
+      ? [
+          inWords({
+            is: 'unknown',
+            cause: 'master-silent',
+            slots: master.slots,
+            keys: 0,
+            checked: [],
+            master,
+          }),
+        ]
+      : assess(evidence, restartOfUnsaved(master, info, infoKeyCount(info))).verdicts.map(inWords);
+  });
+  return (await Promise.all(doubts)).flat();
+}
+
+/** For a plan that has stopped: the masters that do not answer, and those that have failed and are not judged yet. */
+export async function findUnchecked(
+  flows: readonly Flow[],
+  evidence: Evidence,
+  recount: Recount,
+): Promise<string[]> {
+  const ends = flows.flatMap(({ source, target }) => (source?.id ? [source, target] : target));
+  const silent = await filterAsync(ends, async (end) => (await recount.masterOf(end)) === undefined);
+  const failed = await filterAsync(
+    evidence.attempts.map(({ target }) => target),
+    async (target) => {
+      const info = await recount.infoAt(target);
+      return info?.get('role') !== 'master' || hasRestarted(target, info);
+    },
+  );
+  const restarted = await filterAsync(
+    evidence.holdings,
+    async (one) => one.keys > 0 && hasRestarted(one, await recount.infoAt(one)),
+  );
+  return [...new Set([...silent, ...failed, ...restarted].map(nameOfRef))];
+}

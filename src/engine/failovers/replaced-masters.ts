@@ -1,0 +1,125 @@
+/** Lets the node that replaces a master answer for its keys: judges the restarts of both, and has it save if it has no file. */
+
+import { ifFailed } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { disklessLoad, keepsCopyOnDisk } from '../../cluster/persistence.ts';
+import { nodeById } from '../../cluster/topology.ts';
+import type { Outcome } from '../../context/context.ts';
+import type { MoveContext } from '../../move/context.ts';
+import type { Evidence } from '../../move/journal/evidence.ts';
+import { holdingInInfo, holdingOf } from '../../move/journal/holdings.ts';
+import type { Holding } from '../../move/journal/records.ts';
+import { recordVerdicts } from '../../move/recovery/review.ts';
+import { assess } from '../../move/verdict/assess.ts';
+import { restartOfUnsaved } from '../../move/verdict/observe-master.ts';
+import { doubtOfElection } from '../../move/verdict/verdict.ts';
+import type { StepOf } from '../../plan/steps/kinds.ts';
+import { cutOf, hasRestarted } from '../../protocol/text/history.ts';
+import {
+  commandStats,
+  hasAppendOnlyFile,
+  type InfoFields,
+  infoKeyCount,
+  infoNumber,
+} from '../../protocol/text/info.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
+import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
+import { infoOnceLoaded } from '../../survey/once-loaded.ts';
+import { askInfo } from '../../survey/removals.ts';
+
+const answering = { timeoutMs: 1000 };
+
+/** `run` calls its argument right before the promotion: an earlier restart of the new node costs nothing. Throws a TribError. */
+export async function handingOver<Result>(
+  { node, master, refusedSyncs = 0 }: StepOf<'take-over'>,
+  { evidence, pool, allowDataLoss }: MoveContext,
+  run: (beforePromotion: () => Promise<void>) => Promise<Result>,
+): Promise<Result> {
+  const holdingById = (id: string) => evidence.holdings.find((holding) => holding.id === id);
+  const successor = pool.at(node);
+  const result = await run(async () => {
+    evidence.beginHoldings([holdingInInfo(node, await successor.info('default'), [], [])]);
+  });
+  const [ofFormer, now, own, settings] = await Promise.all([
+    pool.at(master).info('default', answering).catch(ifFailed(undefined)),
+    infoOnceLoaded(successor),
+    fetchOwnNode(successor),
+    askSettings(successor, [disklessLoad]),
+  ]);
+  const [former, copy] = [holdingById(master.id), holdingById(node.id)];
+  const [keys, slots] = [infoKeyCount(now), own?.slots ?? []];
+  if (copy !== undefined && hasRestarted(copy, now)) recordRestart({ ...copy, slots }, now, keys, evidence);
+  else reviewFormer(former, ofFormer, now, evidence);
+  if (
+    result === 'already' &&
+    allowDataLoss !== true &&
+    (await hasRefusedFormerStream(successor, refusedSyncs))
+  )
+    recordVerdicts(evidence, [doubtOfElection('unseen-election', { master, replica: node, slots })]);
+  const replicas = [master, ...(former?.replicas ?? [])].filter(({ id }) => id !== node.id);
+  evidence.setHoldings([
+    ...(former === undefined ? [] : [{ ...former, keys: 0 }]),
+    holdingInInfo(node, now, slots, replicas),
+  ]);
+  if (keys > 0 && !hasAppendOnlyFile(now)) evidence.markUnsaved(node.id);
+  // The reset of the former master empties its files.
+  if (keys > 0 && !hasAppendOnlyFile(now) && !keepsCopyOnDisk(settings)) evidence.earlierTargets.push(node);
+  return result;
+}
+
+/** After a clean hand-over, the former master continues the stream of its successor. After a restart of that, no replica can. */
+async function hasRefusedFormerStream(successor: NodeClient, refusedBefore: number): Promise<boolean> {
+  const info = (await askInfo(successor)) ?? new Map();
+  return (
+    commandStats(info).has('cluster|failover') && (infoNumber(info, 'sync_partial_err') ?? 0) > refusedBefore
+  );
+}
+
+/** The snapshot of a replica can be much older than its promotion, so any restart after that is a doubt. Throws a TribError. */
+export async function promoting(
+  step: StepOf<'failover'>,
+  context: MoveContext,
+  run: () => Promise<Outcome>,
+): Promise<Outcome> {
+  const { pool, restarts, evidence } = context;
+  const info = await infoOnceLoaded(pool.at(step.replica));
+  const slots = nodeById(restarts.topology, step.master.id)?.slots ?? [];
+  // A move answers for its own masters.
+  if (info.get('role') === 'slave' && !evidence.holdings.some(({ id }) => id === step.replica.id)) {
+    evidence.setHoldings([holdingInInfo(step.replica, info, slots, [])]);
+    if (!hasAppendOnlyFile(info)) evidence.markUnsaved(step.replica.id);
+  }
+  const outcome = await run();
+  if (outcome === 'done') await reviewFailover(step, context);
+  return outcome;
+}
+
+async function reviewFailover(
+  { replica, master, way }: StepOf<'failover'>,
+  { plan, pool, restarts, evidence }: MoveContext,
+): Promise<void> {
+  if (way !== 'manual' || !['failover', 'topology'].includes(plan.operation)) return;
+  const before = holdingOf(nodeById(restarts.topology, master.id), restarts.topology);
+  const info = before && (await pool.at(master).info('default', answering).catch(ifFailed(undefined)));
+  if (hasRestarted(before, info))
+    reviewFormer(before, info, await infoOnceLoaded(pool.at(replica)), evidence);
+}
+
+/**
+ * A master that restarts before it hands over gives its old data to its successor, with a new replication ID. A restart after the
+ * hand-over costs nothing.
+ */
+function reviewFormer(
+  before: Holding | undefined,
+  former: InfoFields | undefined,
+  successor: InfoFields,
+  evidence: Evidence,
+): void {
+  if (before === undefined || former === undefined || !hasRestarted(before, former)) return;
+  if (cutOf(successor)?.replicationId !== before.replicationId)
+    recordRestart(before, former, infoKeyCount(successor), evidence);
+}
+
+function recordRestart(before: Holding, info: InfoFields, found: number, evidence: Evidence): void {
+  recordVerdicts(evidence, assess(evidence, restartOfUnsaved(before, info, found)).verdicts);
+}

@@ -1,0 +1,171 @@
+/** Checks that applications find their functions and ACL users where their keys go. Pure. */
+
+import { compareUsers, losesAllChannels, refusesLogins } from '../cluster/acl-users.ts';
+import { nodeById } from '../cluster/topology.ts';
+import { advice } from '../core/advice.ts';
+import { listOf } from '../core/counted.ts';
+import { indexBeforeMoves } from '../plan/hold-followers.ts';
+import { type Plan, refTo, type Step } from '../plan/plan.ts';
+import { runIdOf } from '../protocol/text/history.ts';
+import { canRewrite } from '../protocol/text/server-bugs.ts';
+import { brandedVersion } from '../protocol/text/server-replies.ts';
+import { type Facts, type Flow, hasSource, type Server, type WithSource } from './facts.ts';
+import { differencesOf } from './newcomers.ts';
+import { forEach, type Objection, type Rule, refused, unchecked, warning } from './rule.ts';
+
+/** Replicas get their functions from their master, and a restore loads those of its files. */
+function flowsWithoutFunctions({ flows }: Facts): WithSource<Flow>[] {
+  return flows
+    .filter(hasSource)
+    .filter(({ step }) => step.kind === 'move-slots' || step.kind === 'import-keys');
+}
+
+/** The plan with steps that copy missing libraries before the first key moves. */
+export function withLibraries(facts: Facts): Plan {
+  const { plan, topology } = facts;
+  const planned = new Set<string>();
+  const copies = flowsWithoutFunctions(facts).flatMap(({ source, target, way }): Step[] => {
+    const [wanted, present, node] = [source.libraries, target.libraries, nodeById(topology, target.id)];
+    if (typeof wanted === 'string' || typeof present === 'string' || node === undefined) return [];
+    const libraries = [...wanted.keys()].filter(
+      (name) => !present.has(name) && !planned.has(target.id + name),
+    );
+    for (const name of libraries) planned.add(target.id + name);
+    if (libraries.length === 0) return [];
+    const isExternal = way === 'import';
+    const sourceId = source.id || runIdOf(source.info);
+    return [
+      {
+        kind: 'copy-libraries',
+        source: source.address,
+        sourceId,
+        isExternal,
+        target: refTo(node),
+        libraries,
+      },
+    ];
+  });
+  if (copies.length === 0) return plan;
+  return { ...plan, steps: plan.steps.toSpliced(indexBeforeMoves(plan.steps), 0, ...copies) };
+}
+
+export const functionsRule: Rule = {
+  name: 'functions',
+  holds: 'The targets have the function libraries of the sources, or the plan copies them.',
+  judge: (facts) => forEach(flowsWithoutFunctions(facts), (flow) => judgeFunctions(flow, facts)),
+};
+
+/** The libraries of the target that the flow replaces: Redis begins an atomic migration with FUNCTION RESTORE REPLACE. */
+export function overwrittenLibraries(flow: Flow, dialect: Facts['dialect']): string[] {
+  return dialect === 'redis' && flow.way === 'atomic' ? differingLibraries(flow) : [];
+}
+
+function differingLibraries({ source, target }: Flow): string[] {
+  const [wanted, present] = [source?.libraries, target.libraries];
+  if (typeof wanted !== 'object' || typeof present !== 'object') return [];
+  return [...wanted].flatMap(([name, code]) => ((present.get(name) ?? code) === code ? [] : name));
+}
+
+function judgeFunctions(flow: WithSource<Flow>, { dialect }: Facts): Objection[] {
+  const { source, target } = flow;
+  const [wanted, present] = [source.libraries, target.libraries];
+  if (wanted === 'unknown') return [unread('function libraries', source, 'FUNCTION LIST')];
+  if (wanted === 'unsupported' || wanted.size === 0) return [];
+  if (present === 'unknown') return [unread('function libraries', target, 'FUNCTION LIST')];
+  if (present === 'unsupported')
+    return [...wanted.keys()].map((name) =>
+      warning(`${target.name} is too old for the function library ${name}.`),
+    );
+  const overwritten = overwrittenLibraries(flow, dialect);
+  return differingLibraries(flow).map((name) => {
+    const message = `The function library ${name} differs between ${source.name} and ${target.name}.`;
+    return overwritten.includes(name)
+      ? warning(
+          `${message} An atomic migration overwrites that of ${target.name}.`,
+          'To keep it, use --engine migrate.',
+        )
+      : warning(message, 'Load the right one with FUNCTION LOAD REPLACE.');
+  });
+}
+
+export const usersRule: Rule = {
+  name: 'users',
+  holds: 'The targets have the ACL users of the sources.',
+  // One master speaks for the source of a sync, or each pair of masters would get a warning.
+  judge: (facts) =>
+    forEach(
+      facts.flows
+        .filter(hasSource)
+        .filter(({ way, source }) => way !== 'sync' || source === facts.flows[0]?.source),
+      (flow) => judgeUsers(flow, facts),
+    ),
+};
+
+/** A rolling restart is about to promote a node. The master, which restarts next, may be the last to have a user. */
+export function isHandOver({ operation, steps }: Plan): boolean {
+  return operation === 'restart' && steps[0]?.kind === 'failover';
+}
+
+function judgeUsers(
+  { source, target }: WithSource<Flow>,
+  { plan, newcomers, usersInUse, options }: Facts,
+): Objection[] {
+  const [newSource, newcomer] = [source, target].map(({ id }) =>
+    newcomers?.find(({ setup }) => setup.node.id === id),
+  );
+  // The users of a node that has yet to join are no model for the members.
+  if (newSource !== undefined) return [];
+  if (source.users === undefined) return [unread('ACL users', source, 'ACL LIST')];
+  if (target.users === undefined) return [unread('ACL users', target, 'ACL LIST')];
+  const isSameVersion = brandedVersion(source.info) === brandedVersion(target.info);
+  // The rule "setup" has those that a new node can get.
+  const covered = newcomer === undefined ? [] : differencesOf(newcomer).users;
+  const wanted = new Map([...source.users].filter(([name]) => !covered.includes(name)));
+  const { missing, different } = compareUsers(wanted, target.users, isSameVersion);
+  const usersThat = (test: typeof refusesLogins): string[] =>
+    [...wanted].flatMap(([name, rules]) =>
+      rules.includes('on') && test(rules, target.users?.get(name)) ? name : [],
+    );
+  const inUse = usersThat(refusesLogins).filter((name) => usersInUse?.includes(name));
+  const muted =
+    source.id === '' ? [] : usersThat(losesAllChannels).filter((name) => !different.includes(name));
+  if (isHandOver(plan) && inUse.length > 0 && !options.allowDowntime) {
+    const sync = advice`trib acl sync HOST:PORT --from ${source.name} ${canRewrite(source.info) ? ['--rewrite'] : []}`;
+    return [
+      refused(
+        `${target.name} would refuse the login of the ${listOf('ACL user', inUse)}, with which clients are logged in.`,
+        `To lock them out, add --allow-downtime. Otherwise copy the users first: ${sync}`,
+      ),
+    ];
+  }
+  const messages = [
+    ...(missing.length > 0
+      ? [`${target.name} lacks the ${listOf('ACL user', missing)} of ${source.name}.`]
+      : []),
+    ...(muted.length > 0
+      ? [
+          `On ${target.name}, the ${listOf('ACL user', muted)} may use no pub/sub channel; on ${source.name}, all (&*).`,
+        ]
+      : []),
+    // Another system is expected to have other passwords.
+    ...(different.length > 0 && source.id !== ''
+      ? [`${source.name} and ${target.name} have different rules for the ${listOf('ACL user', different)}.`]
+      : []),
+  ];
+  const from = plan.steps.some((step) => step.kind === 'forget' && step.id === source.id)
+    ? 'NODE'
+    : source.name;
+  const remedy =
+    source.id === '' || newcomer !== undefined
+      ? `Applications may be refused on ${target.name} until you run ACL SETUSER there.`
+      : `Applications may be refused on ${target.name}. If the users of ${from} are the right ones, copy them to all members of the cluster: ${advice`trib acl sync HOST:PORT --from ${from}`}`;
+  return messages.map((message) => warning(message, remedy));
+}
+
+function unread(what: string, { name }: Server, command: string): Objection {
+  return unchecked(`The ${what} of ${name} are unknown, because it refuses ${command}.`, {
+    node: name,
+    command,
+    subject: what,
+  });
+}

@@ -1,0 +1,169 @@
+/** Collects the facts about a plan that changes or saves settings or users, or adds nodes that need them. */
+
+import { ifFailed } from '../client/command.ts';
+import type { NodeClient } from '../client/node-client.ts';
+import type { ClientPool } from '../client/pool.ts';
+import { isAlone, isUp } from '../cluster/node-state.ts';
+import {
+  type ClusterNode,
+  lineIn,
+  namesOf,
+  nodeById,
+  replicasOf,
+  slotHolders,
+  type Topology,
+  viewsOf,
+} from '../cluster/topology.ts';
+import type { Context } from '../context/context.ts';
+import { type NodeRef, type Plan, refTo } from '../plan/plan.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
+import { parseClients } from '../protocol/text/client-list.ts';
+import { canRewrite } from '../protocol/text/server-bugs.ts';
+import { noFailover } from '../steps/temporary-settings.ts';
+import { askSettings } from '../survey/ask-settings.ts';
+import { askRewriteRisk, type RewriteRisk } from '../survey/rewrite-risk.ts';
+import { isHandOver } from './applications.ts';
+import type { NewcomerFacts, SetupFacts } from './facts.ts';
+import { differencesOf, setupFor } from './newcomers.ts';
+
+/** Undefined for other plans. Throws a TribError. */
+export async function askSetupFacts(
+  { steps: [step] }: Plan,
+  { nodes }: Topology,
+  { pool, secretValue }: Context,
+): Promise<SetupFacts | undefined> {
+  if (step?.kind !== 'set-config' && step?.kind !== 'copy-users') return undefined;
+  // Loaded on demand, since it needs the crypto module.
+  const { partsForSetting, partsForUsers, passwordRule, requireSetups } = await import('../survey/setups.ts');
+  const parts = step.kind === 'set-config' ? partsForSetting(step.name) : partsForUsers;
+  const ids = new Set(step.targets.map(({ node }) => node.id));
+  // Logins also depend on the nodes that do not change.
+  const all = await requireSetups(
+    pool,
+    nodes.filter(({ id, view }) => ids.has(id) || (parts.users && view !== undefined)),
+    parts,
+  );
+  const password = passwordRule(step.kind === 'set-config' ? (step.value ?? secretValue) : '');
+  return { step, all, targets: all.filter(({ node }) => ids.has(node.id)), password };
+}
+
+/** Throws a TribError. */
+export async function askNewcomers(
+  plan: Plan,
+  topology: Topology,
+  { pool, copySetup }: Context,
+): Promise<NewcomerFacts[]> {
+  const joins = stepsOf(plan.steps, 'join').filter(({ node }) => !hasJoined(node, topology));
+  if (joins.length === 0) return [];
+  const { askSetup, partsForNewcomer } = await import('../survey/setups.ts');
+  const asking = joins.map(async ({ node }): Promise<NewcomerFacts[]> => {
+    const member = modelFor(node, plan, topology);
+    if (member === undefined) return [];
+    const parts = { ...partsForNewcomer, categories: setupFor(node.id, plan) !== undefined };
+    const [model, setup] = await Promise.all([
+      askSetup(pool, refTo(member), parts),
+      askSetup(pool, node, parts),
+    ]);
+    const isUnsaved =
+      copySetup === true && canRewrite(setup.info) && (await hasUnsavedChanges(pool.at(node)));
+    const master = nodeById(topology, member.masterId ?? '');
+    if (master === undefined || !isUp(master)) return [{ model, setup, isUnsaved }];
+    // A replica that lacks users of its master has missed changes.
+    const ofMaster = await askSetup(pool, refTo(master), parts);
+    const { users, roles = [] } = differencesOf({ model: ofMaster, setup: model });
+    const isStale = users.length + roles.length > 0;
+    return [{ model: isStale ? ofMaster : model, setup, isUnsaved }];
+  });
+  return (await Promise.all(asking)).flat();
+}
+
+/** False before Redis 7.0, which counts no subcommands. */
+async function hasUnsavedChanges(client: NodeClient): Promise<boolean> {
+  const calls = String(await client.pipeline([['INFO', 'commandstats']], { repeatable: true }));
+  return (
+    /_(config\|set|acl\|set(?:user|role)):calls=[1-9]/.test(calls) && !calls.includes('_config|rewrite:')
+  );
+}
+
+export function hasJoined({ id }: NodeRef, topology: Topology): boolean {
+  return viewsOf(topology).some((view) => view.id !== id && lineIn(view, id) !== undefined);
+}
+
+/** The node that it replaces, or else one with its role: replicas often save differently from their masters. */
+function modelFor({ id }: NodeRef, { operation, steps }: Plan, topology: Topology): ClusterNode | undefined {
+  const replaced =
+    operation === 'replace-node'
+      ? stepsOf(steps, 'forget')[0]
+      : stepsOf(steps, 'take-over').find(({ node }) => node.id === id)?.master;
+  const master = stepsOf(steps, 'replicate').find(({ node }) => node.id === id)?.master;
+  const shard = master === undefined ? [] : [...replicasOf(topology, master.id), master];
+  const leaving = stepsOf(steps, 'forget').map((step) => step.id);
+  const emptied = stepsOf(steps, 'move-slots').flatMap(({ source, target }) =>
+    target.id === id && leaving.includes(source.id) ? source : [],
+  );
+  return [replaced ?? [], ...emptied, ...shard, ...slotHolders(topology)]
+    .flat()
+    .flatMap((node) => nodeById(topology, node.id) ?? [])
+    .find((node) => isUp(node) && (node.slotCount > 0 || !isAlone(node)));
+}
+
+export async function askUsersInUse(
+  plan: Plan,
+  newcomers: readonly NewcomerFacts[],
+  topology: Topology,
+  { pool }: Context,
+): Promise<string[]> {
+  const mayLack = isHandOver(plan) || newcomers.some((one) => differencesOf(one).users.length > 0);
+  const masters = mayLack ? slotHolders(topology).filter(isUp) : [];
+  return (await Promise.all(masters.map((one) => usersOn(pool.at(one))))).flat();
+}
+
+/** The last commands of trib itself, and of clients that have not logged in. */
+const notOfApplications =
+  /^(?:cluster|config|acl|info|function|pubsub|discard|client\|(?:list|setname)|client$|NULL)/;
+
+/** Empty if CLIENT LIST is denied. */
+async function usersOn(client: NodeClient): Promise<string[]> {
+  const own = client.acceptedCredentials?.username ?? 'default';
+  const [list] = await client.pipeline([['CLIENT', 'LIST', 'TYPE', 'normal']], { repeatable: true });
+  const isCertain = (user: string) => user !== own && user !== 'default';
+  return parseClients(String(list)).flatMap(({ user, command }) =>
+    isCertain(user) || !notOfApplications.test(command) ? user : [],
+  );
+}
+
+export async function askRewriteRisks(
+  { steps }: Plan,
+  topology: Topology,
+  { pool }: Context,
+): Promise<RewriteRisk[]> {
+  const nodes = steps.flatMap((step): NodeRef[] => {
+    if (step.kind === 'set-node-timeout') return [step.node];
+    if (step.kind === 'set-config') return step.rewrite ? step.targets.map(({ node }) => node) : [];
+    if (step.kind !== 'copy-users') return [];
+    return step.targets.flatMap(({ node, save }) => (save === 'config' || save === 'both' ? node : []));
+  });
+  const answering = nodes.filter(({ id }) => nodeById(topology, id)?.view !== undefined);
+  const risks = await Promise.all(answering.map((node) => askRewriteRisk(pool.at(node))));
+  const isAsked = stepsOf(steps, 'set-config').some(({ name }) => name === noFailover);
+  return [...risks, await askHeldReplicas(isAsked ? [] : answering, pool)].filter(
+    (risk) => risk !== undefined,
+  );
+}
+
+/** A running plan sets cluster-replica-no-failover temporarily, but an operator may also have set it permanently. */
+async function askHeldReplicas(
+  nodes: readonly NodeRef[],
+  pool: ClientPool,
+): Promise<RewriteRisk | undefined> {
+  const settings = await Promise.all(
+    nodes.map((node) => askSettings(pool.at(node), [noFailover]).catch(ifFailed(undefined))),
+  );
+  const held = nodes.filter((_, index) => settings[index]?.get(noFailover) === 'yes');
+  if (held.length === 0) return undefined;
+  return {
+    outcome: 'note',
+    message: `CONFIG REWRITE also saves ${noFailover} yes on ${namesOf(held)}.`,
+    remedy: 'If another trib command has set it, let that finish, and then run this one again.',
+  };
+}

@@ -1,0 +1,54 @@
+/** Refuses plans that discard the best copy of some keys, unless the operator allows it. Pure. */
+
+import { describeAge } from '../cluster/copy-age.ts';
+import { describeState } from '../cluster/node-state.ts';
+import { seedsOf } from '../cluster/remedy.ts';
+import { nameOfNode, type Topology } from '../cluster/topology.ts';
+import { advice } from '../core/advice.ts';
+import { counted } from '../core/counted.ts';
+import { type DataLoss, findDataLoss, mayDiscardKeys } from '../plan/data-loss.ts';
+import { describeStep, type NodeRef, nameOfRef } from '../plan/plan.ts';
+import { keysByNode } from '../plan/steps/wipe.ts';
+import { type Objection, type Rule, refusedUnless, unknown } from './rule.ts';
+
+export const bestCopyRule: Rule = {
+  name: 'best-copy',
+  holds: 'No step discards the best copy of any keys.',
+  judge({ plan, topology, options, unheld = [], wiped = [] }) {
+    const keys = keysByNode(wiped);
+    if (keys !== undefined)
+      return [
+        refusedUnless(
+          options.allowDataLoss,
+          `The reset deletes ${keys}.`,
+          'If the keys are not needed, add --allow-data-loss.',
+        ),
+      ];
+    if (!mayDiscardKeys(plan) && unheld.length === 0) return undefined;
+    const remedy = `To see the copies and how to keep them: ${advice`trib check ${seedsOf(topology)}`}. To discard the keys, add --allow-data-loss.`;
+    const losses = findDataLoss(plan, topology).map((loss) =>
+      refusedUnless(options.allowDataLoss, describeLoss(loss, topology), remedy),
+    );
+    return [...losses, ...unheld.map(describeUnheld)];
+  },
+};
+
+function describeUnheld(node: NodeRef): Objection {
+  const message = `${nameOfRef(node)} refuses CONFIG, so trib cannot keep it from being elected before it has the data of its new master.`;
+  return unknown(message);
+}
+
+function describeLoss({ step, node, keys, oldCopy, ahead }: DataLoss, topology: Topology): string {
+  if (ahead !== undefined) return ahead.message;
+  if (oldCopy !== undefined)
+    return `The plan discards ${oldCopy.writes}: it would ${describeStep(step)}. ${nameOfNode(oldCopy.node)} ${describeAge(oldCopy.node)}.`;
+  const what =
+    keys === undefined
+      ? `the keys of ${nameOfNode(node)}, which ${describeState(topology, node)}`
+      : `${counted(keys, 'key')} that ${nameOfNode(node)} has`;
+  const doing =
+    step.kind === 'reconnect'
+      ? 'join masters that claim the same slots, or have lost their data'
+      : describeStep(step);
+  return `The plan discards ${what}: it would ${doing}.`;
+}

@@ -1,0 +1,58 @@
+/** Decides whether the slots of a plan move by atomic migration or with MIGRATE. The steps follow this decision. */
+
+import type { ClientPool } from '../client/pool.ts';
+import { type ClusterNode, mastersOf, nameOfNode, type Topology } from '../cluster/topology.ts';
+import type { Atomic } from '../context/context.ts';
+import { TribError } from '../core/errors.ts';
+import { dialects } from '../move/atomic/dialects.ts';
+import { needsMigrate, type Plan } from '../plan/plan.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
+import { versionFrom } from '../protocol/text/server-replies.ts';
+import { migrationList } from '../protocol/text/slot-migrations.ts';
+import type { Facts } from './facts.ts';
+import { oversized } from './request-size.ts';
+
+/**
+ * The dialect that all masters support, if the plan may use it. Throws a TribError ("usage") if the operator requires
+ * one and there is none.
+ */
+export async function chooseDialect(
+  { options, steps }: Plan,
+  topology: Topology,
+  pool: ClientPool,
+): Promise<Facts['dialect']> {
+  const moves = stepsOf(steps, 'move-slots');
+  if (moves.length === 0 || options.engine === 'migrate' || options.durable === true) return undefined;
+  const masters = mastersOf(topology).filter(({ view }) => view !== undefined);
+  const hasOpenSlots = masters.some(({ migrating, importing }) => migrating.length + importing.length > 0);
+  if (options.engine === 'auto' && (needsMigrate(options) || hasOpenSlots)) return undefined;
+  const offers = await Promise.all(masters.map((master) => dialectOf(master, pool)));
+  const lacking = masters.find((_, index) => offers[index] === undefined || offers[index] !== offers[0]);
+  if (lacking === undefined) return offers[0];
+  if (options.engine === 'auto') return undefined;
+  throw new TribError('usage', `${nameOfNode(lacking)} does not support atomic slot migration.`, {
+    hint: 'All masters must run Valkey 9.0 or newer, or all Redis 8.4 or newer. Otherwise use --engine migrate.',
+  });
+}
+
+/** The version decides if the node denies COMMAND INFO. */
+async function dialectOf(node: ClusterNode, pool: ClientPool): Promise<Facts['dialect']> {
+  const { view } = node;
+  if (view === undefined) return undefined;
+  const version = versionFrom(view);
+  if (view.isBundled !== true && migrationList(version) === undefined) return undefined;
+  const question = ['COMMAND', 'INFO', ...dialects.map(({ command }) => command)];
+  const [reply] = await pool.at(node).pipeline([question], { repeatable: true });
+  if (Array.isArray(reply)) return dialects.find((_, index) => Array.isArray(reply[index]))?.brand;
+  return view.isBundled === true ? 'valkey' : version.brand;
+}
+
+/** What the steps of a plan that has passed the preflight may use. */
+export function atomicOf({ plan, dialect, denials, flows, brokenPaths = [] }: Facts): Atomic | undefined {
+  if (dialect === undefined) return undefined;
+  const wouldStop =
+    brokenPaths.some(({ onlyFor }) => onlyFor === 'fallback') ||
+    denials.some(({ onlyFor, why }) => onlyFor === 'fallback' && why !== 'pattern' && why !== 'no reply') ||
+    flows.flatMap(oversized).some(({ outcome }) => outcome === 'refused');
+  return { dialect, mayFallBack: plan.options.engine === 'auto' && !wouldStop };
+}

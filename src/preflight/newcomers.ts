@@ -1,0 +1,165 @@
+/** Checks that a node which joins has the users and settings that applications rely on, and plans copying them. Pure. */
+
+import { refusesLogins } from '../cluster/acl-users.ts';
+import { differingNames, isOpen, settingOf, uncopiedLines } from '../cluster/setup.ts';
+import { diffSettings } from '../cluster/setup-diff.ts';
+import { listOf } from '../core/counted.ts';
+import { nameOfRef, type Plan } from '../plan/plan.ts';
+import type { CopySetup } from '../plan/steps/copy-setup.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
+import { shownValue } from '../plan/steps/set-config.ts';
+import { isSecretSetting } from '../protocol/text/directives.ts';
+import type { Facts, NewcomerFacts } from './facts.ts';
+import { changedRights, unsupportedRoles } from './logins.ts';
+import { forEach, note, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
+
+/** The settings for persistence, memory, replication and failovers, and those that applications rely on. */
+const copiedSettings = [
+  /^(?:save|appendonly|appendfsync|auto-aof-rewrite-.*|stop-writes-on-bgsave-error)$/,
+  /^maxmemory(?:-policy|-samples|-clients)?$/,
+  /^(?:master(?:user|auth)|min-replicas-.*|replica-serve-stale-data|client-output-buffer-limit)$/,
+  /^repl-(?:backlog-size|backlog-ttl|timeout|ping-replica-period)$/,
+  /^cluster-(?:node-timeout|require-full-coverage|allow-reads-when-down|migration-barrier|replica-validity-factor)$/,
+  /^notify-keyspace-events$/,
+];
+
+const copiedParts = ['roles', 'users', 'settings'] as const;
+
+const remedy = 'To copy them before it joins, add --copy-setup.';
+
+/** An existing user is replaced only if it has no password or would refuse all clients. */
+export function differencesOf({ model, setup }: NewcomerFacts): CopySetup {
+  const isFresh = (name: string) => isOpen(setup, name) && !isOpen(model, name);
+  // Keep a default user that is off on the new node: the operator has disabled it on purpose.
+  const isOutdated = (name: string) =>
+    refusesLogins(model.users.get(name), setup.users.get(name)) &&
+    !(name === 'default' && setup.users.get(name)?.includes('off'));
+  const users = setup.denied.includes('users')
+    ? []
+    : [...model.users.keys()].filter((name) => !setup.users.has(name) || isFresh(name) || isOutdated(name));
+  const roles = setup.denied.includes('users') ? [] : differingNames('roles', model, setup);
+  const isCopied = (name: string) =>
+    copiedSettings.some((pattern) => pattern.test(name)) ||
+    (name === 'requirepass' && users.includes('default'));
+  const settings = diffSettings([model, setup]).flatMap(({ name }) => (isCopied(name) ? name : []));
+  return {
+    kind: 'copy-setup',
+    source: model.node,
+    target: setup.node,
+    users,
+    ...(roles.length > 0 && { roles }),
+    settings,
+    hadUsers: setup.users.size + setup.roles.size > 1,
+  };
+}
+
+/** The steps that the plan lacks. */
+export function setupSteps({ newcomers = [], plan }: Facts): CopySetup[] {
+  return newcomers.flatMap((newcomer) => {
+    const step = differencesOf(newcomer);
+    const isNeeded = copiedParts.some((part) => step[part]?.length) || newcomer.isUnsaved;
+    return isNeeded && !setupFor(step.target.id, plan) ? step : [];
+  });
+}
+
+export function setupFor(id: string, { steps }: Plan): CopySetup | undefined {
+  return stepsOf(steps, 'copy-setup').find(({ target }) => target.id === id);
+}
+
+export const setupRule: Rule = {
+  name: 'setup',
+  holds: 'The new nodes have the users and settings of the cluster, or the plan copies them.',
+  judge: (facts) =>
+    forEach(facts.newcomers ?? [], (newcomer) => {
+      const step = setupFor(newcomer.setup.node.id, facts.plan);
+      if (step === undefined)
+        return [
+          ...lackingUsers(newcomer, facts),
+          ...otherRoles(newcomer),
+          ...otherSettings(newcomer),
+          ...unread(newcomer, facts),
+        ];
+      return [
+        ...unsupportedRoles(step.roles ?? [], newcomer.model, newcomer.setup),
+        ...step.users.flatMap((user) => changedRights(user, newcomer.model, newcomer.setup)),
+        ...unplanned(newcomer, step),
+        ...uncopied(newcomer, step),
+        ...uncopiedLines(newcomer.model).map((message) => warning(message)),
+        ...unread(newcomer, facts),
+      ];
+    }),
+};
+
+function lackingUsers(
+  newcomer: NewcomerFacts,
+  { plan, flows, options, usersInUse = [] }: Facts,
+): Objection[] {
+  const { source, target, users } = differencesOf(newcomer);
+  const lacking = users.filter(
+    (name) => name === 'default' || newcomer.model.users.get(name)?.includes('on'),
+  );
+  if (lacking.length === 0) return [];
+  const what = lacking.every((name) => newcomer.setup.users.has(name)) ? 'the login of the' : 'the';
+  const message = `${nameOfRef(target)} lacks ${what} ${listOf('ACL user', lacking)} of ${nameOfRef(source)}.`;
+  const willServe = flows.some(({ way, target: { id } }) => id === target.id && way !== 'replicate');
+  // If no application is connected now, assume that any user of the replaced master is needed.
+  const isUnknown = usersInUse.length === 0 && plan.operation === 'replace-node';
+  const inUse = lacking
+    .filter((name) => name === 'default' || !isOpen(newcomer.setup, name))
+    .filter((name) => (isUnknown ? name !== 'default' : usersInUse.includes(name)));
+  if (!willServe || inUse.length === 0 || options.allowDowntime) return [warning(message, remedy)];
+  return [
+    refused(
+      isUnknown
+        ? `${message} trib sees no application, so it cannot tell which users their clients need.`
+        : `${message} It would refuse the clients that are logged in as ${inUse.join(', ')}.`,
+      `${remedy} To lock these clients out, add --allow-downtime.`,
+    ),
+  ];
+}
+
+function otherRoles(newcomer: NewcomerFacts): Objection[] {
+  const { source, target, roles } = differencesOf(newcomer);
+  if (roles === undefined) return [];
+  return [
+    warning(
+      `${nameOfRef(target)} differs from ${nameOfRef(source)} in the ${listOf('ACL role', roles)}.`,
+      remedy,
+    ),
+  ];
+}
+
+function otherSettings(newcomer: NewcomerFacts): Objection[] {
+  const { model, setup } = newcomer;
+  const texts = differencesOf(newcomer).settings.map((name) =>
+    isSecretSetting(name)
+      ? name
+      : `${name} ${shownValue(settingOf(setup, name))} instead of ${shownValue(settingOf(model, name))}`,
+  );
+  const message = `${nameOfRef(setup.node)} has other settings than ${nameOfRef(model.node)}: ${texts.join('; ')}.`;
+  return texts.length === 0 ? [] : [warning(message, remedy)];
+}
+
+/** What has changed since the step was planned, or could not be read then. */
+function unplanned(newcomer: NewcomerFacts, step: CopySetup): Objection[] {
+  const now = differencesOf(newcomer);
+  const names = copiedParts.flatMap((part) =>
+    (now[part] ?? []).filter((name) => !step[part]?.includes(name)),
+  );
+  const message = `${nameOfRef(step.target)} differs from ${nameOfRef(step.source)} in users or settings that the plan does not copy: ${names.join(', ')}.`;
+  return names.length === 0 ? [] : [refused(message, 'Make a new plan.')];
+}
+
+function uncopied({ model, setup }: NewcomerFacts, { settings }: CopySetup): Objection[] {
+  const names = diffSettings([model, setup]).flatMap(({ name }) => (settings.includes(name) ? [] : name));
+  const message = `${nameOfRef(setup.node)} also differs from ${nameOfRef(model.node)} in the ${listOf('setting', names)}, which trib does not copy.`;
+  return names.length === 0 ? [] : [note(message)];
+}
+
+function unread({ model, setup }: NewcomerFacts, { options }: Facts): Objection[] {
+  return (options.copySetup === true ? [model, setup] : []).flatMap(({ node, denied }) =>
+    denied
+      .filter((part) => part !== 'categories')
+      .map((part) => unknown(`${nameOfRef(node)} does not let trib read its ${part}, so none are copied.`)),
+  );
+}

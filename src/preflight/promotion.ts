@@ -1,0 +1,28 @@
+/** Says that a move can change the roles in the shard of a target, and holds a repair to --no-promote. Pure. */
+
+import { seedsOf } from '../cluster/remedy.ts';
+import { advice } from '../core/advice.ts';
+import { describeStep, stepsOf } from '../plan/steps/kinds.ts';
+import { hasReplica } from './durability.ts';
+import { note, type Rule, refused } from './rule.ts';
+
+export const promotionRule: Rule = {
+  name: 'promotion',
+  judge(facts) {
+    const { plan, flows } = facts;
+    if (plan.options.noPromote === true)
+      return stepsOf(plan.operation === 'fix' ? plan.steps : [], 'failover').map((step) =>
+        refused(
+          `The repair has to ${describeStep(step)}, which --no-promote forbids.`,
+          `To allow it: ${advice`trib fix ${seedsOf(plan)}`}`,
+        ),
+      );
+    const receivers = flows.flatMap(({ step, source, target }) => {
+      if (step.kind === 'roll-back') return [source ?? target, target];
+      return step.kind === 'move-slots' ? target : [];
+    });
+    return receivers.some((server) => hasReplica(server, facts))
+      ? [note('If a target fails, trib may promote its replica. --no-promote forbids that.')]
+      : [];
+  },
+};

@@ -1,0 +1,120 @@
+/** Checks that nodes can read the keys that they receive: format, databases and modules. Pure. */
+import { listOf } from '../core/counted.ts';
+import { escapeKey } from '../core/escape.ts';
+import { nameOfRef } from '../plan/plan.ts';
+import { addedModules, lackingModules, namesOfModules } from '../protocol/modules/loaded.ts';
+import { brandedVersion } from '../protocol/text/server-replies.ts';
+import {
+  type Facts,
+  type Flow,
+  hasSource,
+  isWritten,
+  type Mismatch,
+  type Server,
+  type WithSource,
+} from './facts.ts';
+import { continues } from './modules.ts';
+import { forEach, type Objection, type Rule, refused, unchecked, unknown, warning } from './rule.ts';
+
+type Pair = WithSource<Flow>;
+
+export const readableRule: Rule = {
+  name: 'readable',
+  holds: 'The nodes can read the data that they receive.',
+  judge(facts) {
+    const pairs = facts.flows.filter(hasSource).filter(({ way }) => way !== 'promote');
+    if (pairs.some(({ way }) => way === 'sync')) return judgeSync(pairs);
+    const followers = (facts.unreadable ?? []).map(({ node, target }) =>
+      warning(
+        `${nameOfRef(node)} cannot read the data of ${nameOfRef(target)}. If it becomes a replica of that master, it repeats full synchronizations without end.`,
+        'Remove it with del-node afterwards, or use del-node --drain for its master instead.',
+      ),
+    );
+    return forEach(pairs, (flow) =>
+      (flow.mismatches ?? []).map((mismatch) => objectionTo(mismatch, flow, facts)),
+    )?.concat(followers);
+  },
+};
+
+/** A sync names each key that its target cannot read, so a scan before every run would only delay it. */
+function judgeSync(pairs: readonly Pair[]): Objection[] | undefined {
+  const lacking = pairs.flatMap(({ source, target }) =>
+    lackingModules(addedModules(source.loadedModules), target.loadedModules),
+  );
+  if (lacking.length === 0) return undefined;
+  const modules = listOf('module', [...new Set(namesOfModules(lacking))].sort());
+  const message = `A master of the target lacks the ${modules} of the source. The sync will name any keys that it cannot read, and will not finish without them.`;
+  return [warning(message, 'Load the modules that your keys need on each node of the target.')];
+}
+
+function objectionTo(mismatch: Mismatch, flow: Pair, facts: Facts): Objection {
+  const { source, target, keys } = flow;
+  const [from, to] = [source, target].map(titleOf);
+  switch (mismatch.kind) {
+    case 'format':
+      return isWritten(flow) ? unreadableKeys(flow, facts) : unreadableSnapshot(flow, facts);
+    case 'older snapshot':
+      return warning(`${to} can replicate ${from} only while no hash field has a time to live.`);
+    case 'unknown format':
+      return unchecked(
+        `It is unknown whether ${to} can read the keys of ${from}, which refuses FUNCTION DUMP.`,
+        {
+          node: source.name,
+          command: 'FUNCTION DUMP',
+          subject: 'whether the targets can read the keys',
+        },
+      );
+    case 'unknown types':
+      return unknown(
+        `${to} lacks types that ${from} has. It is unknown whether a key uses them, because SCAN or TYPE was refused.`,
+      );
+    case 'untested types':
+      return unknown(
+        `It is unknown whether ${to} can read the ${listOf('type', mismatch.types)} of ${from}: their modules differ, and a test needs DUMP, RESTORE and a target of version 7 or newer that has a slot.`,
+      );
+    case 'databases':
+      return {
+        outcome: keys > 0 ? 'refused' : 'warning',
+        message: `${source.name} has keys in ${listOf('database', mismatch.databases)}, which ${target.name} does not have.`,
+        remedy: `Restart ${target.name} as Valkey 9 or newer with cluster-databases ${Math.max(...mismatch.databases) + 1} or more.`,
+      };
+    case 'modules':
+      return warning(
+        `${target.name} lacks the ${listOf('module', mismatch.modules)} of ${source.name}. It can read the types of the keys that it receives.`,
+      );
+    case 'key': {
+      const { key, type, modules } = mismatch;
+      const [what, needed] =
+        modules.length === 0
+          ? ['its fields have times to live', 'Redis 7.4, Valkey 9 or newer']
+          : [`it has the type ${type}`, `a server with the ${listOf('module', modules)} of ${source.name}`];
+      return refused(
+        `${to} cannot read the key "${escapeKey(key)}" of ${from}: ${what}.`,
+        `Run ${needed} on ${target.name}.`,
+      );
+    }
+  }
+}
+
+function unreadableKeys({ step, source, target, keys }: Pair, { plan }: Facts): Objection {
+  const message = `${titleOf(target)} cannot read the keys of ${titleOf(source)}.`;
+  if (step.kind === 'move-slots' && keys === 0 && plan.options.engine !== 'atomic')
+    return warning(`${message} The slots are empty; a write to them may stop the move.`);
+  return refused(message, `Keys can only move to the same or a newer version: upgrade ${target.name} first.`);
+}
+
+function unreadableSnapshot({ source, target }: Pair, facts: Facts): Objection {
+  const [master, replica] = [source, target].map(titleOf);
+  if (continues(source.id, target.id, facts))
+    return warning(
+      `${replica} will follow ${master} only until it needs a full synchronization. Replace it next.`,
+    );
+  return refused(
+    `${replica} cannot be a replica of ${master}: it cannot read all data of that version.`,
+    'Use a server of the same or a newer version as the replica. To change to an older server or between Redis and Valkey, copy the data to a new cluster with trib sync.',
+  );
+}
+
+function titleOf({ name, info }: Server): string {
+  return `${name} (${brandedVersion(info)})`;
+}

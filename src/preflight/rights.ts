@@ -1,0 +1,193 @@
+/** Lists the commands without which a plan would stop halfway, and refuses it if a node denies one. Pure. */
+
+import { replicasOf, type Topology } from '../cluster/topology.ts';
+import { groupBy } from '../core/collections.ts';
+import { traitsOf } from '../move/protocol.ts';
+import type { Plan } from '../plan/plan.ts';
+import { kindOf } from '../plan/steps/kinds.ts';
+import type { Right } from '../plan/steps/step-kind.ts';
+import { replicatesSetSlot, versionOf } from '../protocol/text/server-replies.ts';
+import { needsOfRules } from './compactions.ts';
+import { propagatedDeletions } from './deletions.ts';
+import { needsRewrite, savesSnapshots } from './durability.ts';
+import type { Denial, Flow, Purpose } from './facts.ts';
+import { note, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
+
+export interface Need extends Right {
+  /** Keys for which it must allow them. */
+  readonly keys?: readonly Buffer[];
+  /** Commands that the server itself propagates. They must exist, but the user needs no right to them. */
+  readonly propagated?: readonly string[];
+  /** Set if the plan can do without them. */
+  readonly onlyFor?: Purpose;
+}
+
+const setSlot = 'cluster|setslot';
+const countKeys = 'cluster|countkeysinslot';
+
+export function needsOf({ steps, options }: Plan, flows: readonly Flow[], topology: Topology): Need[] {
+  const needsOfWay = (flow: Flow): Need[] => {
+    const propagated = propagatedDeletions(flow, topology);
+    return [...needsOfFlow(flow), ...needsOfTake(flow, topology)].map((need) =>
+      need.node === flow.source ? { ...need, propagated } : need,
+    );
+  };
+  const needsOfEngines = (flow: Flow): Need[] => {
+    if (flow.way !== 'atomic') return needsOfWay(flow);
+    const counting = flow.source === undefined ? [] : [{ node: flow.source, commands: [countKeys] }];
+    if (options.engine !== 'auto') return [...counting, ...needsOfWay(flow)];
+    const ofMigrate = needsOfWay({ ...flow, way: 'migrate' }).filter(({ onlyFor }) => onlyFor === undefined);
+    return [
+      ...counting,
+      ...optional(needsOfWay(flow), 'atomic migration'),
+      ...optional(ofMigrate, 'fallback'),
+    ];
+  };
+  return [
+    ...steps.flatMap((step) => kindOf(step).rights(step, topology)),
+    ...flows.flatMap(needsOfEngines),
+    ...flows.flatMap(needsOfRules),
+    ...(options.durable === true ? flows.flatMap(needsOfCopies) : []),
+  ];
+}
+
+/** See `takeCommands`. */
+function needsOfTake({ step, way, target }: Flow, topology: Topology): Need[] {
+  if (step.kind !== 'move-slots' || way !== 'migrate') return [];
+  const { takesBy } = traitsOf(target.info, replicasOf(topology, target.id).length > 0);
+  const commands = ['cluster|bumpepoch', 'cluster|delslots', 'cluster|addslots'];
+  return takesBy === 'ADDSLOTS in a transaction' ? [{ node: target, commands }] : [];
+}
+
+function needsOfCopies({ step, source, target, sample }: Flow): Need[] {
+  if (step.kind !== 'move-slots' || source === undefined) return [];
+  return [
+    { node: source, commands: ['dump', 'pttl'], keys: sample },
+    {
+      node: target,
+      commands: [
+        'dump',
+        'asking',
+        'config|get',
+        ...(savesSnapshots(target) ? ['bgsave'] : []),
+        ...(needsRewrite(target) ? ['bgrewriteaof'] : []),
+      ],
+      keys: sample,
+    },
+  ];
+}
+
+function optional(needs: readonly Need[], onlyFor: Purpose): Need[] {
+  return needs.map((need) => ({ ...need, onlyFor }));
+}
+
+function needsOfFlow({ step, way, source, target, keys, sample }: Flow): Need[] {
+  const on = (node: Need['node'] | undefined, ...commands: string[]): Need[] =>
+    node === undefined ? [] : [{ node, commands, keys: sample }];
+  switch (way) {
+    case 'migrate':
+      return [
+        ...on(source, setSlot, countKeys, 'cluster|getkeysinslot', ...(keys > 0 ? ['migrate'] : [])),
+        ...on(target, setSlot, ...(keys > 0 ? ['select', 'restore-asking'] : [])),
+        ...(step.kind === 'move-slots' && !replicatesSetSlot(target.info)
+          ? optional(on(target, 'multi', 'exec'), 'transactions')
+          : []),
+      ];
+    case 'atomic':
+      return versionOf(target.info).brand === 'redis' && !replicatesSetSlot(target.info)
+        ? [...on(source, 'cluster|migration'), ...on(target, 'cluster|migration')]
+        : on(source, 'cluster|migrateslots', 'cluster|getslotmigrations');
+    case 'import':
+      return [...on(source, 'scan', 'migrate'), ...on(target, 'select', 'restore')];
+    case 'sync': {
+      const locks = step.kind === 'sync-keys' && step.until === 'cutover';
+      return [
+        ...on(
+          source,
+          'scan',
+          'exists',
+          'dump',
+          versionOf(source?.info ?? target.info).major < 7 ? 'pttl' : 'pexpiretime',
+          ...(locks ? ['config|get', 'config|set', 'client|pause', 'client|unpause'] : []),
+        ),
+        ...on(target, 'scan', 'exists', 'dump', 'restore', 'unlink'),
+      ];
+    }
+    case 'restore':
+      return on(target, 'restore');
+    case 'replicate':
+    case 'take-over':
+    case 'promote':
+      return [];
+  }
+}
+
+export const rightsRule: Rule = {
+  name: 'rights',
+  holds: 'The user may run the commands of the plan.',
+  code: 'auth',
+  judge({ denials }) {
+    const needed = denials.filter(({ onlyFor }) => onlyFor === undefined);
+    const alike = groupBy(needed, ({ node, why }) => `${node} ${why}`);
+    const objections = [...alike.values()].map(objectionTo);
+    return [...objections, ...denials.flatMap(({ onlyFor }) => (onlyFor ? without(onlyFor, denials) : []))];
+  },
+};
+
+const effects: Readonly<Record<Purpose, string>> = {
+  'atomic migration': 'the slots move with MIGRATE',
+  fallback: 'the move stops if the servers refuse the atomic migration',
+  transactions: 'slots change their owner one by one, which is slower',
+};
+
+/** One note for all nodes. */
+function without(purpose: Purpose, denials: readonly Denial[]): Objection[] {
+  const own = denials.filter(
+    ({ onlyFor, why }) => onlyFor === purpose && why !== 'no reply' && why !== 'pattern',
+  );
+  if (own.length === 0) return [];
+  const nodes = [...new Set(own.map(({ node }) => node))].sort().join(', ');
+  const names = namesOf([...new Set(own.map(({ command }) => command))]);
+  const cause = own.every(({ why }) => why === 'not replayable')
+    ? `rename-command has removed ${names}`
+    : `trib may not run ${names}`;
+  return [note(`${cause} on ${nodes}, so ${effects[purpose]}.`)];
+}
+
+function namesOf(commands: readonly string[]): string {
+  return commands.map((command) => command.toUpperCase().replace('|', ' ')).join(', ');
+}
+
+function objectionTo(denials: readonly [Denial, ...Denial[]]): Objection {
+  const [{ node, why }] = denials;
+  const commands = denials.map(({ command }) => command);
+  const names = namesOf(commands);
+  switch (why) {
+    case 'command':
+      return refused(
+        `The user may not run ${names} on ${node} (NOPERM).`,
+        `Add to its ACL rules: ${commands.map((command) => `+${command}`).join(' ')}`,
+      );
+    case 'key':
+      return refused(
+        `The user may not run ${names} on ${node} for all keys of the plan (NOPERM).`,
+        'Add to its ACL rules: ~*',
+      );
+    case 'pattern':
+      return warning(
+        `The user may run ${names} on ${node} only for some keys; any other key stops the operation.`,
+      );
+    case 'disabled':
+      return refused(
+        `${node} has disabled or renamed ${names}, which the plan needs.`,
+        'Remove that rename-command from its configuration.',
+      );
+    case 'not replayable':
+      return refused(
+        `${node} has disabled or renamed ${names}, but would propagate ${names} for the keys that leave it. A server with that configuration cannot load such an append only file, and as a replica can keep the keys.`,
+        'Remove that rename-command from the server and its replicas. If clients have used a new name, run BGREWRITEAOF before the restart. An ACL rule can deny the command instead.',
+      );
+    case 'no reply':
+      return unknown(`It is unknown whether ${node} allows ${names}: it did not reply.`);
+  }
+}

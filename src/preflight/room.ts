@@ -1,0 +1,131 @@
+/** Checks that nodes have room under their maxmemory for the keys that a plan gives them. Pure. */
+
+import { effectOfLimit, hasLowerLimit, isFullCache, type Memory, memoryOf } from '../cluster/memory.ts';
+import { seedsOf } from '../cluster/remedy.ts';
+import { nodeById } from '../cluster/topology.ts';
+import { advice } from '../core/advice.ts';
+import { byteCount } from '../core/byte-count.ts';
+import { groupBy } from '../core/collections.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { MemoryEstimate } from '../plan/reports.ts';
+import { type Facts, type Flow, isWritten, type Server, serversOf } from './facts.ts';
+import { forEach, type Objection, type Rule, refused, unchecked, unknown, warning } from './rule.ts';
+
+export const roomRule: Rule = {
+  name: 'room',
+  holds: 'The keys fit under maxmemory.',
+  judge: (facts) => forEach(byTarget(facts), ([target, flows]) => judgeRoom(target, flows, facts)),
+};
+
+export function estimateMemory(facts: Facts): MemoryEstimate[] {
+  return byTarget(facts).map(([{ name, info }, flows]) => {
+    const { usedBytes, limitBytes } = memoryOf(info);
+    return {
+      node: name,
+      usedBytes,
+      estimatedBytes: flows.some(({ bytes }) => bytes === undefined) ? null : usedBytes + growthOf(flows),
+      limitBytes: Number.isFinite(limitBytes) ? limitBytes : null,
+    };
+  });
+}
+
+/** Records which nodes of the plan are full caches or get their keys from such, unless it has that record. */
+export function withCaches(plan: Plan, { flows }: Facts): Plan {
+  if (plan.cacheIds !== undefined || flows.length === 0) return plan;
+  const caches = serversOf(flows).filter((server) => server.id !== '' && isCache(server, flows));
+  return { ...plan, cacheIds: caches.map(({ id }) => id) };
+}
+
+function isCache(server: Server, flows: readonly Flow[]): boolean {
+  const memory = memoryOf(server.info);
+  // Applications will use the target of a sync in place of its source, and an earlier run may have filled it.
+  const synced = flows.filter(({ way, target }) => way === 'sync' && target === server);
+  if (synced.some(({ source }) => !source || memoryOf(source.info).evictedKeys === 0)) return false;
+  if (isFullCache(memory)) return true;
+  const moves = flows.filter(({ step, keys }) => step.kind === 'move-slots' && keys > 0);
+  const own = moves.filter(({ target }) => target === server);
+  if (own.length === 0 || !memory.evicts) return false;
+  // Not every master of a cache is at its limit at every moment.
+  const sources = own.flatMap(({ source }) => (source === undefined ? [] : memoryOf(source.info)));
+  if (sources.some(isFullCache) && sources.every(({ evictedKeys }) => evictedKeys > 0)) return true;
+  // A promoted replica has not evicted yet. It counts as a cache if a master with the same policy and limit has.
+  const isAlike = ({ policy, limitBytes, evictedKeys }: Memory): boolean =>
+    evictedKeys > 0 && policy === memory.policy && limitBytes === memory.limitBytes;
+  return memory.policy.startsWith('allkeys') && serversOf(moves).some(({ info }) => isAlike(memoryOf(info)));
+}
+
+/** True if the node may evict keys during the plan. */
+export function mayEvict({ options, steps, cacheIds = [], shards = [] }: Plan, id: string): boolean {
+  if (options.allowEviction === true) return true;
+  // An import deletes the keys on its source, which may not be a cache, so an eviction would lose the only copy.
+  if (steps.some((step) => step.kind === 'import-keys' && !step.copy)) return false;
+  // A node that replaces a cache is a cache too.
+  const replaced = [
+    ...shards.filter(({ replicas }) => replicas.some((replica) => replica.id === id)),
+    ...steps.flatMap((step) => (step.kind === 'take-over' && step.node.id === id ? [step] : [])),
+  ];
+  return cacheIds.includes(id) || replaced.some(({ master }) => cacheIds.includes(master.id));
+}
+
+function byTarget({ flows }: Facts): [Server, Flow[]][] {
+  return [...groupBy(flows, ({ target }) => target)];
+}
+
+/** Keys that the node gives away are not deducted, since they may leave after the others have arrived. */
+function growthOf(flows: readonly Flow[]): number {
+  return Math.round(flows.reduce((sum, { bytes = 0 }) => sum + bytes, 0));
+}
+
+function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Facts): Objection[] {
+  if (!info.has('maxmemory'))
+    return [unknown(`The memory limit of ${name} is unknown: INFO does not report it.`)];
+  const memory = memoryOf(info);
+  const { usedBytes, limitBytes, evicts } = memory;
+  const neededBytes = usedBytes + growthOf(flows);
+  const addsNothing = flows.every((flow) => isWritten(flow) && flow.keys === 0);
+  if (addsNothing || !Number.isFinite(limitBytes)) return [];
+  if (neededBytes <= limitBytes) return flows.filter(({ hidesSizes }) => hidesSizes).map(roughEstimate);
+  const effect = effectOfLimit(memory);
+  const excess = `${name} needs about ${byteCount(neededBytes)}, but its maxmemory is ${byteCount(limitBytes)}`;
+  if (flows.every((flow) => changesNothing(flow, neededBytes)))
+    return [warning(`${excess}: as a master it will ${effect}.`)];
+  const { plan } = facts;
+  if (mayEvict(plan, id) && (evicts || plan.options.allowEviction === true)) {
+    const keys = flows.reduce((sum, flow) => sum + flow.keys, 0);
+    const share = Math.min(1, (neededBytes - limitBytes) / Math.max(1, growthOf(flows)));
+    const count =
+      evicts && keys > 0 ? `, about ${Math.ceil(keys * share)} if they are as large as the new ones` : '';
+    return [warning(`${excess}: it will ${effect}${count}.`)];
+  }
+  const canRollBack =
+    nodeById(facts.topology, id)?.importing.length && flows.some(({ step }) => step.kind === 'move-slots');
+  const remedy = [
+    `Raise maxmemory${flows.some(isWritten) ? ', or send fewer keys there' : ''}.`,
+    ...(evicts || !flows.some(isWritten) ? ['To proceed anyway, add --allow-eviction.'] : []),
+    ...(canRollBack
+      ? [`To undo the half-done moves: ${advice`trib fix ${seedsOf(plan)} --roll-back`}.`]
+      : []),
+  ].join(' ');
+  return [refused(`${excess}: it would ${effect}.`, remedy)];
+}
+
+/** Replicas ignore maxmemory, so that of a full master is somewhat above it. */
+const replicaExcess = 1.1;
+
+/** True if clients are no worse off after the step, although the target is above its limit. */
+function changesNothing({ way, source, target }: Flow, neededBytes: number): boolean {
+  if (way !== 'promote') return way === 'replicate';
+  const { limitBytes, evicts } = memoryOf(target.info);
+  if (source !== undefined) return !hasLowerLimit(target.info, source.info);
+  return !evicts || neededBytes <= limitBytes * replicaExcess;
+}
+
+function roughEstimate({ source, target }: Flow): Objection {
+  const message = `The sizes of the keys are unknown, because ${source?.name} refuses MEMORY USAGE. They fit on ${target.name} if they are of average size.`;
+  return unchecked(message, {
+    node: (source ?? target).name,
+    command: 'MEMORY USAGE',
+    subject: 'the sizes of keys',
+    assumption: 'The keys fit under maxmemory if they are of average size.',
+  });
+}

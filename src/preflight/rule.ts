@@ -1,0 +1,42 @@
+/** Defines a rule of the preflight, and the objections that it can make. Pure. */
+import type { DeniedCheck, RuleResult } from '../plan/reports.ts';
+import type { Facts } from './facts.ts';
+
+export type Objection = Omit<RuleResult, 'rule'>;
+
+export interface Rule {
+  readonly name: string;
+  /** What holds if the rule has no objection. Without it, the rule reports only objections. */
+  readonly holds?: string;
+  /** Code of the error after a refusal; default "unsafe". */
+  readonly code?: 'auth';
+  /** Pure. Undefined if the rule does not concern the plan. */
+  judge(facts: Facts): readonly Objection[] | undefined;
+}
+
+/** Applies a judgement to each item; undefined if there is none. */
+export function forEach<T>(
+  items: readonly T[],
+  judge: (item: T) => readonly Objection[],
+): Objection[] | undefined {
+  return items.length === 0 ? undefined : items.flatMap(judge);
+}
+
+function withOutcome(outcome: Objection['outcome']): (message: string, remedy?: string) => Objection {
+  return (message, remedy) => (remedy === undefined ? { outcome, message } : { outcome, message, remedy });
+}
+
+export const note = withOutcome('note');
+export const warning = withOutcome('warning');
+export const unknown = withOutcome('unknown');
+export const refused = withOutcome('refused');
+
+/** People get one warning for all of these. */
+export function unchecked(message: string, denied: DeniedCheck): Objection {
+  return { ...unknown(message), denied };
+}
+
+/** A risk that the operator has accepted is only a warning, and needs no remedy. */
+export function refusedUnless(isAccepted: boolean | undefined, message: string, remedy: string): Objection {
+  return isAccepted === true ? warning(message) : refused(message, remedy);
+}

@@ -1,0 +1,103 @@
+/** Lists the rules that every plan must pass before its first change, and applies them. Pure. */
+
+import type { TribEvent } from '../context/events.ts';
+import { TribError } from '../core/errors.ts';
+import type { RuleResult } from '../plan/reports.ts';
+import { functionsRule, usersRule } from './applications.ts';
+import { bestCopyRule } from './best-copy.ts';
+import { blessedKeysRule } from './blessed-keys.ts';
+import { compactionsRule } from './compactions.ts';
+import { connectionsRule } from './connections.ts';
+import { copiesRule } from './copies.ts';
+import { durabilityRule } from './durability.ts';
+import type { Facts } from './facts.ts';
+import { indexesRule } from './indexes.ts';
+import { loginsRule } from './logins.ts';
+import { misplacedKeysRule } from './misplaced-keys.ts';
+import { replicaModulesRule, unknownModulesRule } from './modules.ts';
+import { setupRule } from './newcomers.ts';
+import { pathsRule } from './paths.ts';
+import { promotionRule } from './promotion.ts';
+import { readableRule } from './readable.ts';
+import { largeKeysRule } from './request-size.ts';
+import { resilienceRule } from './resilience.ts';
+import { rightsRule } from './rights.ts';
+import { estimateMemory, roomRule } from './room.ts';
+import type { Rule } from './rule.ts';
+import { serverBugsRule } from './server-bugs.ts';
+import { masterauthRule, replicasRule, writesRule } from './serving.ts';
+import { rewriteRule, savedRule, settingRule } from './settings.ts';
+import { streamsRule } from './streams.ts';
+
+const rules: readonly Rule[] = [
+  rightsRule,
+  pathsRule,
+  readableRule,
+  replicaModulesRule,
+  unknownModulesRule,
+  bestCopyRule,
+  misplacedKeysRule,
+  compactionsRule,
+  streamsRule,
+  blessedKeysRule,
+  roomRule,
+  writesRule,
+  serverBugsRule,
+  largeKeysRule,
+  functionsRule,
+  indexesRule,
+  usersRule,
+  setupRule,
+  replicasRule,
+  durabilityRule,
+  promotionRule,
+  masterauthRule,
+  settingRule,
+  loginsRule,
+  savedRule,
+  rewriteRule,
+  resilienceRule,
+  copiesRule,
+  connectionsRule,
+];
+
+/**
+ * Yields the results, unless they add nothing to the `approved` ones. Throws a TribError with all refusals and their
+ * remedies.
+ */
+export function* preflight(
+  facts: Facts,
+  approved?: readonly RuleResult[],
+): Generator<TribEvent, RuleResult[]> {
+  const results = judge(facts);
+  const isNew = ({ rule, outcome }: RuleResult): boolean =>
+    approved?.some((other) => other.rule === rule && other.outcome === outcome) !== true;
+  if (approved === undefined || results.some((result) => result.outcome !== 'passed' && isNew(result)))
+    yield { type: 'preflight', results, memory: estimateMemory(facts) };
+  refuseObjections(results, 'Nothing was changed.');
+  return results;
+}
+
+export function judge(facts: Facts): RuleResult[] {
+  return rules.flatMap((rule) => resultsOf(rule, facts));
+}
+
+/** Throws a TribError if a rule has refused. `effect`: the sentence before the remedies. */
+export function refuseObjections(results: readonly RuleResult[], effect: string): void {
+  const refusals = results.filter(({ outcome }) => outcome === 'refused');
+  if (refusals.length === 0) return;
+  const code = rules.find(({ name }) => name === refusals[0]?.rule)?.code ?? 'unsafe';
+  const remedies = new Set(refusals.flatMap(({ remedy }) => remedy ?? []));
+  throw new TribError(code, refusals.map(({ message }) => message).join('\n'), {
+    hint: `${effect} ${[...remedies].join('\n')}`,
+  });
+}
+
+function resultsOf({ name, holds, judge }: Rule, facts: Facts): RuleResult[] {
+  const objections = judge(facts);
+  if (objections?.length === 0 && holds !== undefined)
+    return [{ rule: name, outcome: 'passed', message: holds }];
+  // Several steps may concern the same node.
+  const distinct = new Map(objections?.map((objection) => [objection.message, objection]));
+  return [...distinct.values()].map((objection) => ({ rule: name, ...objection }));
+}
