@@ -22,6 +22,7 @@ import { leavesEvidence } from '../move/journal/open.ts';
 import { attemptsIn, membersOf } from '../move/journal/records.ts';
 import { UnsavedFolder } from '../move/journal/unsaved.ts';
 import { nodesInPlan } from '../plan/assess.ts';
+import { operationTraits } from '../plan/operation-traits.ts';
 import type { Plan } from '../plan/plan.ts';
 import { plainPlan, type Step } from '../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
@@ -203,9 +204,8 @@ export class Journal {
     for (const other of this.others(file, plan)) {
       // Keep it: it restores settings that it changed on replicas.
       if (other.plan.steps.some(({ kind }) => kind === 'replica-failover')) continue;
-      // A deletion may have been stopped because its pattern was wrong.
       const isRepeated =
-        plan.operation === other.plan.operation && ['restart', 'delete-keys'].includes(plan.operation);
+        plan.operation === other.plan.operation && operationTraits[plan.operation].replacesEarlierPlans;
       const isReplaced =
         isRepeated ||
         setAlike(plan, other.plan) ||

@@ -13,18 +13,13 @@ import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { withNewMaster } from './new-masters.ts';
 import { whyNotMoved } from './obstacles.ts';
-import type { Plan, PlanOperation, Step } from './plan.ts';
+import { operationTraits } from './operation-traits.ts';
+import type { Plan, Step } from './plan.ts';
 import { whyPointless } from './purpose.ts';
 import { withoutSlots } from './slots-of-plan.ts';
 import { kindOf, stepsOf } from './steps/kinds.ts';
 import { containsKeys, distinctNodes, idsOf, type NodeRef, nameOfRef } from './steps/step-kind.ts';
 import { wipedBy } from './steps/wipe.ts';
-
-/**
- * Operations that may run although the cluster has problems, since they repair them. (replace-node: other nodes do
- * not know a new node until it has joined.)
- */
-const worksOnProblems: readonly PlanOperation[] = ['replace-node', 'fix', 'topology'];
 
 /** Reasons why the rest of the plan cannot be executed, a sentence each; empty if it can. */
 export function whyStale(plan: Plan, topology: Topology): string[] {
@@ -43,7 +38,7 @@ export function whyStale(plan: Plan, topology: Topology): string[] {
   if (wipe !== undefined) return [...strangers(plan, topology), ...kindOf(wipe).whyNot(wipe, topology)];
   const reasons = [...whyNotSteps(plan, topology), ...whyPointless(plan, topology)];
   if (plan.operation === 'create') return [...strangers(plan, topology), ...reasons];
-  return worksOnProblems.includes(plan.operation)
+  return operationTraits[plan.operation].worksOnProblems
     ? reasons
     : [...new Set([...reasons, ...problems(plan, topology)])];
 }

@@ -5,6 +5,7 @@ import { openSlotsOf } from '../cluster/replica-slots.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { mastersOf, namesOf, nodeById } from '../cluster/topology.ts';
 import { counted } from '../core/counted.ts';
+import { operationTraits } from './operation-traits.ts';
 import type { Plan } from './plan.ts';
 import { slotsOfPlan } from './slots-of-plan.ts';
 import { stepsOf } from './steps/kinds.ts';
@@ -55,7 +56,7 @@ function slotsLeftOut(plan: Plan, topology: Topology): string[] {
 }
 
 function isToBeEmptied(id: string, plan: Plan, topology: Topology): boolean {
-  if (plan.operation === 'drain' || plan.operation === 'del-node') return true;
+  if (operationTraits[plan.operation].emptiesSources) return true;
   if (plan.operation !== 'rebalance') return stepsOf(plan.steps, 'forget').some((step) => step.id === id);
   // The shares name the masters from before any failover.
   const share =

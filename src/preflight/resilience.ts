@@ -1,7 +1,9 @@
 /** Warns of a plan that leaves the cluster less able to survive a failure. */
+
 import type { ClientPool } from '../client/pool.ts';
 import { nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
 import { emptiedShards } from '../plan/hold-followers.ts';
+import { operationTraits } from '../plan/operation-traits.ts';
 import type { Plan } from '../plan/plan.ts';
 import { predictRoles, rolesOf } from '../plan/predict-roles.ts';
 import { mastersLeftAlone } from '../plan/replica-order.ts';
@@ -15,8 +17,7 @@ export const resilienceRule: Rule = {
   name: 'resilience',
   judge({ plan, topology, outlook: { roles, minReplicas } }) {
     const before = rolesOf(topology);
-    // A drain is meant to take the last slot, and reports the new roles itself. So does create.
-    const demoted = ['drain', 'create'].includes(plan.operation) ? [] : demotions(before, roles);
+    const demoted = operationTraits[plan.operation].reportsDemotions ? [] : demotions(before, roles);
     const gaps = mastersLeftAlone(plan, topology).map(
       (master) =>
         `${nameOfNode(master)} has no replica with its data until its new one has synchronized. If it fails meanwhile, its shard is down, and loses all that it has not saved. To avoid that, first add a further replica.`,

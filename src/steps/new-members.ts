@@ -11,7 +11,8 @@ import { type Outcome, reportingWait, type StepContext, waitFor } from '../conte
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { type NodeRef, nameOfRef, type PlanOperation } from '../plan/plan.ts';
+import { operationTraits } from '../plan/operation-traits.ts';
+import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import { isOfOtherShard, nodesOfShard, shardsIn } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -21,8 +22,6 @@ import { askFailedIds } from '../survey/presence.ts';
 import { watchCopy } from './copy-progress.ts';
 
 const answering = { timeoutMs: 2000, waitMs: 0 };
-/** The others end with a check of their own. */
-const adding: readonly PlanOperation[] = ['add-node', 'replace-node', 'topology'];
 
 interface Demand {
   /** Members that can report it as failed. */
@@ -69,7 +68,7 @@ export async function confirmNewMembers(context: StepContext): Promise<void> {
     const { view } = await untilInPlace(node, { witnesses, needsCopy: false, subject }, context);
     if (operation === 'add-node') warnIfMigrated(view, context);
   };
-  for (const { node, members } of adding.includes(operation) ? stepsOf(steps, 'join') : [])
+  for (const { node, members } of operationTraits[operation].confirmsNewMembers ? stepsOf(steps, 'join') : [])
     await confirm(node, members);
 }
 

@@ -12,7 +12,8 @@ import { answeringNodes, type Topology } from '../../cluster/topology.ts';
 import type { TribError } from '../../core/errors.ts';
 import { type Attempt, growing, poll } from '../../core/poll.ts';
 import { normalSelection } from '../../core/selection.ts';
-import { nameOfRef, type Plan, type PlanOperation } from '../../plan/plan.ts';
+import { operationTraits } from '../../plan/operation-traits.ts';
+import { nameOfRef, type Plan } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { kindOf, outsidersOf } from '../../plan/steps/kinds.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -40,12 +41,6 @@ interface Rival {
   readonly isLate?: boolean | undefined;
 }
 
-/** These act on what they know of slots and roles. The others follow the cluster, and a sync has to outlast a broken network. */
-const leased: readonly PlanOperation[] = [
-  ...(['reshard', 'rebalance', 'drain', 'fix'] as const),
-  ...(['add-node', 'del-node', 'replace-node', 'replicate', 'failover', 'topology'] as const),
-];
-
 export class Claim {
   /** Undefined if the run may go on after its claim has expired. */
   lease: Lease | undefined;
@@ -66,7 +61,7 @@ export class Claim {
       ids.has(id),
     );
     this.#connections = new NamedConnections(nodes, context.pool);
-    this.lease = leased.includes(plan.operation)
+    this.lease = operationTraits[plan.operation].needsLease
       ? new Lease(answeringNodes(topology), context.pool, context.jobId)
       : undefined;
   }

@@ -13,6 +13,7 @@ import { assess } from '../../move/verdict/assess.ts';
 import { restartOfUnsaved } from '../../move/verdict/observe-master.ts';
 import { inWords } from '../../move/verdict/words.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
+import { operationTraits } from '../../plan/operation-traits.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { distinctNodes, idsOf, nameOfRef, refTo } from '../../plan/steps/step-kind.ts';
 import type { Flow } from '../../preflight/facts.ts';
@@ -26,8 +27,6 @@ import type { Recount } from './recount.ts';
 
 const answering = { timeoutMs: 1000, waitMs: 0 };
 const answerWithinMs = 2000;
-/** These expect restarts, or copy again what one has cost. */
-const unconcerned: readonly Plan['operation'][] = ['restart', 'sync'];
 
 /** Mentions the masters that have restarted without a loss that trib could find. `before`: the cluster when the plan began. */
 export async function noteRestarts(
@@ -41,10 +40,13 @@ export async function noteRestarts(
     ({ id }) =>
       pool.directory.restarted.has(id) && !examined.includes(id) && nodeById(before, id)?.role !== 'replica',
   );
-  const serving = await filterAsync(unconcerned.includes(plan.operation) ? [] : others, async (node) => {
-    const own = await fetchOwnNode(pool.at(node), answering).catch(ifFailed(undefined));
-    return (own?.slots.length ?? 0) > 0;
-  });
+  const serving = await filterAsync(
+    operationTraits[plan.operation].expectsRestarts ? [] : others,
+    async (node) => {
+      const own = await fetchOwnNode(pool.at(node), answering).catch(ifFailed(undefined));
+      return (own?.slots.length ?? 0) > 0;
+    },
+  );
   return [...evidence.restartedUnharmed, ...serving].map(restartNote);
 }
 

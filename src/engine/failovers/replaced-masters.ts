@@ -13,6 +13,7 @@ import { recordVerdicts } from '../../move/recovery/review.ts';
 import { assess } from '../../move/verdict/assess.ts';
 import { restartOfUnsaved } from '../../move/verdict/observe-master.ts';
 import { doubtOfElection } from '../../move/verdict/verdict.ts';
+import { operationTraits } from '../../plan/operation-traits.ts';
 import type { StepOf } from '../../plan/steps/kinds.ts';
 import { cutOf, hasRestarted } from '../../protocol/text/history.ts';
 import {
@@ -98,7 +99,7 @@ async function reviewFailover(
   { replica, master, way }: StepOf<'failover'>,
   { plan, pool, restarts, evidence }: MoveContext,
 ): Promise<void> {
-  if (way !== 'manual' || !['failover', 'topology'].includes(plan.operation)) return;
+  if (way !== 'manual' || !operationTraits[plan.operation].reviewsFailovers) return;
   const before = holdingOf(nodeById(restarts.topology, master.id), restarts.topology);
   const info = before && (await pool.at(master).info('default', answering).catch(ifFailed(undefined)));
   if (hasRestarted(before, info))

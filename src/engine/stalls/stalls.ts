@@ -18,7 +18,8 @@ import { poll } from '../../core/poll.ts';
 import type { MoveContext } from '../../move/context.ts';
 import { whyStale, withoutDoneMoves } from '../../plan/assess.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
-import type { Plan, PlanOperation, Step } from '../../plan/plan.ts';
+import { operationTraits } from '../../plan/operation-traits.ts';
+import type { Plan, Step } from '../../plan/plan.ts';
 import type { RuleResult } from '../../plan/reports.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -40,7 +41,6 @@ interface Run {
   readonly tally: Tally;
 }
 
-const moving: readonly PlanOperation[] = ['reshard', 'rebalance', 'drain', 'del-node', 'topology'];
 /** The executor restores only the temporary settings that it has set itself, so these steps run again. */
 const settings: readonly Step['kind'][] = ['replica-failover', 'replica-migration'];
 /** These come from replies. Whatever else a run concludes without its claim is due to its own silence. */
@@ -61,7 +61,7 @@ export class Stalls {
     const { plan, topology, tally } = run;
     this.#run = run;
     this.#context = context;
-    this.#isMove = moving.includes(plan.operation) && countMovedSlots(plan) > 0;
+    this.#isMove = operationTraits[plan.operation].continuesAfterStall && countMovedSlots(plan) > 0;
     this.#expectation = new Expectation(plan, topology);
     this.#totals = new Totals(plan, topology, tally, context);
   }

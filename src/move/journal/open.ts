@@ -8,14 +8,13 @@ import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
+import { operationTraits } from '../../plan/operation-traits.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { relocateRecords } from '../../plan/relocate.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { Evidence } from './evidence.ts';
 import { EvidenceFolder, type LeftEvidence } from './folder.ts';
-
-const moving: readonly Plan['operation'][] = ['reshard', 'rebalance', 'drain', 'del-node', 'topology', 'fix'];
 
 export function folderOf({ options }: Plan, { journalDir }: Context): EvidenceFolder | undefined {
   const dir = journalDir ?? (options.durable === true ? folderOfTrib('XDG_STATE_HOME') : undefined);
@@ -24,7 +23,8 @@ export function folderOf({ options }: Plan, { journalDir }: Context): EvidenceFo
 
 /** Empty for a plan that has nothing to do with moves. */
 export function leftEvidence(plan: Plan, topology: Topology, context: Context): LeftEvidence[] {
-  const all = (moving.includes(plan.operation) && folderOf(plan, context)?.leftFor(topology.nodes)) || [];
+  if (!operationTraits[plan.operation].readsJournals) return [];
+  const all = folderOf(plan, context)?.leftFor(topology.nodes) ?? [];
   return all.map((left) => ({ ...left, records: relocateRecords(left.records, topology) }));
 }
 

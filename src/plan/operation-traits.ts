@@ -1,0 +1,66 @@
+/** Says how the engine treats the plans of each operation. The compiler asks for the row of a new one. */
+import type { PlanOperation } from './plan.ts';
+
+interface OperationTraits {
+  /**
+   * The run stops once its claim may have expired, because it acts on what it knows of slots and roles. The others follow the
+   * cluster, and a sync has to outlast a broken network.
+   */
+  readonly needsLease: boolean;
+  /** It can move slots, so the journals of earlier moves concern it. */
+  readonly readsJournals: boolean;
+  /** After a stall of trib, its moves continue under a new claim. */
+  readonly continuesAfterStall: boolean;
+  /** Problems of the cluster do not outdate its plan: it is there to mend them, or they pass when its new nodes have joined. */
+  readonly worksOnProblems: boolean;
+  /** At the end, the engine verifies that its new nodes are still members. The others end with a check of their own. */
+  readonly confirmsNewMembers: boolean;
+  /** The account does not mention restarted masters: it restarts them itself, or copies again what they have lost. */
+  readonly expectsRestarts: boolean;
+  /** The preflight does not warn of masters that become replicas, because it reports the new roles itself. */
+  readonly reportsDemotions: boolean;
+  /** Every source of its moves is to end without slots. */
+  readonly emptiesSources: boolean;
+  /** After each planned failover, the engine asks whether the former master had restarted and lost keys. */
+  readonly reviewsFailovers: boolean;
+  /** A new plan replaces any unfinished plan of the same operation. */
+  readonly replacesEarlierPlans: boolean;
+}
+
+const keepsTopology: OperationTraits = {
+  needsLease: false,
+  readsJournals: false,
+  continuesAfterStall: false,
+  worksOnProblems: false,
+  confirmsNewMembers: false,
+  expectsRestarts: false,
+  reportsDemotions: false,
+  emptiesSources: false,
+  reviewsFailovers: false,
+  replacesEarlierPlans: false,
+};
+const changesRoles: OperationTraits = { ...keepsTopology, needsLease: true };
+const movesSlots: OperationTraits = { ...changesRoles, readsJournals: true, continuesAfterStall: true };
+
+export const operationTraits: Readonly<Record<PlanOperation, OperationTraits>> = {
+  create: { ...changesRoles, needsLease: false, reportsDemotions: true },
+  reshard: movesSlots,
+  rebalance: movesSlots,
+  drain: { ...movesSlots, emptiesSources: true, reportsDemotions: true },
+  'del-node': { ...movesSlots, emptiesSources: true },
+  topology: { ...movesSlots, worksOnProblems: true, confirmsNewMembers: true, reviewsFailovers: true },
+  fix: { ...movesSlots, worksOnProblems: true, continuesAfterStall: false },
+  'add-node': { ...changesRoles, confirmsNewMembers: true },
+  'replace-node': { ...changesRoles, worksOnProblems: true, confirmsNewMembers: true },
+  replicate: changesRoles,
+  failover: { ...changesRoles, reviewsFailovers: true },
+  restart: { ...changesRoles, needsLease: false, expectsRestarts: true, replacesEarlierPlans: true },
+  'set-timeout': keepsTopology,
+  'config-set': keepsTopology,
+  'acl-sync': keepsTopology,
+  restore: keepsTopology,
+  import: keepsTopology,
+  // A deletion may have been stopped because its pattern was wrong.
+  'delete-keys': { ...keepsTopology, replacesEarlierPlans: true },
+  sync: { ...keepsTopology, expectsRestarts: true },
+};
