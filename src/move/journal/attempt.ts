@@ -13,7 +13,7 @@ import { fetchNodes, replicasIn } from '../../survey/cluster-nodes.ts';
 import { askInfo, countersOf, fullInfo, transfersOf } from '../../survey/removals.ts';
 import type { MoveAttempt, Witness } from './records.ts';
 
-/** A replica that hangs must not delay the move. */
+/** Timeout for the INFO of a replica: one that hangs must not delay the move. */
 const replicasWithinMs = 200;
 
 /** The present masters of the two shards. */
@@ -25,7 +25,10 @@ export interface Masters {
   readonly isGone?: boolean;
 }
 
-/** Throws a TribError if the target does not answer. */
+/**
+ * Describes a new attempt: reads the run IDs, offsets and statistics with which the nodes are compared after a failure.
+ * Throws a TribError if the target does not answer.
+ */
 export async function beginAttempt(
   { step, source, target }: Masters,
   engine: MoveAttempt['engine'],

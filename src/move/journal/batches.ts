@@ -29,12 +29,12 @@ interface Read {
   readonly reading: Reading;
 }
 
-/** The parts of one request, in this order. */
+/** One line of the file: what one request to the servers has added to its batches. The fields apply in this order. */
 export interface BatchRecord {
   readonly atMs?: number | undefined;
   readonly batches?: readonly Begun[] | undefined;
   readonly opened?: Read | undefined;
-  /** The source has replied. With contents if other keys have left it than were recorded. */
+  /** The batches whose MIGRATE has a reply. An entry lists its keys again if they differ from the recorded ones. */
   readonly sent?: readonly (Contents & { readonly hasFailed?: boolean | undefined })[] | undefined;
   readonly closed?: Read | undefined;
 }
@@ -61,7 +61,10 @@ interface Merged extends Begun, Pick<Batch, 'begunMs' | 'answeredMs' | 'from' | 
   readonly hasFailed?: boolean | undefined;
 }
 
-/** In the order in which the source has executed them, and then those without a reply. Throws the errors of the system. */
+/**
+ * Yields the batches of an attempt in the order in which the source executed them, and then those without a reply.
+ * Throws system errors.
+ */
 export async function* readBatches(
   attempt: MoveAttempt,
   store: RecordStore<BatchRecord>,
@@ -73,7 +76,7 @@ export async function* readBatches(
     yield {
       ...{ legId: attempt.id, slot, database, position, keys: all },
       isSent: isAnswered && hasFailed !== true,
-      // Without a reply, the source may send the keys at any later time.
+      // A batch without a reply gets no closing reading, because the source may still send its keys at any time.
       ...(attempt.isContinued === true
         ? { to: attempt.target }
         : { begunMs: times.begunMs, answeredMs: times.answeredMs, from, to: isAnswered ? to : undefined }),

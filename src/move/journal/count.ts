@@ -18,7 +18,10 @@ interface Counted {
   readonly onTarget: ReadonlyMap<number, number>;
 }
 
-/** Throws a TribError. */
+/**
+ * Begins an attempt, counts the keys of the slots that the target has not taken yet, and syncs the counts to the
+ * journal. Throws a TribError.
+ */
 export async function countAndRecord(
   ends: Ends,
   engine: MoveAttempt['engine'],

@@ -78,7 +78,7 @@ export class Evidence extends JournalState {
     this.#file = storage?.path === undefined ? undefined : new RecordFile(storage.path);
   }
 
-  /** Not reported yet. */
+  /** The losses and doubts that have not been reported to the operator yet. */
   get damage(): readonly Damage[] {
     return [...this.recordedDamage, ...new Set([...this.unresolved.values()].flat())];
   }
@@ -100,7 +100,10 @@ export class Evidence extends JournalState {
     return sumOf(this.#stores.values(), ({ bytes }) => bytes);
   }
 
-  /** True if its files may have the only copy of missing keys, and the operator has had no time to copy them. */
+  /**
+   * True if the node is the source of keys that are missing now. Its files may have their only copy, and the operator
+   * has had no time to copy these.
+   */
   mayHaveLastCopy({ id }: NodeRef): boolean {
     const missing = this.damage.flatMap(({ keys, slots }) => (keys > 0 ? slots : []));
     const gave = (attempt: MoveAttempt): boolean =>
@@ -119,7 +122,7 @@ export class Evidence extends JournalState {
     return !this.isOwn(attempt) || this.#stores.has(attempt.id) || this.unnamedOf(attempt).length > 0;
   }
 
-  /** Undefined for the attempts of this run. */
+  /** Returns the cached key lookups for an attempt of an earlier run. Undefined for the attempts of this run. */
   seenOf({ id }: MoveAttempt): LeftEvidence['seen'] | undefined {
     return this.#seen.get(id);
   }
@@ -148,7 +151,10 @@ export class Evidence extends JournalState {
     });
   }
 
-  /** Keeps the statistics that an earlier run has recorded, and all that it knew of a master that has restarted since. */
+  /**
+   * Records what the masters have as a plan begins. Earlier statistics are kept, and so is the whole earlier record of
+   * a master that has restarted since, because the restart is judged against it.
+   */
   beginHoldings(holdings: readonly Holding[]): void {
     const begun = holdings.flatMap((holding) => {
       const { runId, statistics = holding.statistics } =
@@ -162,7 +168,7 @@ export class Evidence extends JournalState {
     this.#addBesideAttempts({ type: 'holdings', holdings });
   }
 
-  /** For a master whose undone election has been reported. */
+  /** Forgets the election statistics of a master's shard, so that an undone election is reported only once. */
   dropStatistics(masterId: string): void {
     this.setHoldings(
       this.holdings.filter(({ id }) => id === masterId).map(({ statistics: _, ...holding }) => holding),
@@ -179,7 +185,7 @@ export class Evidence extends JournalState {
     this.onUnsaved?.();
   }
 
-  /** Continues the evidence of runs that have ended. */
+  /** Copies the records of ended runs into this journal, and deletes their files once the copy is synced. */
   async takeOver(left: readonly LeftEvidence[]): Promise<void> {
     if (left.length === 0) return;
     this.#leftPaths = left.map(({ path }) => path);
@@ -210,7 +216,10 @@ export class Evidence extends JournalState {
       );
   }
 
-  /** An atomic migration can take effect after a verdict that has found its keys on the source. Returns the slots of which that holds. */
+  /**
+   * Marks slots of atomic attempts as sent, and returns those that were not marked yet. An atomic migration can still
+   * take effect after a verdict has found its keys on the source.
+   */
   markSent(slots: readonly number[]): number[] {
     const entries = slots.flatMap((slot) => this.get(slot) ?? []);
     return this.attempts.flatMap((attempt) => {
@@ -253,12 +262,12 @@ export class Evidence extends JournalState {
     }
   }
 
-  /** Afterwards the records outlast a power failure of this machine. */
+  /** Flushes the records to disk, so that they survive a power failure of this machine. */
   async sync(): Promise<void> {
     await this.#file?.sync().catch((error: unknown) => this.fail(error));
   }
 
-  /** For an error of the system in writing a file. Throws a TribError if the move cannot go on without files. */
+  /** Handles a failed write: reports it, and continues in memory. Throws a TribError if the move needs its files. */
   fail(cause: unknown): void {
     expectSystemError(cause);
     const file = this.#file;
@@ -270,7 +279,7 @@ export class Evidence extends JournalState {
       }),
     );
     this.#file = undefined;
-    // A later run must not take it for complete, but needs the copies of earlier ones.
+    // Delete the incomplete file, which would mislead a later run, unless that needs it to find copies of --durable.
     if (this.attempts.every(({ engine }) => engine !== 'durable')) unlessSystemError(() => file.remove());
   }
 
@@ -289,7 +298,7 @@ export class Evidence extends JournalState {
     if (this.attemptCount === 0 || folder === undefined) return;
     if (isReported) unlessSystemError(() => file?.append({ type: 'reported' }));
     for (const store of [file, ...this.#stores.values()]) store?.close();
-    // The run that finishes the move must not say that there is no sign of a loss.
+    // Keep verdicts until they are reported and the plan is done: the run that finishes the move must repeat them.
     const hasNews = this.reported.length + this.recordedDamage.length > 0 && !(isReported && isPlanDone);
     const hasDoubt = this.handOvers.some(({ isInDoubt }) => isInDoubt);
     const isKept = this.attempts.length > 0 || this.isNeeded || hasNews || hasDoubt;
@@ -307,7 +316,7 @@ export class Evidence extends JournalState {
     for (const handOver of this.handOvers) this.setHandOver(handOver);
   }
 
-  /** A run that has moved nothing leaves no file. */
+  /** Adds a record, but only in memory before the first attempt, so that a run that moves nothing leaves no file. */
   #addBesideAttempts(record: EvidenceRecord): void {
     if (this.attemptCount === 0) this.apply(record);
     else this.add(record);

@@ -31,24 +31,24 @@ export class EvidenceFolder {
     return join(this.dir, `${nowMs}.${process.pid}.${startIdOf(process.pid) ?? ''}.${jobId}.evidence`);
   }
 
-  /** For a run that has ended although its process lives on. */
+  /** Returns the path with "ended" in place of the process ID, so that the run counts as ended while its process lives on. */
   pathAfterEnd(path: string): string {
     const [time, , , ...rest] = basename(path).split('.');
     return join(this.dir, [time, 'ended', '', ...rest].join('.'));
   }
 
-  /** trib 0.4 began the name with a time. */
+  /** Returns the path of an attempt's batch file. Also finds those of trib 0.4, whose names begin with a time. */
   pathOfBatches({ id, engine }: MoveAttempt): string {
     const older = engine === 'durable' && this.#paths().find((path) => path.includes(`-${id}.`));
     return older || join(this.dir, `${id}.${engine === 'durable' ? 'copies' : 'names'}`);
   }
 
-  /** Only the operator deletes such a file. */
+  /** Returns the path of an RDB file for copies that were not put back. It is left for the operator to delete. */
   pathOfSetAside(name: string): string {
     return join(this.dir, `not-put-back-${name}.rdb`);
   }
 
-  /** Of the cluster that has one of these nodes, oldest first. */
+  /** Reads the journals of ended runs that involve any of these nodes, oldest first. */
   leftFor(nodes: readonly { readonly id: string }[]): LeftEvidence[] {
     const ids = new Set(nodes.map(({ id }) => id));
     return this.left().filter(({ records }) =>
@@ -70,10 +70,10 @@ export class EvidenceFolder {
       this.remove([...attemptsIn(records).map((attempt) => this.pathOfBatches(attempt)), path]);
   }
 
-  /** A file that cannot be deleted is only examined again. */
+  /** Deletes the files, and ignores failures: at worst, a later run examines a file again. */
   remove(paths: readonly string[]): void {
     for (const path of paths) unlessSystemError(() => rmSync(path, { force: true }));
-    // This fails unless it is empty.
+    // Remove the folder too, if it is empty.
     unlessSystemError(() => rmdirSync(this.dir));
   }
 
@@ -87,7 +87,7 @@ function isUnderWay(path: string): boolean {
   return pid !== 'ended' && stillRuns(Number(pid), startId);
 }
 
-/** Without a last line that a crash has left incomplete. */
+/** Reads the records of a journal. Skips invalid lines, such as a last one that a crash has cut short. */
 function recordsIn(path: string): EvidenceRecord[] {
   const schema = recordSchema(Number.parseInt(basename(path), 10) || 0);
   const text = unlessSystemError(() => readFileSync(path, 'utf8')) ?? '';
@@ -97,10 +97,10 @@ function recordsIn(path: string): EvidenceRecord[] {
   return records.map((record) => {
     const attempt = record.type === 'slots' ? attempts.get(record.legId) : undefined;
     if (record.type !== 'slots' || attempt === undefined) return record;
-    // trib 0.4 wrote offsets although it had the copies.
+    // Drop the offsets that trib 0.4 wrote: with copies, keys are judged by name.
     if (attempt.engine === 'durable')
       return { ...record, slots: record.slots.map(({ slot, keys }) => ({ slot, keys })) };
-    // Only the counts are synced, so a power failure of this machine can have taken the rest.
+    // This machine has rebooted, and only the counts were synced. Names may be missing, so judge by counts too.
     if (attempt.begunMs < bootMs)
       return { ...record, slots: record.slots.map((slot) => ({ fromOffset: 0, ...slot })) };
     return record;

@@ -16,7 +16,10 @@ import type { Holding } from './records.ts';
 
 const answering = { timeoutMs: 1000 };
 
-/** What the masters have now whose slots these steps move, that get or lose a replica by them, and that they replace. */
+/**
+ * Returns the holdings of the masters that the steps affect: both ends of each move, masters that get or lose a
+ * replica, and masters that are replaced.
+ */
 export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[] {
   const ends = stepsOf(steps, 'move-slots').flatMap(({ source, target }) => [source, target]);
   const copied = stepsOf(steps, 'replicate').filter(
@@ -34,7 +37,10 @@ export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[
   return [...ids].flatMap((id) => holdingOf(nodeById(topology, id), topology) ?? []);
 }
 
-/** The plan takes the replicas that would be elected, so it answers for any restart of these masters. */
+/**
+ * Marks as unsaved the masters that the plan leaves without a replica, unless they have an append only file. No replica
+ * could replace them, so the plan must report any restart.
+ */
 export async function markLeftAlone({ plan, restarts, pool, evidence }: MoveContext): Promise<void> {
   for (const master of mastersLeftAlone(plan, restarts.topology)) {
     const info = await pool.at(master).info('persistence', answering).catch(ifFailed(undefined));
@@ -43,7 +49,7 @@ export async function markLeftAlone({ plan, restarts, pool, evidence }: MoveCont
 }
 
 export function holdingOf(node: ClusterNode | undefined, topology: Topology): Holding | undefined {
-  // The count of a node includes the keys of slots that it imports. The run that opened those has recorded it.
+  // Skip a master that imports slots, because its key count includes them. The run that opened them has its holding.
   if (node?.role !== 'master' || node.importing.length > 0 || node.view?.runId === undefined)
     return undefined;
   const { runId, keyCount, replication } = node.view;

@@ -20,7 +20,7 @@ import type { MoveAttempt } from './records.ts';
 import { attemptsIn, damageIn } from './records.ts';
 import type { Entry } from './state.ts';
 
-/** Those of all attempts, or of one. */
+/** Returns the slots that the journal records: of the attempt `legId`, or else of all attempts. */
 export function slotsOf({ records }: LeftEvidence, legId?: string): SlotSet {
   return new SlotSet(
     records.flatMap((record) =>
@@ -46,7 +46,7 @@ export function isOfPlan(left: LeftEvidence, { steps }: Plan): boolean {
   );
 }
 
-/** The journals as one, only for reading. */
+/** Merges the journals into one Evidence, which writes no file. */
 export async function readEvidence(folder: EvidenceFolder, left: readonly LeftEvidence[]): Promise<Evidence> {
   const evidence = new Evidence({ folder, path: undefined });
   await evidence.takeOver(left);
@@ -63,7 +63,7 @@ export async function isEndedByAnother(
   topology: Topology,
   pool: ClientPool,
 ): Promise<boolean> {
-  // A repair on this machine closes the slots whose keys are lost.
+  // After a verdict of missing keys, closed slots are no sign of somebody else: our own `trib fix` closes them.
   const hasVerdict = damageIn(left.records).some(({ keys }) => keys > 0);
   const evidence = await readEvidence(folder, [left]);
   const [owners, open] = [slotOwners(topology), slotsInDoubt(topology)];
@@ -90,7 +90,8 @@ export async function isEndedByAnother(
   const taken = SlotSet.fromRanges(
     left.records.flatMap((record) => (record.type === 'taking' ? record.slots : [])),
   );
-  // trib 0.5 did not record that. An atomic migration that has begun ends by itself.
+  // Find slots that moved although the run had not finished them. trib 0.5 wrote no "taking" records, so compare its
+  // counts instead. Atomic migrations do not count: once begun, they end by themselves.
   const wasUnfinished = ({ slot, keys, fromOffset }: Entry): boolean =>
     fromOffset === undefined &&
     (taken.size > 0 || hasVerdict ? !taken.has(slot) : (sent.get(slot) ?? 0) < keys);
@@ -98,8 +99,8 @@ export async function isEndedByAnother(
 }
 
 /**
- * For a source that has failed over since. Only a roll-back gives its successor most of the sent keys, and leaves none on the
- * target. Clients may have deleted the others.
+ * True if the slots were rolled back to a source that has failed over since: the target's shard has none of their keys,
+ * and the new owner has most of those that were sent. Clients may have deleted the others.
  */
 async function areBack(
   closed: SlotSet,

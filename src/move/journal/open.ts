@@ -21,14 +21,14 @@ export function folderOf({ options }: Plan, { journalDir }: Context): EvidenceFo
   return dir === undefined ? undefined : new EvidenceFolder(dir);
 }
 
-/** Empty for a plan that has nothing to do with moves. */
+/** Reads the journals that ended runs have left of this cluster. Empty for a plan that has nothing to do with moves. */
 export function leftEvidence(plan: Plan, topology: Topology, context: Context): LeftEvidence[] {
   if (!operationTraits[plan.operation].readsJournals) return [];
   const all = folderOf(plan, context)?.leftFor(topology.nodes) ?? [];
   return all.map((left) => ({ ...left, records: relocateRecords(left.records, topology) }));
 }
 
-/** Throws a TribError ("usage") if a durable move has no place for its copies. */
+/** Creates the evidence of this run. Throws a TribError ("usage") if a durable move has no place for its copies. */
 export function beginEvidence(plan: Plan, context: Context): Evidence {
   const folder = folderOf(plan, context);
   const isDurable = plan.options.durable === true;

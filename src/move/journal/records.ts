@@ -10,7 +10,7 @@ import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Reading } from '../../protocol/text/history.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
 
-/** One run of a server. */
+/** A server process as trib saw it at one moment, for comparison after a failure. */
 export interface Witness extends NodeRef, Reading {
   /** The requests so far by command, and the expired and evicted keys. They show later whether clients have changed any key. */
   readonly counters: Readonly<Record<string, number>>;
@@ -23,7 +23,7 @@ export interface Witness extends NodeRef, Reading {
         readonly atomic?: number | undefined;
       }
     | undefined;
-  /** The path of its RDB file, if it has told it. */
+  /** The path of its RDB file, if CONFIG GET is allowed. */
   readonly file?: string | undefined;
 }
 
@@ -39,7 +39,7 @@ export interface MoveAttempt {
   readonly targetReplicas: readonly Witness[];
   /** The attempt was judged after a failure. `target` is the master since then, which had all its remaining keys at that reading. */
   readonly isContinued?: boolean | undefined;
-  /** Of a roll-back: its target owns the slots, and its source imports them. */
+  /** True for a roll-back: its target owns the slots, and its source imports them. */
   readonly isReturn?: boolean | undefined;
 }
 
@@ -48,23 +48,23 @@ export interface Holding extends NodeRef, Reading {
   readonly keys: number;
   readonly slots: readonly SlotRange[];
   readonly replicas: readonly NodeRef[];
-  /** Its own, and those of its replicas that have answered. */
+  /** The election statistics of the master, and of those replicas that have answered. */
   readonly statistics?: readonly (Statistics & Pick<Witness, 'id' | 'runId'>)[] | undefined;
-  /** Of a roll-back: it imports the slots, and `keys` includes those of their owner. */
+  /** True in a roll-back: this master imports the slots, and `keys` includes those on their owner. */
   readonly isReturn?: boolean | undefined;
 }
 
 /**
- * The offsets are those of the attempt's target. They are set only if the journal lacks the names of sent keys: after an atomic
- * migration, and for names that it has dropped.
+ * The key count of a slot. The replication offsets are those of the attempt's target, and are set only if the journal
+ * lacks the names of sent keys: after an atomic migration, or once it has dropped them.
  */
 export interface SlotEvidence {
   readonly slot: number;
   /** Counted before they were sent. */
   readonly keys: number;
-  /** The target had none of the unnamed keys yet. */
+  /** An offset at which the target had none of the unnamed keys yet. */
   readonly fromOffset?: number | undefined;
-  /** It had all of them. */
+  /** An offset at which it had all of them. */
   readonly toOffset?: number | undefined;
 }
 
@@ -91,7 +91,7 @@ export interface Batch {
   readonly isSent: boolean;
   readonly begunMs?: number | undefined;
   readonly answeredMs?: number | undefined;
-  /** Of the target: before it had any of the keys, and after it had all. */
+  /** The opening and closing readings of the target: before it had any of the keys, and after it had all. */
   readonly from?: Reading | undefined;
   readonly to?: Reading | undefined;
 }
@@ -114,9 +114,9 @@ export type Found =
 
 /** An atomic migration whose end has not been judged yet. */
 export interface HandOver extends Pick<MoveAttempt, 'source' | 'sourceReplicas'> {
-  /** As both servers list it. Until the reply that tells it has come, that of its attempt. */
+  /** The migration's ID on both servers. Until a reply has given trib that ID, the ID of the attempt. */
   readonly id: string;
-  /** Set until then. It stands for the latest migration of these slots. */
+  /** True until that reply. The record then refers to the latest migration of these slots. */
   readonly isUnanswered?: boolean | undefined;
   readonly brand: ServerVersion['brand'];
   readonly slots: readonly SlotRange[];
@@ -257,13 +257,13 @@ export function attemptsIn(records: readonly EvidenceRecord[]): MoveAttempt[] {
   return records.flatMap((record) => (record.type === 'leg' ? record.leg : []));
 }
 
-/** The latest of each master. */
+/** Returns the latest holding of each master. */
 export function holdingsIn(records: readonly EvidenceRecord[]): Holding[] {
   const all = records.flatMap((record) => (record.type === 'holdings' ? record.holdings : []));
   return [...new Map(all.map((holding) => [holding.id, holding])).values()];
 }
 
-/** Those that have not ended. */
+/** Returns the hand-overs that have not ended. */
 export function handOversIn(records: readonly EvidenceRecord[]): HandOver[] {
   const open = new Map<string, HandOver>();
   for (const record of records) {

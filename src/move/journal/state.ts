@@ -34,7 +34,7 @@ export class JournalState {
   readonly #damage: Damage[] = [];
   readonly #reported: Damage[] = [];
 
-  /** Not reported yet. */
+  /** The recorded losses and doubts that have not been reported yet. */
   protected get recordedDamage(): readonly Damage[] {
     return this.#damage;
   }
@@ -44,7 +44,7 @@ export class JournalState {
     return this.#reported;
   }
 
-  /** Those that have not ended, oldest first. */
+  /** The attempts that have not ended, oldest first. */
   get attempts(): MoveAttempt[] {
     return [...this.#attempts.values()].flatMap(({ attempt, isEnded }) => (isEnded ? [] : attempt));
   }

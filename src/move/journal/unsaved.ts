@@ -12,7 +12,7 @@ import { fieldSchemas } from '../../plan/field-schemas.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { type Damage, damageSchema, type Holding, holdingSchema } from './records.ts';
 
-/** By then, a server with the default save points has saved many times. */
+/** How long a record is kept. By then, a server with the default save points has saved many times. */
 const keptForMs = 24 * 3600 * 1000;
 
 export interface Unsaved {
@@ -20,7 +20,7 @@ export interface Unsaved {
   readonly holding: Holding;
   /** The nodes whose files may be the only ones with these keys. */
   readonly giverIds: readonly string[];
-  /** It has received them in a move. */
+  /** True if the master has received the keys in a move, so that the next run must have it save. */
   readonly mustSave: boolean;
   /** The slots of the plan that has stopped. trib 0.5 did not write them. */
   readonly planned?: readonly SlotRange[] | undefined;
@@ -30,7 +30,7 @@ export interface Unsaved {
   readonly reported: readonly Damage[];
 }
 
-/** Without a folder that can be written, it remembers nothing. */
+/** Stores the records. Ignores file errors, so without a writable folder nothing is remembered. */
 export class UnsavedFolder {
   readonly #dir: string;
 
@@ -38,7 +38,7 @@ export class UnsavedFolder {
     this.#dir = join(journalDir, 'unsaved');
   }
 
-  /** Deletes those that are too old. */
+  /** Returns the current records, and deletes the expired ones. */
   read(nowMs: number): Unsaved[] {
     const { texts, count, flag, slots } = fieldSchemas();
     const schema = v.object({
@@ -66,7 +66,7 @@ export class UnsavedFolder {
 
   remove(masters: readonly { readonly id: string }[]): void {
     for (const master of masters) unlessSystemError(() => rmSync(this.pathOf(master), { force: true }));
-    // This fails unless it is empty.
+    // Remove the folder too, if it is empty.
     if (masters.length > 0) unlessSystemError(() => rmdirSync(this.#dir));
   }
 

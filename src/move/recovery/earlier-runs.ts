@@ -43,14 +43,17 @@ export interface EarlierRuns {
   readonly earlierTargets?: readonly NodeRef[];
 }
 
-/** For a plan that is approved. Returns the journals that it continues, and those that it replaces. */
+/**
+ * Loads what earlier runs have left into the evidence of an approved plan. Returns the journals that it continues, and
+ * those that it replaces.
+ */
 export async function inheritEvidence(
   evidence: Evidence,
   plan: Plan,
   topology: Topology,
   context: Context & EarlierRuns,
 ): Promise<{ readonly left: LeftEvidence[]; readonly superseded: LeftEvidence[] }> {
-  // Another run may have used the evidence while this one waited for its approval.
+  // Read the journals again: another run may have used them while this one waited for its approval.
   const found = context.left?.length === 0 ? [] : leftEvidence(plan, topology, context);
   const left = asPlanned(found, context.left ?? []);
   const others = found.filter((one) => left.every(({ path }) => path !== one.path));
@@ -66,19 +69,20 @@ export async function inheritEvidence(
       .flatMap(({ records }) => attemptsIn(records).map(({ target }) => target))
       .filter(({ id }) => nodeById(topology, id)?.role === 'master'),
   );
-  // These would take the keys that return for old copies.
+  // Delete the superseded journals of other moves now. By them, keys that this plan moves back would look like old
+  // copies.
   evidence.folder?.forget(superseded.filter((one) => !isOfPlan(one, plan)));
   return { left, superseded };
 }
 
-/** Those for which the plan was made, with the keys that it has seen: clients can delete more of them until it is approved. */
+/** Selects the journals for which the plan was made, with the lookups of that time: clients may have deleted keys since. */
 function asPlanned(found: readonly LeftEvidence[], planned: readonly LeftEvidence[]): LeftEvidence[] {
   return found.flatMap((one) =>
     planned.filter(({ path }) => path === one.path).map(({ seen }) => ({ ...one, seen })),
   );
 }
 
-/** The files of a source may have the only copy of keys that were not saved. */
+/** True if the plan erases the files of a source in this journal. They may have the only copy of unsaved keys. */
 function emptiesSource(plan: Plan, { records }: LeftEvidence, topology: Topology): boolean {
   const ids = erasedBy(plan, topology);
   return attemptsIn(records).some(({ source }) => ids.includes(source.id));
@@ -92,7 +96,7 @@ function leftoversOf({ records }: LeftEvidence): [number, readonly Leftover[]][]
   return [...latest].filter(([, keys]) => keys.length > 0);
 }
 
-/** For runs whose journals the plan does not continue, although it finishes their slots. */
+/** Copies the leftovers in the plan's slots from earlier journals, also from those that the plan does not continue. */
 function inheritLeftovers(others: readonly LeftEvidence[], plan: Plan, evidence: Evidence): void {
   const planned = slotsOfPlan(plan);
   for (const [slot, keys] of others.flatMap(leftoversOf))
@@ -116,9 +120,9 @@ function isSuperseded(left: LeftEvidence, plan: Plan, topology: Topology): boole
 }
 
 /**
- * For a plan that does not continue the earlier moves from this machine. It gives no verdict on them, but mentions those that are
- * unfinished. Throws a TribError ("unsafe") if one of these lacks keys and the plan would move its slots or erase the files of its
- * source, or if the plan moves a slot to a master that has old copies in it: deleted keys would be back.
+ * Warns of unfinished moves from this machine that the plan does not continue, without judging them. Throws a TribError
+ * ("unsafe") if one of them lacks keys and the plan would move its slots or erase the files of its source, or if the
+ * plan moves a slot to a master that has old copies in it: deleted keys would be back.
  */
 export async function* refuseBesideUnfinished(
   plan: Plan,
@@ -145,7 +149,7 @@ export async function* refuseBesideUnfinished(
     (one) => isRepeated || movesSlots(one) || emptiesSource(plan, one, topology),
   );
   const { lostKeys, missingKeys } = await recoverySteps(atStake, plan, topology, context);
-  // After a verdict the journal goes on from what was left, so that loss no longer shows.
+  // Add the losses of earlier verdicts. The journal has continued from the remaining keys, so they are not found again.
   const judged = sumOf(
     atStake.flatMap(({ records }) => damageIn(records)),
     ({ keys }) => keys,
@@ -162,7 +166,10 @@ export async function* refuseBesideUnfinished(
   if (revived.length > 0) throw oldCopiesLeft(revived, true);
 }
 
-/** Afterwards no server shows whether a missing key was lost, or has returned and was deleted. Throws a TribError ("unsafe"). */
+/**
+ * Refuses a roll-back while copies of --durable wait to be put back. After it, no server would show whether a missing
+ * key was lost, or has returned and was deleted. Throws a TribError ("unsafe").
+ */
 export async function refuseRollBackBeforePutBack(
   left: readonly LeftEvidence[],
   plan: Plan,

@@ -23,13 +23,13 @@ import { recordVerdicts } from './review.ts';
 const answering = { timeoutMs: 500 };
 /** A replica gives up a forced election after 5 s. */
 const electionMs = 5200;
-/** Also covers the timeouts of the first and the last request. */
+/** How long the master's writes are paused: for the election, plus the timeouts of the requests around it. */
 const writePauseMs = electionMs + 3 * answering.timeoutMs;
 
 type ElectionContext = Pick<MoveContext, 'pool' | 'clock' | 'evidence'>;
 
 interface Election extends Failover {
-  /** Those of the master, in the view of the replica. */
+  /** The slots of the master, in the view of the replica. */
   readonly slots: NodeLine['slots'];
 
   /** Is called unless the replica has refused the command. */
@@ -37,8 +37,9 @@ interface Election extends Failover {
 }
 
 /**
- * Does nothing if the master has served since its start. `info`: its INFO. Returns the CLUSTER NODES of the replica if that
- * has won. Throws a TribError.
+ * Has the replica elected in place of a restarted master, whose writes it pauses meanwhile if it can. Does nothing if
+ * that master has served since its start. `info`: the master's INFO. Returns the replica's CLUSTER NODES if it has won.
+ * Throws a TribError.
  */
 export async function electAfterRestart(
   election: Election,
@@ -48,7 +49,8 @@ export async function electAfterRestart(
   const master = context.pool.at(election.master);
   const [isServing, own] = await Promise.all([serves(master), fetchOwnNode(master, answering)]);
   if (isServing || (infoNumber(info, 'rdb_changes_since_last_save') ?? 0) > 0) return undefined;
-  // A paused master that loses only some of its slots deletes their keys, and fails an assertion.
+  // Pause only if the replica will take all slots. A paused master that loses some deletes their keys, and fails an
+  // assertion.
   const mayPause =
     hasTrait(versionOf(info), 'pauses-writes') &&
     formatRanges(own?.slots ?? [], ',') === formatRanges(election.slots, ',');
@@ -62,7 +64,10 @@ export async function electAfterRestart(
   }
 }
 
-/** `writes`: whether the master accepts them once it serves. Returns the CLUSTER NODES of the replica if that has won. */
+/**
+ * Sends CLUSTER FAILOVER, waits for the result, and records a doubt if the election can undo writes. `writes`: whether
+ * the master accepts them once it serves. Returns the replica's CLUSTER NODES if it has won.
+ */
 export async function elect(
   election: Election,
   { pool, clock, evidence }: ElectionContext,
@@ -95,7 +100,10 @@ export async function elect(
   return hasWon ? [...lines] : undefined;
 }
 
-/** One that does not answer has failed again, which costs its latest writes like any failure. */
+/**
+ * Asks whether the restarted master serves the slots. One that does not answer counts as replaced: it has failed again,
+ * which costs its latest writes like any failure.
+ */
 async function roleOf(master: NodeClient, { slots }: Election): Promise<'starting' | 'serving' | 'replaced'> {
   const asking = Promise.all([serves(master), fetchOwnNode(master, answering)]);
   const [isServing, own] = (await asking.catch(ifFailed(undefined))) ?? [];

@@ -1,4 +1,4 @@
-/** A source that a replica has replaced can still send the keys of its last MIGRATE, and the target would restore them. */
+/** Guards against the last MIGRATE of a source that a replica has replaced: the target would still restore its keys. */
 
 import { warning } from '../../context/events.ts';
 import { within } from '../../core/clock.ts';
@@ -12,7 +12,10 @@ import type { Ends } from '../ends.ts';
 
 const answerMs = 500;
 
-/** One that is cut off delivers them when the network heals. `lines`: the view of the target. Throws a TribError. */
+/**
+ * Closes the target's connections from replaced sources. A source that is cut off would otherwise deliver old keys when
+ * the network heals. `lines`: the view of the target. Throws a TribError.
+ */
 export async function disconnectFormerSources(
   ends: Ends,
   lines: readonly NodeLine[],
@@ -26,14 +29,17 @@ export async function disconnectFormerSources(
     await context.guards.of(ends.target).lateKeys.disconnect(formers, ends.target, context);
 }
 
-/** One that is paused runs the command when it continues, over a new connection. Only the operator can prevent that. */
+/**
+ * Warns of replaced sources that hang while slots are open. A paused server runs its last MIGRATE when it continues,
+ * over a new connection, and only the operator can prevent that.
+ */
 export async function warnOfHungSources(
   ends: Ends,
   open: readonly number[],
   context: MoveContext,
 ): Promise<void> {
   for (const former of open.length === 0 ? [] : formerSources(ends, context)) {
-    // One that is loading has restarted.
+    // Do not wait for a server that is loading: it has restarted, so it has no MIGRATE left.
     const presence = await within(context.clock, answerMs, presenceOf(former, context, { waitMs: 0 }));
     if (presence === 'there' || presence === 'gone') continue;
     context.emit(

@@ -12,7 +12,10 @@ import type { MoveContext } from '../context.ts';
 import type { Running } from '../ends.ts';
 import { askChange } from '../verdict/scene.ts';
 
-/** `reopened`: slots that were not migrating on the owner, as after its failover on Redis. Throws a TribError. */
+/**
+ * Warns if the owner has served slots while some of their keys were on the holder. `reopened`: slots that were not
+ * migrating on the owner, as after its failover on Redis. Throws a TribError.
+ */
 export async function warnOfHiddenKeys(
   { owner, holder }: Record<'owner' | 'holder', NodeClient>,
   reopened: readonly number[],
@@ -29,7 +32,7 @@ export function hiddenKeysWarning(owner: Address, slots: readonly number[]): Tri
   );
 }
 
-/** A source that has lost its latest writes has the moved keys of open slots again, and serves them. */
+/** Warns if the source may have lost its latest writes. It then has the moved keys of open slots again, and serves them. */
 export async function warnOfOldCopies(
   { source, sourceInfo }: Pick<Running, 'source' | 'sourceInfo'>,
   open: readonly number[],

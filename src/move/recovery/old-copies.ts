@@ -39,7 +39,7 @@ const slotsAtOnce = 32;
 
 type Slots = Pick<NodeLine, 'slots' | 'migrating'>;
 
-/** Those that the owner serves alone. In any other slot, a key on the holder may be the only one. */
+/** Selects the slots that the owner serves alone. In any other slot, a key on the holder may be the only copy. */
 function settledOf(slots: Iterable<number>, holder: Slots, owner: Slots): number[] {
   const [owned, claimed] = [SlotSet.fromRanges(owner.slots), SlotSet.fromRanges(holder.slots)];
   const moving = new Set(owner.migrating.map(({ slot }) => slot));
@@ -56,7 +56,10 @@ function hasKeptAll(attempt: MoveAttempt, info: InfoFields | undefined, evidence
   return evidence.isOwn(attempt) || transfersOf(info).sent === sent;
 }
 
-/** Lets a later run see that the targets have sent no keys since this one, whose own commands count too. */
+/**
+ * Records the present transfer counters of this run's targets, so that a later run can see whether they have sent keys
+ * since. The first reading does not suffice, because this run's own commands count too.
+ */
 export async function recordTransfers(evidence: Evidence, pool: ClientPool): Promise<void> {
   for (const attempt of evidence.attempts.filter((one) => evidence.isOwn(one))) {
     const info = await askInfo(pool.at(attempt.target));
@@ -69,8 +72,9 @@ export async function recordTransfers(evidence: Evidence, pool: ClientPool): Pro
 }
 
 /**
- * Only for slots of which the target has kept all keys: clients may have deleted some there since. `spared`: further slots to
- * leave alone. Changes nothing, and throws a TribError.
+ * Plans the deletion of old copies on sources that have restarted or failed over. Covers only slots whose target has
+ * kept all keys, so that a key which it lacks was deleted by a client. `spared`: further slots to leave alone. Changes
+ * nothing, and throws a TribError.
  */
 export async function findOldCopies(
   evidence: Evidence,
@@ -99,7 +103,7 @@ export async function findOldCopies(
     const slots = settledOf(moved, holder, owner);
     if (slots.length === 0) continue;
     const counts = await countKeysBySlot(pool.at(source), slots);
-    // Redis marks such slots as importing when it starts.
+    // Include slots that are only open: at its start, Redis marks foreign slots in which it has keys as importing.
     const stale = slots.filter(
       (slot) => counts.has(slot) || holder.importing.some((open) => open.slot === slot),
     );
@@ -116,7 +120,7 @@ export async function findOldCopies(
   return steps;
 }
 
-/** For a run whose plan has no step for them. */
+/** Builds the error for old copies that the plan has no step to delete. */
 export function oldCopiesLeft(steps: readonly DeleteOldCopies[], isRefusal = false): TribError {
   const lines = steps.map(
     ({ node, owner, slots, keys }) =>
@@ -132,8 +136,8 @@ export function oldCopiesLeft(steps: readonly DeleteOldCopies[], isRefusal = fal
 }
 
 /**
- * No server can prove that a key which the owner lacks was deleted there. So such a copy goes to a file before it is deleted.
- * Throws a TribError.
+ * Deletes the old copies. Those of keys that the owner lacks go to an RDB file first, because no server can prove that
+ * a client has deleted them. Throws a TribError.
  */
 export async function deleteOldCopies(step: DeleteOldCopies, context: MoveContext): Promise<Outcome> {
   const { evidence, random, emit } = context;
@@ -184,7 +188,8 @@ async function deleteAll(step: DeleteOldCopies, aside: SetAside, context: MoveCo
   if (slots.length === 0) return 'already';
   await sendAll(holder, setSlots(slots, 'IMPORTING', owner.id));
   let deleted = 0;
-  // A move opens its slot before it sends a key. So what was listed before the slot was seen closed is old.
+  // List the keys first, then check that their slots are still closed. A move opens a slot before it sends a key, so
+  // the listed keys cannot be from a new move.
   const deleteSome = async (database: number, some: readonly number[]): Promise<number[]> => {
     const client = holder.in(database);
     const lists = await client.callAllOrFail(
@@ -204,7 +209,7 @@ async function deleteAll(step: DeleteOldCopies, aside: SetAside, context: MoveCo
   for (const database of await databasesOf(holder))
     for (const left = [...slots]; left.length > 0; ) {
       const some = left.splice(0, slotsAtOnce);
-      // A master refuses commands for two seconds after its start.
+      // Retry, because a master refuses commands for two seconds after its start.
       left.push(
         ...(await retry(() => deleteSome(database, some), { clock, timeoutMs: joinTimeoutMs, isTemporary })),
       );

@@ -17,7 +17,10 @@ import { idsOf } from '../../plan/steps/step-kind.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 
-/** Empty if the masters of the plan need no repair. */
+/**
+ * Plans the repairs that a move needs: promotes replicas of orphaned targets, merges split shards, and closes slots on
+ * former sources.
+ */
 export function mendingSteps(plan: Plan, topology: Topology): Step[] {
   const isTarget = (node: ClusterNode): boolean => slotsFor(node, plan).size > 0;
   return [
@@ -27,7 +30,10 @@ export function mendingSteps(plan: Plan, topology: Topology): Step[] {
   ];
 }
 
-/** With cluster-allow-replica-migration no, as during a drain, a replaced source rejoins as an empty master and keeps its marks. */
+/**
+ * Plans to close the slots that a replaced source still has as migrating. With cluster-allow-replica-migration no, as
+ * during a drain, it rejoins as an empty master and keeps them open.
+ */
 function formerSourceSteps({ steps }: Plan, topology: Topology): Step[] {
   return stepsOf(steps, 'move-slots').flatMap(({ source, target, slots }) => {
     const former = nodeById(topology, source.id);
@@ -74,7 +80,10 @@ export function promotionStep({ former, successor }: Replacement): Step {
   return { kind: 'failover', replica: refTo(successor), master: refTo(former), way: 'takeover' };
 }
 
-/** Clients may have written to the former master since its return, so its keys are merged with those of the successor. */
+/**
+ * Plans to merge a split shard: moves the keys and slots of the former master to its successor, and makes it a replica.
+ * Its keys are kept because clients may have written to it since its return.
+ */
 export function reunionSteps({ former, successor }: Replacement, topology: Topology): Step[] {
   const [source, target] = [refTo(former), refTo(successor)];
   const owned = SlotSet.fromRanges(former.slots);
@@ -93,7 +102,7 @@ export function reunionSteps({ former, successor }: Replacement, topology: Topol
         slots: towards.within(node.slots).ranges(),
       }),
     );
-  // Only an empty master can be made a replica.
+  // Also gather the keys of all slots that it imports: only an empty master can be made a replica.
   if (former.slotCount === 0) for (const { slot } of former.importing) towards.add(slot);
   const steps: Step[] = [
     ...closes,

@@ -16,7 +16,7 @@ const keysAtOnce = 1000;
 
 export interface Master {
   readonly client: NodeClient;
-  /** As it describes itself. */
+  /** Its own line of CLUSTER NODES. */
   readonly own: Pick<NodeLine, 'id' | 'slots' | 'migrating'>;
   readonly info: InfoFields;
 }
@@ -26,7 +26,7 @@ export interface Journaled {
   readonly slots: SlotSet;
 }
 
-/** Among the `slots`. Empty if nothing speaks for old copies. Throws a TribError. */
+/** Counts the holder's keys in those `slots` that the owner serves alone, if they may be old copies. Throws a TribError. */
 export async function findPossibleCopies(
   holder: Master,
   owner: Master,
@@ -46,7 +46,8 @@ export async function findPossibleCopies(
   const hidden: HiddenKeys[] = [];
   for (const [slot, keys] of await countKeysBySlot(holder.client, unknown))
     hidden.push({ slot, keys, shared: await countShared(holder.client, owner.client, slot, keys) });
-  // Failovers of both shards close the slots of an unfinished move. Of old copies, the owner would have some too.
+  // Keys that the journal shows as sent, and that the owner lacks, are no old copies: failovers of both shards have
+  // closed the slots of an unfinished move.
   const isSent = ({ slot, shared }: HiddenKeys): boolean =>
     shared === 0 &&
     journal.some(
@@ -55,13 +56,16 @@ export async function findPossibleCopies(
   if (hidden.every(isSent)) return [];
   if (isSuspect) return hidden;
   if (sumOf(hidden, ({ keys }) => keys) > (await askArrivals(holder.client))) return hidden;
-  // A key that has moved is gone from its source, unless that has failed in the middle of a MIGRATE.
+  // Keys on both masters are suspect: a moved key is gone from its source, unless that has failed during a MIGRATE.
   return hidden.some(({ shared }) => shared > 0)
     ? hidden.map((one) => ({ ...one, mayHaveArrived: true }))
     : [];
 }
 
-/** A target that is replaced before it has a slot returns as a master, with the keys that it had then. */
+/**
+ * True if the owner was promoted from the holder's replication stream. A target that is replaced before it has a slot
+ * returns as a master, with the keys that it had then.
+ */
 function hasReplaced(owner: Master, holder: Master): boolean {
   const stream = replicationIdOf(holder.info);
   return stream !== undefined && stream === cutOf(owner.info)?.replicationId;
@@ -84,7 +88,10 @@ function isWatched({ own, info }: Master, attempt: MoveAttempt): boolean {
   return witnesses.some((node) => node.id === own.id && isSameRun(node, info));
 }
 
-/** If that holds for the owner, the shard of the target has split, and the holder has replicated its keys from their owner. */
+/**
+ * True if the master was in the shard of the attempt's target. If both owner and holder were, that shard has split, and
+ * the holder may have its keys from replication.
+ */
 function isOfTarget({ own }: Master, attempt: MoveAttempt): boolean {
   return (
     attempt.isReturn !== true && [attempt.target, ...attempt.targetReplicas].some(({ id }) => id === own.id)

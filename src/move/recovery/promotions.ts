@@ -42,7 +42,7 @@ import { reclaimSlots } from './reclaim.ts';
 
 const pauseMs = 50;
 const answering = { timeoutMs: 500 };
-/** After the FAIL flag, an election takes about a second. */
+/** How long to wait for a regular election. After the FAIL flag, one takes about a second. */
 const electedWithinMs = 5000;
 
 const reasons = {
@@ -56,7 +56,7 @@ type WatchContext = Omit<MoveContext, 'failovers'>;
 interface Watched {
   shard: Shard;
   readonly runId: string;
-  /** Those that it is to take. */
+  /** The slots that the plan moves to this master. */
   readonly slots: SlotSet;
   /** It keeps its keys through a restart, so only refused votes matter. */
   readonly hasAppendOnlyFile: boolean;
@@ -66,7 +66,7 @@ interface Watched {
   /** It loads its data, or the cluster is about to mark it as failed. Then an election may follow. */
   isUndecided?: boolean;
   isDeposed?: boolean;
-  /** Those of each replica when the master went away. */
+  /** How many vote requests each replica had sent when the master stopped answering. */
   readonly voteRequests: Map<string, number>;
   /** When to ask why no replica is elected. */
   votesDueMs?: number | undefined;
@@ -83,7 +83,7 @@ interface Follower {
 export class Promotions {
   /** The replaced masters that had no slots. They do not follow their successors by themselves. */
   readonly strays: NodeRef[] = [];
-  /** Its requests fail at once if a node is unreachable. */
+  /** A context whose requests fail at once if a node is unreachable. */
   readonly #context: WatchContext;
   readonly #steps: AddedSteps;
   readonly #watched = new Map<string, Watched>();
@@ -113,12 +113,15 @@ export class Promotions {
     watched.slots.addAll(slots);
   }
 
-  /** Resolves with true if a replica has just been elected, because this is a later run of the master. */
+  /**
+   * Waits until it is decided whether a replica replaces a master that has restarted as `runId`. Resolves with true if
+   * one has.
+   */
   async deposes(master: NodeRef, runId: string): Promise<boolean> {
     const earlier = [...this.#watched.values()].filter(
       (watched) => watched.shard.master.id === master.id && !isSameRun(watched, { runId }),
     );
-    // A look that is under way may have begun before the master was back.
+    // Poll twice: a poll that is under way may have begun before the master was back.
     await Promise.all(earlier.map(({ watch }) => watch.look()));
     await Promise.all(earlier.map((watched) => this.#untilDecided(watched)));
     return earlier.some(({ isDeposed }) => isDeposed);
@@ -129,7 +132,7 @@ export class Promotions {
     await Promise.all(Array.from(this.#watched.values(), (watched) => this.#untilDecided(watched)));
   }
 
-  /** Waits for an election that is under way. */
+  /** Stops watching, and waits for the elections that are under way. */
   async close(): Promise<void> {
     for (const watched of this.#watched.values()) this.#end(watched);
     await Promise.allSettled(this.#elections);
@@ -179,7 +182,10 @@ export class Promotions {
     this.#end(watched);
   }
 
-  /** Redis holds no election for a master without slots, so its first keys would stay on a replica that nobody asks. */
+  /**
+   * Promotes a replica of a failed master where the cluster cannot: if the voters refuse its replicas, or if it has no
+   * slots yet. Redis holds no election for such a master, so its first keys would stay unreachable on the replica.
+   */
   async #whileAway(watched: Watched): Promise<void> {
     const followers = await this.#followers(watched);
     const { id } = watched.shard.master;
@@ -202,7 +208,10 @@ export class Promotions {
     this.#end(watched);
   }
 
-  /** A replica that does not answer would have been elected by now if it could. */
+  /**
+   * True if all candidates have requested votes in vain, and are refused for an outdated epoch. Replicas that do not
+   * answer are ignored: they would have been elected by now if they could.
+   */
   async #isDeadlocked(watched: Watched, followers: readonly Follower[]): Promise<boolean> {
     const { clock, pool } = this.#context;
     const candidates = followers.filter(isCandidate);
@@ -223,7 +232,7 @@ export class Promotions {
     return !(await Promise.all(refused)).includes(false);
   }
 
-  /** Those that answer. */
+  /** Reads INFO and CLUSTER NODES of the shard's replicas, and skips those that do not answer. */
   async #followers({ shard }: Watched): Promise<Follower[]> {
     const ask = async (replica: NodeRef): Promise<Follower> => {
       const client = this.#context.pool.at(replica);
@@ -236,7 +245,10 @@ export class Promotions {
     return (await Promise.all(shard.replicas.map((replica) => ask(replica).catch(ifFailed([]))))).flat();
   }
 
-  /** The rule `best-copy` of the preflight, which no flag waives here: an old replica would bring deleted keys back. */
+  /**
+   * Returns why the replica must not be promoted, if there is a reason: --no-promote, or outdated data. The latter is
+   * the preflight's rule `best-copy`, which no flag waives here, because deleted keys would be back.
+   */
   #whyNot({ seenMs }: Watched, { info }: Follower): string | undefined {
     const { moveOptions, clock } = this.#context;
     if (moveOptions.noPromote === true) return 'you gave --no-promote';
@@ -249,7 +261,7 @@ export class Promotions {
       : `it has missed ${missed} s of writes or more, so deleted keys would be back`;
   }
 
-  /** `restarted`: the INFO of a master that is back. */
+  /** Promotes the replica, or warns why trib does not. `restarted`: the INFO of the master, if it is back. */
   async #promote(
     watched: Watched,
     follower: Follower,
@@ -275,7 +287,7 @@ export class Promotions {
       return emit(warning(`${event} trib does not promote ${name}: ${objection}.${next}`));
     }
     const [client, slots] = [pool.at(replica), seen?.slots ?? []];
-    // Without slots, none changes its owner by a takeover.
+    // TAKEOVER needs no votes. It is safe for a master without slots, because no slot changes its owner.
     const way = slots.length === 0 || reason === 'refused votes' ? 'takeover' : 'force';
     const step: Failover = { kind: 'failover', master, replica, way };
     let finish: ((outcome: Outcome) => void) | undefined;
@@ -294,7 +306,7 @@ export class Promotions {
     finish?.('done');
     watched.isDeposed = true;
     if (seen?.slots.length === 0) this.strays.push(master);
-    // The master would keep the slots whose claim had not reached the replica, and the shard would split.
+    // Give the new master the moved slots whose claim it had missed. The old one would keep them, and split the shard.
     const voters = lines.filter(({ slots }) => slots.length > 0).map((line) => pool.at(peerOfLine(line)));
     const views = await Promise.all(voters.map((voter) => fetchNodes(voter, answering).catch(ifFailed([]))));
     const claimed = views.flat().flatMap(({ id, slots }) => (id === master.id ? slots : []));
@@ -303,7 +315,10 @@ export class Promotions {
   }
 }
 
-/** After a clean restart, a master can be ahead of its replica. Only the offset of its snapshot tells, and Redis 6 does not show that. */
+/**
+ * True if the replica has writes beyond the snapshot that its master has loaded; after a clean restart it has none.
+ * False on Redis 6, which does not show the snapshot's offset.
+ */
 function isAhead({ info }: Follower, master: InfoFields): boolean {
   const reading = readingOf(info);
   const change = changeOf(reading, master);
@@ -314,7 +329,10 @@ function isAhead({ info }: Follower, master: InfoFields): boolean {
   );
 }
 
-/** True if it has loaded no snapshot. An empty one can be newer than the replica, so Redis 6 must keep none. */
+/**
+ * True if the master has started without a snapshot, as opposed to an empty one, which can be newer than the replica.
+ * Redis 6 does not show the difference, so there this requires that it has no save points.
+ */
 async function hasStartedBlank(master: NodeClient, info: InfoFields): Promise<boolean> {
   if (info.get('role') !== 'master' || infoKeyCount(info) > 0) return false;
   if (info.has('rdb_last_load_keys_loaded')) return hasStartedEmpty(info);

@@ -36,7 +36,10 @@ export class Restorer {
     this.#context = context;
   }
 
-  /** Throws a TribError. */
+  /**
+   * Restores the absent keys of a batch if this run may, and sets aside the copies that could undo what clients have
+   * done. Throws a TribError.
+   */
   readonly restore: Restore = async (sighting, fates, scene) => {
     const { batch, found } = sighting;
     const { clock, evidence } = this.#context;
@@ -76,13 +79,13 @@ export class Restorer {
     return { fates: after, found: found.map((place) => (place === 'absent' ? 'present' : place)) };
   };
 
-  /** For keys that clients have only changed. */
+  /** Deletes the copies that were set aside. After a clean restart, they differ only because clients have changed the keys. */
   dropFiles(): void {
     this.#context.evidence.folder?.remove(Array.from(this.#files.values(), ({ path }) => path));
     this.#files.clear();
   }
 
-  /** Tells the operator what was done. */
+  /** Completes the files of copies that were set aside, and reports what was and was not put back. */
   end({ step, isGone }: Masters): void {
     const { emit } = this.#context;
     for (const file of this.#files.values()) file.end();

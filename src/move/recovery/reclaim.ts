@@ -19,10 +19,13 @@ import { takeGivenUp } from '../releases/given-up-slots.ts';
 import { sendAll } from '../slot-commands.ts';
 
 const answering = { timeoutMs: 1000, waitMs: 0 };
-/** The source may have heard of the claim just now. trib asks a node that was silent again after 5 s. */
+/** How long to wait for a former target, which may have just come back. trib asks a silent node again only after 5 s. */
 const returnWithinMs = 7000;
 
-/** Their keys may have gone with the claim, so the evidence notes them first. Throws a TribError. */
+/**
+ * Has the target claim the slots. Records them as unclaimed first, so that their keys get checked: a master deletes the
+ * keys of a slot that it loses. Throws a TribError.
+ */
 export async function reclaimSlots(
   { step, target }: { readonly step: Pick<MoveSlots, 'source' | 'target'>; readonly target: NodeClient },
   slots: readonly number[],
@@ -38,8 +41,9 @@ export async function reclaimSlots(
 }
 
 /**
- * A replica that is promoted during an atomic import drops its keys. If the source has let go of the slots after that, only the
- * former target has them, and deletes them when it loses its claim. `lines`: the view of the source. Throws a TribError ("unsafe").
+ * Throws a TribError ("unsafe") if only a former target has the keys of the slots, because it would delete them on
+ * losing its claim. That happens if a replica is promoted during an atomic import, which drops the imported keys, and
+ * the source releases the slots afterwards. `lines`: the view of the source.
  */
 export async function refuseBesideOnlyCopy(
   { step, target }: { readonly step: MoveSlots; readonly target: NodeClient },

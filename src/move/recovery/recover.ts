@@ -33,7 +33,7 @@ import { findPossibleCopies } from './possible-copies.ts';
 import { reviewSlots, reviewTargets } from './review.ts';
 import { refuseWhileFormerServes } from './served-twice.ts';
 
-/** A supervisor starts a server again within this time. After that, the operator has to act. */
+/** How long to wait for a former target. A supervisor restarts a server within this time; later, the operator has to act. */
 const returnWithinMs = 15_000;
 
 /**
@@ -114,7 +114,10 @@ export async function recover(
   return held;
 }
 
-/** The slots that failovers have closed on both masters, although keys had moved. The target shows these only while it imports them. */
+/**
+ * Finds the slots that failovers have closed on both masters although keys had moved. They must be opened again,
+ * because the target serves these keys only while it imports.
+ */
 async function closedWithKeys(
   ends: Ends,
   states: ReadonlyMap<number, SlotState>,
@@ -129,7 +132,10 @@ async function closedWithKeys(
   return closed.length === 0 ? [] : [...(await countKeysBySlot(ends.target, closed)).keys()];
 }
 
-/** No epoch of a source is raised while it hands over: see releases/vain-hand-over.ts. */
+/**
+ * Raises epochs, so that a former target cannot win slots back when it returns. If the source is in a hand-over that
+ * cannot be ended, waits for it and throws an EndChanged instead: see releases/vain-hand-over.ts.
+ */
 async function outrank(ends: Ends, views: Views, context: MoveContext): Promise<void> {
   const { step, source } = ends;
   await context.turn?.take('exclusive');
@@ -141,7 +147,7 @@ async function outrank(ends: Ends, views: Views, context: MoveContext): Promise<
   await raiseOtherTargets(ends, formerTargets(ends, views.target, context), views.target, context);
 }
 
-/** Opening their slots would show these keys to clients. */
+/** Finds the keys on the target that may be old copies. Opening their slots would show them to clients. */
 async function possibleCopiesOf(
   { source, target, sourceInfo, targetInfo }: Ends,
   views: Views,
@@ -162,7 +168,7 @@ function formerMasters({ formerIds = [] }: MoveSlots, lines: readonly NodeLine[]
   );
 }
 
-/** Those of them that may still import slots of this move. A plan does not always know from which shard they are. */
+/** Returns the former masters that may still import slots of this move. The plan does not always know their shard. */
 function formerTargets(
   { step, targetInfo }: Ends,
   lines: readonly NodeLine[],
@@ -178,7 +184,10 @@ function formerTargets(
   return formerMasters(step, lines).filter(isOfTarget);
 }
 
-/** See `takesUnclaimed` in move/protocol.ts. False after an interruption. Throws a TribError after the timeout. */
+/**
+ * Waits until no former target is a master, so that the held slots can be closed: see `takesUnclaimed` in
+ * move/protocol.ts. Returns false after an interruption. Throws a TribError after the timeout.
+ */
 export async function untilFormerTargetFollows(
   ends: Ends,
   held: readonly number[],

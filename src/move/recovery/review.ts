@@ -1,6 +1,7 @@
 /**
- * The one path after a failure: observe the shards, have verdict/assess.ts decide, and record that in the journal. There is a
- * function for each kind of observation, because clients wait at some moments, and only one kind can be afforded then.
+ * The one path after a failure: observe the shards, have verdict/assess.ts decide, and record that in the journal. Each
+ * kind of observation has its own function, so that a caller can run only the one that it needs while clients are
+ * waiting.
  */
 
 import { ifFailed } from '../../client/command.ts';
@@ -44,16 +45,22 @@ export function recordVerdicts(evidence: Evidence, verdicts: readonly FailureVer
   for (const verdict of verdicts) evidence.add({ type: 'damage', damage: inWords(verdict) });
 }
 
-/** Servers hide or refuse the keys of slots in these states. Their attempts wait until the move continues. */
+/** False for the states in which servers hide or refuse a slot's keys. Such attempts are judged once the move continues. */
 const isVisible = (state: SlotState): boolean => state !== 'half-open' && state !== 'unclaimed';
 
-/** For a move that is about to continue, or has ended. Clients are waiting, so this asks no other node. Throws a TribError. */
+/**
+ * Judges the failed attempts that have sent these slots to this target, before a move continues or after it ends. Takes
+ * the masters from `ends` without a survey, because clients are waiting. Throws a TribError.
+ */
 export async function reviewSlots(ends: Ends, slots: SlotSet, context: MoveContext): Promise<void> {
   const attempts = failedIn(ends, context.evidence.attemptsOf(slots), context);
   if (attempts.length > 0) await reviewTarget(attempts, ends, () => true, context);
 }
 
-/** For all attempts, or for those whose slots have all changed their owner. Returns those that cannot be judged yet. Throws a TribError. */
+/**
+ * Judges the attempts whose target has failed; with "finished", only those whose slots have all changed their owner.
+ * Returns the attempts that cannot be judged yet. Throws a TribError.
+ */
 export async function reviewTargets(
   context: MoveContext,
   which: 'all' | 'finished' = 'all',
@@ -70,7 +77,10 @@ export async function reviewTargets(
   return failed.filter((attempt) => isOpen(attempt, context));
 }
 
-/** For a run that a refused login has stopped. A restart erases the users that were in no file. */
+/**
+ * Warns of the targets whose keys cannot be checked after a refused login. The refusal may mean a restart, which erases
+ * the users that were in no file.
+ */
 export async function warnOfUnjudged(context: MoveContext): Promise<void> {
   for (const [{ source, target }] of byShards(await failedAttempts(context.evidence.attempts, context)))
     context.emit(
@@ -80,11 +90,15 @@ export async function warnOfUnjudged(context: MoveContext): Promise<void> {
     );
 }
 
-/** False once it was judged. */
+/** True if the attempt has not been ended, continued or left to `trib resume`. */
 function isOpen(attempt: MoveAttempt, { evidence }: MoveContext): boolean {
   return evidence.attempts.includes(attempt) && !evidence.unresolved.has(attempt.id);
 }
 
+/**
+ * Judges attempts between two shards: looks up their keys and puts back what it may. Then records the verdicts and
+ * continues the attempts, or leaves them to `trib resume`.
+ */
 function reviewTarget(
   given: readonly MoveAttempt[],
   masters: Masters,
@@ -142,7 +156,10 @@ function leaveToResume(
   for (const { attempt } of failed) evidence.unresolved.set(attempt.id, damage);
 }
 
-/** The present master can fail too before it has saved. */
+/**
+ * Records a judged attempt anew, with the present master as its target and the keys that are left. That master can fail
+ * too before it has saved, and is then judged from this point. Ends the attempt if the target's shard is gone.
+ */
 async function continueAttempt(scene: Scene, context: MoveContext): Promise<void> {
   const { evidence } = context;
   const { attempt, masters } = scene;
@@ -150,7 +167,7 @@ async function continueAttempt(scene: Scene, context: MoveContext): Promise<void
   const entries = evidence.unnamedOf(attempt).filter(({ slot }) => !scene.isAway(slot));
   const counts = await scene.count(entries.map(({ slot }) => slot));
   const { target, targetReplicas } = await beginAttempt(masters, attempt.engine, context);
-  // The present master does not show what its predecessor has sent while no run was watching.
+  // Leave the counters of an inherited attempt unknown: the former master may have sent keys while no run was watching.
   const transfers = evidence.isOwn(attempt) ? target.transfers : undefined;
   const continued = { ...attempt, target: { ...target, transfers }, targetReplicas, isContinued: true };
   evidence.add({ type: 'leg', leg: continued });
@@ -164,7 +181,10 @@ async function continueAttempt(scene: Scene, context: MoveContext): Promise<void
   evidence.record(continued, renewed);
 }
 
-/** Their keys are looked up once the slots have an owner again. `isFinal`: this run gives them none. Throws no TribError. */
+/**
+ * Records moved slots without an owner as unclaimed, so that their keys are looked up once they have one again.
+ * `isFinal`: this run assigns none, so it leaves them to `trib resume`. Throws no TribError.
+ */
 export async function reviewOwners(context: MoveContext, isFinal: boolean): Promise<void> {
   const { evidence } = context;
   const review = async (attempt: MoveAttempt): Promise<void> => {
@@ -177,7 +197,7 @@ export async function reviewOwners(context: MoveContext, isFinal: boolean): Prom
   await Promise.all(evidence.attempts.filter(({ isReturn }) => isReturn !== true).map(review));
 }
 
-/** For all masters of the plan that answer. Throws a TribError. */
+/** Runs the final `reviewMaster` for each master of the plan that had keys and answers. Throws a TribError. */
 export async function reviewMasters(context: MoveContext): Promise<void> {
   const { evidence, pool } = context;
   const holdings = evidence.holdings.filter(({ keys }) => keys > 0);
@@ -187,7 +207,10 @@ export async function reviewMasters(context: MoveContext): Promise<void> {
   for (const [at, { id }] of holdings.entries()) await reviewMaster(id, infos[at], context, true);
 }
 
-/** `info`: the present INFO of the master. `isFinal`: its slots have moved, so a restart is not examined again. Throws a TribError. */
+/**
+ * If the master has restarted, counts its keys and records any loss. `info`: its present INFO. `isFinal`: its slots
+ * have moved, so this restart is not examined again. Throws a TribError.
+ */
 export async function reviewMaster(
   id: string,
   info: InfoFields | undefined,
@@ -207,12 +230,15 @@ export async function reviewMaster(
   if (typeof seen === 'string') return isFinal ? evidence.setHoldings([renewed]) : undefined;
   const { verdicts } = assess(evidence, seen);
   recordVerdicts(evidence, verdicts);
-  // Old copies in open slots can hide a small loss, so it is counted again at the end.
+  // Without a finding, keep the old holding and count again at the end: old copies in open slots can hide a small loss.
   if (verdicts.length > 0 || seen.isUnsaved || isFinal)
     evidence.setHoldings([{ ...renewed, keys: seen.found }]);
 }
 
-/** Those that cannot be judged yet stay in the journal. `isLast`: that is about to end. */
+/**
+ * Judges how atomic migrations have ended, and records the verdicts. Those that cannot be judged yet stay in the
+ * journal. `isLast`: the journal is about to end, so no later review can decide.
+ */
 export async function reviewMigrations(
   context: MoveContext,
   { handOvers = context.evidence.handOvers, isLast = false } = {},

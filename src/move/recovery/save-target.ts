@@ -19,7 +19,7 @@ import { infoOnceLoaded } from '../../survey/once-loaded.ts';
 
 /** With appendfsync everysec, a server whose disk is idle begins the next fsync within this time. */
 const fsyncBeginsMs = 1100;
-/** A disk that cannot keep up with the clients is never idle. Only --durable waits longer. */
+/** How long to wait for pending fsyncs, except with --durable. A disk that cannot keep up with the clients is never idle. */
 const idleDiskWithinMs = 10_000;
 const busyPauseMs = 100;
 const childFields = ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress'];
@@ -35,7 +35,7 @@ const hints = {
 type Saving = 'saved' | 'keeps no files' | 'interrupted';
 
 export class NotSaved extends TribError {
-  /** The server has not tried. */
+  /** True if the server has not tried to save. */
   readonly isRefused: boolean;
 
   constructor({ address }: NodeClient, reason: string, kind: keyof typeof hints) {
@@ -50,7 +50,7 @@ export class NotSaved extends TribError {
   }
 }
 
-/** Any save that fails has this effect with stop-writes-on-bgsave-error. */
+/** The error for a failed BGSAVE after which the server refuses writes, because of stop-writes-on-bgsave-error. */
 class WritesStopped extends TribError {
   constructor({ address }: NodeClient) {
     super(
@@ -104,12 +104,15 @@ export function saveTarget(
     if (isDurable && policy === 'no') return write('BGREWRITEAOF');
     if (policy === 'everysec' && !context.signal.aborted) await untilSynced(target, context);
     else await untilRewritten(target, context);
-    // After Ctrl-C, the server syncs by itself.
+    // Ctrl-C skips the wait for the fsync. The server does it anyway, which suffices except with --durable.
     return isDurable && context.signal.aborted ? 'interrupted' : 'saved';
   });
 }
 
-/** A server without save points would load that snapshot at any later restart. Throws a NotSaved. */
+/**
+ * True if the target has save points. A server without them gets no snapshot, because it would load that outdated file
+ * at any later restart. Throws a NotSaved if the setting is unknown, or the present snapshot must be kept.
+ */
 function needsSnapshot(
   target: NodeClient,
   settings: ReadonlyMap<string, string> | undefined,
@@ -137,7 +140,10 @@ async function untilSynced(target: NodeClient, context: StepContext): Promise<vo
   await untilDiskIsIdle(target, context);
 }
 
-/** No server shows whether a rewrite is the first, before whose end there is no file. */
+/**
+ * Waits for any rewrite of the append only file. There is no file until the first one ends, and no server shows whether
+ * a rewrite is the first.
+ */
 async function untilRewritten(target: NodeClient, context: StepContext): Promise<void> {
   try {
     await untilAppendOnlyFile(target, context);
@@ -166,7 +172,7 @@ async function writeFile(
   command: 'BGSAVE' | 'BGREWRITEAOF',
   context: StepContext,
 ): Promise<boolean> {
-  // A save that is running lacks the latest keys.
+  // Repeat until the server starts a save for this command: one that is already running lacks the latest keys.
   while (!context.signal.aborted) {
     stillWaiting(context, savingText(target));
     const [reply] = await target.pipeline([[command]], { repeatable: true });
@@ -191,7 +197,7 @@ async function stopsWrites(target: NodeClient): Promise<boolean> {
   return (await askSettings(target, [name]))?.get(name) === 'yes';
 }
 
-/** Returns its INFO persistence, or undefined after an interruption or the timeout. */
+/** Waits until these fields of INFO persistence are 0. Returns that INFO, or undefined after an interruption or the timeout. */
 async function untilIdle(
   target: NodeClient,
   fields: readonly string[],

@@ -29,20 +29,26 @@ import { findOldCopies, oldCopiesLeft, recordTransfers } from './old-copies.ts';
 import { reviewElections, reviewMasters, reviewMigrations, reviewOwners, reviewTargets } from './review.ts';
 import { Disk, NotSaved, saveTarget } from './save-target.ts';
 
-/** A target can fail while it saves. Then its successor is examined, and saves. */
+/** Limits the rounds of judging and saving. If a target fails while it saves, its successor needs another round. */
 const maxRounds = 3;
 const answering = { timeoutMs: 1000 };
-/** A replica that hangs must not delay the move. */
+/** Timeout for the CLUSTER NODES of a replica: one that hangs must not delay the move. */
 const replicasWithinMs = 200;
 
-/** The keys of open slots follow when their move continues, right before the source sends clients there. Throws a TribError. */
+/**
+ * Runs a `put-back` step: allows restoring the lost keys of its attempts, and restores those of finished ones now. The
+ * others follow when their move continues, right before the source redirects clients. Throws a TribError.
+ */
 export async function putBack({ legIds }: PutBack, context: MoveContext): Promise<Outcome> {
   for (const id of legIds) context.evidence.restorable.add(id);
   await reviewTargets(context, 'finished');
   return 'done';
 }
 
-/** `erasesFiles`: the plan is about to empty a node and its replicas, whose files may be the last copy. Throws a TribError. */
+/**
+ * Judges all failures so far, has the targets save, and ends the attempts that are settled. `erasesFiles`: the plan is
+ * about to empty a node and its replicas, whose files may be the last copy, so any damage stops it. Throws a TribError.
+ */
 export async function secureMoves(context: MoveContext, erasesFiles: boolean): Promise<void> {
   const { evidence } = context;
   let [unjudged, settled, unsaved]: [MoveAttempt[], MoveAttempt[], Holding[]] = [[], [], []];
@@ -62,7 +68,8 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
   await reviewMasters(context);
   evidence.addUnsaved(unsaved);
   const oldCopies = await oldCopiesOf(context, unjudged);
-  // They may be deleted only while the targets have the keys, so a later run has to judge these again.
+  // Keep the attempts open if old copies remain: the run that deletes those must check that the targets still have the
+  // keys.
   if (oldCopies.length > 0) await recordTransfers(evidence, context.pool);
   else for (const attempt of settled) evidence.end(attempt);
   if (erasesFiles && evidence.damage.length > 0)
@@ -73,7 +80,10 @@ export async function secureMoves(context: MoveContext, erasesFiles: boolean): P
   if (oldCopies.length > 0) throw oldCopiesLeft(oldCopies);
 }
 
-/** The successor of such a target has its keys now, and must save them. `hasFailure`: a target has not answered. */
+/**
+ * Replaces each target of an earlier run that has failed over by its successor, which has the keys now and must save
+ * them. `hasFailure`: a target has not answered, so all are checked.
+ */
 async function followEarlierTargets(context: MoveContext, hasFailure: boolean): Promise<void> {
   const { evidence, failovers, plan, pool } = context;
   if (stepsOf(plan.steps, 'take-over').length > 0) return;
@@ -87,7 +97,7 @@ async function followEarlierTargets(context: MoveContext, hasFailure: boolean): 
   }
 }
 
-/** A master that was replaced before this run may have returned since its start. */
+/** Looks for undone elections if this run continues an earlier one: a master that was replaced before may have returned since. */
 async function reviewEarlierElections({ evidence, pool }: MoveContext): Promise<void> {
   const inherited = evidence.allAttempts.filter((attempt) => !evidence.isOwn(attempt));
   if (inherited.length === 0) return;
@@ -96,14 +106,17 @@ async function reviewEarlierElections({ evidence, pool }: MoveContext): Promise<
   reviewElections(evidence, await survey(quickPool, seeds, answering).finally(() => quickPool.close()));
 }
 
-/** A machine that fails in silence closes no connection. */
+/** True if the error may mean that a target has failed. A timeout can too, because a machine that dies closes no connection. */
 async function isOfFailedTarget(error: unknown, context: MoveContext): Promise<boolean> {
   if (error instanceof ConnectionLost) return true;
   const isSilence = error instanceof TribError && error.code === 'timeout';
   return isSilence && (await failedAttempts(context.evidence.attempts, context)).length > 0;
 }
 
-/** Returns the attempts that may end, and the targets that have their keys only in memory. */
+/**
+ * Has each target save, and checks it. Returns the attempts that may end, and the targets that have their keys only in
+ * memory.
+ */
 async function settleAll(
   context: MoveContext,
   unjudged: readonly MoveAttempt[],
@@ -111,7 +124,7 @@ async function settleAll(
 ): Promise<{ settled: MoveAttempt[]; unsaved: Holding[] }> {
   const { evidence } = context;
   const [settled, unsaved]: [MoveAttempt[], Holding[]] = [[], []];
-  // A repair may still have to give that target a successor.
+  // Only `trib fix` goes on beside an unjudged attempt, because it may still have to give that target a successor.
   if (unjudged[0] !== undefined && context.plan.operation !== 'fix') throw notCounted(unjudged[0]);
   const attempts = evidence.attempts.filter(
     (attempt) => !evidence.unresolved.has(attempt.id) && !unjudged.includes(attempt),
@@ -124,12 +137,13 @@ async function settleAll(
     const hasKeys =
       (own.some((attempt) => evidence.hasSent(attempt)) && !(await areCancelled(own, target, context))) ||
       evidence.earlierTargets.some(({ id }) => id === target.id);
-    // It is read before the attempts are found intact, so that no restart falls in between.
+    // Read the holding before `settle` checks that the target is unchanged, so that no restart goes unnoticed in
+    // between.
     if (hasKeys && !(await save(target, { erasesFiles, disk }, context)))
       unsaved.push(...(await volatileHoldingOf(target, context)));
     if (own.length > 0) settled.push(...(await settle(target, own, context)));
   };
-  // Until an owner has saved the keys of a roll-back, only the snapshot of their former target has them.
+  // The owners of rolled-back slots save first. Until then, only the snapshot of the former target has those keys.
   const owners = targets.filter(({ id }) =>
     attempts.some((attempt) => attempt.isReturn === true && attempt.target.id === id),
   );
@@ -153,7 +167,7 @@ async function areCancelled(
   );
 }
 
-/** Empty if it has an append only file. */
+/** Returns the holding of a master that a restart would cost keys, or nothing if it has an append only file. */
 async function volatileHoldingOf(node: NodeRef, { pool }: MoveContext): Promise<Holding[]> {
   const client = pool.at(node);
   const [info, lines] = await Promise.all([client.info(), fetchNodes(client)]);
@@ -187,6 +201,7 @@ function notCounted({ source, target }: MoveAttempt): TribError {
   );
 }
 
+/** Checks that the target is still the same master, and returns the attempts of which it imports no slot any more. */
 async function settle(
   node: NodeRef,
   attempts: readonly MoveAttempt[],
@@ -194,7 +209,7 @@ async function settle(
 ): Promise<MoveAttempt[]> {
   const { evidence, pool, guards } = context;
   const target = pool.at(node);
-  // The keys of other attempts were confirmed before their slots closed.
+  // Wait for replicas only after continued or inherited attempts. The others have waited before their slots closed.
   if (attempts.some((attempt) => attempt.isContinued === true || !evidence.isOwn(attempt)))
     await guards.of(target).settle(context);
   const replicas = distinctNodes(attempts.flatMap(({ targetReplicas }) => targetReplicas));
@@ -222,7 +237,7 @@ async function settle(
   );
 }
 
-/** Returns true if the keys are on its disk. */
+/** Has the target save, unless the options skip that. Returns true if the keys are on its disk. */
 async function save(
   node: NodeRef,
   { erasesFiles, disk }: { readonly erasesFiles: boolean; readonly disk: Disk },
@@ -230,7 +245,7 @@ async function save(
 ): Promise<boolean> {
   const { pool, plan, moveOptions, emit } = context;
   if (skipsSave(moveOptions)) return false;
-  // After Ctrl-C, only --durable is worth the wait. Nobody has approved a repair without steps.
+  // Only --durable still saves after Ctrl-C. A repair without steps starts no save, because it was never approved.
   const { signal } = moveOptions.durable === true ? uninterruptible(context) : context;
   const isUnapproved = plan.operation === 'fix' && plan.steps.length === 0;
   try {
@@ -253,7 +268,10 @@ async function save(
   return false;
 }
 
-/** Only a step of a later plan may delete them. */
+/**
+ * Finds old copies on sources that have restarted or failed over, and keeps the journal if there are any: only a step
+ * of a later plan may delete them.
+ */
 async function oldCopiesOf(
   context: MoveContext,
   unjudged: readonly MoveAttempt[],

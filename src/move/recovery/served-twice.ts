@@ -1,6 +1,7 @@
 /**
- * The target of an atomic migration can take the slots while only its cluster bus is cut, and be replaced without them. Both it and
- * the source then have them, and may have writes that the other lacks. Moving them again would discard those on the target.
+ * Stops a move whose slots two masters serve. The target of an atomic migration can take the slots while only its
+ * cluster bus is cut, and be replaced without them. It and the source may then each have writes that the other lacks.
+ * Moving the slots again would discard those on the target.
  */
 
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
@@ -12,7 +13,7 @@ import type { SlotState, Views } from '../protocol.ts';
 import { MoveStopped } from '../stop.ts';
 import { findServed } from '../verdict/observe-migration.ts';
 
-/** Throws a TribError ("unsafe") while such a target answers. */
+/** Throws a TribError ("unsafe") if a replaced target still serves slots that the source owns too. */
 export async function refuseWhileFormerServes(
   ends: Ends,
   views: Views,
@@ -27,7 +28,7 @@ export async function refuseWhileFormerServes(
   );
   const served = handOvers.length === 0 ? undefined : await findServed(handOvers, context);
   if (served === undefined) return;
-  // Its other slots must stay with its successor in any case.
+  // Outrank the former target before stopping: its other slots must stay with its successor in any case.
   const helper = await liveReplicaIn(views.target, context);
   if (helper !== undefined) await outrankFormerTarget(ends, helper, context);
   const [former, source, promoted] = [served.target, step.source, step.target].map(nameOfRef);

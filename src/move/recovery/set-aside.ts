@@ -7,7 +7,7 @@ import { magicOf } from '../../protocol/rdb/version.ts';
 import type { Dump } from '../journal/records.ts';
 
 const [expireTimeMs, selectDatabase, endOfFile, length32] = [0xfc, 0xfe, 0xff, 0x80];
-/** Zeros mean that the file has none. */
+/** The size of the RDB checksum. trib writes zeros, which turn the check off. */
 const checksumBytes = 8;
 
 export class SetAside {
@@ -23,7 +23,10 @@ export class SetAside {
     return this.#names.size;
   }
 
-  /** A DUMP payload is the type and the value of an RDB entry, and the version. Throws the errors of the system. */
+  /**
+   * Appends a key, unless the file has it. A DUMP payload is the type and value of an RDB entry, followed by the RDB
+   * version. Throws system errors.
+   */
   add(database: number, key: Buffer, { payload, expireAtMs }: Dump): void {
     const name = `${database} ${key.latin1Slice()}`;
     if (this.#names.has(name)) return;
@@ -43,7 +46,7 @@ export class SetAside {
     appendFileSync(this.path, Buffer.concat([Buffer.of(selectDatabase), lengthOf(database), ...entry]));
   }
 
-  /** The file may be the only copy, so it is synced. */
+  /** Completes the file and syncs it, because it may be the only copy. */
   end(): void {
     if (this.count === 0) return;
     appendFileSync(this.path, Buffer.concat([Buffer.of(endOfFile), Buffer.alloc(checksumBytes)]), {

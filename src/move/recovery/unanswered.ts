@@ -15,7 +15,10 @@ import { readEvidence } from '../journal/left.ts';
 import { folderOf, leftEvidence } from '../journal/open.ts';
 import type { MoveAttempt } from '../journal/records.ts';
 
-/** Must come before the preflight, whose probe is a MIGRATE that fails. Throws a TribError. */
+/**
+ * Warns of open slots with a MIGRATE that has no reply in the journal: both masters may have its keys. Call it before
+ * the preflight, whose probe adds a failed MIGRATE to the statistics. Throws a TribError.
+ */
 export async function unansweredWarnings(
   plan: Plan,
   topology: Topology,
@@ -39,7 +42,7 @@ export async function unansweredWarnings(
 
 async function unansweredSlots(attempt: MoveAttempt, evidence: Evidence): Promise<number[]> {
   const slots: number[] = [];
-  // The run that has continued an attempt has warned of it.
+  // Skip a continued attempt: the run that continued it has already warned.
   if (attempt.engine === 'atomic' || attempt.isContinued === true) return slots;
   for await (const { slot, answeredMs } of readBatches(attempt, evidence.batchesOf(attempt)))
     if (answeredMs === undefined) slots.push(slot);

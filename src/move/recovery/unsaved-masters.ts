@@ -25,7 +25,10 @@ import { type Unsaved, UnsavedFolder } from '../journal/unsaved.ts';
 import { copyFilesOfSources } from '../verdict/words.ts';
 import { recordVerdicts } from './review.ts';
 
-/** Clients are unlikely to delete half of so many keys, unless they delete most of all keys. */
+/**
+ * How many of the last moved keys serve as a sample. Clients are unlikely to delete half of them, unless they delete
+ * most keys.
+ */
 const latestKeys = 100;
 
 /** `left` is set if the plan is from a file. */
@@ -51,7 +54,7 @@ export class UnsavedMasters {
   readonly #evidence: Evidence;
   readonly #context: Resuming;
   readonly #folder: UnsavedFolder | undefined;
-  /** By the ID of each master: those of earlier runs, and those that this one has written. */
+  /** The records by master ID: those of earlier runs, and those that this run has written. */
   readonly #known = new Map<string, Unsaved>();
 
   constructor(plan: Plan, evidence: Evidence, context: Resuming) {
@@ -59,11 +62,14 @@ export class UnsavedMasters {
     this.#evidence = evidence;
     this.#context = context;
     this.#folder = folderOf(context);
-    // A kill in the next step must not lose it.
+    // Write each new record at once, so that a kill in the next step cannot lose it.
     evidence.onUnsaved = () => this.keep();
   }
 
-  /** Call it before the evidence has any other records. */
+  /**
+   * Takes over the records of earlier runs that concern this plan, and judges restarts if it resumes theirs. Call it
+   * before the evidence has any other records.
+   */
   async *inherit(topology: Topology): AsyncGenerator<TribEvent, void> {
     const evidence = this.#evidence;
     const all = relocateRecords(unsavedFor(this.#plan, this.#context), topology);
@@ -75,7 +81,7 @@ export class UnsavedMasters {
     for (const one of all) {
       const lack = await askLack(one, topology, this.#context.pool);
       if (lack !== undefined && own.includes(one)) yield* this.#report(one, lack, topology);
-      // The record stays for `trib resume`, and so do the snapshots of the sources.
+      // Keys of another plan are missing. Leave its record to `trib resume`, and protect the snapshots of its sources.
       else if (lack?.isEvident === true) {
         for (const id of one.giverIds) evidence.formerSourceIds.add(id);
         continue;
@@ -86,7 +92,7 @@ export class UnsavedMasters {
     }
   }
 
-  /** Call it after each step, so that the files outlast a kill. */
+  /** Writes a record for each unsaved master whose holding has changed. Call it after each step, in case trib is killed. */
   keep(): void {
     const evidence = this.#evidence;
     for (const holding of evidence.unsaved) {
@@ -101,20 +107,23 @@ export class UnsavedMasters {
         earlier?.mustSave ?? evidence.allAttempts.some(({ target }) => target.id === holding.id);
       const reported = earlier?.reported ?? [];
       const [atMs, latest] = [this.#context.clock.nowMs(), latestOf(holding, evidence) ?? earlier?.latest];
-      // A repair knows only a part of the plan that it has gone on with.
+      // A repair keeps the recorded slots, because it knows only a part of the stopped plan.
       const planned = this.#plan.operation === 'fix' ? earlier?.planned : slotsOfPlan(this.#plan).ranges();
       this.#write({ atMs, holding, giverIds: [...giverIds], planned, mustSave, latest, reported });
     }
   }
 
-  /** `isOver`: the run has done all that its plan has called for. `isReported`: the operator is told of the damage. */
+  /**
+   * Deletes the records if the run has completed its plan (`isOver`), and otherwise updates them for the next run.
+   * `isReported`: the operator is told of the damage.
+   */
   close(isOver: boolean, isReported: boolean): void {
     if (isOver) {
       this.#folder?.remove(Array.from(this.#known.values(), ({ holding }) => holding));
       return;
     }
     const told = [...this.#evidence.reported, ...this.#evidence.damage];
-    // Without a journal, nothing else lets the run that finishes the plan repeat the verdict.
+    // Without a journal, keep the verdict in these records, so that the run that finishes the plan can repeat it.
     const harmed = this.#evidence.allAttempts.length === 0 && isReported && told.length > 0;
     for (const id of harmed ? this.#evidence.restartedIds : []) this.#evidence.markUnsaved(id);
     this.keep();
@@ -178,13 +187,16 @@ export async function refuseBesideUnsaved(plan: Plan, topology: Topology, contex
 
 interface Lack {
   readonly master: ClusterNode;
-  /** Clients may have deleted them. */
+  /** How many keys are missing. Clients may have deleted them. */
   readonly missing: number;
   /** Its offset shows an older snapshot, or most keys of the last moved slots are gone. */
   readonly isEvident: boolean;
 }
 
-/** Undefined if the shard has the same master as then, or none, or if the operator has been told. */
+/**
+ * Estimates how many keys the shard lacks after a restart or failover. Undefined if it has the same master process as
+ * before, or no master, or if the loss has been reported.
+ */
 async function askLack(
   { holding, latest, reported }: Unsaved,
   topology: Topology,
@@ -211,7 +223,10 @@ function folderOf({ journalDir }: Context): UnsavedFolder | undefined {
   return journalDir === undefined ? undefined : new UnsavedFolder(journalDir);
 }
 
-/** A move concerns a former target too if it takes slots from it, or has its source overwrite its file. */
+/**
+ * Reads the records that concern the plan: it takes something from one of their sources, or moves slots from or to a
+ * master that must still save, or from or to one of its sources.
+ */
 function unsavedFor(plan: Plan, context: Context): Unsaved[] {
   const sourceIds = sourceIdsIn(plan);
   const ends = idsOf(stepsOf(plan.steps, 'move-slots').flatMap(({ source, target }) => [source, target]));
@@ -235,7 +250,7 @@ function hasAll(master: ClusterNode, ranges: readonly SlotRange[]): boolean {
   return slots.within(master.slots).size === slots.size;
 }
 
-/** Undefined if this run has given it no slot with keys. */
+/** Returns the last slots that the master has received, enough for `latestKeys` keys. Undefined if none had keys. */
 function latestOf(holding: Holding, evidence: Evidence): Unsaved['latest'] {
   const [owned, slots] = [SlotSet.fromRanges(holding.slots), new SlotSet()];
   let keys = 0;
@@ -247,7 +262,10 @@ function latestOf(holding: Holding, evidence: Evidence): Unsaved['latest'] {
   return keys === 0 ? undefined : { slots: slots.ranges(), keys };
 }
 
-/** For a master that has restarted, or its successor. Undefined if it does not show how much it has of the holding's stream. */
+/**
+ * True if a restarted master, or its successor, has continued from an offset before that of the holding. Undefined if
+ * it shows no offset in that replication stream.
+ */
 function lacksWrites({ view }: ClusterNode, { replicationId, offset }: Holding): boolean | undefined {
   const loaded = view?.replication.former;
   return loaded?.id === replicationId ? loaded.offset < offset : undefined;

@@ -10,11 +10,11 @@ import type { Masters } from '../journal/attempt.ts';
 import type { MoveAttempt, Witness } from '../journal/records.ts';
 import type { Activity } from './judge-batches.ts';
 
-/** An atomic migration arrives as ordinary commands. These would count as removals. */
+/** Commands that an atomic import itself runs on the target. They are ignored, or they would count as removals. */
 const ofAtomicImports = ['pexpireat', 'hpexpireat', 'hsetex', 'xgroup', 'xsetid', 'xclaim'];
-/** The bytes of up to two PINGs. A new master replicates SELECT before its first write, and the two take more. */
+/** How far the offset of a new master can grow without a write: up to two PINGs. A write with its SELECT takes more. */
 const bytesWithoutWrite = [0, 14, 28];
-/** A former master that hangs must not delay the move. One that has handed over learns of that within this time. */
+/** Timeout for a former master, which may hang. After a planned failover, it becomes a replica within this time. */
 export const formerWithinMs = 500;
 
 type Asking = Pick<Context, 'pool' | 'clock'>;
@@ -25,7 +25,10 @@ interface Failure {
   readonly shown: { readonly change: ShardChange; readonly isCopyOfRestarted: boolean };
 }
 
-/** The statistics of a replica include the writes of its master. Those of a server that has restarted begin at 0. */
+/**
+ * Finds out from command statistics whether clients may have written or removed keys since the attempt began. The
+ * statistics of a replica include the writes of its master; those of a restarted server begin at 0.
+ */
 export async function askActivity(failure: Failure, context: Asking): Promise<Activity> {
   const { attempt, masters, shown } = failure;
   const { source, target, isGone } = masters;
@@ -52,7 +55,11 @@ export async function askActivity(failure: Failure, context: Asking): Promise<Ac
   };
 }
 
-/** What clients wrote between two failures may have come in a snapshot. `master`: the present one, unless it has restarted. */
+/**
+ * Returns what clients may have written between two failures of the target's shard, or undefined if that is unknown.
+ * Such writes can reach the present master in a snapshot, which its statistics do not count. `master`: its witness,
+ * unless it has restarted.
+ */
 async function askBetweenFailures(
   { attempt, shown }: Failure,
   master: Witness | undefined,
@@ -61,7 +68,7 @@ async function askBetweenFailures(
   const { change, isCopyOfRestarted } = shown;
   if (!isOfOtherStream(change, attempt)) return noWrites;
   if (!isCopyOfRestarted) return master === undefined ? undefined : noWrites;
-  // The statistics of the restarted target show it, if that is still the process which the master has followed.
+  // Use the statistics of the restarted target, if it is still the process that the present master has replicated.
   const info = await askFormer(attempt.target, context);
   const isSame = replicationIdsOf(info).includes(change.cut?.replicationId ?? '');
   return info && isSame ? askWrites(context.pool.at(attempt.target), {}, info) : undefined;
@@ -82,7 +89,7 @@ type Writes = Awaited<ReturnType<typeof askWrites>>;
 
 const noWrites: Writes = { hasWrites: false, mayHaveCreated: false, mayHaveRemoved: false };
 
-/** Undefined stands for a time of which nothing is known. */
+/** Combines the writes of several periods. An unknown period (undefined) counts as having every kind of write. */
 function anyOf(...times: (Writes | undefined)[]): Writes {
   const has = (name: keyof Writes): boolean => times.some((writes) => writes?.[name] ?? true);
   return {

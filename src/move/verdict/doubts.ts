@@ -1,4 +1,7 @@
-/** Finds the absent keys that --durable must not put back. This is no proof of a deletion, so it acquits no key. Pure. */
+/**
+ * Finds the absent keys that --durable must not put back, because clients may have deleted them. That is no proof, so
+ * they still count as missing. Pure.
+ */
 import { getOrAdd } from '../../core/collections.ts';
 import type { Batch, Found } from '../journal/records.ts';
 import { connectionOf, runOfKeys, type Sighting, type Survivors } from './judge-batches.ts';
@@ -29,9 +32,9 @@ export function withDoubts(sighting: Sighting, { apparent, gaps }: Evident): Sig
 interface Order {
   /** The positions of the keys in short gaps that an unchanged key follows. */
   readonly enclosed: Set<number>;
-  /** Those of the first absent keys since the last unchanged one. */
+  /** The positions of the first absent keys since the last unchanged key. */
   readonly gap: number[];
-  /** The position of the batch of that key. */
+  /** The position of the batch that has the last unchanged key. */
   lastBatch?: number;
 }
 
@@ -39,7 +42,7 @@ interface Order {
 export class Gaps {
   readonly #connections = new Map<string, Order>();
 
-  /** In the order of the batches of each attempt. */
+  /** Records the gaps of a batch. Call it in the order of each attempt's batches. */
   add({ batch, found }: Pick<Sighting, 'batch' | 'found'>): void {
     const order = getOrAdd(
       this.#connections,
@@ -56,7 +59,10 @@ export class Gaps {
     }
   }
 
-  /** For the absent key at this index. A failure rarely cuts a batch just before its end. */
+  /**
+   * True if the absent key at this index is in a short gap: before an unchanged key, or after the last one in the same
+   * batch. A failure rarely cuts a batch just before its end.
+   */
   has(batch: Batch, index: number): boolean {
     const order = this.#connections.get(connectionOf(batch));
     if (order === undefined) return false;

@@ -21,10 +21,10 @@ import { isKeyAbsent, judgeCount, judgeKeys, mayBeWhole, type Sighting, Survivor
 import { KeyFates } from './key-fates.ts';
 import type { Scene } from './scene.ts';
 
-/** So many keys or batches are looked up beside each other. */
+/** The number of keys or batches that are looked up concurrently. */
 const atOnce = { keys: 2000, batches: 64 };
 
-/** For each failure of a run. They must be found before any key is put back. */
+/** Caches the survivors of each failure. A second search would mistake keys that were put back for survivors. */
 const knownSurvivors = new WeakMap<Evidence, Map<string, Evident>>();
 
 /** Puts back the lost keys of a batch, if this run may. Returns how they stand afterwards. */
@@ -34,7 +34,10 @@ export type Restore = (
   scene: Scene,
 ) => Promise<{ readonly fates: readonly Fate[]; readonly found: readonly Found[] }>;
 
-/** For attempts between the same two shards, oldest first. Changes nothing, except through `restore`. Throws a TribError. */
+/**
+ * Finds out which keys of the attempts were kept, lost or are in doubt. `scenes`: of attempts between the same two
+ * shards, oldest first. Changes nothing, except through `restore`. Throws a TribError.
+ */
 export async function examine(
   scenes: readonly Scene[],
   evidence: Evidence,
@@ -48,7 +51,7 @@ export async function examine(
   for (const scene of failed) await addOldCopies(sum, scene, evidence);
   const survivors: Evident[] = [];
   for (const scene of failed) survivors.push(await survivorsOf(scene, evidence));
-  // A key that an attempt has left on the source has a newer copy in the next.
+  // Take the newest attempt first: a key that one attempt has left on the source has a newer copy in the next.
   for (const [at, scene] of [...failed.entries()].reverse()) {
     const evident = survivors[at] as Evident;
     const last = evident.proven;
@@ -69,7 +72,10 @@ export async function examine(
   return sum;
 }
 
-/** Keys that were never sent can be back too, in the slots that the target serves. */
+/**
+ * Marks the target's served, non-empty slots as in doubt if it may have loaded an old snapshot of them. That can also
+ * bring back keys that were never sent.
+ */
 async function addOldCopies(sum: KeyFates, scene: Scene, evidence: Evidence): Promise<void> {
   const { attempt, masters } = scene;
   if (!scene.mayHaveOldCopies(attempt)) return;
@@ -82,7 +88,7 @@ async function addOldCopies(sum: KeyFates, scene: Scene, evidence: Evidence): Pr
   }
 }
 
-/** Of all attempts that went to the same run of the target. */
+/** Finds the last keys that have survived the failure, across all attempts that went to the same target process. */
 async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Evident> {
   const { runId } = scene.attempt.target;
   const failure = `${runId} ${replicationIdOf(scene.shown.targetInfo)}`;
@@ -91,7 +97,7 @@ async function survivorsOf(scene: Scene, evidence: Evidence): Promise<Evident> {
   const known = byFailure.get(failure);
   if (known !== undefined) return known;
   const survivors = { proven: new Survivors(), apparent: new Survivors(), gaps: new Gaps() };
-  // A lost claim takes whole slots, whenever their keys have arrived.
+  // If only a claim was lost, survivors prove nothing: that deletes whole slots, whenever their keys arrived.
   const attempts = keepsAllWrites(scene.shown.change)
     ? []
     : evidence.attempts.filter(({ target }) => isSameRun(target, scene.attempt.target));
@@ -147,7 +153,10 @@ async function* sightings(
   if (waiting.length > 0) yield* await lookUp();
 }
 
-/** A key that existed when the plan was made has survived the failure. If it is gone or differs now, a client has done that. */
+/**
+ * Looks up the keys of a batch, and corrects the result by the lookup made for the plan. A key that existed then has
+ * survived the failure: if it is gone or differs now, a client has done that.
+ */
 async function find(
   batch: Batch,
   scene: Scene,
@@ -163,7 +172,10 @@ async function find(
   });
 }
 
-/** The readings say what the target's shard has received. They decide only while that also has the slot. */
+/**
+ * Judges a batch by replication offsets. These show only what the target's shard has received, so the result can be
+ * "unknown" if the slot has left that shard or was unclaimed.
+ */
 function fateOf(
   batch: Pick<Batch, 'slot' | 'from' | 'to'>,
   attempt: MoveAttempt,
@@ -188,7 +200,7 @@ function addKeys(sum: KeyFates, sighting: Sighting, fates: readonly Fate[], scen
     if (fate === 'kept') continue;
     const isGone = fate === 'lost' || isKeyAbsent(found[index]);
     sum.add(fate, batch.slot, Number(isGone), nameOfKey({ db: batch.database, key: name.latin1Slice() }));
-    // A client may have deleted it right before its MIGRATE.
+    // The number of missing keys is approximate: a client may have deleted this one right before its MIGRATE.
     if (copy === undefined && activity.hasWrites && activity.mayHaveRemoved) sum.isExact = false;
     sum.mayHaveOldCopies ||= sighting.mayHaveOldCopies === true;
     sum.hasUnseen ||= found[index] === 'unseen';
@@ -208,7 +220,10 @@ export function isWithheld(batch: Batch, found: Found | undefined, scene: Scene)
   return withheld.has(found) || scene.mayHaveLeft(batch);
 }
 
-/** For an absent key. A deletion leaves no trace on a master that has lost the key. */
+/**
+ * True if a client may have deleted an absent key. That holds even for a lost key, because deleting it afterwards
+ * leaves no trace.
+ */
 export function mayBeDeleted({ activity, isServed, mayHaveSavedEmpty }: Sighting, fate: Fate): boolean {
   if (mayHaveSavedEmpty === true) return true;
   return fate === 'unknown' || (isServed && activity.sinceFailure !== 'nothing' && activity.mayHaveRemoved);

@@ -17,14 +17,14 @@ export function mayBeWhole({ from, to, keys }: Batch, { cut }: ShardChange): boo
   );
 }
 
-/** What clients can have done. Only its absence proves anything, so it never says how much. */
+/** What clients may have done. These are flags, not counts, because only the absence of activity proves anything. */
 export interface Activity {
-  /** On either shard, since the attempt began. Expiries and evictions count. */
+  /** Keys may have been deleted, expired or evicted on either shard since the attempt began. */
   readonly mayHaveRemoved: boolean;
   readonly hasWrites: boolean;
   /** The source has neither failed nor got a write since the attempt began. */
   readonly isSourceUnchanged?: boolean;
-  /** On the present master of the target's shard, since the failure. */
+  /** What clients may have done since the failure, on the present master of the target's shard. */
   readonly sinceFailure: 'nothing' | 'deletions' | 'writes';
 }
 
@@ -33,17 +33,17 @@ export interface Sighting {
   readonly batch: Batch;
   readonly fate: Fate;
   readonly found: readonly Found[];
-  /** From after the keys were looked up. */
+  /** Read after the keys were looked up, so that it covers the lookup. */
   readonly activity: Activity;
   /** Clients can have reached its slot in the target's shard since the failure. */
   readonly isServed: boolean;
-  /** It has reached the run of the target that has failed. Another batch may have arrived after a restart. */
+  /** The batch went to the target process that has failed, and not to the one after its restart. */
   readonly isOfFailedRun: boolean;
   /** The target has started without keys while no run was watching. Clients may have deleted them all before it saved. */
   readonly mayHaveSavedEmpty?: boolean;
   /** The target itself has returned from its files. */
   readonly isReloaded: boolean;
-  /** These may be from a time when it had the slot before. Then a key that exists proves nothing. */
+  /** The target's files may be from an earlier time when it had the slot. Then a key that exists proves nothing. */
   readonly mayHaveOldCopies?: boolean;
   /** A repair may have brought keys there since, from a replica that had them. */
   readonly mayBeRefilled?: boolean;
@@ -84,7 +84,7 @@ function judgeKey(
     case 'present':
       // A client may have created it anew.
       if (activity.sinceFailure === 'writes' && (isServed || fate === 'lost')) return 'unknown';
-      // The snapshot is from a time when the target had the slot before.
+      // The offsets show that the sent key is lost, so this is an old copy from when the target had the slot before.
       if (isLost && isOfFailedRun && isReloaded && mayBeRefilled !== true) return 'lost';
       return mayHaveOldCopies === true ? 'unknown' : 'kept';
     default:
@@ -92,16 +92,19 @@ function judgeKey(
   }
 }
 
-/** Beside writes, only this many equal keys in a row show an arrival: a client may have written one anew with the same value. */
+/**
+ * How many unchanged keys in a row prove their survival while clients write. A client may have created a single key
+ * anew with the same value.
+ */
 export const runOfKeys = 8;
 
 /** The last keys that have survived the failure of one run of a target. All that arrived before them were kept. */
 export class Survivors {
-  /** Only one connection, which serves one attempt and database, has an order of its own. */
+  /** The last survivor of each MIGRATE connection (one per attempt and database): keys arrive in order only within one. */
   readonly #connections = new Map<string, { last: number; equal: number }>();
   #begunMs = Number.NEGATIVE_INFINITY;
 
-  /** In the order of the batches of each attempt. */
+  /** Records the survivors of a batch. Call it in the order of each attempt's batches. */
   add({ batch, found, activity, isServed, isOfFailedRun, mayHaveOldCopies }: Sighting): void {
     if (!batch.isSent || !isOfFailedRun || mayHaveOldCopies === true) return;
     const isUntouched = activity.sinceFailure !== 'writes' || !isServed;
@@ -129,8 +132,8 @@ export function connectionOf({ legId, database }: Batch): string {
 }
 
 /**
- * For the keys of a slot whose names are not known. `found`: how many the slot has now, or that are accounted for by name. New
- * keys can make up for lost ones, so the count acquits only a slot that no client has written.
+ * Judges a slot by its key count, if the names are not known. `found`: the keys that it has now, or that are accounted
+ * for by name. New keys can make up for lost ones, so a full count means "kept" only if no client has written.
  */
 export function judgeCount(
   { keys }: Pick<SlotEvidence, 'keys'>,

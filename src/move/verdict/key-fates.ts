@@ -12,7 +12,7 @@ interface Share {
   /** How many are gone. The others exist, but may not be the moved ones. */
   readonly missing: number;
   readonly slots: readonly SlotRange[];
-  /** Of those that are gone, or of the others if none is. */
+  /** The names of the missing keys, or of the doubtful ones if none is missing. */
   readonly names: readonly string[];
 }
 
@@ -24,7 +24,7 @@ export class KeyFates {
   /** The keys that were looked up, and the slots that were counted. */
   examined = 0;
   readonly checked = new Set<Check>();
-  /** A master has refused to show some of them. */
+  /** A master has refused the lookup of some keys. */
   hasUnseen = false;
   /** The target's snapshot may be from before it had given these slots away. */
   mayHaveOldCopies = false;
@@ -40,7 +40,7 @@ export class KeyFates {
     if (name !== undefined && names.length < maxNames) names.push(name);
   }
 
-  /** Those with a key that was not kept for sure. */
+  /** The slots with a key that is lost or in doubt. */
   get slots(): SlotSet {
     return new SlotSet(Object.values(this.#missing).flatMap((counts) => [...counts.keys()]));
   }
@@ -53,7 +53,7 @@ export class KeyFates {
     return sumOf(Object.values(this.#missing), (counts) => counts.get(slot) ?? 0);
   }
 
-  /** Undefined if no key has that fate. */
+  /** Returns the keys that have this fate, or undefined if there are none. */
   of(fate: 'lost' | 'unknown'): Share | undefined {
     const counts = this.#missing[fate];
     if (counts.size === 0) return undefined;

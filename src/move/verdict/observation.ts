@@ -14,9 +14,15 @@ export type Observation = OfTarget | OfOwners | OfMaster | OfMigration | OfElect
 /** The shard of a target has changed, and the keys that were sent to it have been looked up. */
 export interface OfTarget extends TargetFailure {
   readonly of: 'target';
-  /** A replaced target without slots can rejoin as a master, with its memory or its append only file. */
+  /**
+   * True if the replaced target may rejoin with the keys. Without slots it stays a master, with its memory or append
+   * only file.
+   */
   readonly mayReturnWithKeys: boolean;
-  /** A replica that was elected before it knew all slots of the target stays a master beside it, and hides their keys. */
+  /**
+   * A former replica that may have the missing keys. Elected before it knew all slots of the target, it has stayed a
+   * second master.
+   */
   readonly holder: NodeRef | undefined;
 }
 
@@ -37,7 +43,7 @@ export interface OfMaster {
   readonly isUnsaved: boolean;
   /** The keys in its former slots, wherever they are now. */
   readonly found: number;
-  /** Those that it still had at the restart. */
+  /** The slots that it still owned at the restart. */
   readonly slots: readonly SlotRange[];
 }
 

@@ -18,8 +18,9 @@ import type { Holding } from '../journal/records.ts';
 import type { OfMaster } from './observation.ts';
 
 /**
- * `info`: of a master that has restarted. "replaced": a replica has all that it had. "complete": its offset shows the same of its
- * snapshot. Undefined if the keys cannot be counted yet. Throws a TribError.
+ * Counts what is left of a restarted master's keys; `info` is its INFO. Returns "replaced" instead if a replica has
+ * taken over with its data, "complete" if the offset of its snapshot shows no loss, and undefined if the keys cannot be
+ * counted yet. Throws a TribError.
  */
 export async function observeMaster(
   before: Holding,
@@ -45,7 +46,7 @@ export async function observeMaster(
   return isUnsaved ? seen : { ...seen, isUnsaved, slots: slotsAtRestart(before, evidence, topology) };
 }
 
-/** `info`: of the server that has restarted. `found`: the keys that its shard has now. Pure. */
+/** Builds the observation for an unsaved master that has restarted. `found`: the keys that its shard has now. Pure. */
 export function restartOfUnsaved(before: Holding, info: InfoFields, found: number): OfMaster {
   const change = changeOf(before, info);
   return {
@@ -59,7 +60,10 @@ export function restartOfUnsaved(before: Holding, info: InfoFields, found: numbe
   };
 }
 
-/** False also if its successor had followed it after the restart, and so has only what it had loaded. */
+/**
+ * True if a replica has replaced the master with the data from before the restart. One that has first synchronized with
+ * the restarted master has only what that had loaded.
+ */
 function isSafelyReplaced(
   { id, replicationId }: Holding,
   info: InfoFields,
@@ -71,7 +75,7 @@ function isSafelyReplaced(
   return !evidence.returnedIds.has(id) || streams.length === 0 || streams.includes(replicationId);
 }
 
-/** Those of the holding, without the ones that had moved by then. */
+/** Returns the slots of the holding that had not moved before the restart, or all of them if none is left. */
 function slotsAtRestart(
   { id, runId, slots, isReturn }: Holding,
   evidence: Evidence,
@@ -116,7 +120,7 @@ async function countWherever(
   const owned = slots.filter((slot) => owners[slot]?.id === holding.id);
   const here = await countKeysBySlot(pool.at(holding), owned);
   const there = await Promise.all(others.map((node) => countKeysBySlot(pool.at(node), slots)));
-  // What has happened to a slot after its move is not the fault of this master.
+  // Count a moved slot with at least the keys that it had then: a later loss is not due to this restart.
   return sumOf(slots, (slot) => {
     const keys = sumOf([here, ...there], (counts) => counts.get(slot) ?? 0);
     return owners[slot]?.id === holding.id ? keys : Math.max(keys, evidence.get(slot)?.keys ?? 0);

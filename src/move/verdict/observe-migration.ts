@@ -27,7 +27,7 @@ export async function observeMigration(
 ): Promise<OfMigration> {
   const target = await askEnd(given.target, given, pool);
   const handOver = await withPresentSource(given, target, pool);
-  // A source that has failed would only hold this up.
+  // Skip the source if the target has not taken the slots: it may have failed, and would only cause a delay.
   const isUntaken =
     target?.task === undefined
       ? lists(target, handOver.source.id, handOver)
@@ -41,7 +41,10 @@ export async function observeMigration(
   };
 }
 
-/** After a failover of the source, a Redis target repeats its import from the promoted replica, under the same ID. */
+/**
+ * Returns the hand-over with the source that the target lists now. After a failover of the source, a Redis target
+ * repeats its import from the promoted replica, under the same ID.
+ */
 async function withPresentSource(
   handOver: HandOver,
   target: MigrationEnd | undefined,
@@ -65,7 +68,7 @@ async function hasWritten(source: HandOver['source'], pool: ClientPool): Promise
   );
 }
 
-/** The first of them whose target has taken the slots, and still answers as their master. Clients that find it there are served. */
+/** Returns the first hand-over whose target has taken the slots and still answers as their master, so that it serves clients. */
 export async function findServed(
   handOvers: readonly HandOver[],
   context: MoveContext,
@@ -80,7 +83,7 @@ export async function findServed(
   return (await filterAsync(handOvers, isServed).finally(() => pool.close()))[0];
 }
 
-/** Undefined if the node does not answer, or denies the list. */
+/** Asks a node for its record of the migration and its CLUSTER NODES. Undefined if it does not answer, or refuses. */
 async function askEnd(
   node: NodeRef,
   { id, brand, slots, source, isUnanswered }: HandOver,

@@ -13,7 +13,7 @@ import { failedAttempts } from './observe-target.ts';
 
 const answering = { timeoutMs: 1000, waitMs: 0 };
 
-/** Undefined if there are none. Throws a TribError. */
+/** Finds the attempt's slots that have lost both their owner and their keys. Undefined if there are none. Throws a TribError. */
 export async function observeOwners(
   attempt: MoveAttempt,
   context: MoveContext,

@@ -36,7 +36,7 @@ export function failedIn(
   return attempts.filter(
     (attempt) =>
       [attempt.target, ...attempt.targetReplicas].some(isMember) &&
-      // The former masters of a step include those of its source.
+      // Exclude attempts in the opposite direction, which match because `formerIds` includes former sources.
       [attempt.source, ...attempt.sourceReplicas].every(({ id }) => id !== step.target.id) &&
       needsVerdict(attempt, targetInfo, evidence),
   );
@@ -54,7 +54,7 @@ export function byShards(attempts: readonly MoveAttempt[]): [MoveAttempt, ...Mov
   ][];
 }
 
-/** The present masters of its shards. Undefined while the target is down, until a repair has given it up. */
+/** Finds the present masters of an attempt's two shards. Undefined while the target is down and still owns or awaits slots. */
 export function mastersOf(attempt: MoveAttempt, topology: Topology, pool: ClientPool): Masters | undefined {
   const shards = [
     { master: attempt.source, replicas: attempt.sourceReplicas },
@@ -75,7 +75,7 @@ export function mastersOf(attempt: MoveAttempt, topology: Topology, pool: Client
     now(attempt.source, attempt.sourceReplicas),
     now(attempt.target, attempt.targetReplicas),
   ];
-  // A master without slots follows the one that has taken them.
+  // Keep the original source if it has lost its last slot and become a replica of the target.
   const source =
     ofSource.id === target.id &&
     [attempt.target, ...attempt.targetReplicas].some(({ id }) => id === target.id)
@@ -92,7 +92,10 @@ export function mastersOf(attempt: MoveAttempt, topology: Topology, pool: Client
   return { step: { source, target }, source: pool.at(source), target: pool.at(target), isGone };
 }
 
-/** Those that need a verdict. */
+/**
+ * Asks each target for its INFO, and returns the attempts that need a verdict: their target has changed, is silent, or
+ * has lost a claim.
+ */
 export async function failedAttempts(
   attempts: readonly MoveAttempt[],
   { evidence, pool }: Pick<MoveContext, 'evidence' | 'pool'>,
@@ -112,7 +115,10 @@ export async function failedAttempts(
   );
 }
 
-/** `files`: says where copies of --durable were set aside, if all attempts have copies. Throws a TribError. */
+/**
+ * Builds the observation of a failed target: the fates of its keys, and where missing ones may still be. `files`
+ * describes the files with copies of --durable that were set aside. Throws a TribError.
+ */
 export async function observeTarget(
   scene: Scene,
   fates: KeyFates,
@@ -176,7 +182,7 @@ async function promotedHolderOf(
   return holder;
 }
 
-/** Of missing keys, on a source that has restarted too. */
+/** Counts the keys that a restarted source has loaded in the affected slots that it no longer owns. */
 async function countOldCopies(
   { slots }: KeyFates,
   { attempt, masters, shown, stateOf }: Scene,

@@ -43,7 +43,10 @@ interface Shown {
   readonly isCopyOfRestarted: boolean;
 }
 
-/** `info`: of the present master of the witness's shard. */
+/**
+ * Finds out how the witness's shard has changed; `info` is from its present master. Waits briefly for a replaced master
+ * to become a replica, so that a planned failover is recognized.
+ */
 export async function askChange(
   witness: Witness,
   master: Pick<NodeClient, 'id'>,
@@ -59,6 +62,7 @@ export async function askChange(
   return changeOf(witness, info, { former });
 }
 
+/** The two shards of an attempt as they are after a failure, with methods to look up its keys there. */
 export class Scene {
   readonly attempt: MoveAttempt;
   readonly masters: Masters;
@@ -70,7 +74,7 @@ export class Scene {
     this.attempt = attempt;
     this.masters = masters;
     this.shown = shown;
-    // A replica may have been the master for a moment.
+    // Treat every member as a former master: any replica may have been one for a moment.
     const formerIds = [...idsOf(membersOf(attempt)), ...(masters.step.formerIds ?? [])];
     const move = { ...masters.step, formerIds };
     this.stateOf =
@@ -78,7 +82,7 @@ export class Scene {
     this.#context = context;
   }
 
-  /** Throws a TribError if the target does not answer, unless it `isGone`. */
+  /** Reads INFO and CLUSTER NODES of both masters. Throws a TribError if the target does not answer, unless it `isGone`. */
   static async of(attempt: MoveAttempt, masters: Masters, context: Looking): Promise<Scene> {
     const { source, target, isGone = false } = masters;
     const [sourceInfo, targetInfo, ofSource, ofTarget] = await Promise.all([
@@ -96,7 +100,10 @@ export class Scene {
     return new Scene(attempt, masters, { views, sourceInfo, targetInfo, change, isCopyOfRestarted }, context);
   }
 
-  /** What a master shows while it fails too proves nothing. Throws an EndChanged then, or another TribError. */
+  /**
+   * Throws an EndChanged if the target has restarted or failed over since the scene was read, because the lookups then
+   * prove nothing. Throws another TribError if it does not answer.
+   */
   async refuseChanged(): Promise<void> {
     const { targetInfo } = this.shown;
     const { target } = this.masters;
@@ -126,13 +133,14 @@ export class Scene {
     const { sourceInfo, change } = this.shown;
     if (!this.isAway(batch.slot) || this.masters.isGone === true) return false;
     if (this.stateOf(batch.slot) === 'foreign') return fateOfWrites(batch, change) !== 'lost';
-    // A repair closes the slots of which the target has lost all keys.
+    // The slot is back on the source. That need not be a roll-back: a repair also closes slots whose moved keys are all
+    // lost.
     if (sourceInfo === undefined || !isIntact(source, sourceInfo))
       return fateOfWrites(batch, change) !== 'lost';
     return transfersOf(sourceInfo).received !== (source.transfers?.received ?? 0);
   }
 
-  /** False only if no client can have reached the slot there since the failure. After two failures, one may have in between. */
+  /** True if clients may have reached the slot in the target's shard since the failure, or between two failures. */
   isServed(slot: number): boolean {
     const { change, sourceInfo } = this.shown;
     const isOnlyFailure =
@@ -154,11 +162,14 @@ export class Scene {
     return owner && this.#context.pool.at(peerOfLine(owner));
   }
 
-  /** The source is asked first, so that a MIGRATE which is still queued cannot hide a key from both. */
+  /**
+   * Looks up where each key of a batch is. Asks the source first, so that a queued MIGRATE cannot hide a key from both
+   * lookups.
+   */
   async find({ slot, database, keys, isSent }: Batch): Promise<Found[]> {
     const { sourceInfo } = this.shown;
     const isShared = this.attempt.isReturn === true || isHalfMoved(this.stateOf(slot));
-    // Such a source would crash on an expired key.
+    // Do not ask a source whose release would crash on an expired key.
     const mayAsk = isShared && sourceInfo !== undefined && !crashesAtExpiry(sourceInfo);
     const times = await this.send(
       this.masters.source.in(database),
@@ -195,7 +206,10 @@ export class Scene {
     return askActivity(this, this.#context);
   }
 
-  /** Waits while the cluster is down, as right after a restart. Returns other error replies, and throws a TribError. */
+  /**
+   * Sends the commands, and repeats them while the cluster is down, as right after a restart. Returns other error
+   * replies. Throws a TribError.
+   */
   async send(client: NodeClient | undefined, commands: readonly Command[]): Promise<Reply[]> {
     if (client === undefined || commands.length === 0) return [];
     const { clock, joinTimeoutMs, isPreview } = this.#context;
@@ -217,7 +231,7 @@ export class Scene {
   }
 }
 
-/** `reply`: to DUMP for a key with a copy, and otherwise to PTTL. */
+/** Interprets the lookup of one key: the reply to DUMP if the key has a copy, and otherwise to PTTL. */
 function foundIn(reply: Reply | undefined, { copy }: JournalKey, nowMs: number): Found {
   const valueIn = (payload: Buffer): Buffer => payload.subarray(0, -DUMP_FOOTER_BYTES);
   if (Buffer.isBuffer(reply))
@@ -229,7 +243,7 @@ function foundIn(reply: Reply | undefined, { copy }: JournalKey, nowMs: number):
   return isLacking ? 'absent' : 'unseen';
 }
 
-/** The keys of a roll-back belong on their owner, in whichever way the two have the slot open. */
+/** Reads the slot states of a roll-back. Ignores IMPORTING and MIGRATING, because the keys belong on the owner either way. */
 function statesOfReturn(move: Move, { source, target }: Views): (slot: number) => SlotState {
   const closed = (lines: Views['source']) => lines.map((line) => ({ ...line, importing: [], migrating: [] }));
   const stateOf = readStates(move, { source: closed(source), target: closed(target) });

@@ -15,7 +15,7 @@ export function undoneElectionOf({ id, statistics = [] }: Holding, topology: Top
     return before === undefined || now < before[count] ? now : now - before[count];
   };
   const master = nodeById(topology, id);
-  // With votes of its own, it has had its shard back in a failover.
+  // A master that has received votes has won its shard back in a regular failover.
   if (master?.view === undefined || since(master, 'votes') > 0) return undefined;
   const majority = Math.floor(slotHolders(topology).length / 2) + 1;
   const wasDeposed = (replica: ClusterNode): boolean => {

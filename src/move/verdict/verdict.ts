@@ -48,7 +48,10 @@ export type FailureVerdict = FailureReport &
     readonly names?: readonly string[];
   };
 
-/** Two nodes may have served the same slots. No server shows which writes that has cost. */
+/**
+ * Builds the verdict for an election in which two nodes may have served the same slots. It is "unknown", because no
+ * server shows which writes that has cost.
+ */
 export function doubtOfElection(
   cause: ElectionCause,
   {

@@ -176,18 +176,21 @@ function whereToLook(
   ].join('\n');
 }
 
-/** `isLost` is false for a master without any data, too: it may have been flushed before it stopped. */
+/**
+ * Advises `trib restore`, with a caveat unless `isLost`. A master that has restarted empty gets the caveat too: it may
+ * have been flushed before it stopped.
+ */
 function restoreAdvice(master: NodeRef, slots: readonly SlotRange[], isLost: boolean): string {
   return `${isLost ? 'Restore' : 'Only if your application misses keys, restore'} these slots from such a FILE. This overwrites nothing, but can bring deleted keys back: ${advice`trib restore FILE ${nameOfRef(master)} --range ${formatRanges(slots, ',')}`}`;
 }
 
-/** `isJournaled`: false for a move of empty slots, which has no journal. */
+/** Words the warning that trib has not seen an atomic migration end. `isJournaled`: false for a move of empty slots. */
 export function describeUnseenEnd({ target, slots }: HandOver, isJournaled: boolean): string {
   const check = isJournaled ? 'trib resume checks that.' : 'Its log shows when the migration has ended.';
   return `trib has not seen the end of the atomic migration of ${nameSlots(SlotSet.fromRanges(slots))}. If ${nameOfRef(target)} takes or announces them late, that undoes the writes in these slots until then. ${check}`;
 }
 
-/** For the moment at which a loss is found. The move goes on, and may take long. */
+/** Words the warning to copy the files that may have missing keys. It comes at once, because the move may take long. */
 export function copyFilesNow({ source, target }: MoveAttempt, isTargetCutOff: boolean): string {
   const save = inMessage(redisCli(target, '--rdb', 'FILE'));
   const what = isTargetCutOff
@@ -196,7 +199,7 @@ export function copyFilesNow({ source, target }: MoveAttempt, isTargetCutOff: bo
   return `Moved keys may be missing; the details follow at the end. ${what}`;
 }
 
-/** The same for a target that has restarted between two runs. */
+/** Like `copyFilesNow`, for a target that has restarted between two runs. */
 export function copyFilesOfSources(sources: readonly NodeRef[]): string {
   return `Moved keys may be missing; the details follow at the end. Copy the RDB file of ${sources.map(nameOfRef).join(' and ')} now: the next save overwrites it.`;
 }
