@@ -91,7 +91,7 @@ async function whyDown(
   if (master.flags.includes('fail')) return `the cluster has marked ${name} as failed`;
   const info = await pool.at(peer).info('default', answering).catch(ifSilent(undefined));
   if (info === undefined) return `${name} does not answer`;
-  if (replica === undefined && !evidence.unsavedIds.has(master.id)) return undefined;
+  if (replica === undefined && !evidence.isUnsaved(master.id)) return undefined;
   await reviewMaster(master.id, info, context, true);
   const owned = SlotSet.fromRanges(master.slots);
   // A repair is what follows a loss.

@@ -64,7 +64,7 @@ export async function handingOver<Result>(
   ]);
   if (keys > 0 && !hasAppendOnlyFile(now)) evidence.markUnsaved(node.id);
   // The reset of the former master empties its files.
-  if (keys > 0 && !hasAppendOnlyFile(now) && !keepsCopyOnDisk(settings)) evidence.earlierTargets.push(node);
+  if (keys > 0 && !hasAppendOnlyFile(now) && !keepsCopyOnDisk(settings)) evidence.addEarlierTargets(node);
   return result;
 }
 

@@ -16,6 +16,7 @@ import type { EvidenceFolder, LeftEvidence } from './folder.ts';
 import { RecordFile, type RecordStore, RecordsInMemory } from './record-file.ts';
 import {
   attemptsIn,
+  type Batch,
   type Damage,
   type EvidenceRecord,
   type HandOver,
@@ -24,7 +25,7 @@ import {
   type MoveAttempt,
   type SlotEvidence,
 } from './records.ts';
-import { JournalState } from './state.ts';
+import { JournalState, type SlotsView } from './state.ts';
 
 interface Storage {
   /** Undefined: the evidence is only read. */
@@ -36,62 +37,49 @@ interface Storage {
 
 export class Evidence extends JournalState {
   readonly folder: EvidenceFolder | undefined;
-  /** Lets one failure be examined at a time. */
-  readonly reviewing = new Semaphore();
-
-  /** What targets had after a restart, by their new replication ID. A replica that copies one and is promoted no longer shows that. */
-  readonly restarts = new Map<string, ShardChange>();
-  /** The IDs of the attempts whose lost keys this run may put back: its own, and those of the steps that say so. */
-  readonly restorable = new Set<string>();
-  /** What this run has found, but has left to `trib resume`, by the ID of each attempt. It is not written. */
-  readonly unresolved = new Map<string, readonly Damage[]>();
-  /** Targets of earlier runs that may not have saved their keys. */
-  readonly earlierTargets: NodeRef[] = [];
-  /** The IDs of the masters that have keys of the plan in none of their files. Any restart of these is a doubt. It is not written. */
-  readonly unsavedIds: ReadonlySet<string>;
-  /** Called when a master is added to these. */
-  onUnsaved: (() => void) | undefined;
-  /** The IDs of the masters that have restarted and serve again. It is not written. */
-  readonly restartedIds = new Set<string>();
-  /** The IDs of the targets that this run has seen return as masters. Their replicas may copy them, and still be elected. */
-  readonly returnedIds = new Set<string>();
-  /** The IDs of the sources of an earlier run whose target lacks keys. It is not written. */
-  readonly formerSourceIds = new Set<string>();
-  /** The slots of which the target had no key when this run began to move them, by the run and replication ID of their source. It is not written. */
-  readonly newToTarget = new Map<string, SlotSet>();
-  /** Set if a later run needs the evidence although all attempts have ended. */
-  isNeeded = false;
   readonly #storage: Storage | undefined;
   #file: RecordFile<EvidenceRecord> | undefined;
-  readonly #unsavedIds = new Set<string>();
   readonly #ownIds = new Set<string>();
   readonly #stores = new Map<string, RecordStore<BatchRecord>>();
   readonly #seen = new Map<string, LeftEvidence['seen']>();
   /** The files that were taken over, until this one has their records. */
   #leftPaths: string[] = [];
+  readonly #reviewing = new Semaphore();
+
+  // What only this run knows. None of it is written to the journal.
+  readonly #restorableIds = new Set<string>();
+  readonly #unresolved = new Map<string, readonly Damage[]>();
+  readonly #earlierTargets: NodeRef[] = [];
+  readonly #unsavedIds = new Set<string>();
+  readonly #restartedIds = new Set<string>();
+  readonly #returnedIds = new Set<string>();
+  readonly #restarts = new Map<string, ShardChange>();
+  readonly #formerSourceIds = new Set<string>();
+  readonly #newToTarget = new Map<string, SlotSet>();
+  #onUnsaved: (() => void) | undefined;
+  #hasOldCopies = false;
 
   constructor(storage?: Storage) {
     super();
     this.#storage = storage;
-    this.unsavedIds = this.#unsavedIds;
     this.folder = storage?.folder;
     this.#file = storage?.path === undefined ? undefined : new RecordFile(storage.path);
   }
 
   /** The losses and doubts that have not been reported to the operator yet. */
   get damage(): readonly Damage[] {
-    return [...this.recordedDamage, ...new Set([...this.unresolved.values()].flat())];
+    return [...this.recordedDamage, ...new Set([...this.#unresolved.values()].flat())];
   }
 
   get unsaved(): Holding[] {
-    return this.holdings.filter(({ id }) => this.unsavedIds.has(id));
+    return this.holdings.filter(({ id }) => this.#unsavedIds.has(id));
   }
 
   /** The masters that have restarted without a loss that trib could find. */
   get restartedUnharmed(): Holding[] {
     const harmed = SlotSet.fromRanges([...this.damage, ...this.reported].flatMap(({ slots }) => slots));
     return this.holdings.filter(
-      ({ id, slots }) => this.restartedIds.has(id) && harmed.within(slots).size === 0,
+      ({ id, slots }) => this.#restartedIds.has(id) && harmed.within(slots).size === 0,
     );
   }
 
@@ -110,7 +98,7 @@ export class Evidence extends JournalState {
       attempt.source.id === id &&
       attempt.engine !== 'durable' &&
       this.stateOf(attempt).slots.within(missing).size > 0;
-    return this.formerSourceIds.has(id) || this.allAttempts.some(gave);
+    return this.#formerSourceIds.has(id) || this.allAttempts.some(gave);
   }
 
   isOwn({ id }: MoveAttempt): boolean {
@@ -180,16 +168,71 @@ export class Evidence extends JournalState {
     for (const { id } of holdings) this.markUnsaved(id);
   }
 
+  /** Notes that a master has keys of the plan in none of its files, so that any restart of it is a doubt. */
   markUnsaved(id: string): void {
     this.#unsavedIds.add(id);
-    this.onUnsaved?.();
+    this.#onUnsaved?.();
+  }
+
+  isUnsaved(id: string): boolean {
+    return this.#unsavedIds.has(id);
+  }
+
+  /** Sets the one listener that `markUnsaved` calls. */
+  onUnsaved(listener: () => void): void {
+    this.#onUnsaved = listener;
+  }
+
+  /** Notes that a master has restarted and serves again. */
+  markRestarted(id: string): void {
+    this.#restartedIds.add(id);
+  }
+
+  get restartedIds(): ReadonlySet<string> {
+    return this.#restartedIds;
+  }
+
+  /** Notes that a target is back as a master, and what it has loaded: a replica that copies it and is elected does not show that. */
+  markReturned(id: string, newReplicationId: string, restart: ShardChange): void {
+    this.#returnedIds.add(id);
+    this.#restarts.set(newReplicationId, restart);
+  }
+
+  hasReturned(id: string): boolean {
+    return this.#returnedIds.has(id);
+  }
+
+  restartThatBegan(replicationId: string): ShardChange | undefined {
+    return this.#restarts.get(replicationId);
+  }
+
+  /** Notes a source of an earlier run whose target lacks keys: see `mayHaveLastCopy`. */
+  markFormerSource(id: string): void {
+    this.#formerSourceIds.add(id);
+  }
+
+  /** Targets of earlier runs that may not have saved their keys. */
+  get earlierTargets(): readonly NodeRef[] {
+    return this.#earlierTargets;
+  }
+
+  addEarlierTargets(...targets: readonly NodeRef[]): void {
+    this.#earlierTargets.push(...targets);
+  }
+
+  replaceEarlierTarget(index: number, successor: NodeRef): void {
+    this.#earlierTargets[index] = successor;
+  }
+
+  clearEarlierTargets(): void {
+    this.#earlierTargets.length = 0;
   }
 
   /** Copies the records of ended runs into this journal, and deletes their files once the copy is synced. */
   async takeOver(left: readonly LeftEvidence[]): Promise<void> {
     if (left.length === 0) return;
     this.#leftPaths = left.map(({ path }) => path);
-    for (const record of left.flatMap(({ records }) => records)) this.add(record);
+    for (const record of left.flatMap(({ records }) => records)) this.#add(record);
     for (const { records, seen } of left) for (const { id } of attemptsIn(records)) this.#seen.set(id, seen);
     for (const attempt of this.allAttempts)
       if (this.folder !== undefined)
@@ -202,7 +245,7 @@ export class Evidence extends JournalState {
     if (slots.length === 0) return;
     if (!this.hasAttempt(attempt.id)) this.#begin(attempt);
     const plain = slots.map(({ slot, keys, fromOffset, toOffset }) => ({ slot, keys, fromOffset, toOffset }));
-    this.add({ type: 'slots', legId: attempt.id, slots: plain });
+    this.#add({ type: 'slots', legId: attempt.id, slots: plain });
   }
 
   /** Records that the target had all unnamed keys of these slots at the offset. */
@@ -249,17 +292,66 @@ export class Evidence extends JournalState {
   }
 
   end(attempt: MoveAttempt): void {
-    this.add({ type: 'ended', legId: attempt.id });
+    this.#add({ type: 'ended', legId: attempt.id });
     this.dropBatches(attempt, new Map(), undefined);
   }
 
-  add(record: EvidenceRecord): void {
-    this.apply(record);
-    try {
-      this.#file?.append(record);
-    } catch (error) {
-      this.fail(error);
-    }
+  /** Replaces the record of an attempt. It keeps its slots, but not its unclaimed marks or put-back position. */
+  renewAttempt(attempt: MoveAttempt): void {
+    this.#add({ type: 'leg', leg: attempt });
+  }
+
+  /** Records that the target has missed or lost its claim to the slots, so that their keys get checked. */
+  recordUnclaimed(slots: readonly SlotRange[]): void {
+    this.#add({ type: 'unclaimed', slots });
+  }
+
+  /** Records that the attempt's keys up to the end of this batch must not be put back again. */
+  recordPutBack({ legId, position, keys }: Batch): void {
+    this.#add({ type: 'put-back', legId, position: position + keys.length });
+  }
+
+  recordDamage(damage: Damage): void {
+    this.#add({ type: 'damage', damage });
+  }
+
+  markDamageReported(): void {
+    this.#add({ type: 'reported' });
+  }
+
+  /** Runs `review` once the earlier ones have ended, so that one failure is examined at a time. */
+  reviewInTurn(review: () => Promise<void>): Promise<void> {
+    return this.#reviewing.run(review);
+  }
+
+  /** Keeps the damage for this run's report, but out of the journal, so that `trib resume` judges the attempt again. */
+  leaveToResume({ id }: MoveAttempt, damage: readonly Damage[]): void {
+    this.#unresolved.set(id, damage);
+  }
+
+  isLeftToResume({ id }: MoveAttempt): boolean {
+    return this.#unresolved.has(id);
+  }
+
+  /** Lets this run put back the lost keys of an earlier run's attempt. For its own attempts it always may. */
+  allowPutBack(attemptId: string): void {
+    this.#restorableIds.add(attemptId);
+  }
+
+  mayPutBack(attemptId: string): boolean {
+    return this.#restorableIds.has(attemptId);
+  }
+
+  /** Adds slots of which the target had no key when their move began. Returns all since the source's last restart or failover. */
+  addNewToTarget({ source }: MoveAttempt, slots: readonly number[]): SlotsView {
+    const all = getOrAdd(this.#newToTarget, `${source.runId} ${source.replicationId}`, () => new SlotSet());
+    for (const slot of slots) all.add(slot);
+    return all;
+  }
+
+  /** Notes whether sources have old copies. If so, `close` keeps the journal for the run that deletes them. */
+  setHasOldCopies(hasOldCopies: boolean): void {
+    this.#hasOldCopies = hasOldCopies;
   }
 
   /** Flushes the records to disk, so that they survive a power failure of this machine. */
@@ -301,16 +393,25 @@ export class Evidence extends JournalState {
     // Keep verdicts until they are reported and the plan is done: the run that finishes the move must repeat them.
     const hasNews = this.reported.length + this.recordedDamage.length > 0 && !(isReported && isPlanDone);
     const hasDoubt = this.handOvers.some(({ isInDoubt }) => isInDoubt);
-    const isKept = this.attempts.length > 0 || this.isNeeded || hasNews || hasDoubt;
+    const isKept = this.attempts.length > 0 || this.#hasOldCopies || hasNews || hasDoubt;
     if (!isKept) folder.remove([...this.#leftPaths, ...(file === undefined ? [] : [file.path])]);
     else if (file !== undefined)
       unlessSystemError(() => renameFile(file.path, folder.pathAfterEnd(file.path)));
   }
 
+  #add(record: EvidenceRecord): void {
+    this.apply(record);
+    try {
+      this.#file?.append(record);
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
   #begin(attempt: MoveAttempt): void {
     this.#ownIds.add(attempt.id);
-    this.restorable.add(attempt.id);
-    this.add({ type: 'leg', leg: attempt });
+    this.#restorableIds.add(attempt.id);
+    this.#add({ type: 'leg', leg: attempt });
     if (this.attemptCount > 1) return;
     this.setHoldings(this.holdings);
     for (const handOver of this.handOvers) this.setHandOver(handOver);
@@ -319,6 +420,6 @@ export class Evidence extends JournalState {
   /** Adds a record, but only in memory before the first attempt, so that a run that moves nothing leaves no file. */
   #addBesideAttempts(record: EvidenceRecord): void {
     if (this.attemptCount === 0) this.apply(record);
-    else this.add(record);
+    else this.#add(record);
   }
 }

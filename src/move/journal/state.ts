@@ -15,11 +15,14 @@ export interface Entry extends SlotEvidence {
   readonly legId: string;
 }
 
+/** The read-only part of a SlotSet. */
+export type SlotsView = Pick<SlotSet, 'size' | 'has' | 'within' | 'ranges'> & Iterable<number>;
+
 /** What the records say of one attempt. */
-interface AttemptState {
+interface AttemptState<Slots = SlotSet> {
   attempt: MoveAttempt;
-  readonly slots: SlotSet;
-  readonly unclaimed: SlotSet;
+  readonly slots: Slots;
+  readonly unclaimed: Slots;
   /** See the record "put-back". */
   position: number;
   isEnded: boolean;
@@ -70,7 +73,7 @@ export class JournalState {
   }
 
   /** Each attempt with its slots. */
-  get journaled(): { readonly attempt: MoveAttempt; readonly slots: SlotSet }[] {
+  get journaled(): { readonly attempt: MoveAttempt; readonly slots: SlotsView }[] {
     return this.attempts.map((attempt) => ({ attempt, slots: this.stateOf(attempt).slots }));
   }
 
@@ -78,7 +81,7 @@ export class JournalState {
     return this.attempts.filter((attempt) => this.stateOf(attempt).slots.within(slots.ranges()).size > 0);
   }
 
-  stateOf({ id }: Pick<MoveAttempt, 'id'>): Readonly<AttemptState> {
+  stateOf({ id }: Pick<MoveAttempt, 'id'>): Readonly<AttemptState<SlotsView>> {
     return this.#attempts.get(id) as AttemptState;
   }
 

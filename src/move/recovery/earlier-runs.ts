@@ -62,7 +62,7 @@ export async function inheritEvidence(
   for (const handOver of superseded.flatMap(({ records }) => handOversIn(records)))
     evidence.setHandOver(handOver);
   await evidence.takeOver(left);
-  evidence.earlierTargets.push(
+  evidence.addEarlierTargets(
     ...(context.earlierTargets ?? []),
     ...others
       .filter((one) => superseded.includes(one) || emptiesSource(plan, one, topology))

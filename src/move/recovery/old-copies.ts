@@ -64,10 +64,7 @@ export async function recordTransfers(evidence: Evidence, pool: ClientPool): Pro
   for (const attempt of evidence.attempts.filter((one) => evidence.isOwn(one))) {
     const info = await askInfo(pool.at(attempt.target));
     if (info !== undefined && isIntact(attempt.target, info))
-      evidence.add({
-        type: 'leg',
-        leg: { ...attempt, target: { ...attempt.target, transfers: transfersOf(info) } },
-      });
+      evidence.renewAttempt({ ...attempt, target: { ...attempt.target, transfers: transfersOf(info) } });
   }
 }
 

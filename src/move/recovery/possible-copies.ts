@@ -11,6 +11,7 @@ import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { askInfo, transfersOf } from '../../survey/removals.ts';
 import { countKeysBySlot, keysIn, listKeys } from '../../survey/slot-keys.ts';
 import type { MoveAttempt } from '../journal/records.ts';
+import type { SlotsView } from '../journal/state.ts';
 
 const keysAtOnce = 1000;
 
@@ -23,7 +24,7 @@ export interface Master {
 
 export interface Journaled {
   readonly attempt: MoveAttempt;
-  readonly slots: SlotSet;
+  readonly slots: SlotsView;
 }
 
 /** Counts the holder's keys in those `slots` that the owner serves alone, if they may be old copies. Throws a TribError. */

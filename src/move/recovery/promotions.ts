@@ -169,8 +169,8 @@ export class Promotions {
     watched.isUndecided = info.get('loading') === '1';
     if (watched.isUndecided) return;
     const reading = readingOf(info);
-    this.#context.evidence.returnedIds.add(watched.shard.master.id);
-    this.#context.evidence.restarts.set(
+    this.#context.evidence.markReturned(
+      watched.shard.master.id,
       reading.replicationId,
       changeOf({ ...reading, runId: watched.runId }, info),
     );

@@ -46,7 +46,7 @@ export class Restorer {
     for (const [index, key] of batch.keys.entries())
       if (fates[index] !== 'kept' && isWithheld(batch, found[index], scene))
         this.#setAside(batch, key, found[index] === 'unconfirmed' ? 'unconfirmed' : 'changed');
-    if (!evidence.restorable.has(batch.legId) || scene.mayHaveLeft(batch)) return { fates, found };
+    if (!evidence.mayPutBack(batch.legId) || scene.mayHaveLeft(batch)) return { fates, found };
     const holder = scene.holderOf(batch.slot)?.in(batch.database);
     const nowMs = clock.nowMs();
     const lost = batch.keys.flatMap(({ name, copy }, index) => {
@@ -74,8 +74,7 @@ export class Restorer {
         this.#noteUnsure(batch, batch.keys[index] as JournalKey);
       after[index] = 'kept';
     }
-    if (lost.length > 0 && !found.includes('unseen'))
-      evidence.add({ type: 'put-back', legId: batch.legId, position: batch.position + batch.keys.length });
+    if (lost.length > 0 && !found.includes('unseen')) evidence.recordPutBack(batch);
     return { fates: after, found: found.map((place) => (place === 'absent' ? 'present' : place)) };
   };
 

@@ -34,8 +34,7 @@ export async function reclaimSlots(
   if (slots.length === 0) return;
   const { evidence } = context;
   evidence.markSent(slots);
-  if (evidence.attempts.length > 0)
-    evidence.add({ type: 'unclaimed', slots: rangesOf(slots.toSorted((a, b) => a - b)) });
+  if (evidence.attempts.length > 0) evidence.recordUnclaimed(rangesOf(slots.toSorted((a, b) => a - b)));
   const take = () => sendAll(target, commandsOf('reclaim', step, slots).commands);
   await takeGivenUp(step.target, slots, take, context);
 }

@@ -68,7 +68,7 @@ export async function recover(
 
   // What a replaced master has when it returns does not matter, unless it has returned first.
   const replaced = context.evidence.holdings.filter(
-    ({ id, keys }) => keys > 0 && step.formerIds?.includes(id) && !context.evidence.returnedIds.has(id),
+    ({ id, keys }) => keys > 0 && step.formerIds?.includes(id) && !context.evidence.hasReturned(id),
   );
   if (replaced.length > 0) context.evidence.setHoldings(replaced.map((holding) => ({ ...holding, keys: 0 })));
   await drive('half-open');

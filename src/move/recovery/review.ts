@@ -42,7 +42,7 @@ import { Restorer } from './put-back.ts';
 const answering = { timeoutMs: 1000 };
 
 export function recordVerdicts(evidence: Evidence, verdicts: readonly FailureVerdict[]): void {
-  for (const verdict of verdicts) evidence.add({ type: 'damage', damage: inWords(verdict) });
+  for (const verdict of verdicts) evidence.recordDamage(inWords(verdict));
 }
 
 /** False for the states in which servers hide or refuse a slot's keys. Such attempts are judged once the move continues. */
@@ -92,7 +92,7 @@ export async function warnOfUnjudged(context: MoveContext): Promise<void> {
 
 /** True if the attempt has not been ended, continued or left to `trib resume`. */
 function isOpen(attempt: MoveAttempt, { evidence }: MoveContext): boolean {
-  return evidence.attempts.includes(attempt) && !evidence.unresolved.has(attempt.id);
+  return evidence.attempts.includes(attempt) && !evidence.isLeftToResume(attempt);
 }
 
 /**
@@ -106,7 +106,7 @@ function reviewTarget(
   context: MoveContext,
 ): Promise<void> {
   const { evidence, failovers, plan, emit } = context;
-  return evidence.reviewing.run(async () => {
+  return evidence.reviewInTurn(async () => {
     // Another step may have judged them meanwhile.
     const attempts = given.filter((attempt) => isOpen(attempt, context));
     const scenes = (await Promise.all(attempts.map((attempt) => Scene.of(attempt, masters, context)))).filter(
@@ -153,7 +153,7 @@ function leaveToResume(
   verdicts: readonly FailureVerdict[],
 ): void {
   const damage = verdicts.map(inWords);
-  for (const { attempt } of failed) evidence.unresolved.set(attempt.id, damage);
+  for (const { attempt } of failed) evidence.leaveToResume(attempt, damage);
 }
 
 /**
@@ -170,7 +170,7 @@ async function continueAttempt(scene: Scene, context: MoveContext): Promise<void
   // Leave the counters of an inherited attempt unknown: the former master may have sent keys while no run was watching.
   const transfers = evidence.isOwn(attempt) ? target.transfers : undefined;
   const continued = { ...attempt, target: { ...target, transfers }, targetReplicas, isContinued: true };
-  evidence.add({ type: 'leg', leg: continued });
+  evidence.renewAttempt(continued);
   const renewed = evidence
     .unnamedOf(attempt)
     .map(({ slot, keys }) =>
@@ -191,7 +191,7 @@ export async function reviewOwners(context: MoveContext, isFinal: boolean): Prom
     const seen = await observeOwners(attempt, context).catch(ifFailed(undefined));
     if (seen === undefined) return;
     const { verdicts, unclaimed = [] } = assess(evidence, seen);
-    evidence.add({ type: 'unclaimed', slots: rangesOf(unclaimed) });
+    evidence.recordUnclaimed(rangesOf(unclaimed));
     if (isFinal) leaveToResume(evidence, [seen], verdicts);
   };
   await Promise.all(evidence.attempts.filter(({ isReturn }) => isReturn !== true).map(review));
@@ -221,12 +221,11 @@ export async function reviewMaster(
   const before = evidence.holdings.find((holding) => holding.id === id);
   if (before === undefined || info === undefined || !hasRestarted(before, info)) return;
   const renewed = { ...before, ...readingOf(info) };
-  if (evidence.unsavedIds.has(id) && info.get('role') !== 'slave')
-    await failovers.deposes(before, renewed.runId);
+  if (evidence.isUnsaved(id) && info.get('role') !== 'slave') await failovers.deposes(before, renewed.runId);
   const seen = await observeMaster(before, info, context);
   // Another step may have examined it meanwhile.
   if (seen === undefined || !evidence.holdings.includes(before)) return;
-  if (seen !== 'replaced') evidence.restartedIds.add(id);
+  if (seen !== 'replaced') evidence.markRestarted(id);
   if (typeof seen === 'string') return isFinal ? evidence.setHoldings([renewed]) : undefined;
   const { verdicts } = assess(evidence, seen);
   recordVerdicts(evidence, verdicts);
@@ -252,7 +251,7 @@ export async function reviewMigrations(
       unclaimed = [],
     } = assess(evidence, await observeMigration(handOver, isLast, pool));
     const unjudged = evidence.markSent(unclaimed);
-    if (unjudged.length > 0) evidence.add({ type: 'unclaimed', slots: new SlotSet(unjudged).ranges() });
+    if (unjudged.length > 0) evidence.recordUnclaimed(new SlotSet(unjudged).ranges());
     // Another step may have judged it meanwhile.
     if (next !== 'go on' || !evidence.handOvers.some(({ id }) => id === handOver.id)) return;
     recordVerdicts(evidence, verdicts);

@@ -40,7 +40,7 @@ const replicasWithinMs = 200;
  * others follow when their move continues, right before the source redirects clients. Throws a TribError.
  */
 export async function putBack({ legIds }: PutBack, context: MoveContext): Promise<Outcome> {
-  for (const id of legIds) context.evidence.restorable.add(id);
+  for (const id of legIds) context.evidence.allowPutBack(id);
   await reviewTargets(context, 'finished');
   return 'done';
 }
@@ -93,7 +93,7 @@ async function followEarlierTargets(context: MoveContext, hasFailure: boolean): 
       { kind: 'move-slots', source: target, target, slots: [] },
       context,
     );
-    evidence.earlierTargets[at] = masterNow(target, topology, shardsIn(plan));
+    evidence.replaceEarlierTarget(at, masterNow(target, topology, shardsIn(plan)));
   }
 }
 
@@ -127,7 +127,7 @@ async function settleAll(
   // Only `trib fix` goes on beside an unjudged attempt, because it may still have to give that target a successor.
   if (unjudged[0] !== undefined && context.plan.operation !== 'fix') throw notCounted(unjudged[0]);
   const attempts = evidence.attempts.filter(
-    (attempt) => !evidence.unresolved.has(attempt.id) && !unjudged.includes(attempt),
+    (attempt) => !evidence.isLeftToResume(attempt) && !unjudged.includes(attempt),
   );
   const targets = distinctNodes([...evidence.earlierTargets, ...attempts.map(({ target }) => target)]);
   const disks = new Map<string, Disk>();
@@ -149,7 +149,7 @@ async function settleAll(
   );
   for (const some of [owners, targets.filter((target) => !owners.includes(target))])
     await allReported(some.map(settleOne), context);
-  evidence.earlierTargets.length = 0;
+  evidence.clearEarlierTargets();
   return { settled, unsaved };
 }
 
@@ -298,6 +298,6 @@ async function oldCopiesOf(
     topology,
     pool,
   );
-  evidence.isNeeded = found.length > 0;
+  evidence.setHasOldCopies(found.length > 0);
   return found;
 }

@@ -63,7 +63,7 @@ export class UnsavedMasters {
     this.#context = context;
     this.#folder = folderOf(context);
     // Write each new record at once, so that a kill in the next step cannot lose it.
-    evidence.onUnsaved = () => this.keep();
+    evidence.onUnsaved(() => this.keep());
   }
 
   /**
@@ -76,19 +76,19 @@ export class UnsavedMasters {
     const own = all.filter((one) => isResumed(one, this.#plan, this.#context));
     this.hasEarlier = all.length > 0;
     const reported = own.flatMap((one) => one.reported);
-    for (const damage of reported) evidence.add({ type: 'damage', damage });
-    if (reported.length > 0) evidence.add({ type: 'reported' });
+    for (const damage of reported) evidence.recordDamage(damage);
+    if (reported.length > 0) evidence.markDamageReported();
     for (const one of all) {
       const lack = await askLack(one, topology, this.#context.pool);
       if (lack !== undefined && own.includes(one)) yield* this.#report(one, lack, topology);
       // Keys of another plan are missing. Leave its record to `trib resume`, and protect the snapshots of its sources.
       else if (lack?.isEvident === true) {
-        for (const id of one.giverIds) evidence.formerSourceIds.add(id);
+        for (const id of one.giverIds) evidence.markFormerSource(id);
         continue;
       }
       this.#known.set(one.holding.id, one);
       const master = masterOf(one.holding, topology);
-      if (master !== undefined && one.mustSave) evidence.earlierTargets.push(refTo(master));
+      if (master !== undefined && one.mustSave) evidence.addEarlierTargets(refTo(master));
     }
   }
 
@@ -149,7 +149,7 @@ export class UnsavedMasters {
       .flatMap((id) => nodeById(topology, id) ?? [])
       .filter(({ role }) => role === 'master');
     const sources = mustSave ? masters.map(refTo) : [];
-    for (const { id } of sources) this.#evidence.formerSourceIds.add(id);
+    for (const { id } of sources) this.#evidence.markFormerSource(id);
     if (sources.length > 0) yield warning(copyFilesOfSources(sources));
     const found = { is: 'unknown', slots: holding.slots, keys: missing, checked: ['counts'] } as const;
     recordVerdicts(this.#evidence, [

@@ -183,7 +183,7 @@ function fateOf(
   evidence: Evidence,
 ): Fate {
   const { change, targetInfo } = scene.shown;
-  const restart = change.cut !== undefined ? evidence.restarts.get(change.cut.replicationId) : undefined;
+  const restart = change.cut !== undefined ? evidence.restartThatBegan(change.cut.replicationId) : undefined;
   const isBeyondRestart = restart?.cut !== undefined && fateOfWrites(batch, restart) === 'lost';
   const fate = isBeyondRestart ? 'lost' : fateOfWrites(batch, change);
   if (fate === 'lost' && scene.isAway(batch.slot)) return 'unknown';

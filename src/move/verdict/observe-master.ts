@@ -28,9 +28,9 @@ export async function observeMaster(
   context: MoveContext,
 ): Promise<OfMaster | 'replaced' | 'complete' | undefined> {
   const { evidence, pool, plan } = context;
-  const isUnsaved = evidence.unsavedIds.has(before.id) || stepsOf(plan.steps, 'take-over').length > 0;
+  const isUnsaved = evidence.isUnsaved(before.id) || stepsOf(plan.steps, 'take-over').length > 0;
   // If it has returned as the master first, its replica may have copied it before the election.
-  if (info.get('role') === 'slave' && !evidence.returnedIds.has(before.id)) return 'replaced';
+  if (info.get('role') === 'slave' && !evidence.hasReturned(before.id)) return 'replaced';
   if (!isUnsaved && fateOfWrites({ to: before }, changeOf(before, info)) === 'kept') return 'complete';
   const quickPool = pool.withoutRetries();
   const topology = await survey(quickPool, [before.address]).finally(() => quickPool.close());
@@ -72,7 +72,7 @@ function isSafelyReplaced(
 ): boolean {
   if (promoted.length === 0) return info.get('role') === 'slave';
   const streams = promoted.flatMap(({ view }) => view?.replication.former?.id ?? []);
-  return !evidence.returnedIds.has(id) || streams.length === 0 || streams.includes(replicationId);
+  return !evidence.hasReturned(id) || streams.length === 0 || streams.includes(replicationId);
 }
 
 /** Returns the slots of the holding that had not moved before the restart, or all of them if none is left. */

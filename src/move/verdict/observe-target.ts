@@ -43,7 +43,7 @@ export function failedIn(
 }
 
 function needsVerdict(attempt: MoveAttempt, targetInfo: InfoFields | undefined, evidence: Evidence): boolean {
-  if (evidence.unresolved.has(attempt.id)) return false;
+  if (evidence.isLeftToResume(attempt)) return false;
   return !isIntact(attempt.target, targetInfo) || evidence.stateOf(attempt).unclaimed.size > 0;
 }
 
