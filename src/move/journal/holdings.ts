@@ -38,8 +38,8 @@ export function holdingsOf(steps: readonly Step[], topology: Topology): Holding[
 }
 
 /**
- * Marks as unsaved the masters that the plan leaves without a replica, unless they have an append only file. No replica
- * could replace them, so the plan must report any restart.
+ * Marks as unsaved the masters that the plan leaves for a time without a synchronized replica, unless they have an
+ * append only file. No replica could replace them, so the plan must report any restart.
  */
 export async function markLeftAlone({ plan, restarts, pool, evidence }: MoveContext): Promise<void> {
   for (const master of mastersLeftAlone(plan, restarts.topology)) {

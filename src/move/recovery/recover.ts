@@ -37,8 +37,10 @@ import { refuseWhileFormerServes } from './served-twice.ts';
 const returnWithinMs = 15_000;
 
 /**
- * Afterwards each slot of `states` is "stable", "open" or "refilled". Takes those out that are released now, and those that
- * must stay open for a former target, which it returns. Throws a TribError.
+ * Brings the slots that an earlier attempt has left between two states back onto the path of move/protocol.ts, and
+ * records what the failure has cost. Updates `states`: afterwards each slot in it is "stable", "open" or "refilled".
+ * Removes the slots that are released now, and those that must wait for a former target, and returns the latter. Throws
+ * a TribError.
  */
 export async function recover(
   ends: Ends,
@@ -48,9 +50,14 @@ export async function recover(
 ): Promise<number[]> {
   const { step, source, target } = ends;
   await refuseWhileFormerServes(ends, views, states, context);
+
+  // No replaced target that answers still serves a slot that we are about to move again.
   const doubtful = thoseInDoubt(await possibleCopiesOf(ends, views, states, context));
   for (const { slot } of doubtful) states.delete(slot);
   for (const slot of await closedWithKeys(ends, states, context)) states.set(slot, 'half-open');
+
+  // `states` now has the slots that only looked closed as "half-open". It lacks those whose keys on the target may be
+  // old copies: they stay untouched, and stop the move once the others are recovered.
   const drive = async (...from: SlotState[]): Promise<void> => {
     const slots = Array.from(states, ([slot, state]) => ({ slot, state }));
     await new Driver({ ends, from }, context).drive(slots);
@@ -61,18 +68,23 @@ export async function recover(
     await context.turn?.take('migrate');
     await clearEarlierTasks(ends, context);
   }
-  // Gossip does not change the owner of an importing slot. If that has failed, the target considers the cluster down.
+
+  // No task of an earlier atomic migration blocks the unfinished slots. Next, correct their owner on the target: gossip
+  // does not update an importing slot, and the target considers the cluster down while it lists a failed owner.
   const seenAtSource = SlotSet.fromRanges(views.target.find(({ id }) => id === step.source.id)?.slots ?? []);
   const outdated = halfMoved.filter((slot) => !seenAtSource.has(slot));
   if (outdated.length > 0) await sendAll(target, setSlots(outdated, 'NODE', step.source.id));
 
-  // What a replaced master has when it returns does not matter, unless it has returned first.
+  // The target now lists the present source as the owner of all half-moved slots. Expect no keys of replaced masters
+  // any more, unless one was back before its successor was elected, which may then have copied it.
   const replaced = context.evidence.holdings.filter(
     ({ id, keys }) => keys > 0 && step.formerIds?.includes(id) && !context.evidence.hasReturned(id),
   );
   if (replaced.length > 0) context.evidence.setHoldings(replaced.map((holding) => ({ ...holding, keys: 0 })));
   await drive('half-open');
-  // Before the source redirects clients to the target, where they would create lost keys anew, and new ones that look hidden.
+
+  // The target now imports all half-moved slots, so their keys can be looked up. Do that before the source redirects
+  // clients there: they would create lost keys anew, and add new keys that look like hidden ones.
   await reviewSlots(ends, SlotSet.fromRanges(step.slots), context);
   const migrating = new Set(ownLineOf(views.source)?.migrating.map(({ slot }) => slot));
   await warnOfHiddenKeys(
@@ -80,21 +92,31 @@ export async function recover(
     halfMoved.filter((slot) => !migrating.has(slot)),
     context,
   );
-  // On Valkey, each SETSLOT waits for a silent replica of the source, and the former target could return meanwhile.
+
+  // Failed attempts on these slots are now judged, and the copies of --durable that may be put back are back. On
+  // Valkey, outrank a former target before opening slots: each SETSLOT waits for a silent replica of the source, and
+  // the former target could return meanwhile.
   const isUrgent =
     ends.traits.takesUnclaimed &&
     formerTargets(ends, views.target, context).length > 0 &&
     ![...states.values()].some((state) => isTaken(state) || state === 'refilled');
   if (isUrgent) await outrank(ends, views, context);
   await drive('importing', 'taken', 'known');
+
+  // All half-moved slots are now open on both masters, so clients reach their keys. Those that the target had taken are
+  // released, or "refilled" if the source has got a key.
   await disconnectFormerSources(ends, views.target, context);
   await warnOfHungSources(ends, halfMoved, context);
   await warnOfOldCopies(ends, halfMoved, context);
 
+  // The target has dropped its connections from replaced sources, and the operator is warned of old values that can
+  // still return. Raise the epochs unless a slot is "refilled": the source would win that one back.
   const hasFormer = formerMasters(step, views.target).length > 0;
   if (hasFormer && !isUrgent && ![...states.values()].includes('refilled'))
     await outrank(ends, views, context);
-  // The failure may also have cost keys of earlier steps. So may one of another target, while no run was watching.
+
+  // The slots in `states` are now recovered. Judge finished attempts too: this failure may have cost keys of earlier
+  // steps, and another target may have failed while no run was watching.
   const { evidence } = context;
   if (
     failedIn(ends, evidence.attempts, context).length > 0 ||
@@ -105,6 +127,9 @@ export async function recover(
     const { code, message, hint } = oldCopiesInDoubt(target.address, source.address, doubtful);
     throw new MoveStopped(code, message, { hint });
   }
+
+  // The move can go on, except for slots that a former target may still import, if it would take them on its return
+  // (`takesUnclaimed`). That includes "stable" slots for which IMPORTING was sent: a hung server can run it late.
   const unconfirmed = [...ends.requested].filter((slot) => states.get(slot) === 'stable');
   const held =
     ends.traits.takesUnclaimed && formerTargets(ends, views.target, context).length > 0
