@@ -47,3 +47,18 @@ it.each(['oxxoxoox', 'x o x o -', 'oo-------- --', 'oo-- ------', '--------o----
     expect(words.join(' ')).toBe(picture);
   },
 );
+
+it.each([
+  { isSent: true, isSourceUnchanged: false, place: 'absent' },
+  { isSent: false, isSourceUnchanged: true, place: 'absent' },
+  // A client can delete the key on the source right after the failure, so that it seems to have moved.
+  { isSent: false, isSourceUnchanged: false, place: 'unconfirmed' },
+])(
+  'Beside writes, a key is put back only if its MIGRATE has succeeded: %o',
+  ({ isSent, isSourceUnchanged, place }) => {
+    const evident = { proven: new Survivors(), apparent: new Survivors(), gaps: new Gaps() };
+    const batch = { ...sighting.batch, keys: keys.slice(0, 1), isSent };
+    const activity = { ...sighting.activity, isSourceUnchanged };
+    expect(withDoubts({ ...sighting, batch, activity, found: ['absent'] }, evident).found).toEqual([place]);
+  },
+);
