@@ -13,7 +13,7 @@ export interface Cast {
 }
 
 export interface Job {
-  readonly args: (cast: Cast, seed: string, stage: Stage) => string[];
+  readonly args: (cast: Cast, seed: string, stage: Omit<Stage, 'application'>) => string[];
   /** The node that is to join, and whether it is to serve or copy the keys of a shard. */
   readonly joins?: 'empty' | 'a shard';
   readonly leaves?: 'master' | 'replica';
@@ -37,7 +37,12 @@ export function writeTopology(world: World, pairs: readonly (readonly [Server, S
 }
 
 /** The file of the cluster without `omitted`, in which `node` is a replica of `master`. */
-function fileWith({ world, cluster }: Stage, node: Server, master: Server, omitted?: Server): string {
+function fileWith(
+  { world, cluster }: Omit<Stage, 'application'>,
+  node: Server,
+  master: Server,
+  omitted?: Server,
+): string {
   const others = cluster.members.filter((one) => one !== omitted && one !== node);
   return writeTopology(world, [
     ...others.map((one) => [one, cluster.masterOf(one)] as const),

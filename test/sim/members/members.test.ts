@@ -1,17 +1,21 @@
 /** A machine fails while the members of its shard change. `npm run test:long -- members` tries every moment. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { Claim } from '../../../src/context/jobs/claim.ts';
 import type { MoveContext } from '../../../src/move/context.ts';
 import type { NodeRef } from '../../../src/plan/plan.ts';
 import { nodeFlag } from '../../../src/protocol/bus/wire.ts';
 import { release } from '../../../src/steps/release.ts';
 import { replicate } from '../../../src/steps/replicate.ts';
 import { stepContext, testPool } from '../../helpers/fakes/step-context.ts';
-import { start } from '../moves/four-slots.ts';
+import { nowMs, suspend } from '../moves/faults.ts';
+import { keyOf, start } from '../moves/four-slots.ts';
+import { atStep, endOfSteps, type Moment, strike, when } from '../moves/strikes.ts';
 import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { currentWorld, type World } from '../world/world.ts';
 import { caseNamed, tryCase } from './change.ts';
+import { type Job, jobs } from './jobs.ts';
 
 interface Scene {
   readonly master: Server;
@@ -22,26 +26,112 @@ interface Scene {
 
 // Only a node that redirects its clients is asked for NUMPAT.
 it.each([
-  'add a master, new node, stays dead, redis-7.0, 2000, 50',
   'replace the replica, new node, reboots, redis-7.0, 2000, NUMPAT 2',
   'replace a master without replicas, new node, stays dead, valkey-8.1, 15000, NUMPAT 2',
   'apply a file that replaces the replica, master, stays dead, valkey-9.1, 15000, NUMPAT 2',
-  'apply a file that replaces the replica, new node, freezes, valkey-9.1, 15000, 208',
   'start over, replica, reboots, redis-7.0, 2000, SOFT 6',
   // A restart loses keys.
   'remove the replica, master, restarts at once, redis-7.0, 15000, NUMPAT 2, unsaved',
   'replace the master, master, restarts at once, redis-6.0, 15000, REPLICATE 1, unsaved',
   'replace the master, new node, reboots, valkey-9.1, 15000, NUMPAT 2, unsaved',
-  'replace the master, master, reboots, redis-7.0, 2000, 16, unsaved',
   // No step waits for a node that is marked as failed.
-  'remove the replica, master, stays dead, valkey-9.1, 2000, 55',
-  'apply a file that replaces the replica, new node, stays dead, redis-6.0, 2000, 60',
-  'apply a file that moves the replica, master, stays dead, redis-6.0, 2000, 36, unsaved',
   'replace a master without replicas, master, stays dead, redis-7.0, 2000, REPLICATE 1',
   'replace the replica, new node, stays dead, redis-7.0, 2000, SAVECONFIG 1',
   'apply a file that replaces the replica, master, stays dead, redis-7.0, 2000, MEET 1',
 ])('A change of members ends truthfully: %s', async (name) => {
   expect(await tryCase(caseNamed(name)), `npm run test:long -- members '${name}'`).toEqual([]);
+});
+
+describe('A change of members', () => {
+  simulated();
+
+  /** Only a wait that has run into --join-timeout takes longer. */
+  const longestWaitMs = 45_000;
+
+  async function begin({ args }: Job) {
+    const world = currentWorld() as World;
+    const { cluster, target: master, third } = await start({ spares: 1, nodeTimeoutMs: 2000 });
+    const [replica, spare] = [cluster.replicasOf(master)[0], cluster.spares[0]] as [Server, Server];
+    await master.call('SET', keyOf(5461, 0), 'unsaved');
+    const beganMs = nowMs();
+    const trib = startTrib(
+      world,
+      args({ master, replica, 'new node': spare }, third.address, { world, cluster }),
+    );
+    const exitAfter = async (moment: Moment, fault: () => unknown) => {
+      const struck = strike(moment, fault);
+      const { code, stderr } = await trib.exited;
+      await struck();
+      expect(nowMs() - beganMs, stderr).toBeLessThan(longestWaitMs);
+      return [code, stderr];
+    };
+    return { world, cluster, master, replica, spare, trib, exitAfter };
+  }
+
+  it('fails if the new master dies after it has joined', async () => {
+    const { spare, exitAfter } = await begin(jobs['add a master']);
+    expect(await exitAfter(endOfSteps, () => spare.cutPower())).toEqual([
+      1,
+      expect.stringContaining('has joined the cluster, but has failed since'),
+    ]);
+  });
+
+  it('fails if the new node freezes before the last comparison with the file', async () => {
+    const { spare, exitAfter } = await begin(jobs['apply a file that replaces the replica']);
+    const released = vi.spyOn(Claim.prototype, 'release');
+    onTestFinished(() => released.mockRestore());
+    const endOfJob = when(() => released.mock.calls.length > 0);
+    expect(await exitAfter(endOfJob, () => spare.pause())).toEqual([
+      1,
+      expect.stringContaining('has joined the cluster, but no longer answers'),
+    ]);
+  });
+
+  it('is refused if the master restarts with fewer keys between the plan and its first step', async () => {
+    const { master, trib, exitAfter } = await begin(jobs['replace the master']);
+    const startOfJob = when((_, packet) => packet.includes('\nSETNAME\r'));
+    const restart = () => Promise.all([suspend(trib, 100), master.crash().then(() => master.boot())]);
+    expect(await exitAfter(startOfJob, restart)).toEqual([
+      5,
+      expect.stringContaining('has 0 keys, and had 1 before'),
+    ]);
+  });
+
+  it('stops soon if the master dies when its only replica is forgotten', async () => {
+    const { master, replica, exitAfter } = await begin(jobs['remove the replica']);
+    expect(await exitAfter(atStep('reset'), () => master.crash())).toEqual([
+      6,
+      expect.stringContaining('keeps its data'),
+    ]);
+    expect(await replica.call('DBSIZE')).toBe(1);
+  });
+
+  it('stops soon if the new node dies while it joins', async () => {
+    const { world, cluster, spare, trib, exitAfter } = await begin(
+      jobs['apply a file that replaces the replica'],
+    );
+    const meet = when((_, packet) => packet.includes('\nMEET\r'));
+    const dieOnceKnown = async (): Promise<void> => {
+      void suspend(trib, 2100);
+      await world.sleep(2000);
+      expect(cluster.knowersOf(spare.id)).toHaveLength(cluster.all.length);
+      await spare.crash();
+    };
+    expect(await exitAfter(meet, dieOnceKnown)).toEqual([
+      1,
+      expect.stringContaining(`${spare.address} has failed.`),
+    ]);
+  });
+
+  it('lets a replica that it has barred from elections replace its dead master', async () => {
+    const { master, replica, exitAfter } = await begin(jobs['apply a file that moves the replica']);
+    const barred = when(() => replica.core.settings.replicaNoFailover);
+    expect(await exitAfter(barred, () => master.cutPower())).toEqual([
+      5,
+      expect.stringContaining('has been elected master meanwhile'),
+    ]);
+    expect(await replica.call('DBSIZE')).toBe(1);
+  });
 });
 
 describe('While a replica redirects its clients before it leaves', () => {
