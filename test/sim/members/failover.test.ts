@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { nowMs, stallAt, whenArrives, whenSent, world } from '../moves/faults.ts';
 import { keyOf, start } from '../moves/four-slots.ts';
+import { atRequest, atStep, endOfSteps, inOrder, strike, when } from '../moves/strikes.ts';
 import { slotCount } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
@@ -12,12 +13,10 @@ import { caseNamed, tryCase } from './promotion.ts';
 
 type Scene = Awaited<ReturnType<typeof start>> & { readonly replica: Server };
 
-it.each(['master, freezes, redis-6.0, 15000, 3', 'replica, is cut off, redis-7.0, 2000, 23'])(
-  'A planned failover hides no undone write: %s',
-  async (name) => {
-    expect(await tryCase(caseNamed(name)), `npm run test:long -- promotions '${name}'`).toEqual([]);
-  },
-);
+it('A planned failover hides no undone write if the replica is cut off as it wins', async () => {
+  const name = 'replica, is cut off, redis-7.0, 15000, won';
+  expect(await tryCase(caseNamed(name)), `npm run test:long -- promotions '${name}'`).toEqual([]);
+});
 
 describe.each(['failover', 'replace-node'] as const)('When the new master has just won, %s', (command) => {
   simulated();
@@ -164,17 +163,33 @@ describe('failover', () => {
     expect([code, stderr]).toEqual([1, expect.stringMatching(/cannot tell whether keys.*has restarted/)]);
   });
 
-  it.each([2, 3, 4, 5])('fails if the promoted replica falls silent at look %i', async (look) => {
+  it('stops waiting for a frozen old master once that is marked as failed', async () => {
     const { cluster, source, run } = await start({ nodeTimeoutMs: 2000 });
     const replica = cluster.replicasOf(source)[0] as Server;
-    const { network } = currentWorld() as World;
-    let looks = 0;
-    const unwatch = network.watch((to, packet) => {
-      if (slotCount(replica) === 0 || to.localPort !== replica.port || !packet.includes('\nNODES\r')) return;
-      if (++looks === look) replica.cutPower();
+    // The others then list it as a master without slots, like a new target.
+    const victory = when(() => slotCount(replica) > 0);
+    const struck = strike(victory, () => {
+      source.pause();
+      return nowMs();
     });
+    const { code, text } = await run('failover', replica.address);
+    expect(code, text).toBe(0);
+    expect(nowMs() - (await struck())).toBeLessThan(4 * cluster.nodeTimeoutMs);
+  });
+
+  it.each([
+    ['in the last wait', () => atStep('wait-agreement')],
+    [
+      'while trib asks the others about it',
+      (other: Server) => inOrder(endOfSteps, atRequest(other, 'NODES')),
+    ],
+  ])('fails if the promoted replica falls silent %s', async (_, momentWith) => {
+    const { cluster, source, target, run } = await start({ nodeTimeoutMs: 2000 });
+    const replica = cluster.replicasOf(source)[0] as Server;
+    const struck = strike(momentWith(target), () => replica.cutPower());
     await source.call('CONFIG', 'SET', 'cluster-replica-validity-factor', '0');
-    const { code, text } = await run('failover', replica.address).finally(unwatch);
+    const { code, text } = await run('failover', replica.address);
+    await struck();
     expect([code, text]).toEqual([1, expect.stringContaining('was promoted, but cannot be asked any more')]);
   });
 });

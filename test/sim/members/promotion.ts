@@ -1,6 +1,7 @@
 /** Promotes a replica beside an application, lets one machine fail at a given packet of the election, and looks for undone writes. */
 import { crc32 } from 'node:zlib';
 import type { Random } from '../../../src/core/random.ts';
+import { runAs } from '../moves/run-as.ts';
 import { Application, type Write } from '../servers/application.ts';
 import { Cluster, slotCount } from '../servers/cluster.ts';
 import { Failure, type Stage, type Way } from '../servers/failure.ts';
@@ -23,7 +24,7 @@ export interface Kind {
 export interface Case extends Kind {
   readonly family: (typeof families)[number];
   readonly nodeTimeoutMs: number;
-  /** The number of the packet to or from a node of the shard, counted from CLUSTER FAILOVER. */
+  /** The number of the packet to or from a node of the shard, counted from CLUSTER FAILOVER; or "won" for the promotion. */
   readonly moment: string;
 }
 
@@ -77,6 +78,7 @@ async function promote(stage: Stage, { victim, way, moment }: Case): Promise<str
   // A listener can run as trib, whose timers end with it.
   const { owner } = world.scheduler;
   const unwatch = world.network.watch((to, packet) => {
+    if (moment === 'won' && failure === undefined && slotCount(replica) > 0) runAs(owner, strike);
     hasBegun ||= packet.includes('\nFAILOVER\r');
     const isOfShard = ports.includes(to.localPort) || ports.includes(to.remotePort ?? 0);
     if (hasBegun && isOfShard && --left === 0)
