@@ -1,53 +1,24 @@
 /** The files of commit bf9fffb (0.5.0). */
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
-import { parseInfo } from '../../src/protocol/text/info.ts';
-import { run, trib } from '../helpers/programs/run.ts';
+import { trib } from '../helpers/programs/run.ts';
 import { startAlone } from '../helpers/servers/clusters.ts';
-import { clusterIn, copyOf, dir, ports, released, useSetUp } from './data.shared.ts';
-import { ask, expectMovedKeys, startNodes } from './moves.shared.ts';
+import { clusterIn, copyOf, dir, fieldsOf, output, ports, useSetUp } from './data.shared.ts';
+import { ask, expectMovedKeys, hideRestart, startStoppedMove } from './moves.shared.ts';
 
 useSetUp();
 
-async function output(words: readonly string[], env: Record<string, string> = {}): Promise<string> {
-  const { code, stdout, stderr } = await trib(words, { env });
-  expect(code, stdout + stderr).toBe(0);
-  return stdout;
-}
-
-function replaceIn(folder: string, old: string | RegExp, text: string): void {
-  for (const file of readdirSync(folder).map((name) => join(folder, name)))
-    writeFileSync(file, readFileSync(file, 'utf8').replaceAll(old, text));
-}
-
-/** `text` has every field of the released document. */
-async function expectFields(document: string, text: string): Promise<void> {
-  writeFileSync(join(dir, document), text);
-  const script = join(import.meta.dirname, 'compare-fields.mjs');
-  const files = [join(released, 'bf9fffb/documents', document), join(dir, document)];
-  expect(await run(process.execPath, [script, ...files]), document).toMatchObject({ code: 0, stdout: '' });
-}
+const expectFields = fieldsOf('bf9fffb');
 
 /** A reshard of slots 0-3999 from the first node to the second was stopped. */
 async function startStopped(name: 'durable' | 'lost' | 'open' | 'unsaved') {
-  const copy = copyOf(`bf9fffb/${name}`);
-  const [state, env] = [join(copy, 'state/trib'), { XDG_STATE_HOME: join(copy, 'state') }];
-  const moves = join(state, 'moves');
-  if (existsSync(moves)) replaceIn(moves, '/COPY', join(copy, '..'));
-  const plan = readdirSync(state).find((name) => name.endsWith('.json')) ?? '';
-  // At the recorded rate, each resume would take 7 s.
-  const text = readFileSync(join(state, plan), 'utf8');
-  writeFileSync(join(state, plan), text.replace(/"keysPerSecond": ?\d+/, '"keysPerSecond": 5000'));
-  await startNodes(clusterIn(copy));
+  const { copy, moves, env } = await startStoppedMove(`bf9fffb/${name}`);
   const resume = ['resume', `127.0.0.1:${ports[0]}`, '--yes'];
   return {
     copy,
-    state,
-    plan,
-    moves,
     apply: (file: string) => output(['apply', join(copyOf('bf9fffb/plans'), file), '--yes'], env),
     async expectResumed(format: 'json' | 'events') {
       await expectFields(`resume.${format}`, await output([...resume, `--${format}`], env));
@@ -78,14 +49,8 @@ it('resume tells of the keys that a move without copies has lost', async () => {
 });
 
 it('resume finishes a move of which only trib was killed', async () => {
-  const { copy, moves, expectResumed } = await startStopped('open');
-  // With the recorded IDs, the start of the nodes would count as a restart.
-  for (const index of [0, 1, 2]) {
-    const ids = readFileSync(join(copy, `${ports[index]}/ids`), 'utf8').split('\n');
-    const info = parseInfo(await ask(index, 'INFO'));
-    for (const [line, field] of ['run_id', 'master_replid'].entries())
-      replaceIn(moves, String(ids[line]), info.get(field) ?? expect.unreachable());
-  }
+  const { copy, expectResumed } = await startStopped('open');
+  await hideRestart(copy);
   await expectResumed('json');
 });
 
@@ -100,12 +65,7 @@ it('resume finishes it after a restart too; a plan with noSave then removes a no
 });
 
 it('resume tells of the keys that a target had not saved', async () => {
-  const { state, plan, expectLoss } = await startStopped('unsaved');
-  // The record and the plan count for 24 hours.
-  replaceIn(join(state, 'unsaved'), /"atMs":\d+/g, `"atMs":${Date.now()}`);
-  const now = new Date().toISOString().replaceAll(/[:.]/g, '-');
-  renameSync(join(state, plan), join(state, plan.replace(/^[^.]+/, now)));
-  await expectLoss(28);
+  await (await startStopped('unsaved')).expectLoss(28);
 });
 
 it('a profile keeps its database', async () => {

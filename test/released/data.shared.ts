@@ -10,8 +10,8 @@ import { type Ran, run, trib } from '../helpers/programs/run.ts';
 
 // Version 0.1.0 wrote these files with ports from 15400, commit df28756 with ports from 15500 (15520 and 35520 for
 // Sentinel), commit bbbe43d from 15600 and 15610, commit 12a10d6 from 15700 and 15710, commit 2688258 from 15800, 15810
-// and 15820, commit d13d3cb9 from 15900, 15910, 15920 and 15930, commit bf9fffb from 16000 to 16050, and bus ports 10000 above.
-// The tests open copies with free ports instead.
+// and 15820, commit d13d3cb9 from 15900, 15910, 15920 and 15930, commit bf9fffb from 16000 to 16050,
+// commit f662c1ff from 16100 to 16140, and bus ports 10000 above. The tests open copies with free ports instead.
 export const released = join(import.meta.dirname, '../fixtures/released');
 export const nodeCount = 6;
 
@@ -26,7 +26,7 @@ export let ports: number[];
 
 function onFreePorts(text: string): string {
   return text.replaceAll(
-    /\b([123])(540|55[02]|56[01]|57[01]|58[0-2]|59[0-3]|60[0-5])([0-5])\b/g,
+    /\b([123])(540|55[02]|56[01]|57[01]|58[0-2]|59[0-3]|60[0-5]|61[0-4])([0-5]|(?<=610)[6-8])\b/g,
     (_, kind, series, index) =>
       String(
         (ports[
@@ -64,6 +64,22 @@ export async function expectDone(words: readonly string[], env: Record<string, s
   const ran = await trib(words, { env });
   expect([words[0], ran.code, ran.stderr]).toEqual([words[0], 0, '']);
   return ran;
+}
+
+export async function output(words: readonly string[], env: Record<string, string> = {}): Promise<string> {
+  const { code, stdout, stderr } = await trib(words, { env });
+  expect(code, stdout + stderr).toBe(0);
+  return stdout;
+}
+
+/** Returns an assertion that `text` has every field of a document of this commit. */
+export function fieldsOf(commit: string) {
+  return async (document: string, text: string): Promise<void> => {
+    writeFileSync(join(dir, document), text);
+    const script = join(import.meta.dirname, 'compare-fields.mjs');
+    const files = [join(released, commit, 'documents', document), join(dir, document)];
+    expect(await run(process.execPath, [script, ...files]), document).toMatchObject({ code: 0, stdout: '' });
+  };
 }
 
 /** Starts the copy of a kept cluster, and stops it after the test. */

@@ -1,5 +1,7 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { run } from '../helpers/programs/run.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -15,7 +17,7 @@ describe('the released interface', () => {
   it.each([
     ['every command, alias, flag, option and default', 'manifest-0.1.0.json', 'oclif.manifest.json'],
     ['every export of the package', 'index-0.1.0.txt', 'src/index.ts'],
-    ...['df28756', 'bbbe43d', '12a10d6', '2688258', 'd13d3cb9', 'bf9fffb'].flatMap(
+    ...['df28756', 'bbbe43d', '12a10d6', '2688258', 'd13d3cb9', 'bf9fffb', 'f662c1ff'].flatMap(
       (commit): [string, string, string][] => [
         [`the commands of ${commit}`, `${commit}/manifest.json`, 'oclif.manifest.json'],
         [`the exports of ${commit}`, `${commit}/index.txt`, 'src/index.ts'],
@@ -24,5 +26,10 @@ describe('the released interface', () => {
     ),
   ])('is still compatible: %s', async (_, before, after) => {
     expect(await compare(before, after)).toBe('0: No incompatible changes.');
+  });
+
+  it('has the inputs, defaults and outputs of the action of f662c1ff', () => {
+    const before = JSON.parse(readFileSync(join(released, 'f662c1ff/action.json'), 'utf8'));
+    expect(parse(readFileSync(join(root, 'action.yml'), 'utf8'))).toMatchObject(before);
   });
 });

@@ -1,12 +1,13 @@
 /** Starts and reads the clusters in which an earlier version has left an unfinished move. */
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
+import { parseInfo } from '../../src/protocol/text/info.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
 import { textAt } from '../helpers/servers/clusters.ts';
 import { until } from '../helpers/servers/servers.ts';
-import { ports } from './data.shared.ts';
+import { clusterIn, copyOf, ports } from './data.shared.ts';
 
 export const ask = (index: number, ...words: string[]): Promise<string> =>
   textAt(ports[index] ?? 0, ...words);
@@ -28,12 +29,57 @@ export async function startNodes(copy: string): Promise<void> {
     );
 }
 
-/** All 302 keys have their values and expiries. */
-export async function expectMovedKeys(): Promise<void> {
+function replaceIn(folder: string, old: string | RegExp, text: string): void {
+  for (const file of readdirSync(folder).map((name) => join(folder, name)))
+    writeFileSync(file, readFileSync(file, 'utf8').replaceAll(old, text));
+}
+
+/** Starts a copy of a fixture with a stopped move, and dates that move to the present. */
+export async function startStoppedMove(name: string) {
+  const copy = copyOf(name);
+  const [state, env] = [join(copy, 'state/trib'), { XDG_STATE_HOME: join(copy, 'state') }];
+  const moves = join(state, 'moves');
+  if (existsSync(moves)) replaceIn(moves, '/COPY', join(copy, '..'));
+  const plan = readdirSync(state).find((name) => name.endsWith('.json')) ?? '';
+  // At the recorded rate, each resume would take 7 s.
+  const text = readFileSync(join(state, plan), 'utf8');
+  writeFileSync(join(state, plan), text.replace(/"keysPerSecond": ?\d+/, '"keysPerSecond": 5000'));
+  // The record and the plan count for 24 hours.
+  if (existsSync(join(state, 'unsaved')))
+    replaceIn(join(state, 'unsaved'), /"atMs":\d+/g, `"atMs":${Date.now()}`);
+  const now = new Date().toISOString().replaceAll(/[:.]/g, '-');
+  renameSync(join(state, plan), join(state, plan.replace(/^[^.]+/, now)));
+  await startNodes(clusterIn(copy));
+  return { copy, state, moves, env };
+}
+
+/** Writes the IDs of the running nodes into the journal. With the recorded IDs, their start would count as a restart. */
+export async function hideRestart(copy: string): Promise<void> {
+  const moves = join(copy, 'state/trib/moves');
+  for (const index of [0, 1, 2]) {
+    const ids = readFileSync(join(copy, `${ports[index]}/ids`), 'utf8').split(/\s/);
+    const info = parseInfo(await ask(index, 'INFO'));
+    for (const [line, field] of ['run_id', 'master_replid'].entries())
+      replaceIn(moves, String(ids[line]), info.get(field) ?? expect.unreachable());
+  }
+}
+
+function connect(): Cluster {
   const client = new Cluster([{ host: '127.0.0.1', port: ports[0] ?? 0 }]);
   onTestFinished(() => client.disconnect());
+  return client;
+}
+
+/** All 300 strings have their values. */
+export async function expectStrings(client = connect()): Promise<void> {
   for (const [prefix, numbers] of Object.entries({ key: upTo(200), '{key:4}': upTo(100) }))
     expect(await Promise.all(numbers.map((number) => client.get(`${prefix}:${number}`)))).toEqual(numbers);
+}
+
+/** All 302 keys have their values and expiries. */
+export async function expectMovedKeys(): Promise<void> {
+  const client = connect();
+  await expectStrings(client);
   const [hash, list, expiry] = ['{key:24}:hash', '{key:24}:list', 4_102_444_800_000];
   expect(await client.hgetall(hash)).toEqual({ a: '1', b: '2' });
   expect(await client.call('HPEXPIRETIME', hash, 'FIELDS', 2, 'a', 'b')).toEqual([expiry, -1]);
