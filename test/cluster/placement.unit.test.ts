@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { divideSlots, type Placeable, placeNodes } from '../../src/cluster/placement.ts';
 import { seededRandom } from '../../src/core/random.ts';
 import { fc, forAll } from '../helpers/data/for-all.ts';
+import { sampleOf } from '../tiers/slow.ts';
 
 /** One node per letter; nodes of the same letter share a host. */
 function nodesOn(hosts: string): Placeable[] {
@@ -9,6 +10,45 @@ function nodesOn(hosts: string): Placeable[] {
 }
 
 const placed = (hosts: string, replicas: number) => placeNodes(nodesOn(hosts), replicas, seededRandom(1));
+
+/** The hosts of a master and of one of its replicas. */
+interface Pair {
+  readonly shard: string;
+  readonly master: string;
+  readonly replica: string;
+}
+type Flaws = readonly [withMaster: number, together: number];
+
+/** Counts the replicas on the host of their master, and the others that share a host within their shard. */
+function flawsOf(pairs: readonly Pair[]): Flaws {
+  const away = pairs.filter(({ master, replica }) => master !== replica);
+  const together = away.filter((one) =>
+    away.some((other) => other !== one && other.shard === one.shard && other.replica === one.replica),
+  );
+  return [pairs.length - away.length, together.length];
+}
+
+/** Returns each distinct order of the hosts. */
+function ordersOf(hosts: readonly string[]): string[][] {
+  if (hosts.length === 0) return [[]];
+  return [...new Set(hosts)].flatMap((host) =>
+    ordersOf(hosts.toSpliced(hosts.indexOf(host), 1)).map((rest) => [host, ...rest]),
+  );
+}
+
+/** Returns the flaws of the placement, and those of the best of all ways to give these replicas to these masters. */
+function separationOf(hosts: string, perMaster: number) {
+  const { replicas, antiAffinity } = placed(hosts, perMaster);
+  const pairs = replicas.map(({ node, master }) => ({
+    shard: master.id,
+    master: master.address.host,
+    replica: node.address.host,
+  }));
+  const [best] = ordersOf(pairs.map(({ replica }) => replica))
+    .map((order) => flawsOf(pairs.map((pair, index) => ({ ...pair, replica: String(order[index]) }))))
+    .sort((one, other) => one[0] - other[0] || one[1] - other[1]);
+  return { flaws: flawsOf(pairs), best, antiAffinity };
+}
 
 describe('divideSlots', () => {
   // Output of redis-cli 7.0.15 --cluster create.
@@ -21,7 +61,7 @@ describe('divideSlots', () => {
   });
 
   it('covers every slot once, in shares that differ by at most one', () => {
-    forAll([fc.integer({ min: 1, max: 1000 })], (count) => {
+    forAll([fc.integer({ min: 1, max: 1000 })], { numRuns: sampleOf(100) }, (count) => {
       const ranges = divideSlots(count);
       expect(ranges[0]?.first).toBe(0);
       expect(ranges.at(-1)?.last).toBe(16383);
@@ -74,11 +114,40 @@ describe('placeNodes', () => {
     expect(placed('aaaaaaa', 1).replicas.filter(({ master }) => master.id === 'n0')).toHaveLength(2);
   });
 
-  it('finds the best possible separation, uses every node once, and keeps the number of replicas', () => {
+  it('does not call it perfect if the replicas of a shard must share a host', () => {
+    expect(placed('aaaaaabbbbbb', 2).antiAffinity).toBe('replicas-together');
+  });
+
+  it.each(['aaabbbccc', 'aaabbbccd', 'abbcccddd', 'aabbccddd', 'aaaabbbbcccc', 'aaabbbcccddd'])(
+    'finds the best possible separation of %s',
+    (hosts) => {
+      const { flaws, best } = separationOf(hosts, 2);
+      expect(flaws).toEqual(best);
+    },
+  );
+
+  // The search only swaps pairs. On uneven hosts, such as "bddbcbddc", it can leave more replicas together than necessary.
+  it('finds the best possible separation from the masters on any hosts, and grades the result', () => {
+    const hosts = fc.string({ unit: fc.constantFrom('a', 'b', 'c', 'd'), minLength: 9, maxLength: 12 });
+    forAll(
+      [hosts, fc.integer({ min: 1, max: 2 })],
+      { seed: 1, numRuns: sampleOf(50) },
+      (letters, perMaster) => {
+        const { flaws, best, antiAffinity } = separationOf(letters, perMaster);
+        const [withMaster, together] = flaws;
+        expect(withMaster).toBe(best?.[0]);
+        expect(antiAffinity).toBe(
+          withMaster > 0 ? 'replica-with-master' : together > 0 ? 'replicas-together' : 'perfect',
+        );
+      },
+    );
+  });
+
+  it('uses every node once, and keeps the number of replicas', () => {
     const hosts = fc.array(fc.constantFrom('a', 'b', 'c', 'd'), { minLength: 6, maxLength: 24 });
     forAll(
       [hosts, fc.integer({ min: 0, max: 2 }), fc.integer()],
-      { numRuns: 50 },
+      { numRuns: sampleOf(50) },
       (letters, replicas, seed) => {
         const nodes = nodesOn(letters.join(''));
         const count = Math.floor(nodes.length / (replicas + 1));

@@ -11,3 +11,6 @@ function unlessQuick<Declare>(declare: Declare): Declare {
 
 export const slowIt = unlessQuick(it);
 export const slowDescribe = unlessQuick(describe);
+
+/** Returns the number of random cases to try: all, but a tenth in `npm test`. */
+export const sampleOf = (runs: number): number => (inject('mode') === 'quick' ? Math.ceil(runs / 10) : runs);

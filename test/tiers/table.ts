@@ -68,7 +68,6 @@ export const slow: readonly string[] = [
   ...within('engine', 'claim', 'healthy', 'judge-missing-keys', 'put-off'),
   'preflight/hazards',
   'client/lost-connections',
-  'cluster/placement',
   'transfer/copies',
   'move/slot-rounds',
   'house/flags',
@@ -93,6 +92,7 @@ export const slow: readonly string[] = [
 export const sampled: readonly string[] = [
   ...within('sim/moves', 'hand-over', 'moves', 'precautions', 'unsaved'),
   ...within('operations', 'both-engines', 'plans/rebalance'),
+  'cluster/placement',
   'e2e/clusters/local-cluster',
 ];
 

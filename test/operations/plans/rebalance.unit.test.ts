@@ -22,7 +22,7 @@ import {
   viewOf,
 } from '../../helpers/fakes/views.ts';
 import { expectThrown } from '../../helpers/programs/events-of.ts';
-import { slowDescribe } from '../../tiers/slow.ts';
+import { sampleOf } from '../../tiers/slow.ts';
 
 interface Wishes {
   readonly weights?: Readonly<Record<number, number>>;
@@ -192,51 +192,55 @@ function expectSound(
   return sets;
 }
 
-slowDescribe('For random clusters', () => {
+describe('For random clusters', () => {
   const seed = 20_251_120;
 
   it('slots reach their shares with the fewest moves and few ranges', () => {
-    forAll([clusters], { seed, numRuns: 60 }, ({ members, weights, threshold, useEmptyMasters }) => {
-      const given = Object.fromEntries(weights.map((weight, index) => [index + 1, weight]));
-      const topology = clusterOf(members);
-      const part = topology.nodes.filter(({ slotCount }) => useEmptyMasters || slotCount > 0);
-      const weightOf = (id: string): number => weights[Number(id.slice(0, 4)) - 1] ?? 1;
-      const total = part.reduce((sum, { id }) => sum + weightOf(id), 0);
-      fc.pre(total > 0);
-      const wishes = { weights: given, threshold, useEmptyMasters };
-      const made = plan(topology, wishes);
-      const sets = expectSound(topology, made);
-      const moved = [...sets.values()].reduce((sum, { before, after }) => {
-        return sum + [...after].filter((slot) => !before.has(slot)).length;
-      }, 0);
-      const exact = part.map(({ id }) => (SLOT_COUNT * weightOf(id)) / total);
-      if (made.steps.length > 0) {
-        for (const [index, { id }] of part.entries()) {
-          expect(Math.abs((sets.get(id)?.after.size ?? 0) - (exact[index] ?? 0))).toBeLessThan(1);
+    forAll(
+      [clusters],
+      { seed, numRuns: sampleOf(60) },
+      ({ members, weights, threshold, useEmptyMasters }) => {
+        const given = Object.fromEntries(weights.map((weight, index) => [index + 1, weight]));
+        const topology = clusterOf(members);
+        const part = topology.nodes.filter(({ slotCount }) => useEmptyMasters || slotCount > 0);
+        const weightOf = (id: string): number => weights[Number(id.slice(0, 4)) - 1] ?? 1;
+        const total = part.reduce((sum, { id }) => sum + weightOf(id), 0);
+        fc.pre(total > 0);
+        const wishes = { weights: given, threshold, useEmptyMasters };
+        const made = plan(topology, wishes);
+        const sets = expectSound(topology, made);
+        const moved = [...sets.values()].reduce((sum, { before, after }) => {
+          return sum + [...after].filter((slot) => !before.has(slot)).length;
+        }, 0);
+        const exact = part.map(({ id }) => (SLOT_COUNT * weightOf(id)) / total);
+        if (made.steps.length > 0) {
+          for (const [index, { id }] of part.entries()) {
+            expect(Math.abs((sets.get(id)?.after.size ?? 0) - (exact[index] ?? 0))).toBeLessThan(1);
+          }
+          // The surplus, rounded up, must move away, and the deficit, rounded down, must arrive.
+          const over = part.reduce(
+            (sum, node, i) => sum + Math.max(0, node.slotCount - Math.ceil(exact[i] ?? 0)),
+            0,
+          );
+          const under = part.reduce(
+            (sum, node, i) => sum + Math.max(0, Math.floor(exact[i] ?? 0) - node.slotCount),
+            0,
+          );
+          expect(moved).toBe(Math.max(over, under));
+          const before = rangeCount([...sets.values()].map((set) => set.before));
+          const after = rangeCount([...sets.values()].map((set) => set.after));
+          expect(after - before).toBeLessThanOrEqual(movesOf(made).length);
         }
-        // The surplus, rounded up, must move away, and the deficit, rounded down, must arrive.
-        const over = part.reduce(
-          (sum, node, i) => sum + Math.max(0, node.slotCount - Math.ceil(exact[i] ?? 0)),
-          0,
+        // Repeating the request changes nothing.
+        const settled = clusterOf(
+          [...sets].map(([id, { after }]) => ({
+            number: Number(id.slice(0, 4)),
+            slots: formatRanges(after.ranges()),
+          })),
         );
-        const under = part.reduce(
-          (sum, node, i) => sum + Math.max(0, Math.floor(exact[i] ?? 0) - node.slotCount),
-          0,
-        );
-        expect(moved).toBe(Math.max(over, under));
-        const before = rangeCount([...sets.values()].map((set) => set.before));
-        const after = rangeCount([...sets.values()].map((set) => set.after));
-        expect(after - before).toBeLessThanOrEqual(movesOf(made).length);
-      }
-      // Repeating the request changes nothing.
-      const settled = clusterOf(
-        [...sets].map(([id, { after }]) => ({
-          number: Number(id.slice(0, 4)),
-          slots: formatRanges(after.ranges()),
-        })),
-      );
-      expect(plan(settled, wishes).steps).toEqual([]);
-    });
+        expect(plan(settled, wishes).steps).toEqual([]);
+      },
+    );
   });
 
   it('the others share the rest if one slot exceeds a share', () => {
@@ -256,7 +260,7 @@ slowDescribe('For random clusters', () => {
     });
     forAll(
       [clusters, loads],
-      { seed, numRuns: 60 },
+      { seed, numRuns: sampleOf(60) },
       ({ members, weights, useEmptyMasters }, { lightest, step, heavy }) => {
         const keys = Array.from({ length: SLOT_COUNT }, (_, slot) => lightest + ((slot * step) % 7));
         for (const slot of heavy) keys[slot] = 20_000;
