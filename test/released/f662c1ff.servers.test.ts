@@ -1,7 +1,8 @@
 /** The files of commit f662c1ff (0.6.0). */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Cluster, Redis, type RedisOptions } from 'ioredis';
+import type { ConnectionOptions } from 'node:tls';
+import { Cluster, Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { run, trib } from '../helpers/programs/run.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -31,13 +32,16 @@ async function expectDocument(
   return stdout;
 }
 
-function clientOf(index: number, options: RedisOptions = {}): Redis {
+function clientOf(index: number, options: { password?: string } = {}): Redis {
   const client = new Redis(at(index), options);
   onTestFinished(() => client.disconnect());
   return client;
 }
 
-async function expectTenKeys(index: number, redisOptions: RedisOptions): Promise<void> {
+async function expectTenKeys(
+  index: number,
+  redisOptions: { password?: string; tls?: ConnectionOptions },
+): Promise<void> {
   const client = new Cluster([at(index)], { redisOptions });
   onTestFinished(() => client.disconnect());
   expect(await Promise.all(upTo(10).map((number) => client.get(`key:${number}`)))).toEqual(upTo(10));
