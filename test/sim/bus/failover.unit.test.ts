@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { failover } from '../../../src/node/cluster/bus/manual-failover.ts';
 import { replicate, reset } from '../../../src/node/cluster/bus/operator.ts';
 import { establishedCluster, untilSettled } from './chaos.ts';
@@ -42,6 +42,25 @@ describe('automatic failover', () => {
     untilSettled(simulation, SETTLING_MS);
     expect(old.following?.host).toBe(successor.ip);
     expect(old.state.myself.slots.size).toBe(0);
+  });
+
+  it('ignores a delayed packet from before the promotion', () => {
+    const simulation = establishedCluster(SEED, [1, 0, 0]);
+    const [old, observer, successor] = [simulation.node(0), simulation.node(1), simulation.node(3)];
+    const { id } = successor.state.myself;
+    const received = vi.spyOn(observer.machine, 'received');
+    const lastPing = () =>
+      received.mock.calls.findLast(
+        ([, { header, body }]) =>
+          header.sender === id && body.type === 'ping' && header.masterId !== undefined,
+      );
+    simulation.runUntil(() => lastPing() !== undefined, 'a PING of the replica');
+    const [link, delayed] = lastPing() ?? expect.unreachable();
+    const slots = old.state.myself.slots.size;
+    old.crash();
+    simulation.runUntil(() => link.node?.slots.size === slots, 'the promotion at the observer');
+    observer.machine.received(link, delayed);
+    expect([link.node?.isMaster, link.node?.slots.size]).toEqual([true, slots]);
   });
 
   it('lets open slots follow the failovers of their source and target', () => {
