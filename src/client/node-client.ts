@@ -138,6 +138,10 @@ export class NodeClient {
     return this.#link.usesPassword || this.#first.#link.usesPassword ? this.#options.credentials : undefined;
   }
 
+  get database(): number {
+    return this.#options.database ?? 0;
+  }
+
   get speaksTls(): boolean {
     return this.#options.tls !== undefined;
   }
@@ -164,7 +168,7 @@ export class NodeClient {
    * reach the wrong database. Its requests throw a NoSuchDatabase if the database does not exist.
    */
   in(database: number): NodeClient {
-    if (database === (this.#options.database ?? 0)) return this;
+    if (database === this.database) return this;
     return this.#sibling(`database ${database}`, { ...this.#options, database });
   }
 
@@ -307,7 +311,7 @@ export class NodeClient {
   /** The client whose connection can carry the requests of this one. */
   get #lender(): NodeClient | undefined {
     if (this.#first === this || this.#closed || this.#first.#closed) return undefined;
-    const lender = this.#first.in(this.#options.database ?? 0);
+    const lender = this.#first.in(this.database);
     return lender === this ? undefined : lender;
   }
 

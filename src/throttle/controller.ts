@@ -5,6 +5,8 @@
 
 /** Less client load is ignored: about 50 simple commands a second. */
 const idleClientLoad = 0.0005;
+/** About 600 simple commands a second, or two for each batch. */
+const lightClientLoad = 0.006;
 /**
  * The client load from which trib takes only `maxLoad`. A client that waits for each reply cannot show how much more it would
  * send if trib left it the time, so both are far from saturation.
@@ -90,14 +92,23 @@ export function weightOf({ waitedMs, executedMs }: Control): number {
   return waitedMs > 0 && executedMs > 0 ? Math.min(1, (hiddenFactor * executedMs) / waitedMs) : 1;
 }
 
+function clientLoadOf({ clientLoads }: Control): number {
+  const loads = clientLoads.map((sample) => sample.clientLoad);
+  const median = loads.toSorted((a, b) => a - b)[loads.length >> 1];
+  return Math.max(median ?? 0, loads.at(-1) ?? 0);
+}
+
+/** True if clients send so few requests that no backlog builds up during a batch. */
+export function isLightLoad(control: Control): boolean {
+  return clientLoadOf(control) < lightClientLoad;
+}
+
 /**
  * 1 on an idle master, `maxLoad` on a busy one. Between them the share falls steeply at first: a small clientLoad may be
  * that of a client which trib is starving, and then it grows with each step.
  */
-export function shareOf({ clientLoads }: Control, maxLoad: number, busyLoad = busyLoads.strict): number {
-  const loads = clientLoads.map((sample) => sample.clientLoad);
-  const median = loads.toSorted((a, b) => a - b)[loads.length >> 1];
-  const clientLoad = Math.max(median ?? 0, loads.at(-1) ?? 0);
+export function shareOf(control: Control, maxLoad: number, busyLoad = busyLoads.strict): number {
+  const clientLoad = clientLoadOf(control);
   if (clientLoad < idleClientLoad) return 1;
   return clientLoad >= busyLoad ? maxLoad : 1 - Math.sqrt(clientLoad / busyLoad) * (1 - maxLoad);
 }

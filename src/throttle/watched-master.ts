@@ -7,6 +7,7 @@ import { type Traffic, trafficBetween, usageBetween } from './client-load.ts';
 import {
   type Control,
   decide,
+  isLightLoad,
   shareOf,
   startControl,
   weightOf,
@@ -84,6 +85,10 @@ export class WatchedMaster {
   /** The share of its time that trib takes. */
   get share(): number {
     return shareOf(this.#control, this.#watcher.maxLoad(), this.#watcher.busyLoad());
+  }
+
+  get hasLightLoad(): boolean {
+    return isLightLoad(this.#control);
   }
 
   get isInUse(): boolean {

@@ -1,5 +1,7 @@
 /** What a move leaves unasked, and when it asks after all. */
+
 import { expect, it } from 'vitest';
+import { NotNow } from '../../src/client/command.ts';
 import { delay, systemClock } from '../../src/core/clock.ts';
 import { array, bulk } from '../../src/protocol/resp/encode.ts';
 import { parseInfo } from '../../src/protocol/text/info.ts';
@@ -28,35 +30,27 @@ it.each([
   expect(await countKeys(client, slots)).toEqual(slots.map((slot) => (slot < single ? 1 : 7)));
 });
 
-it.each([
-  ['for a while', 100, 500],
-  ['from then on if one is large', 1_000_000, 800],
-])('After a slow batch, sizes are asked %s', async (_, bytes, asked) => {
-  const { client, requests, context } = await serve('7.2.9', 'used_memory_dataset:1000', {
-    MEMORY: `:${bytes}\r\n`,
-    CONFIG: array([]),
-  });
+it('The size of every key is asked once, and again when it is a second old', async () => {
+  const replies = { MEMORY: ':100\r\n', CONFIG: array([]) };
+  const { client, requests, context } = await serve('7.2.9', 'used_memory_dataset:1000', replies);
   const guard = await SizeGuard.of({ source: client, stream: client }, context);
   const keys = slots.map((slot) => Buffer.from(`key:${slot}`));
-  await guard.fit(keys);
-  guard.learn(keys.length, 1000);
-  await guard.askAhead(keys);
-  await guard.fit(keys);
-  await delay(systemClock, 2000);
-  for (let batch = 1; batch < 8; batch++) await guard.fit(keys);
-  expect(requests.filter((line) => line.startsWith('MEMORY'))).toHaveLength(asked);
+  await guard.askAhead(keys.slice(50));
+  expect((await guard.fit(keys)).now).toEqual(keys);
+  await guard.neededMs(keys, 0);
+  expect(requests.filter((line) => line.startsWith('MEMORY'))).toHaveLength(100);
+  replies.MEMORY = ':299000000\r\n';
+  await delay(systemClock, 1001);
+  expect((await guard.fit(keys)).stays?.why).toBe('too large');
 });
 
-it('A key that grows too large during a move is not sent', async () => {
-  const { client, context } = await serve('7.2.9', 'used_memory_dataset:1000', {
-    'INFO keyspace': bulk('db0:keys=1'),
-    'INFO memory': bulk('used_memory_dataset:300000000'),
-    MEMORY: ':299000000\r\n',
+it('A key does not pass for small because the cluster is down', async () => {
+  const { client, context } = await serve('7.2.9', '', {
+    MEMORY: '-CLUSTERDOWN The cluster is down\r\n',
     CONFIG: array([]),
   });
   const guard = await SizeGuard.of({ source: client, stream: client }, context);
-  await delay(systemClock, 2000);
-  expect((await guard.fit([Buffer.from('grown')])).stays?.why).toBe('too large');
+  await expect(guard.fit([Buffer.from('large')])).rejects.toBeInstanceOf(NotNow);
 });
 
 it.each([

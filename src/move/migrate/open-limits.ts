@@ -1,7 +1,7 @@
 /**
  * Decides how many slots are open at a time. While a slot is open, a command with several keys gets TRYAGAIN if one of
  * them is missing, and every miss is redirected. So only idle masters get a stream of open slots. Beside other clients,
- * slots move in rounds of a few milliseconds, and trib rests between them, when none is open.
+ * slots move in short rounds, and trib rests mostly between them, when none is open.
  */
 
 import { ifFailed } from '../../client/command.ts';
@@ -32,7 +32,7 @@ const maxOpenBatches = 80;
 const moreAtFirst = 3;
 
 const rounds: Readonly<Record<Exclude<Traffic, 'none'>, Size>> = {
-  'single keys': { slots: 128, keys: 500 },
+  'single keys': { slots: 128, keys: 4000 },
   'several keys': { slots: 32, keys: 150 },
 };
 /** Where commands fail on open slots, at most one in this many slots of a move is open at a time. */

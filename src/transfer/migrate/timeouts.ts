@@ -31,6 +31,8 @@ export class MigrateTimeouts {
   /** How many commands one request may have. */
   readonly maxCommands: number;
   readonly #limitMs: number;
+  /** The operator has given the limit, so it also holds for large keys. */
+  readonly #isChosen: boolean;
   /** Undefined if the timeout is fixed. */
   readonly #budgetMs: number | undefined;
   /**
@@ -42,15 +44,15 @@ export class MigrateTimeouts {
   readonly #queue: Semaphore;
 
   constructor({ timeoutMs, isTimeoutFixed }: MoveOptions, timing: ClusterTiming | undefined) {
-    const isFixed =
-      isTimeoutFixed === true || timeoutMs !== defaultMoveOptions.timeoutMs || timing === undefined;
+    this.#isChosen = isTimeoutFixed === true || timeoutMs !== defaultMoveOptions.timeoutMs;
+    const isFixed = this.#isChosen || timing === undefined;
     const { nodeTimeoutMs = 0, isElectionUrgent = false } = timing ?? {};
     const mostMs = isElectionUrgent ? Math.max(urgent.leastMs, nodeTimeoutMs * urgent.share) : nodeTimeoutMs;
     this.#limitMs = timeoutMs;
     this.#budgetMs = isFixed ? undefined : Math.min(mostMs, nodeTimeoutMs * shareOfNodeTimeout);
     this.patientMs = isFixed
       ? timeoutMs
-      : Math.min(mostMs, nodeTimeoutMs - Math.max(margin.leastMs, nodeTimeoutMs * margin.share));
+      : Math.min(timeoutMs, mostMs, nodeTimeoutMs - Math.max(margin.leastMs, nodeTimeoutMs * margin.share));
     this.#maxQueued = Math.max(
       1,
       Math.min(maxInRequest * maxRequests, Math.floor((this.#budgetMs ?? 0) / shortestMs)),
@@ -70,13 +72,11 @@ export class MigrateTimeouts {
     send: (timeoutMs: number) => Promise<T>,
   ): Promise<T> {
     const budgetMs = this.#budgetMs;
+    const limitMs = this.#isChosen ? this.#limitMs : Math.max(this.#limitMs, neededMs);
     if (budgetMs === undefined)
-      return this.#queue.run(() => send(Math.floor(this.#limitMs / commands)), isAlone ? this.#maxQueued : 0);
+      return this.#queue.run(() => send(Math.floor(limitMs / commands)), isAlone ? this.#maxQueued : 0);
     const places = isAlone || neededMs > budgetMs / this.#maxQueued ? this.#maxQueued : commands;
-    const timeoutMs = Math.min(
-      this.#limitMs,
-      Math.max(neededMs, (budgetMs * places) / this.#maxQueued / commands),
-    );
+    const timeoutMs = Math.min(limitMs, Math.max(neededMs, (budgetMs * places) / this.#maxQueued / commands));
     return this.#queue.run(() => send(Math.ceil(timeoutMs)), places);
   }
 }
