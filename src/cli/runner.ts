@@ -35,7 +35,7 @@ import { type Session, writeCluster } from './session.ts';
 import { tolerateLostOutput } from './standard-streams.ts';
 import { accountNotes } from './views/accounts.ts';
 import type { Output, View } from './views/output.ts';
-import { preflightNotes } from './views/safety-notes.ts';
+import { costNotes, preflightNotes } from './views/safety-notes.ts';
 import { viewFor } from './views/view.ts';
 
 export interface Setup {
@@ -233,7 +233,10 @@ export class Runner {
 
   /** Adds what only the command line knows, and words some events as notes for people. */
   #toShow(event: TribEvent): TribEvent[] {
-    if (event.type === 'planned') return [{ ...event, plan: this.#withProfiles(event.plan) }];
+    if (event.type === 'planned') {
+      const notes = this.#session.mode === 'human' ? costNotes(event.cost) : [];
+      return [{ ...event, plan: this.#withProfiles(event.plan) }, ...notes];
+    }
     if (event.type === 'interrupted') {
       this.#left = event.left;
       const continueWith = this.#record.commandsToContinue(event.left);

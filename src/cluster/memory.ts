@@ -1,5 +1,5 @@
 /** Reads the use and the limit of memory from INFO. Pure. Source: Redis evict.c getMaxmemoryState. */
-import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
+import { type InfoFields, infoKeyCount, infoNumber } from '../protocol/text/info.ts';
 
 export interface Memory {
   /** What the server compares with its limit. */
@@ -51,4 +51,8 @@ export function effectOfLimit({ evicts, policy }: Memory): string {
 /** True if a failover would leave the shard less memory. */
 export function hasLowerLimit(replica: InfoFields, master: InfoFields): boolean {
   return memoryOf(replica).limitBytes < memoryOf(master).limitBytes;
+}
+
+export function averageKeyBytes(info: InfoFields): number {
+  return memoryOf(info).dataBytes / Math.max(1, infoKeyCount(info));
 }

@@ -70,6 +70,8 @@ export interface Atomic {
   readonly dialect: ServerVersion['brand'];
   /** True if MIGRATE may move the slots that the servers refuse to migrate. */
   readonly mayFallBack: boolean;
+  /** These move with MIGRATE, because deleting the keys of one in one go could cause a failover. */
+  readonly largeSlots?: readonly number[];
 }
 
 /** What a step needs in order to continue after a failover. */

@@ -15,6 +15,7 @@ import type { Plan, Step } from '../plan/plan.ts';
 import type {
   Account,
   Comparison,
+  Cost,
   Preflight,
   SourceUsage,
   SyncProgress,
@@ -52,6 +53,7 @@ export type TribEvent =
       readonly plan: Plan;
       readonly topology: Topology;
       readonly keysToMove?: number;
+      readonly cost?: Cost;
     }
   /** The plan was checked against the state of its nodes. After a refusal the operation throws. */
   | ({ readonly type: 'preflight' } & Preflight)

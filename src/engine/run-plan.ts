@@ -26,13 +26,13 @@ import { stepsOf } from '../plan/steps/kinds.ts';
 import { askIndexesLeft } from '../preflight/ask-modules.ts';
 import { atomicOf } from '../preflight/choose-engine.ts';
 import { unsettledRules } from '../preflight/compactions.ts';
+import { estimateCost } from '../preflight/cost.ts';
 import type { Facts } from '../preflight/facts.ts';
 import { isWritten } from '../preflight/facts.ts';
 import { Inspector } from '../preflight/inspector.ts';
 import { mayEvict } from '../preflight/room.ts';
 import { preflight } from '../preflight/rules.ts';
 import { mayCrashAtExpiry } from '../preflight/server-bugs.ts';
-import { slowdownNotes } from '../preflight/slowdown.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import { orphansIn } from '../steps/spare-copy.ts';
@@ -97,7 +97,14 @@ async function* approveAndRun(
   const facts = await withSetups(ready, inspector, context);
   const { plan } = facts;
   const keysToMove = sumOf(facts.flows.filter(isWritten), ({ keys }) => keys);
-  yield { type: 'planned', plan, topology, ...(countMovedSlots(plan) > 0 && { keysToMove }) };
+  const { cost, notes } = await estimateCost(facts, context);
+  yield {
+    type: 'planned',
+    plan,
+    topology,
+    ...(countMovedSlots(plan) > 0 && { keysToMove }),
+    ...(cost && { cost }),
+  };
   yield* unanswered;
   yield* refuseBesideUnfinished(plan, topology, context);
   if (plan.steps.length === 0) {
@@ -106,7 +113,7 @@ async function* approveAndRun(
   }
   const approved = yield* preflight(facts);
   yield* earlierSaves(plan, topology, context);
-  yield* await slowdownNotes(facts, context);
+  yield* notes;
   if (isDry) {
     yield* save(plan, context);
     return tally.finished('planned');

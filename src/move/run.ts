@@ -5,7 +5,6 @@
 
 import { ConnectionLost, ifExpected } from '../client/command.ts';
 import { type Outcome, uninterruptible } from '../context/context.ts';
-import type { TribEvent } from '../context/events.ts';
 import { KeysDropped } from '../context/guards/stops.ts';
 import { TribError } from '../core/errors.ts';
 import type { Shard } from '../plan/plan.ts';
@@ -24,9 +23,9 @@ import { dialectFor, fallBackToMigrate, moveAtomically } from './atomic/run.ts';
 import { clearEarlierTasks } from './atomic/tasks.ts';
 import type { MoveContext } from './context.ts';
 import { closeEnds, EndChanged, type Ends, prepareEnds, refuseRestarted, unfinishedSlots } from './ends.ts';
-import { slotMoved } from './journal/count.ts';
 import { moveWithMigrate } from './migrate/run.ts';
 import { KeysStay } from './migrate/stuck-slot.ts';
+import { MoveProgress } from './progress.ts';
 import type { SlotState } from './protocol.ts';
 import { recover, untilFormerTargetFollows } from './recovery/recover.ts';
 import { reviewMaster, reviewMigrations } from './recovery/review.ts';
@@ -34,44 +33,42 @@ import { endVainHandOverAtOnce } from './releases/vain-hand-over.ts';
 import { MoveStopped, refuseToEmptyAfterLoss, stopMove } from './stop.ts';
 import { untilTargetServes } from './target-waits.ts';
 
-/** How often a master may disconnect and return during one move. */
+/** How often a master may disconnect and return while the move makes no progress. */
 const maxReturns = 3;
 
 /** Returns the rest of the step after an interruption. Throws a TribError. */
 export async function moveSlots(given: MoveSlots, context: MoveContext): Promise<Outcome | MoveSlots> {
-  const unreported = new Map<number, number>();
+  const progress = new MoveProgress(context);
   const requested = new SlotSet();
-  const emit = (event: TribEvent): void => {
-    if (event.type === 'slot-moved') unreported.delete(event.slot);
-    context.emit(event);
+  let moving = { ...context, emit: progress.emit };
+  let step = given;
+  /** Prepares the next attempt. Returns false if nothing is left to do, and throws if the move must stop. */
+  const continuesAfter = async (thrown: unknown): Promise<boolean> => {
+    progress.noteFailure();
+    const error = await unlessFinal(thrown, step, context);
+    // Even after Ctrl-C: a target that has failed as it took slots can win its shard back, unless the next attempt outranks it.
+    const next = await context.failovers.followFailure(step, uninterruptible(context));
+    if (next === undefined) return false;
+    if (next !== step) step = next;
+    else if (error instanceof AtomicMigrationFailed)
+      moving = await fallBackToMigrate(error, step.source, moving);
+    else await refuseUnlessReturned(error, progress.countReturn(), step, context);
+    return true;
   };
-  const attempt = async (step: MoveSlots, own: MoveContext): Promise<Outcome | MoveSlots> => {
-    const outcome = await moveBetween(step, unreported, requested, own).catch((error: unknown) => {
-      for (const slot of unreported.keys()) unreported.set(slot, context.evidence.get(slot)?.keys ?? 0);
-      throw error;
-    });
-    if (outcome === 'again') return attempt(step, own);
-    if (typeof outcome !== 'string') return outcome;
-
-    // These have changed their owner during a failure, when nobody saw it happen.
-    for (const [slot, keys] of unreported) emit(slotMoved(step, slot, keys));
-    return outcome;
-  };
-  let moving = { ...context, emit };
-  for (let step = given, returns = 0; ; ) {
-    try {
-      const outcome = await attempt(step, moving);
-      return outcome === 'already' && (step.formerIds !== undefined || returns > 0) ? 'done' : outcome;
-    } catch (thrown) {
-      const error = await unlessFinal(thrown, step, context);
-      // Even after Ctrl-C: a target that has failed as it took slots can win its shard back, unless the next attempt outranks it.
-      const next = await context.failovers.followFailure(step, uninterruptible(context));
-      if (next === undefined) return 'done';
-      if (next !== step) step = next;
-      else if (error instanceof AtomicMigrationFailed)
-        moving = await fallBackToMigrate(error, step.source, moving);
-      else await refuseUnlessReturned(error, ++returns, step, context);
+  try {
+    for (let isFirst = true; ; isFirst = false) {
+      try {
+        const outcome = await moveBetween(step, progress, requested, moving);
+        if (outcome === 'again') continue;
+        if (typeof outcome !== 'string') return outcome;
+        progress.reportAll(step);
+        return isFirst && step.formerIds === undefined ? outcome : 'done';
+      } catch (thrown) {
+        if (!(await continuesAfter(thrown))) return 'done';
+      }
     }
+  } finally {
+    await progress.reportOwned(step);
   }
 }
 
@@ -96,10 +93,10 @@ async function refuseUnlessReturned(
   if (returns > maxReturns) throw await stopMove(step, error, context);
 }
 
-/** One attempt with the present ends. Adds the slots that it finds unfinished to `unreported`. */
+/** One attempt with the present ends. */
 async function moveBetween(
   step: MoveSlots,
-  unreported: Map<number, number>,
+  progress: MoveProgress,
   requested: SlotSet,
   context: MoveContext,
 ): Promise<Outcome | MoveSlots | 'again'> {
@@ -115,7 +112,7 @@ async function moveBetween(
     const handOvers = context.evidence.handOvers.filter(({ target }) => target.id === step.target.id);
     await reviewMigrations(context, { handOvers });
     const states = unfinishedSlots(step, views);
-    for (const slot of states.keys()) unreported.set(slot, unreported.get(slot) ?? 0);
+    progress.expect(states.keys());
     const runId = runIdOf(ends.targetInfo) ?? '';
     protectTarget(ends, shards[1], context);
     if (await context.failovers.deposes(step.target, runId))
@@ -124,11 +121,12 @@ async function moveBetween(
     const held = await recover(ends, views, states, recovering);
     await reviewMaster(step.source.id, ends.sourceInfo, context);
     if (states.size > 0) refuseToEmptyAfterLoss(step, views, context);
+    const postponed = postponeLargeSlots(states, context);
     const left = states.size === 0 ? [] : await moveStates(ends, states, held.length > 0, context);
     if (left.length === 0) endOvertakenHandOvers(step, new SlotSet(states.keys()), context);
-    if (left.length + held.length === 0) return outcome;
+    if (left.length + held.length === 0) return postponed.length > 0 ? 'again' : outcome;
     if (left.length === 0 && (await untilFormerTargetFollows(ends, held, context))) return 'again';
-    return { ...step, slots: new SlotSet([...left, ...held]).ranges() };
+    return { ...step, slots: new SlotSet([...left, ...held, ...postponed]).ranges() };
   } catch (error) {
     await endVainHandOverAtOnce(ends, context);
     // Whatever a master has refused after its restart, the next attempt begins with its new state.
@@ -139,6 +137,14 @@ async function moveBetween(
     stopWatching();
     closeEnds(ends);
   }
+}
+
+/** Takes the slots that need MIGRATE out of `states`, and returns them, as long as others can still move atomically. */
+function postponeLargeSlots(states: Map<number, SlotState>, { atomic }: MoveContext): number[] {
+  const large = atomic?.largeSlots?.filter((slot) => states.get(slot) === 'stable') ?? [];
+  if (large.length === states.size) return [];
+  for (const slot of large) states.delete(slot);
+  return large;
 }
 
 function protectTarget({ step, targetInfo }: Ends, shard: Shard, { failovers }: MoveContext): void {
@@ -155,7 +161,8 @@ async function moveStates(
   context: MoveContext,
 ): Promise<number[]> {
   const hasOpen = hasHeld || [...states.values()].some((state) => state !== 'stable');
-  const dialect = dialectFor(hasOpen, context);
+  const hasLarge = context.atomic?.largeSlots?.some((slot) => states.has(slot)) === true;
+  const dialect = hasLarge ? undefined : dialectFor(hasOpen, context);
   await context.turn?.take(dialect?.way ?? 'migrate');
   await clearEarlierTasks(ends, context);
   // Clients of open slots are redirected to the target already.

@@ -3,6 +3,16 @@ import type { ValueDifference } from '../protocol/rdb/difference.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 
+/** Estimates of what a plan carries between nodes. */
+export interface Cost {
+  /** "move": keys change their master. "copy": the plan moves none, but nodes copy the data of a master. */
+  readonly of: 'move' | 'copy';
+  readonly keys: number;
+  /** In memory. */
+  readonly bytes: number;
+  readonly durationMs: number;
+}
+
 export interface Preflight {
   readonly results: readonly RuleResult[];
   /** For each node that receives keys or becomes a master. */

@@ -48,11 +48,16 @@ async function dialectOf(node: ClusterNode, pool: ClientPool): Promise<Facts['di
 }
 
 /** What the steps of a plan that has passed the preflight may use. */
-export function atomicOf({ plan, dialect, denials, flows, brokenPaths = [] }: Facts): Atomic | undefined {
+export function atomicOf(facts: Facts): Atomic | undefined {
+  const { plan, dialect, denials, flows, brokenPaths = [], largeSlots = [] } = facts;
   if (dialect === undefined) return undefined;
   const wouldStop =
     brokenPaths.some(({ onlyFor }) => onlyFor === 'fallback') ||
     denials.some(({ onlyFor, why }) => onlyFor === 'fallback' && why !== 'pattern' && why !== 'no reply') ||
     flows.flatMap(oversized).some(({ outcome }) => outcome === 'refused');
-  return { dialect, mayFallBack: plan.options.engine === 'auto' && !wouldStop };
+  return {
+    dialect,
+    mayFallBack: plan.options.engine === 'auto' && !wouldStop,
+    largeSlots: largeSlots.flatMap(({ slot, obstacle }) => (obstacle === undefined ? slot : [])),
+  };
 }

@@ -1,7 +1,9 @@
 /** Names the full synchronizations and forks that a plan causes. Pure. */
 
-import { groupBy } from '../core/collections.ts';
+import { averageKeyBytes } from '../cluster/memory.ts';
+import { groupBy, sumOf } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
+import { assumedMigrations, blocksToDelete } from '../move/atomic/deletion-time.ts';
 import { inPieces } from '../plan/hold-followers.ts';
 import type { FullSync } from '../plan/predict-roles.ts';
 import { kindOf, stepsOf } from '../plan/steps/kinds.ts';
@@ -40,7 +42,7 @@ function originOf({ cause, master }: FullSync): string {
 }
 
 /** A large or busy source splits a move into several migrations. Bundled nodes do not fork. */
-function describeForks({ plan, topology, flows }: Facts): string[] {
+function describeForks({ plan, topology, flows, dialect }: Facts): string[] {
   const forking = new Map(
     flows.flatMap(({ way, source }) =>
       way === 'atomic' && source !== undefined && !isBundledNode(source.info)
@@ -53,5 +55,13 @@ function describeForks({ plan, topology, flows }: Facts): string[] {
   const moves = stepsOf(pieces, 'move-slots').filter((move) => kindOf(move).needs(move, topology).length > 0);
   if (moves.length === 0) return [];
   const names = [...forking.values()].join(', ');
-  return [`The plan causes at least ${counted(moves.length, 'fork')} for atomic migrations, on ${names}.`];
+  const deleting = blocksToDelete(dialect) ? flows : [];
+  const bySize = sumOf(deleting, ({ way, source, keys }) =>
+    way === 'atomic' && source !== undefined ? assumedMigrations(keys, averageKeyBytes(source.info)) : 0,
+  );
+  const forks =
+    bySize > moves.length
+      ? `roughly ${counted(bySize, 'fork')}`
+      : `at least ${counted(moves.length, 'fork')}`;
+  return [`The plan causes ${forks} for atomic migrations, on ${names}.`];
 }

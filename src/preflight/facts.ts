@@ -38,6 +38,7 @@ export interface Facts {
   readonly modules?: ModuleFacts;
   readonly brokenPaths?: readonly BrokenPath[];
   readonly cappedStreams?: readonly CappedStreams[];
+  readonly largeSlots?: readonly LargeSlot[];
   /** Replicas that change their shard, and that the plan cannot bar from elections meanwhile. */
   readonly unheld?: readonly NodeRef[];
   /** Nodes that may follow a last slot to a master whose data they cannot read, and that the plan cannot pin. */
@@ -55,6 +56,16 @@ export interface MisplacedKeys {
 export interface CappedStreams {
   readonly source: string;
   readonly example?: Buffer;
+}
+
+/** A slot whose atomic migration would block its source for `blockMs`, at least half the node timeout. */
+export interface LargeSlot {
+  readonly source: string;
+  readonly slot: number;
+  readonly keys: number;
+  readonly blockMs: number;
+  /** A sentence on why MIGRATE does not move it instead; undefined if it does. */
+  readonly obstacle: string | undefined;
 }
 
 /** A connection between servers that cannot be made. */
@@ -145,6 +156,8 @@ export interface Route {
 
 export interface Load {
   readonly keys: number;
+  /** Those of database 0, if slots move. */
+  readonly keysBySlot?: ReadonlyMap<number, number> | undefined;
   /** Estimated growth of the target's memory; undefined if it was not estimated. */
   readonly bytes: number | undefined;
   /** True if the source refuses MEMORY USAGE, so that `bytes` rests on the average size of its keys. */

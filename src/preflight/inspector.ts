@@ -37,6 +37,7 @@ import {
 } from './facts.ts';
 import { RuleFinder } from './find-rules.ts';
 import { missesAtomicMoves } from './indexes.ts';
+import { LargeSlotFinder } from './large-slots.ts';
 import { effortFor, measure } from './measure.ts';
 import { findMismatches } from './mismatches.ts';
 import { PathProbe } from './probe-path.ts';
@@ -59,11 +60,13 @@ export class Inspector {
   readonly #rules = new RuleFinder();
   readonly #streams = new StreamFinder();
   readonly #probe: PathProbe;
+  readonly #largeSlots: LargeSlotFinder;
   #askedMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: Context) {
     this.#context = context;
     this.#probe = new PathProbe(context.pool);
+    this.#largeSlots = new LargeSlotFinder(context);
   }
 
   /** Throws a TribError if a server that answered the survey no longer does. */
@@ -150,7 +153,7 @@ export class Inspector {
           flows.some((flow) => overwrittenLibraries(flow, dialect).length > 0) ||
           facts.cappedStreams.length > 0 ||
           facts.modules.sources.some(missesAtomicMoves));
-      if (ofAtomic.length === 0 && !isRisky) return await this.#withPaths(facts);
+      if (ofAtomic.length === 0 && !isRisky) return await this.#withLargeSlots(await this.#withPaths(facts));
       const migrating = flows.map(
         (flow): Flow => (flow.way === 'atomic' ? { ...flow, way: 'migrate' } : flow),
       );
@@ -169,6 +172,10 @@ export class Inspector {
     const known = await askBrokenPaths(facts, this.#context.pool);
     const probed = known.some(({ isNeeded }) => isNeeded) ? [] : await this.#probe.find(facts);
     return { ...facts, brokenPaths: [...known, ...probed] };
+  }
+
+  async #withLargeSlots(facts: Facts): Promise<Facts> {
+    return { ...facts, largeSlots: await this.#largeSlots.find(facts) };
   }
 
   async #measure(routes: readonly Route[], topology: Topology, connect: Connect): Promise<Flow[]> {

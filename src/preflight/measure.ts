@@ -2,7 +2,7 @@
 
 import { readKeysOf } from '../backup/validate.ts';
 import type { NodeClient } from '../client/node-client.ts';
-import { memoryOf } from '../cluster/memory.ts';
+import { averageKeyBytes, memoryOf } from '../cluster/memory.ts';
 import { nodeById, slotOwners, type Topology } from '../cluster/topology.ts';
 import type { Clock } from '../core/clock.ts';
 import { groupBy } from '../core/collections.ts';
@@ -89,7 +89,8 @@ export async function measure(step: Step, routes: readonly Route[], scope: Scope
       sampleSlots(scope.connect(source), database, slots, budgetOf(scope), counts),
     ),
   );
-  return [await weigh(samples, source, target, scope)];
+  const keysBySlot = samples.find(({ database }) => database === 0)?.keysBySlot;
+  return [{ ...(await weigh(samples, source, target, scope)), keysBySlot }];
 }
 
 function budgetOf({ effort, steps }: Scope): number {
@@ -153,7 +154,7 @@ async function weigh(
   fromDb = 0,
 ): Promise<Load> {
   const { dataBytes } = memoryOf(source.info);
-  const averageBytes = dataBytes / Math.max(1, infoKeyCount(source.info));
+  const averageBytes = averageKeyBytes(source.info);
   const tableBytes = tableBytesOfKey(source.info, target.info);
   const isMigrating = Boolean(nodeById(scope.topology, source.id)?.migrating.length);
   const load = { keys: 0, bytes: 0, hidesSizes: false, largeKeys: [] as LargeKey[], sample: [] as Buffer[] };

@@ -12,6 +12,7 @@ import { copiesRule } from './copies.ts';
 import { durabilityRule } from './durability.ts';
 import type { Facts } from './facts.ts';
 import { indexesRule } from './indexes.ts';
+import { largeSlotsRule } from './large-slots.ts';
 import { loginsRule } from './logins.ts';
 import { misplacedKeysRule } from './misplaced-keys.ts';
 import { replicaModulesRule, unknownModulesRule } from './modules.ts';
@@ -44,6 +45,7 @@ const rules: readonly Rule[] = [
   writesRule,
   serverBugsRule,
   largeKeysRule,
+  largeSlotsRule,
   functionsRule,
   indexesRule,
   usersRule,

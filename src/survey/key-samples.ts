@@ -20,7 +20,7 @@ export async function sampleSlots(
   slots: readonly number[],
   maxKeys: number,
   known: ReadonlyMap<number, number> = new Map(),
-): Promise<KeySample> {
+): Promise<KeySample & { readonly keysBySlot: ReadonlyMap<number, number> }> {
   const client = node.in(database);
   const counts = await completeCounts(slots, known, (others) => inParts(client, others.map(countKeysIn)));
   const count = counts.reduce((sum, keys) => sum + keys, 0);
@@ -32,7 +32,8 @@ export async function sampleSlots(
     due -= taken;
     return taken === 0 ? [] : [listKeys(slot, taken)];
   });
-  return { database, keys: (await inParts(client, listings)).flatMap(keysIn), count };
+  const keysBySlot = new Map(slots.map((slot, index) => [slot, counts[index] ?? 0]));
+  return { database, keys: (await inParts(client, listings)).flatMap(keysIn), count, keysBySlot };
 }
 
 /**

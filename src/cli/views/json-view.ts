@@ -75,7 +75,7 @@ function fieldsOf(event: TribEvent): object {
     case 'group-checked':
       return { ...groupData(event.group), findings: event.findings };
     case 'planned':
-      return { plan: planData(event.plan) };
+      return { plan: planData(event.plan), cost: event.cost };
     case 'plan-saved':
       return { planFile: event.file };
     case 'compared':

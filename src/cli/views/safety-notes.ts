@@ -1,12 +1,25 @@
-/** Words the preflight of a plan, alike for pipes and terminals. */
+/** Words the cost and the preflight of a plan, alike for pipes and terminals. */
 
 import { note, type TribEvent, warning } from '../../context/events.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
-import type { DeniedCheck, MemoryEstimate, Preflight } from '../../plan/reports.ts';
+import { roughly } from '../../core/duration.ts';
+import type { Cost, DeniedCheck, MemoryEstimate, Preflight } from '../../plan/reports.ts';
 
 /** Above this share of its limit, the memory of a node is worth a note. */
 const tightShare = 0.8;
+const shortestShownMs = 60_000;
+
+export function costNotes(cost: Cost | undefined): TribEvent[] {
+  if (cost === undefined || cost.keys === 0) return [];
+  const { of, keys, bytes, durationMs } = cost;
+  const time = durationMs > shortestShownMs ? ` in roughly ${roughly(durationMs)}` : '';
+  return [
+    note(
+      `The plan ${of === 'move' ? 'moves' : 'copies'} ${counted(keys, 'key')} (about ${byteCount(bytes)})${time}.`,
+    ),
+  ];
+}
 
 /** Shows the memory of nodes with a limit in a dry run, and otherwise if it is tight. Refusals are errors. */
 export function preflightNotes({ results, memory }: Preflight, isDry: boolean): TribEvent[] {

@@ -13,7 +13,7 @@ import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
-import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import { ownsAll } from '../../protocol/text/nodes.ts';
@@ -30,6 +30,7 @@ import type { MoveContext } from '../context.ts';
 import { EndChanged, type Ends, refuseRestarted } from '../ends.ts';
 import type { HandOver, MoveAttempt } from '../journal/records.ts';
 import { reviewMigrations } from '../recovery/review.ts';
+import { blocksToDelete } from './deletion-time.ts';
 import type { Dialect } from './dialects.ts';
 import {
   AtomicMigrationFailed,
@@ -76,6 +77,7 @@ export class AtomicMover {
   #obstacle: TribError | undefined;
   /** Of the running migration. */
   #errors: ImportErrors;
+  #blockedMs = 0;
 
   constructor(dialect: Dialect, ends: Ends, attempt: MoveAttempt, context: MoveContext, totalKeys: number) {
     this.#attempt = attempt;
@@ -86,6 +88,11 @@ export class AtomicMover {
     this.#list = migrationLists[dialect.brand].command;
     this.#keys.total = totalKeys;
     this.#errors = new ImportErrors(ends);
+  }
+
+  /** For how long the starting node was silent at the end of the last migration. */
+  get blockedMs(): number {
+    return this.#blockedMs;
   }
 
   /** Migrations in progress on the starting node. */
@@ -255,7 +262,11 @@ export class AtomicMover {
       return clock.monotonicMs() - retryingSinceMs > retryingMs;
     };
     const follow = async ({ elapsedMs }: Attempt): Promise<SlotMigration> => {
+      const askedMs = clock.monotonicMs();
       const migration = await this.#askProgress(started, keys);
+      // On average, the silence has begun in the middle of the pause before this request.
+      this.#blockedMs =
+        clock.monotonicMs() - askedMs - this.#starter.occupancy.roundTripMs + pauseAfter(elapsedMs, keys) / 2;
       if (!isUnderWay(migration)) return migration;
       await this.#checkTarget(started, keys, pauseAfter(elapsedMs, keys));
       if (isCancelled) return migration;
@@ -292,7 +303,9 @@ export class AtomicMover {
 
   async #askProgress(started: SlotMigration, keys: number): Promise<SlotMigration> {
     const asking = this.#starter.callAllOrFail([this.#list, ['INFO', 'persistence']], { repeatable: true });
-    const [list, persistence] = (await unlessLoading(asking)) ?? [[]];
+    const [list, persistence] = (await unlessLoading(asking).catch((error) =>
+      this.#explainSilence(error, started),
+    )) ?? [[]];
     const migration = this.#ownOf(list).find(({ id }) => id === started.id);
     if (migration === undefined) {
       // A source that gave away its last slot becomes a replica, and forgets its migrations.
@@ -304,6 +317,17 @@ export class AtomicMover {
       : undefined;
     if (sent !== undefined) this.#report(migration, sent);
     return migration;
+  }
+
+  /** A source that is silent after the hand-over is probably deleting keys. The move then continues if it returns. */
+  async #explainSilence(error: unknown, { slots }: SlotMigration): Promise<never> {
+    const isSilent =
+      blocksToDelete(this.#dialect.brand) && error instanceof TribError && error.code === 'timeout';
+    if (!isSilent || !(await this.#isOwned(slots).catch(ifFailed(false)))) throw error;
+    const { source, target } = this.#ends.step;
+    throw new EndChanged(
+      `${nameOfRef(source)} has not answered since ${nameOfRef(target)} took slots ${formatRanges(slots, ',')}. It may still be deleting their keys.`,
+    );
   }
 
   /** Sets `#obstacle`. */
