@@ -17,11 +17,10 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
 import { type KeyRouter, openRouter } from '../../survey/key-router.ts';
-import { keyLines } from '../../transfer/keys-differ.ts';
 import { SizeGuard } from '../../transfer/migrate/size-guard.ts';
 import { inspectSource, poolOfSource, refuseReplica } from '../../transfer/source.ts';
 import { KeyQueue } from './key-queue.ts';
-import { type KeysMigrated, keyName, type LeftKey, Migrator } from './migrator.ts';
+import { type KeysMigrated, type LeftKey, Migrator } from './migrator.ts';
 import { isInDoubt, refuseClosedPorts } from './route.ts';
 
 /**
@@ -113,16 +112,16 @@ async function listKeys(
 }
 
 function settle({ written, already, unconfirmed, left }: KeysMigrated, context: StepContext): void {
-  const differing = left.filter(({ why }) => why === 'differs').map(keyName);
-  const rejected = left.filter(({ why }) => why === 'rejected').map(keyName);
+  const unnamed = left.differs.unnamed + left.rejected.unnamed;
   context.emit({
     type: 'keys-settled',
     written,
     already,
     expired: 0,
-    differing,
+    differing: left.differs.names,
     ...(unconfirmed > 0 && { unconfirmed }),
-    ...(rejected.length > 0 && { rejected }),
+    ...(left.rejected.count > 0 && { rejected: left.rejected.names }),
+    ...(unnamed > 0 && { unnamed }),
   });
 }
 
@@ -147,13 +146,12 @@ const reasons: Readonly<Record<LeftKey['why'], { readonly text: string; readonly
 };
 
 function refuseLeftovers({ left }: KeysMigrated, { source }: ImportKeys): void {
-  if (left.length === 0) return;
+  if (Object.values(left).every(({ count }) => count === 0)) return;
   const lines: string[] = [];
   const hints = [`All other keys were imported. These are unchanged on ${formatAddress(source)}.`];
   for (const why of ['differs', 'rejected', 'too large', 'skipped'] as const) {
-    const names = left.filter((key) => key.why === why).map(keyName);
-    if (names.length === 0) continue;
-    lines.push(`*** ${names.length} key(s) ${reasons[why].text}`, ...keyLines(names));
+    if (left[why].count === 0) continue;
+    lines.push(...left[why].lines(reasons[why].text));
     hints.push(reasons[why].hint);
   }
   throw new TribError('unsafe', lines.join('\n'), { hint: hints.join('\n') });

@@ -10,18 +10,17 @@ import { keyProgress } from '../../context/events.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
-import { escapeKey } from '../../core/escape.ts';
 import { untilReplicated } from '../../move/target-waits.ts';
 import { type RestoreFiles, selectionOfStep, type VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { takesRestoreOptions } from '../../protocol/text/server-replies.ts';
 import { openRouter } from '../../survey/key-router.ts';
-import { keyLines } from '../../transfer/keys-differ.ts';
 import { nameOfKey, Scope } from '../../transfer/live/scope.ts';
 import { commonPayloadVersion, formatsOf } from '../../transfer/readable/masters.ts';
 import { clocksOf, earliestOf, latestOf } from '../../transfer/server-clock.ts';
 import { type Entry, entryFor } from '../../transfer/write/entries.ts';
 import { KeyWriter } from '../../transfer/write/key-writer.ts';
+import { LeftKeys } from '../../transfer/write/left-keys.ts';
 
 /** Reading is cheaper than writing; more files would only use more memory. */
 const filesAtOnce = 3;
@@ -45,8 +44,8 @@ export async function restoreFiles(step: RestoreFiles, context: StepContext): Pr
   const { nowMs, unknown } = earliestOf(clocks);
   const latestMs = latestOf(clocks).nowMs;
   if (unknown !== undefined && !takesRestoreOptions(payloadVersion)) throw unknown;
-  const rejected = new Map<string, string>();
-  const onUnreadable = (entry: Entry, reply: string): void => void rejected.set(nameOfKey(entry), reply);
+  const rejected = new LeftKeys();
+  const onUnreadable = (entry: Entry, reply: string): void => rejected.add(nameOfKey(entry), reply);
   const { replace } = context.moveOptions;
   const writer = new KeyWriter({ router, payloadVersion, replace, nowMs, latestMs, onUnreadable }, context);
   const hasExpired = ({ key, expireAtMs }: Entry): boolean => {
@@ -57,24 +56,24 @@ export async function restoreFiles(step: RestoreFiles, context: StepContext): Pr
   };
   const request = { files, ranges: step.ranges, scope, payloadVersion, nowMs, hasExpired };
   const { expired, strayKeys } = await writeFiles(request, writer, context);
-  const { written, already, unconfirmed, ...existing } = writer.result;
+  const { written, already, unconfirmed, differing, uncompared } = writer.result;
   await untilReplicated(context);
-  // The files of a plan may contain the same key.
-  const namesOf = (keys: readonly Buffer[]): string[] => [...new Set(keys.map((key) => escapeKey(key)))];
-  const [names, uncompared] = [namesOf(existing.differing), namesOf(existing.uncompared)];
+  const unnamed = differing.unnamed + uncompared.unnamed + rejected.unnamed;
   context.emit({
     type: 'keys-settled',
     written,
     already,
     expired,
-    differing: names,
+    differing: differing.names,
     ...(unconfirmed > 0 && { unconfirmed }),
-    ...(uncompared.length > 0 && { uncompared }),
+    ...(uncompared.count > 0 && { uncompared: uncompared.names }),
     ...(strayKeys > 0 && { strayKeys }),
-    ...(rejected.size > 0 && { rejected: [...rejected.keys()] }),
+    ...(rejected.count > 0 && { rejected: rejected.names }),
+    ...(unnamed > 0 && { unnamed }),
   });
   if (context.signal.aborted) throw new Interrupted();
-  if (names.length + uncompared.length + rejected.size > 0) throw notRestored(names, uncompared, rejected);
+  if (differing.count + uncompared.count + rejected.count > 0)
+    throw notRestored(differing, uncompared, rejected);
   return written + unconfirmed > 0 ? 'done' : 'already';
 }
 
@@ -145,30 +144,21 @@ async function writeFiles(
   return counts;
 }
 
-/** `rejected`: the reply for each name. */
-function notRestored(
-  differing: readonly string[],
-  uncompared: readonly string[],
-  rejected: ReadonlyMap<string, string>,
-): TribError {
-  const listing = (names: readonly string[], text: string): string[] =>
-    names.length === 0 ? [] : [`*** ${names.length} key(s) ${text}:`, ...keyLines(names)];
-  const replies = Array.from(rejected, ([name, reply]) => `${name}: ${reply}`);
+function notRestored(differing: LeftKeys, uncompared: LeftKeys, rejected: LeftKeys): TribError {
   const lines = [
-    ...listing(differing, 'exist in the cluster with another value or time to live and were not restored'),
-    ...listing(
-      uncompared,
-      'exist in the cluster and were not compared: their bytes differ from the backup, in a format that trib cannot read',
+    ...differing.lines('exist in the cluster with another value or time to live and were not restored:'),
+    ...uncompared.lines(
+      'exist in the cluster and were not compared: their bytes differ from the backup, in a format that trib cannot read:',
     ),
-    ...listing(replies, 'have a value that the cluster rejects and were not restored'),
+    ...rejected.lines('have a value that the cluster rejects and were not restored:'),
   ];
-  const hasExisting = differing.length + uncompared.length > 0;
+  const hasExisting = differing.count + uncompared.count > 0;
   const hints = ['All other keys were restored.'];
   if (hasExisting)
     hints.push(
       'To overwrite these too, restore again with --replace. That discards what clients have written to them since.',
     );
-  if (rejected.size > 0)
+  if (rejected.count > 0)
     hints.push(
       'A rejected value is malformed, or needs a module or a newer server. To get it, load the file into a server of the version that wrote it.',
     );

@@ -44,6 +44,7 @@ import {
   groupByPlace,
   writingLane,
 } from './entries.ts';
+import { LeftKeys } from './left-keys.ts';
 
 /** Size of a pipeline to one master. */
 export const batchBytes = 256 * 1024;
@@ -70,9 +71,9 @@ export class KeysWritten {
   /** Those of them that an attempt without a reply may have written. */
   unconfirmed = 0;
   /** Keys that existed with another value or time to live. */
-  readonly differing: Buffer[] = [];
+  readonly differing = new LeftKeys();
   /** Keys that existed with other bytes, which proves nothing for their type. */
-  readonly uncompared: Buffer[] = [];
+  readonly uncompared = new LeftKeys();
 }
 
 export class KeySender {
@@ -287,10 +288,9 @@ export class KeySender {
   }
 
   #countExisting(entry: Entry, difference: CopyDifference | undefined): void {
-    const key = Buffer.from(entry.key, 'latin1');
     if (difference === undefined && this.#unanswered.has(entry)) this.result.unconfirmed++;
     if (difference === undefined) this.result.already++;
-    else this.result[difference === 'undecided' ? 'uncompared' : 'differing'].push(key);
+    else this.result[difference === 'undecided' ? 'uncompared' : 'differing'].add(escapeKey(entry.key));
   }
 }
 

@@ -1,0 +1,38 @@
+/** Counts the keys that a restore or import leaves out for one reason, and keeps the first names. Pure. */
+import { keyLines } from '../keys-differ.ts';
+
+/** Every key of a large cluster can conflict, and so many names fit neither into a Map nor into JSON. */
+const maxNames = 100_000;
+
+export class LeftKeys {
+  /** The reply of the server, if any, for each name. */
+  readonly #replies = new Map<string, string | undefined>();
+  /** The keys beyond `names`. Among these, one that is added twice counts twice. */
+  unnamed = 0;
+
+  get count(): number {
+    return this.#replies.size + this.unnamed;
+  }
+
+  get names(): string[] {
+    return [...this.#replies.keys()];
+  }
+
+  has(name: string): boolean {
+    return this.#replies.has(name);
+  }
+
+  /** Ignores a name that it has: SCAN may list a key twice, and so may the files of a restore. */
+  add(name: string, reply?: string): void {
+    if (this.has(name)) return;
+    if (this.#replies.size < maxNames) this.#replies.set(name, reply);
+    else this.unnamed++;
+  }
+
+  /** Lists the keys for a message, under a heading that ends with `text`. */
+  lines(text: string): string[] {
+    if (this.count === 0) return [];
+    const names = Array.from(this.#replies, ([name, reply]) => (reply ? `${name}: ${reply}` : name));
+    return [`*** ${this.count} key(s) ${text}`, ...keyLines(names, this.count)];
+  }
+}
