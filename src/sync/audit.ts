@@ -36,7 +36,9 @@ async function* onlyOn(data: DataSet, other: DataSet, syncer: Syncer, { clock }:
   for (let roundMs = clock.monotonicMs(); ; ) {
     const names = await syncer.retry(() => lister.next());
     if (names === undefined) return;
-    yield await syncer.retry(() => absentFrom(other, names));
+    const missing = await syncer.retry(() => absentFrom(other, names));
+    // Leave out what the next round copies anyway: judging a new key reads a whole part of the ledger.
+    yield missing.filter((name) => !syncer.changes.has(name));
     if (clock.monotonicMs() - roundMs < turnMs) continue;
     await syncer.round();
     roundMs = clock.monotonicMs();

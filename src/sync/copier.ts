@@ -109,7 +109,11 @@ export class Copier {
   }
 
   /** For keys that the stream has named. `isOnlyDatabase`: as for `takeWrites`. Throws a TribError. */
-  async update(names: readonly KeyName[], isOnlyDatabase: boolean): Promise<void> {
+  async update(
+    names: readonly KeyName[],
+    isOnlyDatabase: boolean,
+    onProgress: (keys: number) => void,
+  ): Promise<void> {
     const { source, large } = this.#parts;
     for await (const some of this.#paced(names)) {
       const left = await this.#repeatWrites(some, isOnlyDatabase);
@@ -121,6 +125,7 @@ export class Copier {
         key.bytes === undefined ? large.lastCopy(key) !== undefined : key.bytes >= largeKeyBytes;
       await this.#copySmall(keys.filter((key) => !isLarge(key)));
       for (const portion of portionsOf(keys.filter(isLarge), largeKeysAtOnce)) await this.#copyLarge(portion);
+      onProgress(some.length);
     }
   }
 

@@ -19,9 +19,9 @@ import { checkKeys, type Retry, refuseEarlyExpiry, refuseMasters, targetAheadMs 
 import { SourceLock } from './lock.ts';
 import type { Syncer } from './syncer.ts';
 
-/** The writes are paused when a round is this short, or when more rounds do not help. */
+/** The writes are paused when a round is this short, or after so many that were no shorter than an earlier one. */
 const shortRoundMs = 100;
-const maxRounds = 10;
+const maxFutileRounds = 10;
 
 /**
  * Returns how long neither side could take writes. Throws a TribError or Interrupted, after it has released the source;
@@ -51,10 +51,7 @@ export async function cutOver(
   refuseMasters(await retry(() => lock.prepare()));
   syncer.stopWaitingForReplicas();
   syncer.copies.doubtUnwatched();
-  for (let rounds = 0; rounds < maxRounds; rounds++) {
-    await syncer.catchUp();
-    if (clock.monotonicMs() - syncer.syncedMs < shortRoundMs) break;
-  }
+  await minimizeLag(syncer, context);
   syncer.obstacles.refuse();
   const startMs = clock.monotonicMs();
   const inTime = async (work: Promise<unknown>): Promise<void> => {
@@ -99,6 +96,17 @@ export async function cutOver(
   if (uncopied !== undefined)
     warn(`The source now also refuses writes to keys that this sync has not copied: ${uncopied}.`);
   return stoppedMs;
+}
+
+/** Catches up for as long as that shortens the lag. It takes many rounds if trib is only a little faster than the source. */
+async function minimizeLag(syncer: Syncer, { clock }: StepContext): Promise<void> {
+  let leastMs = Number.POSITIVE_INFINITY;
+  for (let futile = 0; futile < maxFutileRounds && leastMs >= shortRoundMs; ) {
+    await syncer.catchUp();
+    const lagMs = clock.monotonicMs() - syncer.syncedMs;
+    if (lagMs < leastMs) leastMs = lagMs;
+    else futile++;
+  }
 }
 
 /** Collects the keys that change from now on, if the clock of the target may let them expire too early. */

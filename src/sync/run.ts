@@ -128,7 +128,7 @@ export class Sync {
       const nextMs = clock.monotonicMs() + roundMs;
       this.#syncer.copyMovedSlots(reshardQuietMs);
       await this.#syncer.round();
-      if (!this.#syncer.isScanning) await delay(clock, Math.max(0, nextMs - clock.monotonicMs()));
+      if (!this.#syncer.hasBulkWork) await delay(clock, Math.max(0, nextMs - clock.monotonicMs()));
     }
   }
 

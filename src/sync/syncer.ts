@@ -3,9 +3,10 @@
  * copies the present state of these keys. That can be repeated safely, so after any failure the round is repeated.
  *
  * Invariant: a key that differs is in `changes`, in a slot that awaits a pass, or in a write that is still ahead in a
- * stream. The checkpoint satisfies it too.
+ * stream. The checkpoint satisfies it too: it has the slots of the names that `changes` has spilled.
  */
 
+import { tmpdir } from 'node:os';
 import type { StepContext } from '../context/context.ts';
 import { note, warning } from '../context/events.ts';
 import { counted } from '../core/counted.ts';
@@ -26,6 +27,7 @@ import type { Ends } from './ends.ts';
 import { Feeds } from './feeds.ts';
 import { copyLibraries } from './functions.ts';
 import type { Inspection } from './inspect.ts';
+import { cannotKeepUp, KeepingUp } from './keeping-up.ts';
 import { Obstacles } from './obstacles.ts';
 import { Pass } from './pass.ts';
 import { OwnCopies } from './proof/own-copies.ts';
@@ -45,7 +47,7 @@ const deferredPauseMs = 20;
 
 export class Syncer {
   readonly ends: Ends;
-  readonly changes = new Changes();
+  readonly changes: Changes;
   readonly obstacles = new Obstacles((message) => this.#warn(message));
   /** Undefined if the source is a cluster, or has no stream. */
   readonly usage: Usage | undefined;
@@ -55,6 +57,7 @@ export class Syncer {
   readonly #feeds: Feeds | undefined;
   readonly #target: Target;
   readonly #large = new KeyReplay();
+  readonly #keepingUp: KeepingUp;
   readonly #series: Series;
   readonly #recording: Recording;
   readonly #warnings = new Set<string>();
@@ -83,6 +86,10 @@ export class Syncer {
     this.#context = context;
     this.#checkpoint = checkpoint;
     this.#saved = saved;
+    this.changes = new Changes(checkpoint.dir ?? tmpdir(), (message) => this.#warn(message));
+    this.#keepingUp = new KeepingUp(this.changes, (rates) =>
+      context.emit(warning(cannotKeepUp(rates, typeof context.pace?.limits.keysPerSecond === 'number'))),
+    );
     this.#series = new Series(ends, context);
     this.#cutover = saved?.cutover;
     this.#target = new Target(ends.target, saved?.marks ?? [], context);
@@ -140,9 +147,9 @@ export class Syncer {
     return this.#copies?.hasGaps === true;
   }
 
-  /** True while whole slots are being copied or compared. */
-  get isScanning(): boolean {
-    return this.#pass !== undefined || this.changes.rescan !== undefined;
+  /** True while whole slots are being copied or compared, or spilled names wait. */
+  get hasBulkWork(): boolean {
+    return this.#rescans.length > 0;
   }
 
   /** Resolves when the target has all writes that happened before the call. Throws a TribError, or Interrupted. */
@@ -152,7 +159,7 @@ export class Syncer {
     const goalMs = clock.monotonicMs();
     await poll(() => this.round(), {
       clock,
-      pauseMs: () => (this.isScanning ? 0 : deferredPauseMs),
+      pauseMs: () => (this.hasBulkWork ? 0 : deferredPauseMs),
       until: () => this.#syncedMs >= goalMs,
     });
   }
@@ -210,6 +217,7 @@ export class Syncer {
 
   close(): void {
     this.#feeds?.close();
+    this.changes.close();
   }
 
   async #checkTarget(isHurried: boolean): Promise<void> {
@@ -221,7 +229,7 @@ export class Syncer {
     const { changes } = this;
     const context = this.isUrgent ? { ...this.#context, pace: undefined } : this.#context;
     await context.pace?.untilContinued(context.signal);
-    if (!this.isScanning && !this.isUrgent) this.copies.doubtUnwatchedIfDue();
+    if (!this.hasBulkWork && !this.isUrgent) this.copies.doubtUnwatchedIfDue();
     const startMs = context.clock.monotonicMs();
     await (this.#feeds?.catchUp() ?? this.ends.source.survey());
     await this.#checkTarget(this.isUrgent);
@@ -262,7 +270,7 @@ export class Syncer {
       // No write of this round may arrive during the next one.
       copier.dropUnsent();
       await outcomeIgnored(copier.finish());
-      changes.addOverdue(names.concat(this.#pass?.undo() ?? []));
+      changes.addOverdue(names.concat(this.#pass?.undo() ?? []), this.#syncedMs);
       changes.functions ||= copiesFunctions;
       this.#large.distrust();
       throw error;
@@ -280,7 +288,8 @@ export class Syncer {
     this.#series.confirm();
     this.#pass?.confirm();
     if (this.#pass?.isComplete === true) this.#pass = undefined;
-    this.changes.addOverdue(deferred);
+    this.changes.confirm();
+    for (const { db, key, copiedMs } of deferred) this.changes.addKey(db, key, copiedMs);
     this.#leftKeys = [...deferred.map(({ db, key }) => ({ db, key })), ...this.obstacles.keys];
     this.#syncedMs = Math.min(
       startMs,
@@ -288,7 +297,7 @@ export class Syncer {
       ...deferred.map(({ copiedMs }) => copiedMs),
     );
     this.copies.ledger.confirm();
-    if (!this.isScanning) this.copies.lost.clear();
+    if (!this.hasBulkWork) this.copies.lost.clear();
     if (!this.isUrgent) this.#trySaving(() => this.copies.ledger.compact());
     this.#save();
   }
@@ -301,7 +310,11 @@ export class Syncer {
     for (const db of [...source.databases, ...target.databases]) this.#databases.add(db);
     const databases = [...this.#databases].filter((db) => scope.hasDatabase(db));
     const names = inDatabases(changed, databases);
-    await copier.update(names, this.#databases.size === 1);
+    const { clock } = this.#context;
+    this.#keepingUp.begin(names.length, clock.monotonicMs());
+    await copier.update(names, this.#databases.size === 1, (keys) =>
+      this.#keepingUp.advance(keys, clock.monotonicMs()),
+    );
     this.onCopied(names);
   }
 
@@ -321,7 +334,9 @@ export class Syncer {
   }
 
   get #rescans(): Rescan[] {
-    return [this.#pass?.rescan, this.changes.rescan].filter((rescan) => rescan !== undefined);
+    return [this.#pass?.rescan, this.changes.rescan, ...this.changes.spilled].filter(
+      (rescan) => rescan !== undefined,
+    );
   }
 
   #onReplaced(states: readonly FeedState[]): Promise<void> {
