@@ -2,6 +2,7 @@ import { appendFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { Ledger } from '../../src/sync/proof/ledger.ts';
+import { LedgerPart } from '../../src/sync/proof/ledger-part.ts';
 import { type Circumstances, editedState, stateOf, verdictOn } from '../../src/sync/proof/verdict.ts';
 import type { Copy } from '../../src/transfer/copy-difference.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
@@ -102,4 +103,28 @@ it.each([true, false])('stays small while one key keeps changing (in files: %s)'
   expect(readdirSync(dir).reduce((sum, file) => sum + statSync(join(dir, file)).size, 0)).toBeLessThan(
     50_000,
   );
+});
+
+it('finds a key without reading a whole part again, also after entries have moved', () => {
+  const part = new LedgerPart(join(tempDir(), 'part'), true);
+  const ids = Array.from({ length: 50_000 }, (_, index) => index * 179_424_673_123);
+  for (const id of ids) {
+    const at = part.add();
+    part.unsaved.setFloat64(at, id);
+  }
+  part.save();
+  const visitedFor = (id: number): number[] => {
+    const visited: number[] = [];
+    part.backwards((view, at) => visited.push(view.getFloat64(at)) > 0, [id]);
+    return visited;
+  };
+  for (const first of [0, 7000]) {
+    part.filter((view, at) => view.getFloat64(at) >= (ids[first] ?? 0));
+    visitedFor(1);
+    for (const id of ids.filter((_, index) => index >= first && index % 1000 === 999)) {
+      const visited = visitedFor(id);
+      expect(visited.includes(id)).toBe(true);
+      expect(visited.length).toBeLessThan(20_000);
+    }
+  }
 });

@@ -1,4 +1,7 @@
-/** Stores entries of a fixed size in the order of their arrival: in a file, or in memory while there is none. */
+/**
+ * Stores entries of a fixed size in the order of their arrival: in a file, or in memory while there is none. Each begins
+ * with the ID of its key.
+ */
 
 import {
   appendFileSync,
@@ -10,15 +13,22 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { renameFile } from '../../core/platform/files.ts';
+import { IdFilter } from './id-filter.ts';
 
 const entryBytes = 32;
 const firstPieceBytes = 128 * entryBytes;
-const maxPieceBytes = 32_768 * entryBytes;
+const blockEntries = 4096;
+const blockBytes = blockEntries * entryBytes;
 
 export class LedgerPart {
   readonly #file: string | undefined;
   #fileBytes = 0;
   #hasWritten = false;
+  /**
+   * The IDs in each full block of the file that a search has read. Every key that expires on the target is looked up, and
+   * must not cost a read of the whole file.
+   */
+  readonly #filters = new Map<number, IdFilter>();
   /** Its first `#unsavedBytes` follow those of the file. */
   unsaved = viewOf(firstPieceBytes);
   #unsavedBytes = 0;
@@ -58,8 +68,11 @@ export class LedgerPart {
     this.#unsavedBytes = 0;
   }
 
-  /** Visits the newest entry first, and goes on while `visit` returns true. Throws the system's error. */
-  backwards(visit: (view: DataView, at: number) => boolean): void {
+  /**
+   * Visits the newest entry first, and goes on while `visit` returns true. With `ids`, it may skip the entries of other
+   * keys. Throws the system's error.
+   */
+  backwards(visit: (view: DataView, at: number) => boolean, ids?: readonly number[]): void {
     const visitAll = (view: DataView, bytes: number): boolean => {
       for (let at = bytes - entryBytes; at >= 0; at -= entryBytes) if (!visit(view, at)) return false;
       return true;
@@ -68,11 +81,14 @@ export class LedgerPart {
       return;
     const fd = openSync(this.#file, 'r');
     try {
-      for (let end = this.#fileBytes, wanted = firstPieceBytes; end > 0; ) {
-        const view = viewOf(Math.min(wanted, end));
-        end -= view.byteLength;
-        if (!visitAll(view, readSync(fd, view, 0, view.byteLength, end))) return;
-        wanted = Math.min(2 * wanted, maxPieceBytes);
+      const view = viewOf(Math.min(blockBytes, this.#fileBytes));
+      for (let block = Math.ceil(this.#fileBytes / blockBytes) - 1; block >= 0; block--) {
+        const filter = this.#filters.get(block);
+        if (filter && ids?.every((id) => !filter.mayHave(id))) continue;
+        const start = block * blockBytes;
+        const bytes = readSync(fd, view, 0, Math.min(blockBytes, this.#fileBytes - start), start);
+        if (!visitAll(view, bytes)) return;
+        if (ids && !filter && bytes === blockBytes) this.#filters.set(block, filterOf(view));
       }
     } finally {
       closeSync(fd);
@@ -99,7 +115,14 @@ export class LedgerPart {
     writeFileSync(`${this.#file}.part`, bytes, { mode: 0o600 });
     renameFile(`${this.#file}.part`, this.#file);
     [this.#fileBytes, this.#unsavedBytes] = [bytes.length, 0];
+    this.#filters.clear();
   }
+}
+
+function filterOf(block: DataView): IdFilter {
+  const filter = new IdFilter(blockEntries);
+  for (let at = 0; at < blockBytes; at += entryBytes) filter.add(block.getFloat64(at));
+  return filter;
 }
 
 function viewOf(bytes: number): DataView {

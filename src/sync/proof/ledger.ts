@@ -128,7 +128,7 @@ export class Ledger {
       if (open.size === 0) continue;
       const ends = new Map<number, number>();
       let firstRound = depth === 'round' ? this.#round : 0;
-      part.backwards((view, at) => {
+      const visit = (view: DataView, at: number): boolean => {
         const round = roundAt(view, at);
         const id = view.getFloat64(at + field.id);
         const history = histories.get(id);
@@ -139,7 +139,8 @@ export class Ledger {
         ends.set(id, round);
         if (open.delete(id) && open.size === 0) firstRound = round;
         return true;
-      });
+      };
+      part.backwards(visit, [...open]);
     }
     return ids.map((id) => histories.get(id) ?? []);
   }
