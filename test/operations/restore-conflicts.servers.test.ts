@@ -17,9 +17,13 @@ it('names the first 100,000 conflicting keys, and counts the others', needs('red
     ['restore', dir, target],
     ['import', target, ...from, '--copy'],
   ]) {
-    const { code, stdout } = await trib([...words, '--yes', '--json']);
-    const { keys, error } = JSON.parse(stdout);
-    expect(error.message).toContain('100007 key(s) exist');
+    const { code, stdout } = await trib([...words, '--yes', '--events']);
+    const events = stdout
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    const keys = events.find(({ type }) => type === 'keys-settled');
+    expect(events.at(-1).message).toContain('100007 key(s) exist');
     expect([code, keys.differing.length, keys.unnamed]).toEqual([5, 100_000, 7]);
   }
 });
