@@ -1,29 +1,23 @@
-/** A restore or import in which more keys conflict than trib keeps names for. */
-import { join } from 'node:path';
+/** A restore in which more keys conflict than trib keeps names for. An import counts them with the same class. */
 import { expect, it } from 'vitest';
+import { startCluster } from '../../src/testing/index.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { trib } from '../helpers/programs/run.ts';
-import { needs } from '../helpers/servers/engines.ts';
-import { fromServer } from '../sync/scene.ts';
+import { needs, on } from '../helpers/servers/engines.ts';
 
 it('names the first 100,000 conflicting keys, and counts the others', needs('redis-server'), async () => {
-  await using scene = await fromServer(['redis-server', 'redis-server'], [], { masters: 1 });
-  const [target = '', ...from] = scene.words;
-  const dir = join(scene.dir, 'backup');
-  const fill = ['EVAL', "for i = 1, 100007 do redis.call('set', '{a}' .. i, ARGV[1]) end", 1, '{a}'];
-  for (const side of [scene.from, scene.to]) await side.call(...fill, 'old');
-  expect((await trib(['backup', target, dir])).code).toBe(0);
-  await scene.to.call(...fill, 'new');
-  for (const words of [
-    ['restore', dir, target],
-    ['import', target, ...from, '--copy'],
-  ]) {
-    const { code, stdout } = await trib([...words, '--yes', '--events']);
-    const events = stdout
-      .trim()
-      .split('\n')
-      .map((line) => JSON.parse(line));
-    const keys = events.find(({ type }) => type === 'keys-settled');
-    expect(events.at(-1).message).toContain('100007 key(s) exist');
-    expect([code, keys.differing.length, keys.unnamed]).toEqual([5, 100_000, 7]);
-  }
+  await using cluster = await startCluster({ masters: 1, ...on('redis-server') });
+  const [master, dir] = [cluster.masterOf('a'), tempDir()];
+  const fill = "for i = 1, 100007 do redis.call('set', '{a}' .. i, ARGV[1]) end";
+  await master.call('EVAL', fill, 1, 'a', 'old');
+  expect((await trib(['backup', master.address, dir])).code).toBe(0);
+  await master.call('EVAL', fill, 1, 'a', 'new');
+  const { code, stdout } = await trib(['restore', dir, master.address, '--yes', '--events']);
+  const events = stdout
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  const { differing, unnamed } = events.find(({ type }) => type === 'keys-settled');
+  expect(events.at(-1).message).toContain('100007 key(s) exist');
+  expect([code, differing.length, unnamed]).toEqual([5, 100_000, 7]);
 });

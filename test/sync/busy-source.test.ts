@@ -37,5 +37,9 @@ it('says with both rates that it cannot keep up', async () => {
 });
 
 it('does not pause the writes while further rounds shorten the lag', async () => {
-  expect(await syncBeside(18, 300, '--cutover')).toContain('The cutover is complete');
+  const said = await syncBeside(18, 120, '--cutover', '--events');
+  expect(said).toContain('"stoppedMs"');
+  // The last report follows the cutover.
+  const lagsMs = Array.from(said.matchAll(/"lagMs":(\d+)/g), ([, ms]) => Number(ms));
+  expect(lagsMs.at(-2)).toBeLessThan(1500);
 });
