@@ -154,7 +154,7 @@ export const guardFlags = {
   ...loadFlags,
   ...evictionFlags,
   'replica-timeout': milliseconds({
-    summary: 'Stop if the replicas of a target stay behind for this long; 30000 by default.',
+    summary: 'Stop if the replicas of a target stay behind for this long; by default 30000 without progress.',
     helpGroup: 'SAFETY',
     min: 1,
     max: 86_400_000,

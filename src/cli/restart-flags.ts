@@ -11,7 +11,8 @@ export const restartFlags = {
     helpValue: 'COMMAND',
   }),
   'restart-timeout': seconds({
-    summary: 'Maximum time for that command, and for a node to return and catch up; 5m by default.',
+    summary:
+      'Maximum time for that command, and for a node to return and catch up; by default 5m without progress.',
     min: 0.001,
     max: 86_400,
   }),

@@ -79,6 +79,14 @@ export class Liveness {
     });
   }
 
+  /** Awaits a request that blocks the node. The cluster may mark it meanwhile, which the reply proves wrong. */
+  async whileBlocked<Result>(work: () => Promise<Result>): Promise<Result> {
+    const result = await work();
+    this.#silentAtMs = Number.NEGATIVE_INFINITY;
+    if (this.isDown) this.#state = 'answers';
+    return result;
+  }
+
   #limit(request: Request): void {
     const { clock, sentMs, giveUp } = request;
     request.timer?.cancel();

@@ -64,11 +64,14 @@ export interface RequestOptions {
   readonly repeatable?: boolean;
   /** It is sent once more if its connection breaks, as an old one does after a reboot. Repeatable commands always are. */
   readonly survivesReset?: boolean;
+  /** It blocks the node, so a FAIL flag does not end the wait for its reply. */
+  readonly blocks?: boolean;
   readonly timeoutMs?: number | undefined;
   /** How long the node may load or be busy, within the deadline of the operation. Default: `timeoutMs`, if given. */
   readonly waitMs?: number | undefined;
 }
 
+const loadingReplyMs = 5000;
 const retryPauseMs = growing(20, 500);
 /** The longest retry timeout for a node that has never replied. */
 const unprovenRetryMs = 1000;
@@ -234,12 +237,22 @@ export class NodeClient {
     return parseInfo(String(await this.callOrFail(command, { ...options, survivesReset: true })));
   }
 
+  /** Queries INFO without a proof, which most releases refuse while they load. Only for showing and awaiting that load. */
+  readonly infoWhileLoading = (): Promise<InfoFields> => {
+    const options = { ...this.#options, waiting: undefined, database: 0, noTouch: false };
+    const client = new NodeClient(this.address, options, this.#clock);
+    return client.info(undefined, { timeoutMs: loadingReplyMs }).finally(() => client.close());
+  };
+
   /** Sends all commands in one write; error replies are values. Throws a TribError if there is no reply. */
   pipeline(commands: Commands, options: RequestOptions = {}): Promise<Reply[]> {
     const { repeatable = false, timeoutMs, waitMs = timeoutMs } = options;
-    const sendOnce = () => this.#pipeline(commands, timeoutMs ?? this.#options.replyTimeoutMs);
+    const sendOnce = () =>
+      this.#pipeline(commands, timeoutMs ?? this.#options.replyTimeoutMs, options.blocks);
     const refusalIn = (replies: Reply[]) => reasonToResend(commands, replies, repeatable);
-    const send = () => this.#options.waiting?.repeat(this.address, sendOnce, refusalIn, waitMs) ?? sendOnce();
+    const send = () =>
+      this.#options.waiting?.repeat(this.address, sendOnce, refusalIn, waitMs, this.infoWhileLoading) ??
+      sendOnce();
     // One reset says nothing about the node, so even a client without retries connects once more.
     const ifReset = (error: unknown) => (error instanceof ConnectionBroke ? send() : Promise.reject(error));
     if (!repeatable) return options.survivesReset === true ? send().catch(ifReset) : send();
@@ -254,9 +267,10 @@ export class NodeClient {
     });
   }
 
-  async #pipeline(commands: Commands, timeoutMs: number): Promise<Reply[]> {
+  async #pipeline(commands: Commands, timeoutMs: number, blocks = false): Promise<Reply[]> {
     try {
-      const replies = await this.#unlessDown(() => this.#send(commands, timeoutMs));
+      const send = () => this.#send(commands, timeoutMs);
+      const replies = await (blocks ? this.#liveness.whileBlocked(send) : this.#unlessDown(send));
       this.#link.hasReplied = true;
       return 'bytes' in commands ? replies : withoutSecrets(commands, replies);
     } catch (error) {
@@ -336,8 +350,13 @@ export class NodeClient {
       work().catch((error: unknown) => (error instanceof NotNow ? error : Promise.reject(error)));
     const refusalIn = (result: Result | NotNow) =>
       result instanceof NotNow && isWaitedFor(result.cause) ? result.cause : undefined;
-    const result = await (this.#options.waiting?.repeat(this.address, attempt, refusalIn, waitMs) ??
-      attempt());
+    const result = await (this.#options.waiting?.repeat(
+      this.address,
+      attempt,
+      refusalIn,
+      waitMs,
+      this.infoWhileLoading,
+    ) ?? attempt());
     if (result instanceof NotNow) throw result;
     return result;
   }
@@ -351,7 +370,9 @@ export class NodeClient {
   ): Promise<Reply[]> {
     const send = () => this.#write(connection, commands, timeoutMs);
     const refusalIn = (replies: Reply[]) => replies.find(isWaitedFor);
-    return this.#options.waiting?.repeat(this.address, send, refusalIn, waitMs) ?? send();
+    return (
+      this.#options.waiting?.repeat(this.address, send, refusalIn, waitMs, this.infoWhileLoading) ?? send()
+    );
   }
 
   #connect(timeoutMs: number): Promise<Connection> {

@@ -1,20 +1,37 @@
 /**
  * Waits for servers that load their data or run a script. Such a server has not executed the command and soon will, so
- * the client sends it again until the deadline of its operation.
+ * the client sends it again until the deadline of its operation, or for as long as the load advances.
  */
 import { type Clock, delay } from '../core/clock.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { type Commands, type Reply, ReplyError } from './command.ts';
+import { DataProgress } from '../protocol/text/data-progress.ts';
+import { incomingWork } from '../protocol/text/data-work.ts';
+import type { InfoFields } from '../protocol/text/info.ts';
+import { type Commands, ifFailed, type Reply, ReplyError } from './command.ts';
 
 export interface WaitingOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
+  /** The timeout counts from the last advance of a load. */
+  readonly followsLoads?: boolean;
   readonly signal: AbortSignal;
   /** Called once for each wait that lasts a second. */
   readonly onWait: (node: Address, reason: string) => void;
+  /** Called with the state of a load, whenever that has been read. */
+  readonly onProgress?: (state: string) => void;
+}
+
+interface Wait {
+  readonly sinceMs: number;
+  readonly progress: DataProgress;
+  lastMs: number;
+  lookedMs: number;
+  looking?: Promise<void> | undefined;
+  isReported: boolean;
 }
 
 const reportAfterMs = 1000;
+const lookEveryMs = 2000;
 const longestPauseMs = 100;
 /** A server that was not asked for this long may have served in between. */
 const forgetAfterMs = 10_000;
@@ -22,10 +39,24 @@ const forgetAfterMs = 10_000;
 export class Waiting {
   readonly #options: WaitingOptions;
   /** By address. All requests share the time, so a server that stays busy delays an operation only once. */
-  readonly #waits = new Map<string, { sinceMs: number; lastMs: number; isReported: boolean }>();
+  readonly #waits = new Map<string, Wait>();
+  #pausesOfWrites = 0;
+  #advancedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: WaitingOptions) {
     this.#options = options;
+  }
+
+  /** True if the load of a server that has refused a request has advanced within the timeout. */
+  get isLoadAdvancing(): boolean {
+    const { clock, timeoutMs } = this.#options;
+    return this.#followsLoads && clock.monotonicMs() < this.#advancedMs + timeoutMs;
+  }
+
+  /** Runs work during which writes are paused: no load extends a wait meanwhile. */
+  withDeadline<Result>(work: () => Promise<Result>): Promise<Result> {
+    this.#pausesOfWrites++;
+    return work().finally(() => this.#pausesOfWrites--);
   }
 
   /** Repeats `ask` while `refusalIn` finds a reason in its answer. Returns the last answer. */
@@ -34,8 +65,9 @@ export class Waiting {
     ask: () => Promise<Answer>,
     refusalIn: (answer: Answer) => ReplyError | undefined,
     limitMs = Number.POSITIVE_INFINITY,
+    askInfo?: () => Promise<InfoFields>,
   ): Promise<Answer> {
-    const { clock, timeoutMs, signal, onWait } = this.#options;
+    const { clock, signal, onWait } = this.#options;
     for (let name: string | undefined; ; ) {
       const answer = await ask();
       const refusal = refusalIn(answer);
@@ -45,13 +77,10 @@ export class Waiting {
       }
       name = formatAddress(node);
       const nowMs = clock.monotonicMs();
-      let wait = this.#waits.get(name);
-      if (wait === undefined || nowMs - wait.lastMs > forgetAfterMs)
-        wait = { sinceMs: nowMs, lastMs: nowMs, isReported: false };
-      wait.lastMs = nowMs;
-      this.#waits.set(name, wait);
+      const wait = this.#waitFor(name, nowMs);
       const waitedMs = nowMs - wait.sinceMs;
-      const isOver = waitedMs >= Math.min(limitMs, timeoutMs) || signal.aborted;
+      if (refusal.state === 'loading' && limitMs > 0) await this.#look(name, wait, askInfo);
+      const isOver = waitedMs >= limitMs || nowMs >= this.#deadlineOf(wait) || signal.aborted;
       // A caller that does not wait at all asks again by itself.
       if (waitedMs >= reportAfterMs && !wait.isReported && (!isOver || limitMs === 0)) {
         wait.isReported = true;
@@ -60,6 +89,42 @@ export class Waiting {
       if (isOver) return answer;
       await delay(clock, Math.min(Math.ceil(5 + waitedMs / 4), longestPauseMs));
     }
+  }
+
+  #waitFor(name: string, nowMs: number): Wait {
+    let wait = this.#waits.get(name);
+    if (wait === undefined || nowMs - wait.lastMs > forgetAfterMs)
+      wait = {
+        sinceMs: nowMs,
+        lastMs: nowMs,
+        lookedMs: nowMs,
+        isReported: false,
+        progress: new DataProgress(),
+      };
+    wait.lastMs = nowMs;
+    this.#waits.set(name, wait);
+    return wait;
+  }
+
+  async #look(name: string, wait: Wait, askInfo?: () => Promise<InfoFields>): Promise<void> {
+    if (wait.lastMs - wait.lookedMs >= lookEveryMs) {
+      wait.lookedMs = wait.lastMs;
+      wait.looking = askInfo?.().then((info) => {
+        wait.progress.see(incomingWork(info), wait.lastMs);
+        this.#advancedMs = Math.max(this.#advancedMs, wait.progress.advancedMs);
+        if (wait.progress.text !== undefined) this.#options.onProgress?.(`${name} ${wait.progress.text}`);
+      }, ifFailed(undefined));
+    }
+    await wait.looking;
+  }
+
+  #deadlineOf({ sinceMs, progress }: Wait): number {
+    const extendedMs = this.#followsLoads ? progress.advancedMs + progress.allowanceMs : sinceMs;
+    return Math.max(sinceMs, extendedMs) + this.#options.timeoutMs;
+  }
+
+  get #followsLoads(): boolean {
+    return this.#options.followsLoads === true && this.#pausesOfWrites === 0;
   }
 }
 

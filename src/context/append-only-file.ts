@@ -2,13 +2,12 @@
 
 import type { NodeClient } from '../client/node-client.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
-import { poll } from '../core/poll.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { type Context, reportingWait } from './context.ts';
+import { DataWait, noLimit } from './data-wait/wait.ts';
 
 /** Waits as long as the server works on the file, which only its size limits. Throws a TribError, or Interrupted. */
 export async function untilAppendOnlyFile(client: NodeClient, context: Context): Promise<void> {
-  const { clock, signal } = context;
   const name = formatAddress(client.address);
   const isComplete = async (): Promise<boolean> => {
     const info = await client.info('persistence');
@@ -24,6 +23,13 @@ export async function untilAppendOnlyFile(client: NodeClient, context: Context):
       );
     return false;
   };
-  const onWait = reportingWait(context, `${name} is writing its append only file`);
-  if (!(await poll(isComplete, { clock, signal, onWait }))) throw new Interrupted();
+  const state = `${name} is writing its append only file`;
+  const wait = new DataWait(context, noLimit, () => [{ node: client, saves: true }]);
+  const report = reportingWait(context, state, wait);
+  const left = await wait.poll(async (attempt) => {
+    if (await isComplete()) return undefined;
+    report(state, attempt);
+    return state;
+  });
+  if (left !== undefined) throw new Interrupted();
 }

@@ -33,6 +33,8 @@ export interface Context extends OperationOptions {
   readonly signal: AbortSignal;
   /** How long nodes may take to know each other, to agree and to serve clients. */
   readonly joinTimeoutMs: number;
+  /** False for the default, which a wait for data exceeds while it advances. */
+  readonly isJoinTimeoutGiven: boolean;
   /** ID of this run among the running jobs. */
   readonly jobId: string;
   /** Answers other trib processes once the run has claimed its nodes. */
@@ -149,11 +151,13 @@ export function answerOrFailover(master: Peer, { shards = [] }: Pick<Plan, 'shar
 export function reportingWait(
   context: Pick<Context, 'emit'>,
   state: string,
+  wait?: { show(reason: string): string },
 ): (answer: unknown, attempt: Attempt) => void {
   let isReported = false;
   return (_, { elapsedMs }) => {
     if (elapsedMs <= reportAfterMs) return;
-    stillWaiting(context, state);
+    if (wait === undefined) stillWaiting(context, state);
+    else wait.show(state);
     if (!isReported) context.emit(note(`Waiting: ${state}.`));
     isReported = true;
   };

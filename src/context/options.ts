@@ -50,6 +50,7 @@ export interface OperationOptions extends SafetyOptions, RestartMeans {
   readonly journalDir?: string | undefined;
   /** With `durable`: the size of the copies at which a target saves, and they are deleted. Default: 1 GiB. */
   readonly maxCopyBytes?: number | undefined;
+  /** Default: 60 s, and no limit while a copy or a load advances. */
   readonly joinTimeoutMs?: number | undefined;
   /** Changes the pace of running moves. Each operation needs its own. In a context: undefined for work that must not wait. */
   readonly pace?: Pace | undefined;

@@ -23,7 +23,7 @@ export interface PendingRestarts {
 export interface RestartMeans {
   /** Restarts one node, or orders its restart; throws if that fails. `signal` is aborted after `restartTimeoutMs`. */
   readonly restartNode?: ((node: NodeToRestart, signal: AbortSignal) => Promise<void>) | undefined;
-  /** Limit for `restartNode`, and again for the node to return, load its data and catch up. */
+  /** Limit for `restartNode`, and again for the node to return, load its data and catch up. Default: 5 min without progress. */
   readonly restartTimeoutMs?: number | undefined;
   readonly pendingRestarts?: PendingRestarts | undefined;
 }

@@ -3,13 +3,15 @@
 import { ifFailed } from '../client/command.ts';
 import { connectMs } from '../cluster/readiness.ts';
 import { type ReplicaQuota, replicaQuota, syncingReplicas } from '../cluster/refused-writes.ts';
-import { type ClusterNode, nameOfNode, replicasOf, type Topology } from '../cluster/topology.ts';
+import { type ClusterNode, nameOfNode, namesOf, replicasOf, type Topology } from '../cluster/topology.ts';
 import { isLocked } from '../cluster/write-lock.ts';
-import { type Context, stillWaiting } from '../context/context.ts';
+import type { Context } from '../context/context.ts';
+import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
+import type { Worker } from '../context/data-wait/workers.ts';
 import { note, warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
-import { Interrupted } from '../core/errors.ts';
-import { poll } from '../core/poll.ts';
+import { filterAsync } from '../core/collections.ts';
+import { Interrupted, TribError } from '../core/errors.ts';
 import { type Facts, isWritten, serversOf } from '../preflight/facts.ts';
 import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
 
@@ -25,36 +27,44 @@ interface Shard {
 
 /**
  * Returns the topology with the links that have come up, or undefined if the facts still hold. After a timeout the
- * preflight names what is missing.
+ * preflight names what is missing. Throws a TribError if the plan would then take the last complete replica from a master.
  */
 export async function untilReplicasSync(facts: Facts, context: Context): Promise<Topology | undefined> {
   const { topology } = facts;
-  const { pool, clock, signal, emit, joinTimeoutMs } = context;
+  const { pool, clock, signal, emit } = context;
   const startMs = clock.monotonicMs();
   const linked = new Set<string>();
   let hasWaited = false;
+  let workers: Worker[] = [];
+  const wait = new DataWait(context, joinLimit(context), () => workers);
   for (const { master, replicas } of shardsBehind(facts)) {
     const name = nameOfNode(master);
     const example = `a replica of ${name} is not in sync yet`;
-    const askShard = async (): Promise<{ infos: InfoFields[]; waitMs: number; isOver: boolean }> => {
-      const [info = new Map(), ...infos] = await Promise.all(
+    workers = replicas.map((node) => ({ node, master }));
+    let infos: InfoFields[] = [];
+    let [sinceMs, waitMs] = [startMs, 0];
+    const whyNot = async (): Promise<string | undefined> => {
+      const [info = new Map(), ...others] = await Promise.all(
         [master, ...replicas].map((node) => pool.at(node).info('replication', {}).catch(ifFailed(new Map()))),
       );
-      const waitMs = Math.min(joinTimeoutMs, timeoutFor(master, { master: info, replicas: infos }, facts));
-      return { infos, waitMs, isOver: clock.monotonicMs() - startMs >= waitMs };
-    };
-    const onWait = (): void => {
+      // A replica that is silent while it deletes its old keys is still where it was last seen.
+      const silent = replicas.filter((_, index) => others[index]?.size === 0 && infos.length > 0);
+      if ((await filterAsync(silent, (node) => wait.isAlive(node))).length === 0) infos = others;
+      waitMs = timeoutFor(master, { master: info, replicas: infos }, facts);
+      // A copy that breaks gets the time to connect again.
+      if (!Number.isFinite(waitMs)) sinceMs = clock.monotonicMs();
+      if (clock.monotonicMs() - sinceMs >= waitMs) return undefined;
       if (!hasWaited) emit(note(`Waiting: ${example}.`));
       hasWaited = true;
-      stillWaiting(context, example);
+      return wait.show(example);
     };
-    const last = await poll(askShard, { clock, signal, pauseMs, onWait, until: ({ isOver }) => isOver });
-    if (!last.isOver) throw new Interrupted();
-    for (const [index, { id }] of replicas.entries()) if (isLinked(last.infos[index])) linked.add(id);
-    if (last.waitMs > 0)
-      emit(
-        warning(`A replica of ${name} did not get in sync. To find the cause: ${advice`trib check ${name}`}`),
-      );
+    if ((await wait.poll(whyNot, () => pauseMs)) !== undefined && signal.aborted) throw new Interrupted();
+    for (const [index, { id }] of replicas.entries()) if (isLinked(infos[index])) linked.add(id);
+    if (waitMs === 0) continue;
+    if (!infos.some(isLinked)) refuseLastReplica(master, replicas, facts);
+    emit(
+      warning(`A replica of ${name} did not get in sync. To find the cause: ${advice`trib check ${name}`}`),
+    );
   }
   if (!hasWaited && linked.size === 0) return undefined;
   const nodes = topology.nodes.map((node) =>
@@ -65,14 +75,39 @@ export async function untilReplicasSync(facts: Facts, context: Context): Promise
   return { ...topology, nodes };
 }
 
+/** Throws a TribError if the plan takes a replica that is in sync from a master whose `staying` ones are not. */
+function refuseLastReplica(
+  master: ClusterNode,
+  staying: readonly ClusterNode[],
+  { topology, outlook, plan }: Facts,
+): void {
+  if (!outlook.minReplicas.has(master.id) || plan.operation === 'fix') return;
+  const complete = replicasOf(topology, master.id).filter(
+    (node) => !staying.includes(node) && node.view?.masterLinkUp,
+  );
+  if (complete.length === 0) return;
+  const name = nameOfNode(master);
+  throw new TribError(
+    'timeout',
+    `${name} would lose its last complete replica, because ${namesOf(staying)} did not get in sync.`,
+    {
+      hint: `Try again when that copy is complete, or remove ${namesOf(staying)} first. To find the cause: ${advice`trib check ${name}`}`,
+    },
+  );
+}
+
 /** The shards whose replicas matter to the plan, and were not all in sync at the survey. */
 function shardsBehind(facts: Facts): { master: ClusterNode; replicas: ClusterNode[] }[] {
   const { topology, flows, outlook } = facts;
   const written = serversOf(flows.filter(isWritten)).map(({ id }) => id);
   const masters = topology.nodes.filter(({ id }) => written.includes(id) || outlook.minReplicas.has(id));
   return masters.flatMap((master) => {
+    const stays = (id: string): boolean =>
+      outlook.minReplicas.has(master.id)
+        ? outlook.roles.get(id)?.masterId === master.id
+        : outlook.roles.has(id);
     const replicas = replicasOf(topology, master.id).filter(
-      ({ id, view, refusal }) => (view ?? refusal) !== undefined && outlook.roles.has(id),
+      ({ id, view, refusal }) => (view ?? refusal) !== undefined && stays(id),
     );
     const { good, wanted } = quotaOf(master, facts);
     const hasQuota = replicas.length === 0 || good >= wanted;

@@ -6,8 +6,10 @@
 import { describeState, loadingMasters } from '../cluster/node-state.ts';
 import { stillPassing } from '../cluster/readiness.ts';
 import { nameOfNode, type Topology } from '../cluster/topology.ts';
-import { type Context, stillWaiting } from '../context/context.ts';
-import { type Attempt, growing, poll } from '../core/poll.ts';
+import type { Context } from '../context/context.ts';
+import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
+import { type Worker, workersIn } from '../context/data-wait/workers.ts';
+import { type Attempt, growing } from '../core/poll.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import { type SurveyOptions, survey } from '../survey/survey.ts';
 
@@ -20,7 +22,7 @@ export const outageWaitMs = 2000;
 export interface Settling {
   /** What else to wait for, a clause each. */
   readonly whyUnsettled?: (topology: Topology, elapsedMs: number) => readonly string[];
-  /** How long to wait for nodes that load or are busy. Default: the join timeout. */
+  /** How long to wait for nodes that load or are busy. Default: the join timeout, or while a load advances. */
   readonly loadingMs?: number;
   /** Default: the usual time of gossip. */
   readonly timeoutMs?: number | undefined;
@@ -31,23 +33,26 @@ export interface Settling {
 export async function surveySettled(
   context: Context,
   seeds: readonly Address[],
-  { whyUnsettled, timeoutMs = propagationMs, loadingMs = context.joinTimeoutMs, parts }: Settling = {},
+  { whyUnsettled, timeoutMs = propagationMs, loadingMs = Number.POSITIVE_INFINITY, parts }: Settling = {},
 ): Promise<Topology> {
-  const { pool, clock, signal, joinTimeoutMs } = context;
-  const ask = async ({ elapsedMs }: Attempt) => {
-    const topology = await survey(pool, seeds, { ...parts, waitMs: loadingMs });
+  let topology!: Topology;
+  let workers: Worker[] = [];
+  const wait = new DataWait(context, joinLimit(context), () => workers);
+  let loadedMs = 0;
+  const whyNot = async ({ elapsedMs }: Attempt): Promise<string | undefined> => {
+    topology = await survey(context.pool, seeds, { ...parts, waitMs: loadingMs });
     const loading = elapsedMs < loadingMs ? loadingMasters(topology) : [];
+    // The time for gossip begins when the masters have loaded.
+    if (loading.length > 0) loadedMs = elapsedMs;
+    const unsettled = whyUnsettled?.(topology, elapsedMs) ?? [];
+    workers = workersIn(topology, unsettled.length > 0 ? topology.nodes : loading);
     const reasons = [
       ...loading.map((node) => `${nameOfNode(node)} ${describeState(topology, node)}`),
-      ...(elapsedMs < timeoutMs ? stillPassing(topology) : []),
-      ...(whyUnsettled?.(topology, elapsedMs) ?? []),
+      ...(elapsedMs - loadedMs < timeoutMs ? stillPassing(topology) : []),
+      ...unsettled,
     ];
-    return { topology, reasons };
+    return reasons[0] && wait.show(reasons[0], reasons.length);
   };
-  const { topology } = await poll(ask, {
-    ...{ clock, signal, timeoutMs: joinTimeoutMs, pauseMs: growing(20, 200) },
-    until: ({ reasons }) => reasons.length === 0,
-    onWait: ({ reasons }) => stillWaiting(context, reasons[0] as string, reasons.length),
-  });
+  await wait.poll(whyNot, growing(20, 200));
   return topology;
 }

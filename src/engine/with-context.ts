@@ -121,8 +121,19 @@ function openContext<Options extends OperationOptions>(
   const jobId = Array.from({ length: 16 }, () => random.below(16).toString(16)).join('');
   const signal = anySignal(left, options.signal);
   const onWait = (node: Address, reason: string): void => emit({ type: 'retrying', node, reason });
+  // An operation can pass its context to another as the options.
+  const isJoinTimeoutGiven =
+    (options as Partial<Context>).isJoinTimeoutGiven ?? options.joinTimeoutMs !== undefined;
+  const onProgress = (example: string): void => emit({ type: 'waiting', missing: 1, example });
   const pool = openPool(options, {
-    waiting: new Waiting({ clock, timeoutMs: joinTimeoutMs, signal, onWait }),
+    waiting: new Waiting({
+      clock,
+      timeoutMs: joinTimeoutMs,
+      followsLoads: !isJoinTimeoutGiven,
+      signal,
+      onWait,
+      onProgress,
+    }),
     proxyWatch: new ProxyWatch(onWait),
   });
   const job = new Job({ pool, clock, jobId }, pace);
@@ -140,6 +151,7 @@ function openContext<Options extends OperationOptions>(
     observer: new Observer(pool),
     signal,
     joinTimeoutMs,
+    isJoinTimeoutGiven,
     emit,
     handled,
     elapsedMs,

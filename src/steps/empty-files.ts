@@ -5,7 +5,8 @@
 
 import { asFailure, ReplyError } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
-import { type StepContext, uninterruptible, waitFor } from '../context/context.ts';
+import { type StepContext, uninterruptible } from '../context/context.ts';
+import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
 import { warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -17,15 +18,17 @@ const savingFields = ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress', 'aof_
 export async function emptyFiles(node: Peer, context: StepContext): Promise<void> {
   const client = context.pool.at(node);
   let info: InfoFields = new Map();
-  const untilIdle = () =>
-    waitFor(
-      uninterruptible(context),
+  const untilIdle = () => {
+    const wait = new DataWait(uninterruptible(context), joinLimit(context), () => [{ node, saves: true }]);
+    return wait.until(
       () => new TribError('timeout', 'it is still saving'),
       async () => {
+        wait.showProgress();
         info = await client.info('persistence');
         return savingFields.find((field) => info.get(field) === '1');
       },
     );
+  };
   try {
     await untilIdle();
     const command = info.get('aof_enabled') === '1' ? 'BGREWRITEAOF' : 'SAVE';

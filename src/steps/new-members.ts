@@ -7,7 +7,9 @@ import { reasonToWait } from '../client/command.ts';
 import { peerOfLine } from '../client/peer.ts';
 import { whyBehind } from '../cluster/readiness.ts';
 import { lineIn, type NodeView } from '../cluster/topology.ts';
-import { type Outcome, reportingWait, type StepContext, waitFor } from '../context/context.ts';
+import { type Outcome, reportingWait, type StepContext } from '../context/context.ts';
+import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
+import { workerOfPlan } from '../context/data-wait/workers.ts';
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
@@ -19,7 +21,6 @@ import { formatAddress } from '../protocol/text/addresses.ts';
 import { ownLineOf } from '../protocol/text/nodes.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { askFailedIds } from '../survey/presence.ts';
-import { watchCopy } from './copy-progress.ts';
 
 const answering = { timeoutMs: 2000, waitMs: 0 };
 
@@ -96,19 +97,18 @@ async function untilInPlace(
   const hint = `See: ${advice`trib check ${nameOfRef(others[0] ?? node)}`}`;
   const giveUp = (reason: string) =>
     new TribError('timeout', `${subject} is not ready: ${reason}.`, { hint });
-  const hasAdvanced = watchCopy(node, pool);
-  const report = reportingWait(context, `${nameOfRef(node)} is not ready yet`);
+  const wait = new DataWait(context, joinLimit(context, 'advance'), () => [workerOfPlan(node, context)]);
+  const report = reportingWait(context, `${nameOfRef(node)} is not ready yet`, wait);
   let view: NodeView | undefined;
-  const waited = await waitFor(context, giveUp, async (attempt) => {
+  const waited = await wait.until(giveUp, async (attempt) => {
     const answer = await askNode(pool, node, answering).catch(reasonToWait);
     view = typeof answer === 'string' ? undefined : answer;
     const isMarked = (view === undefined || needsCopy) && (await askFailedIds(others, pool)).has(node.id);
-    const fault = view ? lostRole(view, plan) : isMarked && 'has failed since';
+    const fault = view ? lostRole(view, plan) : isMarked && !(await wait.isAlive(node)) && 'has failed since';
     if (fault) throw new TribError('failed', `${subject} ${fault}.`, { hint });
     const reason = typeof answer === 'string' ? answer : whyNotReady(answer, needsCopy, isMarked);
     if (reason === undefined) return undefined;
     report(reason, attempt);
-    if (view !== undefined && (await hasAdvanced())) attempt.renew();
     return reason;
   });
   return { waited, view };

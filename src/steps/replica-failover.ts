@@ -1,9 +1,11 @@
 /** Sets cluster-replica-no-failover on nodes that replicate a master whose data they lack. */
 
 import { asFailure, ifFailed } from '../client/command.ts';
-import { peerOfLine } from '../client/peer.ts';
+import { type Peer, peerOfLine } from '../client/peer.ts';
 import { lineIn } from '../cluster/topology.ts';
-import { type Outcome, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
+import type { Outcome, StepContext } from '../context/context.ts';
+import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
+import { workerOfPlan } from '../context/data-wait/workers.ts';
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
@@ -17,7 +19,6 @@ import { isBundledNode, versionOf } from '../protocol/text/server-replies.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { fetchOwnNode } from '../survey/cluster-nodes.ts';
 import { isAbsent } from '../survey/presence.ts';
-import { watchCopy } from './copy-progress.ts';
 import { lackingData, maySetConfig, noFailover, setBack, setUnlessAbsent } from './temporary-settings.ts';
 
 export async function replicaFailover(
@@ -33,17 +34,28 @@ export async function replicaFailover(
     return 'done';
   }
   // A master sends one snapshot at a time, so the progress of any node counts for all.
-  const copies = { advances: 0 };
-  const isSynchronised = await Promise.all(nodes.map((node) => untilSynchronised(node, copies, context)));
+  const masters = new Map<string, Peer>();
+  const wait = new DataWait(context, joinLimit(context, 'advance'), () =>
+    nodes.map((node) => workerOfPlan(node, context, masters.get(node.id))),
+  );
+  const isSynchronised = await Promise.all(
+    nodes.map((node) => untilSynchronised(node, { wait, masters }, context)),
+  );
   const late = nodes.filter((_, index) => !isSynchronised[index]);
   // The executor restores the setting of the others.
   const names = (await lackingData(late, context)).map(nameOfRef);
   if (names.length > 0)
     throw new TribError('timeout', `The copy for ${names.join(', ')} does not advance.`, {
-      hint: `For a large master, raise --join-timeout. If the master may be down, see ${advice`trib check`} first.`,
+      hint: `See the logs of the replica and its master. If the master may be down, see ${advice`trib check`} first.`,
     });
   if (await setBack(nodes, noFailover, 'no', context)) return 'done';
   throw new TribError('failed', `A replica still has ${noFailover} yes, so it would not replace its master.`);
+}
+
+interface Copies {
+  readonly wait: DataWait;
+  /** The master that each node was last seen to follow, by the ID of that node. */
+  readonly masters: Map<string, Peer>;
 }
 
 interface Risks {
@@ -100,22 +112,10 @@ export const followsWithinMs = 5000;
  * Waits until the node is synchronized or a master. Warns, and returns false, after a join timeout without progress.
  * Throws only Interrupted.
  */
-async function untilSynchronised(
-  node: NodeRef,
-  copies: { advances: number },
-  context: StepContext,
-): Promise<boolean> {
-  const hasAdvanced = watchCopy(node, context.pool);
-  let seen = 0;
+async function untilSynchronised(node: NodeRef, copies: Copies, context: StepContext): Promise<boolean> {
   try {
     const giveUp = (reason: string) => new TribError('timeout', `${reason}.`);
-    await waitFor(context, giveUp, async ({ elapsedMs, renew }) => {
-      const reason = await whyUnsynchronised(node, elapsedMs, context);
-      if (reason !== undefined && (await hasAdvanced())) copies.advances++;
-      if (copies.advances > seen) renew();
-      seen = copies.advances;
-      return reason;
-    });
+    await copies.wait.until(giveUp, ({ elapsedMs }) => whyUnsynchronised(node, elapsedMs, copies, context));
     return true;
   } catch (error) {
     const message = `${asFailure(error).message.replace(/\.$/, '')}. Do not stop its master until it does.`;
@@ -127,16 +127,19 @@ async function untilSynchronised(
 async function whyUnsynchronised(
   node: NodeRef,
   elapsedMs: number,
+  { wait, masters }: Copies,
   context: StepContext,
 ): Promise<string | undefined> {
   const lacking = `${formatAddress(node.address)} does not have the data of its master`;
-  if (await isAbsent(node, context)) return undefined;
+  if (await isAbsent(node, context, { waitMs: 0 }))
+    return (await wait.isAlive(node)) ? wait.show(lacking) : undefined;
   const views = await tryAskNodes(context.pool, [node]);
-  if (typeof views === 'string') return views;
+  if (typeof views === 'string') return wait.show(views);
   const [view] = views;
   const own = view?.lines.find(({ id }) => id === view.id);
   if (view === undefined || own?.masterId === undefined) return undefined;
   const master = await lineOfMaster(own.masterId, view.lines, context);
+  if (master !== undefined) masters.set(node.id, peerOfLine(master));
   if (master?.masterId !== undefined) {
     // The node learns from gossip to follow the master of its master. On Redis 6 it never does if it has heard of
     // its master's new role before the slots' new owner.
@@ -150,7 +153,7 @@ async function whyUnsynchronised(
     return hasDecided || elapsedMs > followsWithinMs ? undefined : lacking;
   }
   if (view.masterLinkUp === true) return undefined;
-  stillWaiting(context, `${lacking} yet`);
+  wait.show(`${lacking} yet`);
   return lacking;
 }
 

@@ -3,7 +3,7 @@
  * clients and empties its files. Source: redis-cli.c clusterManagerCommandDeleteNode.
  */
 
-import { ConnectionLost, ifThrown, ReplyError, refusal } from '../client/command.ts';
+import { ConnectionLost, ifFailed, ifThrown, ReplyError, refusal } from '../client/command.ts';
 import type { NodeView } from '../cluster/topology.ts';
 import type { Outcome } from '../context/context.ts';
 import { warning } from '../context/events.ts';
@@ -14,10 +14,12 @@ import type { MoveContext } from '../move/context.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import { type Reset, resetModeOf } from '../plan/steps/reset.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { askNode } from '../survey/ask-node.ts';
+import { infoCalls } from '../protocol/text/info.ts';
+import { askNode, findNodeAt } from '../survey/ask-node.ts';
 import { displacementOf, presenceOf } from '../survey/presence.ts';
 import { killCommands, noteConnectedClients } from './disconnect-clients.ts';
 import { emptyFiles } from './empty-files.ts';
+import { withTimeToFlush } from './flush.ts';
 import { untilCopyIsSpare } from './spare-copy.ts';
 
 export async function reset({ node }: Reset, context: MoveContext): Promise<Outcome> {
@@ -25,6 +27,8 @@ export async function reset({ node }: Reset, context: MoveContext): Promise<Outc
   const view = await viewOf(node, context);
   if (view === undefined) {
     const other = await displacementOf(node, context);
+    const renamed = other && (await findAfterHardReset(node, context).catch(ifFailed(undefined)));
+    if (renamed !== undefined) return finishEarlierReset(renamed, context);
     const message =
       other === undefined
         ? `${name} does not answer, so it was not reset and still has the cluster's configuration. Delete its nodes.conf and its data before you start it again, or clients may write to its old slots. If it returns by itself, run CLUSTER RESET HARD on it. If it returns as a master with keys, it needs FLUSHALL first, which deletes them.`
@@ -33,10 +37,8 @@ export async function reset({ node }: Reset, context: MoveContext): Promise<Outc
     return 'already';
   }
   // A hard reset has given it another ID.
-  if (view.id !== node.id) return 'already';
+  if (view.id !== node.id || isDetached(view)) return finishEarlierReset(view, context);
   const own = view.lines.find(({ id }) => id === node.id);
-  const alone = view.lines.length === 1 && own?.masterId === undefined && own?.slots.length === 0;
-  if (alone) return 'already';
   const keys = own?.masterId === undefined && view.keyCount > 0 ? await keysThatStay(node, context) : 0;
   if (keys > 0) {
     throw new TribError(
@@ -52,11 +54,32 @@ export async function reset({ node }: Reset, context: MoveContext): Promise<Outc
   const client = context.pool.at(node);
   // Pipelined, so that no client gets the node's slot map, which is empty now: ioredis would drop all its connections
   // and fail pending commands.
-  const [reply, ...ofKills] = await client.pipeline([command, ...killCommands], { repeatable: true });
+  const [reply, ...ofKills] = await withTimeToFlush(view, context, (options) =>
+    client.pipeline([command, ...killCommands], { ...options, repeatable: true }),
+  );
   if (reply instanceof ReplyError) throw refusal(node.address, command, reply);
   noteConnectedClients(client, ofKills, context);
   await emptyFiles(node, context);
   return 'done';
+}
+
+function isDetached({ lines }: NodeView): boolean {
+  return (
+    lines.length === 1 && lines.every(({ masterId, slots }) => masterId === undefined && slots.length === 0)
+  );
+}
+
+/** Empties the files of a node that is reset, since a run can end while the node still deletes its keys. */
+async function finishEarlierReset(view: NodeView, context: MoveContext): Promise<Outcome> {
+  if (isDetached(view) && view.keyCount === 0) await emptyFiles(view, context);
+  return 'already';
+}
+
+/** The server at the address of the node, if it is empty and alone, and its statistics show a CLUSTER RESET. Throws a TribError. */
+async function findAfterHardReset(node: NodeRef, { pool }: MoveContext): Promise<NodeView | undefined> {
+  const view = await findNodeAt(pool, pool.addressOf(node));
+  if (!isDetached(view) || view.keyCount > 0) return undefined;
+  return infoCalls(await pool.at(view).info('commandstats')).get('cluster|reset') ? view : undefined;
 }
 
 /** Redis deletes the keys of an atomic migration after it has ended. */
@@ -69,5 +92,5 @@ async function keysThatStay(node: NodeRef, context: MoveContext): Promise<number
 async function viewOf(node: NodeRef, context: MoveContext): Promise<NodeView | undefined> {
   // The cluster has forgotten the node, so it will not mark a silent one as failed.
   if ((await presenceOf(node, context)) !== 'there') return undefined;
-  return askNode(context.pool, node).catch(ifThrown(ConnectionLost, undefined));
+  return askNode(context.pool, node, { memory: true }).catch(ifThrown(ConnectionLost, undefined));
 }

@@ -4,6 +4,7 @@ import { asFailure, ifFailed } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import type { Context, StepContext } from '../context/context.ts';
+import { newMasterOf } from '../context/data-wait/workers.ts';
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
@@ -77,7 +78,13 @@ export function lackingData(nodes: readonly NodeRef[], { plan, pool }: StepConte
   return filterAsync(nodes, async (node) => {
     if (removed.includes(node.id)) return false;
     const info = await pool.at(node).info('replication', { waitMs: 0 }).catch(ifFailed(undefined));
-    if (info?.get('master_link_status') !== 'down') return false;
+    // A replica is silent while it deletes the keys of its former shard.
+    if (info === undefined)
+      return (
+        newMasterOf(node, plan) !== undefined &&
+        (await presenceOf(node, { pool }, { timeoutMs: 1000 })) !== 'gone'
+      );
+    if (info.get('master_link_status') !== 'down') return false;
     // Redis 6 does not list the nodes while it loads.
     const masterId = (await fetchOwnNode(pool.at(node), { waitMs: 0 }).catch(ifFailed(undefined)))?.masterId;
     return masterId === undefined || isOfOtherShard(node, masterId, plan);

@@ -4,7 +4,9 @@
  */
 import { whyBehind } from '../cluster/readiness.ts';
 import { lineIn, type NodeView, type Replication } from '../cluster/topology.ts';
-import { type Outcome, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
+import type { Outcome, StepContext } from '../context/context.ts';
+import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
+import { workerOfPlan } from '../context/data-wait/workers.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
@@ -12,7 +14,6 @@ import type { WaitReplicaSync } from '../plan/steps/waits.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { presenceOf, refuseFailed } from '../survey/presence.ts';
-import { watchCopy } from './copy-progress.ts';
 
 const answering = { timeoutMs: 1000 };
 
@@ -21,31 +22,34 @@ export async function waitReplicaSync(
   context: StepContext,
 ): Promise<Outcome> {
   let goal: Replication | undefined;
-  const hasAdvanced = watchCopy(replica, context.pool);
+  const wait = new DataWait(context, joinLimit(context, 'advance'), () => [
+    workerOfPlan(replica, context, master),
+  ]);
   const giveUp = (reason: string) =>
     new TribError('timeout', `${formatAddress(replica.address)} has not caught up: ${reason}.`, {
       hint: 'See the logs of the replica and its master. A replica of an older version cannot read the data of a newer master. The synchronization continues: try again later, or increase --join-timeout.',
     });
-  return waitFor(context, giveUp, async ({ renew }) => {
+  return wait.until(giveUp, async () => {
     const views = await tryAskNodes(context.pool, [replica]);
     if (typeof views === 'string') {
-      await refuseFailed(replica, [master], context.pool);
-      return stillWaiting(context, views);
+      await refuseFailed(replica, [master], context.pool).catch(async (error: unknown) => {
+        if (!(await wait.isAlive(replica))) throw error;
+      });
+      return wait.show(views);
     }
     const [ofReplica] = views;
     await refuseLost(ofReplica, master, context);
     // A master that restarts counts anew, under another replication ID.
     if (goal === undefined || (ofReplica?.masterLinkUp === true && ofReplica.replication.id !== goal.id)) {
       if ((await presenceOf(master, context)) === 'gone')
-        return stillWaiting(context, `its master ${nameOfRef(master)} does not answer`);
+        return wait.show(`its master ${nameOfRef(master)} does not answer`);
       const ofMaster = await tryAskNodes(context.pool, [master]);
-      if (typeof ofMaster === 'string') return stillWaiting(context, ofMaster);
+      if (typeof ofMaster === 'string') return wait.show(ofMaster);
       goal = ofMaster[0]?.replication;
     }
     const reason = whyBehind(ofReplica, master.id, goal?.offset);
     if (reason === undefined) return undefined;
-    if (await hasAdvanced()) renew();
-    return stillWaiting(context, reason);
+    return wait.show(reason);
   });
 }
 

@@ -5,12 +5,12 @@
 
 import type { Reply } from '../client/command.ts';
 import { ReplyError, refusal } from '../client/command.ts';
-import type { NodeClient } from '../client/node-client.ts';
+import type { NodeClient, RequestOptions } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { isSettled } from '../cluster/merge.ts';
 import type { NodeView } from '../cluster/topology.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
-import { stillWaiting, waitFor } from '../context/context.ts';
+import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
 import { TribError } from '../core/errors.ts';
 import { withNewIds } from '../plan/after-wipe.ts';
@@ -21,6 +21,7 @@ import type { Wipe } from '../plan/steps/wipe.ts';
 import { keysByNode, wipedBy, wipesKeys } from '../plan/steps/wipe.ts';
 import { findNodeAt, tryAskNodes } from '../survey/ask-node.ts';
 import { emptyFiles } from './empty-files.ts';
+import { withTimeToFlush } from './flush.ts';
 
 export async function wipe(step: Wipe, context: StepContext): Promise<Outcome> {
   const { pool } = context;
@@ -28,13 +29,14 @@ export async function wipe(step: Wipe, context: StepContext): Promise<Outcome> {
   const mayFlush = wipesKeys(step) && context.allowDataLoss === true;
   const giveUp = (reason: string) => new TribError('timeout', `Not all nodes were reset: ${reason}.`);
   let left: readonly NodeView[] = [];
+  const wait = new DataWait(context, joinLimit(context), () => wipedBy(step).map((node) => ({ node })));
   // A node that is not reset yet can meet one that is.
-  await waitFor(context, giveUp, async () => {
+  await wait.until(giveUp, async () => {
     const views = await tryAskNodes(pool, wipedBy(step));
-    if (typeof views === 'string') return stillWaiting(context, views);
+    if (typeof views === 'string') return wait.show(views);
     left = views.filter(({ id }) => oldIds.includes(id));
     const loading = left.find(({ loadedPercent }) => loadedPercent !== undefined);
-    if (loading !== undefined) return stillWaiting(context, `${nameOfRef(loading)} is loading its data`);
+    if (loading !== undefined) return wait.show(`${nameOfRef(loading)} is loading its data`);
     refuseUnapproved(left, oldIds, mayFlush);
     return separate(left, mayFlush, context);
   });
@@ -62,25 +64,27 @@ function refuseUnapproved(views: readonly NodeView[], oldIds: readonly string[],
 async function separate(
   views: readonly NodeView[],
   mayFlush: boolean,
-  { pool }: StepContext,
+  context: StepContext,
 ): Promise<string | undefined> {
   const used = views.filter(
     ({ lines, keyCount }) => lines.length > 1 || keyCount > 0 || lines[0]?.slots.length,
   );
   const masters = used.filter(({ masterLinkUp }) => masterLinkUp === undefined);
   const resets = (masters.length > 0 ? masters : used).map((node) =>
-    resetSoftly(pool.at(node), mayFlush && masters.includes(node) && node.keyCount > 0),
+    withTimeToFlush(node, context, (options) =>
+      resetSoftly(context.pool.at(node), mayFlush && masters.includes(node) && node.keyCount > 0, options),
+    ),
   );
   await Promise.all(resets);
   return used[0] && `${nameOfRef(used[0])} is still in use`;
 }
 
-async function resetSoftly(client: NodeClient, flushes: boolean): Promise<void> {
+async function resetSoftly(client: NodeClient, flushes: boolean, options: RequestOptions): Promise<void> {
   const reset = ['CLUSTER', 'RESET', 'SOFT'];
-  if (!flushes) return void (await client.callOrFail(reset));
+  if (!flushes) return void (await client.callOrFail(reset, options));
   // In a transaction, so that no client writes in between.
   const commands = [['FLUSHALL', 'ASYNC'], reset];
-  const results = (await client.callAllOrFail([['MULTI'], ...commands, ['EXEC']])).at(-1) as Reply[];
+  const results = (await client.callAllOrFail([['MULTI'], ...commands, ['EXEC']], options)).at(-1) as Reply[];
   for (const [index, command] of commands.entries()) {
     const result = results[index];
     if (result instanceof ReplyError) throw refusal(client.address, command, result);

@@ -16,8 +16,12 @@ import { fetchNodes } from './cluster-nodes.ts';
 export type Presence = 'there' | 'silent' | 'failed' | 'gone';
 
 /** True if no step is to wait for the node. */
-export async function isAbsent(node: NodeRef, context: { readonly pool: ClientPool }): Promise<boolean> {
-  return ['failed', 'gone'].includes(await presenceOf(node, context));
+export async function isAbsent(
+  node: NodeRef,
+  context: { readonly pool: ClientPool },
+  options?: RequestOptions,
+): Promise<boolean> {
+  return ['failed', 'gone'].includes(await presenceOf(node, context, options));
 }
 
 /** Checks a node without waiting for one that is gone. */

@@ -12,11 +12,11 @@ import { peerOfLine } from '../../client/peer.ts';
 import { secondsMissed } from '../../cluster/copy-age.ts';
 import type { AddedSteps } from '../../context/added-steps.ts';
 import type { Outcome } from '../../context/context.ts';
+import { DataWait, joinLimit } from '../../context/data-wait/wait.ts';
 import { note, warning } from '../../context/events.ts';
 import type { Watch } from '../../context/observer.ts';
 import { advice } from '../../core/advice.ts';
 import { getOrAdd, minBy } from '../../core/collections.ts';
-import { poll } from '../../core/poll.ts';
 import { type NodeRef, nameOfRef, type Shard } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -144,11 +144,15 @@ export class Promotions {
   }
 
   async #untilDecided(watched: Watched): Promise<void> {
-    const { clock, signal, joinTimeoutMs } = this.#context;
-    await poll(() => watched.watch.look(), {
-      ...{ clock, signal, pauseMs, timeoutMs: joinTimeoutMs },
-      until: () => watched.isUndecided !== true || !this.#watched.has(watched.runId),
-    });
+    const wait = new DataWait(this.#context, joinLimit(this.#context), () => [
+      { node: watched.shard.master },
+    ]);
+    const whyNot = async (): Promise<string | undefined> => {
+      await watched.watch.look();
+      wait.showProgress();
+      return watched.isUndecided === true && this.#watched.has(watched.runId) ? 'it is loading' : undefined;
+    };
+    await wait.poll(whyNot, () => pauseMs);
   }
 
   async #saw(watched: Watched, process: { readonly runId: string | undefined } | undefined): Promise<void> {

@@ -6,10 +6,10 @@ import { fsyncPolicyOf, saveSettings } from '../../cluster/persistence.ts';
 import { redisCli } from '../../cluster/remedy.ts';
 import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
 import { reportingWait, type StepContext, stillWaiting } from '../../context/context.ts';
+import { DataWait } from '../../context/data-wait/wait.ts';
 import { inMessage } from '../../core/advice.ts';
 import { delay } from '../../core/clock.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
-import { poll } from '../../core/poll.ts';
 import { Semaphore } from '../../core/semaphore.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { hasAppendOnlyFile, type InfoFields, infoNumber } from '../../protocol/text/info.ts';
@@ -204,15 +204,16 @@ async function untilIdle(
   context: StepContext,
   timeoutMs = Number.POSITIVE_INFINITY,
 ): Promise<InfoFields | undefined> {
-  const isIdle = (info: InfoFields): boolean => fields.every((field) => !infoNumber(info, field));
-  const info = await poll(() => target.info('persistence'), {
-    clock: context.clock,
-    signal: context.signal,
-    timeoutMs,
-    until: isIdle,
-    onWait: reportingWait(context, savingText(target)),
+  const wait = new DataWait(context, { timeoutMs, from: 'start' }, () => [{ node: target, saves: true }]);
+  const report = reportingWait(context, savingText(target), wait);
+  let info: InfoFields = new Map();
+  const left = await wait.poll(async (attempt) => {
+    info = await target.info('persistence');
+    const busy = fields.find((field) => infoNumber(info, field));
+    if (busy !== undefined) report(busy, attempt);
+    return busy;
   });
-  return isIdle(info) ? info : undefined;
+  return left === undefined ? info : undefined;
 }
 
 function savingText({ address }: NodeClient): string {

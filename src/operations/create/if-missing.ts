@@ -8,6 +8,7 @@ import { findProblems } from '../../cluster/health.ts';
 import { loads, missingFor } from '../../cluster/readiness.ts';
 import { mastersOf, type Topology } from '../../cluster/topology.ts';
 import { type Context, notReady } from '../../context/context.ts';
+import { DataWait, joinLimit } from '../../context/data-wait/wait.ts';
 import { finishedWithoutMoves, note, type TribEvent, unchanged, warning } from '../../context/events.ts';
 import { inTurn } from '../../context/jobs/take-turns.ts';
 import { delay } from '../../core/clock.ts';
@@ -47,8 +48,8 @@ const maxRepairs = 100;
 /** Ends with a "finished" event. Throws a TribError: "unsafe" or "timeout" for a cluster that needs a repair. */
 export async function* createIfMissing(wanted: Missing, context: Context): AsyncGenerator<TribEvent, void> {
   const { clock, pool, joinTimeoutMs } = context;
-  for (let deadlineMs: number | undefined, repairs = 0; ; await delay(clock, pauseMs)) {
-    if (deadlineMs !== undefined && context.signal.aborted) throw new Interrupted();
+  for (let wait: DataWait | undefined, repairs = 0; ; await delay(clock, pauseMs)) {
+    if (wait !== undefined && context.signal.aborted) throw new Interrupted();
     const { nodes } = await surveyEach(pool, wanted.addresses).catch((error: unknown) => {
       throw error instanceof NotNow ? inUse({ reasons: [error.message] }, joinTimeoutMs, repairs > 0) : error;
     });
@@ -56,10 +57,10 @@ export async function* createIfMissing(wanted: Missing, context: Context): Async
     if (obstacles === undefined) return;
     if (obstacles.hasChanged === true && ++repairs <= maxRepairs) continue;
     const [example = ''] = obstacles.reasons;
-    if (deadlineMs === undefined) yield note(`Waiting for the cluster: ${example.replace(/\.$/, '')}.`);
-    deadlineMs ??= clock.monotonicMs() + joinTimeoutMs;
-    if (clock.monotonicMs() >= deadlineMs) throw inUse(obstacles, joinTimeoutMs, repairs > 0);
-    yield { type: 'waiting', missing: obstacles.reasons.length, example };
+    if (wait === undefined) yield note(`Waiting for the cluster: ${example.replace(/\.$/, '')}.`);
+    wait ??= new DataWait(context, joinLimit(context), () => nodes.map((node) => ({ node })));
+    if (await wait.isOverdue()) throw inUse(obstacles, joinTimeoutMs, repairs > 0);
+    if (!wait.showProgress()) yield { type: 'waiting', missing: obstacles.reasons.length, example };
   }
 }
 

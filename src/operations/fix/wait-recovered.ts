@@ -1,14 +1,15 @@
 /** Waits between the rounds of a repair until new masters and links are in place. */
 import { isPropagating } from '../../cluster/disagreement.ts';
-import { isUp } from '../../cluster/node-state.ts';
+import { isUp, loadingMasters } from '../../cluster/node-state.ts';
 import { refusals } from '../../cluster/readiness.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
 import { slotsInDoubt } from '../../cluster/slot-facts.ts';
 import type { Topology } from '../../cluster/topology.ts';
-import { type Context, joinLimits, stillWaiting } from '../../context/context.ts';
+import type { Context } from '../../context/context.ts';
+import { DataWait, joinLimit } from '../../context/data-wait/wait.ts';
+import { type Worker, workersIn } from '../../context/data-wait/workers.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { poll } from '../../core/poll.ts';
 import { recoverySteps } from './plan-recovery.ts';
 
 /** True while shards lack their masters, or nodes their links. */
@@ -22,10 +23,13 @@ export function isRecovering(topology: Topology): boolean {
 
 /** Waits for new masters and links, so that the next round sees only lasting problems. Throws a TribError ("timeout"). */
 export async function untilRecovered(resurvey: () => Promise<Topology>, context: Context): Promise<void> {
-  const reason = await poll(async () => whyNotYet(await resurvey()), {
-    ...joinLimits(context),
-    until: (why) => why === undefined,
-    onWait: (why) => stillWaiting(context, why as string),
+  let workers: Worker[] = [];
+  const wait = new DataWait(context, joinLimit(context), () => workers);
+  const reason = await wait.poll(async () => {
+    const topology = await resurvey();
+    workers = workersIn(topology, loadingMasters(topology));
+    const why = whyNotYet(topology);
+    return why && wait.show(why);
   });
   if (reason === undefined || context.signal.aborted) return;
   throw new TribError('timeout', `The cluster has not recovered: ${reason}.`, {

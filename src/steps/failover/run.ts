@@ -45,7 +45,11 @@ async function untilKnownAsReplica(replica: NodeRef, view: NodeView, context: St
         line.flags.includes('master') && line.linkState === 'connected' && !isFailing(line) && line.ip !== '',
     )
     .map(({ id, ip, port, busPort }): NodeRef => ({ id, address: { host: ip, port }, busPort }));
-  const limited = { ...context, joinTimeoutMs: Math.min(context.joinTimeoutMs, knownWithinMs) };
+  const limited = {
+    ...context,
+    joinTimeoutMs: Math.min(context.joinTimeoutMs, knownWithinMs),
+    isJoinTimeoutGiven: true,
+  };
   const step = { kind: 'wait-agreement', nodes: [replica, ...voters], roles: true } as const;
   await waitAgreement(step, limited).catch(ifFailed(undefined));
 }

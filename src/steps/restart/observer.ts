@@ -9,22 +9,20 @@ import {
   hasAddress,
   nameOfNode,
   nodeById,
+  replicasOf,
   type Topology,
 } from '../../cluster/topology.ts';
-import {
-  joinLimits,
-  type Outcome,
-  type StepContext,
-  stillWaiting,
-  uninterruptible,
-} from '../../context/context.ts';
+import { type Outcome, type StepContext, uninterruptible } from '../../context/context.ts';
+import { DataWait, type Limit, limitOf } from '../../context/data-wait/wait.ts';
+import { workersIn } from '../../context/data-wait/workers.ts';
 import { warning } from '../../context/events.ts';
 import { defaultRestartTimeoutMs } from '../../context/restart-options.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Attempt, defaultPauseMs, poll } from '../../core/poll.ts';
+import { type Attempt, defaultPauseMs } from '../../core/poll.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { allowanceIn } from '../../protocol/text/data-work.ts';
 import { survey } from '../../survey/survey.ts';
 
 /** Additional pause between two surveys, so that waiting does not load a large cluster. */
@@ -35,15 +33,18 @@ type Condition = (topology: Topology, elapsedMs: number) => string | undefined;
 
 export class Observer {
   #context: StepContext;
-  readonly timeoutMs: number;
+  readonly limit: Limit;
   readonly pool: ClientPool;
   readonly #id: string;
   #address: Address;
+  /** A server answers nobody while it saves at its shutdown. */
+  readonly #shutdownMs: number;
   /** The offset that a replica must reach: that of its master when it was first seen connected to it. */
   readonly #goals = new Map<string, number | undefined>();
 
   constructor({ id, address }: NodeRef, context: StepContext) {
-    this.timeoutMs = context.restartTimeoutMs ?? defaultRestartTimeoutMs;
+    this.limit = limitOf(context.restartTimeoutMs, defaultRestartTimeoutMs);
+    this.#shutdownMs = allowanceIn(nodeById(context.restarts.topology, id)?.view?.info ?? new Map());
     this.#id = id;
     this.#address = address;
     this.#context = context;
@@ -85,22 +86,33 @@ export class Observer {
     this.#context.emit(warning(message));
   }
 
+  /** Begins a wait that lasts while the node, one of its replicas, or any node that lacks its data advances. */
+  beginWait(): DataWait {
+    return new DataWait(this.#context, this.limit, () => {
+      const { topology } = this;
+      const node = { id: this.#id, address: this.#address };
+      const master = nodeById(topology, nodeById(topology, node.id)?.masterId ?? '');
+      const replicas = replicasOf(topology, node.id).map((replica) => ({ node: replica, master: node }));
+      return [{ node, master, blocksMs: this.#shutdownMs }, ...replicas, ...workersIn(topology)];
+    });
+  }
+
   /** Surveys until the condition holds. Throws a TribError ("timeout") that begins with `failure`, or Interrupted. */
   async until(condition: Condition, failure: string, hint = ''): Promise<void> {
+    const wait = this.beginWait();
     const whyNot = async ({ elapsedMs }: Attempt): Promise<string | undefined> => {
       const reason = (await this.#survey()) ?? condition(this.topology, elapsedMs);
-      return reason && stillWaiting(this.#context, reason);
+      return reason && wait.show(reason);
     };
-    await poll(whyNot, {
-      ...joinLimits(this.#context),
-      timeoutMs: this.timeoutMs,
-      pauseMs: (pauses) => defaultPauseMs(pauses, 0) + this.topology.nodes.length * pausePerNodeMs,
-      until: (reason) => reason === undefined,
-      giveUp: (reason) =>
-        new TribError('timeout', `${failure}: ${reason}.`, {
-          hint: `${hint} See ${this.checkCommand}. To wait longer, raise --restart-timeout.`.trim(),
-        }),
-    });
+    const giveUp = (reason: string) =>
+      new TribError('timeout', `${failure}: ${reason}.`, {
+        hint: `${hint} See ${this.checkCommand}. To wait longer, raise --restart-timeout.`.trim(),
+      });
+    await wait.until(
+      giveUp,
+      whyNot,
+      (pauses) => defaultPauseMs(pauses, 0) + this.topology.nodes.length * pausePerNodeMs,
+    );
   }
 
   /** Undefined for a master, and for a replica that has caught up. */

@@ -120,37 +120,35 @@ function whyNotNow(observer: Observer): string | undefined {
 }
 
 async function order({ runId }: Restart, observer: Observer): Promise<void> {
-  const { node, name, timeoutMs, context } = observer;
+  const { node, name, limit, context } = observer;
   if (context.signal.aborted) throw new Interrupted();
   observer.ignoreInterrupts();
   stillWaiting(context, `the command for ${name} runs`);
   const timeout = new AbortController();
-  const timer = context.clock.after(timeoutMs, () => timeout.abort());
+  const overdue = new Error();
   try {
-    await Promise.race([
-      new Promise((_, reject) => timeout.signal.addEventListener('abort', reject)),
-      context.restartNode?.({ id: node.id, ...homeAddressOf(node), runId }, timeout.signal),
-    ]);
+    // A command such as `systemctl restart` ends only when the node has saved and loaded its data.
+    const running = context.restartNode?.({ id: node.id, ...homeAddressOf(node), runId }, timeout.signal);
+    await observer.beginWait().during(Promise.resolve(running), () => overdue);
   } catch (cause) {
     const hint = `If ${name} is down now, start it; see ${observer.checkCommand}.`;
+    if (cause === overdue) timeout.abort();
     if (timeout.signal.aborted)
       throw new TribError(
         'timeout',
-        `The command for ${name} did not end within ${formatDuration(timeoutMs)}.`,
+        `The command for ${name} did not end within ${formatDuration(limit.timeoutMs)}.`,
         {
           hint: `${hint} To wait longer, raise --restart-timeout.`,
         },
       );
     observer.context.pendingRestarts?.remove(node.id);
     throw new TribError('failed', `The command for ${name} failed: ${messageOf(cause)}`, { hint, cause });
-  } finally {
-    timer.cancel();
   }
 }
 
 /** Waits for a new run ID. Returns false if the old process still answers after the join timeout. */
 async function untilRestarted(step: Restart, observer: Observer): Promise<boolean> {
-  const stopTimeoutMs = Math.min(observer.context.joinTimeoutMs, observer.timeoutMs);
+  const stopTimeoutMs = Math.min(observer.context.joinTimeoutMs, observer.limit.timeoutMs);
   await observer.until(
     (topology, elapsedMs) => {
       const { node, name } = observer;

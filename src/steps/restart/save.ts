@@ -1,27 +1,27 @@
 /** Saves the data of a master without replicas before its restart, in case it gets no time to save when it ends. */
 
 import { ReplyError } from '../../client/command.ts';
-import { joinLimits } from '../../context/context.ts';
+import { DataWait } from '../../context/data-wait/wait.ts';
 import { TribError } from '../../core/errors.ts';
-import { poll } from '../../core/poll.ts';
+import { savingWork } from '../../protocol/text/data-work.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
 import type { Observer } from './observer.ts';
 
 /** A master without replicas may get no time to save when it ends. Throws a TribError if the save fails. */
 export async function save(observer: Observer): Promise<void> {
-  const { context, name, node, timeoutMs } = observer;
+  const { context, name, node, limit } = observer;
   const client = context.pool.at(node);
-  const askPersistence = () => client.info('persistence');
-  const untilIdle = () =>
-    poll(askPersistence, {
-      ...joinLimits(context),
-      timeoutMs,
-      until: (info) =>
-        info.get('rdb_bgsave_in_progress') !== '1' && info.get('aof_rewrite_in_progress') !== '1',
-      giveUp: () =>
-        new TribError('timeout', `${name} is still saving its data.`, {
-          hint: 'To wait longer, raise --restart-timeout.',
-        }),
+  const giveUp = (reason: string) =>
+    new TribError('timeout', `${reason}.`, { hint: 'To wait longer, raise --restart-timeout.' });
+  const untilIdle = async (): Promise<InfoFields> => {
+    const wait = new DataWait(context, limit, () => [{ node, saves: true }]);
+    let info: InfoFields = new Map();
+    await wait.until(giveUp, async () => {
+      info = await client.info('persistence');
+      return savingWork(info) && wait.show(`${name} is still saving its data`);
     });
+    return info;
+  };
   await untilIdle();
   const [reply] = await client.pipeline([['BGSAVE']]);
   if (reply instanceof ReplyError)

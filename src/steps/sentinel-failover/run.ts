@@ -1,18 +1,19 @@
 /** Promotes a replica that Sentinels watch, and waits until all of them know the new master. */
 
 import { reasonToWait } from '../../client/command.ts';
-import { type StepContext, stillWaiting } from '../../context/context.ts';
+import type { StepContext } from '../../context/context.ts';
+import { DataWait, joinLimit } from '../../context/data-wait/wait.ts';
+import type { Worker } from '../../context/data-wait/workers.ts';
 import { note, warning } from '../../context/events.ts';
 import { Conflict } from '../../context/jobs/conflict.ts';
 import { announceRewrites } from '../../context/rewrite-config.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { poll } from '../../core/poll.ts';
 import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { contendersAmong, keysOf } from '../../sentinel/copies.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
-import { nameOf, namesOf, type Server, serversOf, watchersOf } from '../../sentinel/group.ts';
+import { type Group, nameOf, namesOf, type Server, serversOf, watchersOf } from '../../sentinel/group.ts';
 import { candidatesFor, refuseHandover } from '../../sentinel/promotion.ts';
 import { missingServers } from '../../sentinel/readiness.ts';
 import { leaderOf } from '../../sentinel/switch.ts';
@@ -60,7 +61,8 @@ export async function sentinelFailover(
     }
     await kept.refuseOverwritten();
     const sentinels = { leader: sentinel, others: others.map((other) => peerOfSentinel(other.sentinel)) };
-    const successor = await promote(watched, { contenders, candidates, sentinels, force }, context);
+    const underPause = () => promote(watched, { contenders, candidates, sentinels, force }, context);
+    const successor = await (pool.options.waiting?.withDeadline(underPause) ?? underPause());
     isPromoted = true;
     // A replica that had no link before will hardly get one now.
     const broken = watched.replicas.filter(
@@ -102,23 +104,36 @@ interface Outcome {
  * does not end this.
  */
 async function untilAgreed(outcome: Outcome, context: StepContext): Promise<Server> {
-  const master = await poll(() => settledMaster(outcome, context).catch(reasonToWait), {
-    clock: context.clock,
-    timeoutMs: context.joinTimeoutMs,
-    pauseMs: 100,
-    until: (answer) => typeof answer !== 'string',
-    onWait: (missing) => stillWaiting(context, String(missing)),
-  });
+  let workers: Worker[] = [];
+  let master!: Server | string;
+  const wait = new DataWait(
+    { ...context, signal: new AbortController().signal },
+    joinLimit(context),
+    () => workers,
+  );
+  const ask = async (): Promise<Server | string> => {
+    const group = await surveyGroup(context.pool, outcome.seeds);
+    const watched = findMasterNamed(group, outcome.name);
+    workers = watched.replicas
+      .filter(({ view }) => view?.linkUp === false)
+      .map((node) => ({ node, master: watched.master }));
+    return settledMaster(group, outcome, context);
+  };
+  const whyNot = async (): Promise<string | undefined> => {
+    master = await ask().catch(reasonToWait);
+    return typeof master === 'string' ? wait.show(master) : undefined;
+  };
+  await wait.poll(whyNot, () => 100);
   if (typeof master !== 'string') return master;
   throw new TribError('timeout', `${formatAddress(outcome.successor)} was promoted, but ${master}.`);
 }
 
 /** Returns the new master, or what is still missing. */
-async function settledMaster(
-  { name, seeds, successor, broken }: Outcome,
-  { pool, emit }: StepContext,
-): Promise<Server | string> {
-  const group = await surveyGroup(pool, seeds);
+function settledMaster(
+  group: Group,
+  { name, successor, broken }: Outcome,
+  { emit }: StepContext,
+): Server | string {
   const unaware = watchersOf(group, name).filter(({ view }) => !sameAddress(view.address, successor));
   if (unaware.length > 0)
     return `${namesOf(unaware.map(({ sentinel }) => sentinel))} does not know the new master yet`;

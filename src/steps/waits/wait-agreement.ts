@@ -14,9 +14,10 @@ import {
   reportingWait,
   type StepContext,
   stillWaiting,
-  waitFor,
   watchElection,
 } from '../../context/context.ts';
+import { DataWait, joinLimit } from '../../context/data-wait/wait.ts';
+import { workerOfPlan } from '../../context/data-wait/workers.ts';
 import { introduce } from '../../context/meets.ts';
 import { advice } from '../../core/advice.ts';
 import { filterAsync } from '../../core/collections.ts';
@@ -36,15 +37,25 @@ const nudgePauseMs = 400;
 export async function waitAgreement(step: WaitAgreement, context: StepContext): Promise<Outcome> {
   let nextNudgeMs = nudgeAfterMs;
   let nudged = false;
-  const report = reportingWait(context, 'not all nodes answer, and the cluster has not replaced them yet');
+  // Most releases do not show their view while they load.
+  let unanswered: readonly NodeRef[] = [];
+  const wait = new DataWait(context, joinLimit(context), () =>
+    unanswered.map((node) => workerOfPlan(node, context)),
+  );
+  const report = reportingWait(
+    context,
+    'not all nodes answer, and the cluster has not replaced them yet',
+    wait,
+  );
   const refuseOutage = watchOutage(context);
   const giveUp = (reason: string) =>
     new TribError('timeout', `The nodes do not agree: ${reason}.`, {
       hint: `To see the differences, use ${advice`trib check`}.`,
     });
-  return waitFor(context, giveUp, async (attempt) => {
+  return wait.until(giveUp, async (attempt) => {
     const { elapsedMs } = attempt;
     const { nodes, views } = await queryRelevant(step.nodes, context);
+    unanswered = typeof views === 'string' ? nodes : [];
     if (typeof views === 'string') {
       await refuseOutage(nodes);
       report(views, attempt);

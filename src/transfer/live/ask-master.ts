@@ -25,6 +25,10 @@ export async function askMaster(pool: ClientPool, peer: Peer, isCluster: boolean
   );
   const lines = isCluster ? parseNodes(String(replies.pop())) : [];
   const info = parseInfo(replies.join('\n'));
-  if (info.get('loading') === '1') throw new NotNow(`${formatAddress(address)} is loading its data.`);
+  if (info.get('loading') === '1') {
+    // The server refuses this, so that the client follows the progress of the load.
+    await client.pipeline([['PING']], surveyOptions);
+    throw new NotNow(`${formatAddress(address)} is loading its data.`);
+  }
   return { id: peer.id, address, info, lines };
 }

@@ -11,9 +11,9 @@ import type { DataSet } from './data-set.ts';
 /** Shorter failures are normal while slots move. */
 const reportAfterMs = 500;
 
-/** Throws the last error after `joinTimeoutMs`, any other error at once, and Interrupted. `node` is for the event. */
+/** Throws the last error after `joinTimeoutMs` unless a load advances, any other error at once, and Interrupted. `node` is for the event. */
 export async function retryUnavailable<T>(
-  { clock, emit, signal, joinTimeoutMs, crashes }: Context,
+  { clock, emit, signal, joinTimeoutMs, crashes, pool }: Context,
   node: Address,
   work: (isRepeated: boolean) => Promise<T>,
 ): Promise<T> {
@@ -24,7 +24,7 @@ export async function retryUnavailable<T>(
     pauseMs: transferPauseMs,
     clock,
     signal,
-    timeoutMs: joinTimeoutMs,
+    timeoutMs: () => (pool.options.waiting?.isLoadAdvancing ? Number.POSITIVE_INFINITY : joinTimeoutMs),
     isTemporary,
     giveUp: (error) =>
       error instanceof NotNow ? new TribError('connect', error.message, { hint: error.hint }) : error,

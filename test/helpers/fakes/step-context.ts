@@ -47,6 +47,7 @@ export function stepContext(pool: ClientPool, given: Partial<MoveContext> = {}):
     plan: { operation: 'reshard', steps: [] },
     moveOptions: defaultMoveOptions,
     joinTimeoutMs: 2000,
+    isJoinTimeoutGiven: true,
     guards,
     evidence: new Evidence(),
     failovers: {

@@ -1,0 +1,28 @@
+import type { RequestOptions } from '../client/node-client.ts';
+import type { NodeView } from '../cluster/topology.ts';
+import { type Context, defaultJoinTimeoutMs } from '../context/context.ts';
+import { DataWait, noLimit } from '../context/data-wait/wait.ts';
+import { TribError } from '../core/errors.ts';
+import { nameOfRef } from '../plan/plan.ts';
+import { allowanceFor } from '../protocol/text/data-work.ts';
+
+/** Gives the request an allowance by the size of the data, unless the node has died. `node`: a view with its memory. Throws a TribError. */
+export async function withTimeToFlush<Result>(
+  node: NodeView,
+  context: Context,
+  send: (options: RequestOptions) => Promise<Result>,
+): Promise<Result> {
+  const { pool, joinTimeoutMs, client } = context;
+  if (node.keyCount === 0 || client?.replyTimeoutMs !== undefined) return send({});
+  const blocksMs = allowanceFor(node.keyCount, node.memory?.usedBytes);
+  const timeoutMs = Math.max(joinTimeoutMs, defaultJoinTimeoutMs) + blocksMs;
+  const wait = new DataWait(context, noLimit, () => [{ node, blocksMs }]);
+  const giveUp = () =>
+    new TribError(
+      'timeout',
+      `${nameOfRef(node)} has not answered CLUSTER RESET, and accepts no connections.`,
+    );
+  return wait.during(send({ timeoutMs, blocks: true }), giveUp, async ({ elapsedMs }) => {
+    if (elapsedMs > pool.options.replyTimeoutMs && !(await wait.isAlive(node))) throw giveUp();
+  });
+}
