@@ -29,6 +29,8 @@ export class Server extends InProcessNode {
   readonly promotions: Promotion[] = [];
   /** Writes since this time were in no file at the last crash. */
   unsavedSinceMs = Number.POSITIVE_INFINITY;
+  /** Directives that it gets at each later start. */
+  readonly lastingConfig = new Map<string, string>();
   readonly #world: World;
   readonly #dir: string;
   readonly #release: string;
@@ -55,7 +57,11 @@ export class Server extends InProcessNode {
     const write = (text: string, isSynced: boolean): void => {
       this.#nodesConf = { written: text, synced: isSynced ? text : this.#nodesConf.synced };
     };
-    return { ...options, clusterConfig: { read: () => this.#nodesConf.written, write, release() {} } };
+    return {
+      ...options,
+      config: { ...options.config, ...Object.fromEntries(this.lastingConfig) },
+      clusterConfig: { read: () => this.#nodesConf.written, write, release() {} },
+    };
   }
 
   override async start(): Promise<void> {

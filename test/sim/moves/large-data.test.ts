@@ -1,0 +1,147 @@
+/** Copies, loads and flushes take minutes. */
+import { describe, expect, it } from 'vitest';
+import { restart } from '../../../src/operations/restart/run.ts';
+import { slowIt } from '../../tiers/slow.ts';
+import { atCopy, enlarge, flushesFor, loadsFor, savesFor } from '../servers/large-data.ts';
+import type { Server } from '../servers/server.ts';
+import { startTrib } from '../world/trib.ts';
+import { simulated } from '../world/vitest.ts';
+import { nowMs, world } from './faults.ts';
+import { start } from './four-slots.ts';
+import { atRequest, strike } from './strikes.ts';
+
+const minutes = 60_000;
+const bar = 'cluster-replica-no-failover';
+
+async function startLarge(settings: Parameters<typeof start>[0] = {}) {
+  const config = {
+    'cluster-migration-barrier': '9',
+    'repl-diskless-sync-delay': '3',
+    'repl-timeout': '3600',
+    'repl-diskless-load': 'disabled',
+    'loading-process-events-interval-bytes': '1024',
+    rdbcompression: 'no',
+  };
+  const scene = await start({ spares: 1, nodeTimeoutMs: 15_000, config, ...settings });
+  const { cluster, source, third, runAt } = scene;
+  await enlarge(source);
+  await cluster.save();
+  const [spare, replica] = [cluster.spares[0], cluster.replicasOf(source)[0]] as [Server, Server];
+  const addSpare = () => runAt(spare, 'add-node', third.address, '--replica', '--master-id', source.id);
+  return { ...scene, spare, replica, addSpare };
+}
+
+async function keysAfterRestart(node: Server): Promise<unknown> {
+  await node.crash();
+  await node.boot();
+  return node.call('DBSIZE');
+}
+
+describe('With large data', () => {
+  simulated();
+
+  it('replace-node waits for the snapshot and the load, and shows them', async () => {
+    const { source, spare, run } = await startLarge();
+    await source.call('CONFIG', 'SET', 'repl-diskless-sync', 'no');
+    await Promise.all([savesFor(source, 1.5 * minutes), loadsFor(spare, 1.5 * minutes)]);
+    const { code, text } = await run('replace-node', source.address, spare.address, '--yes');
+    expect(text).toMatch(
+      /snapshot of its master \(\d+ %, about .* left\).*is loading the data of its master/s,
+    );
+    expect([code, spare.role]).toEqual([0, 'master']);
+  });
+
+  it('del-node keeps the last complete replica after a timeout, and by default waits for the copy', async () => {
+    const { source, spare, replica, run, addSpare } = await startLarge();
+    await savesFor(source, 2 * minutes);
+    await addSpare();
+    const hurried = await run('del-node', replica.address, '--yes', '--join-timeout=10s');
+    expect([hurried.code, await replica.call('DBSIZE')]).toEqual([6, 80]);
+    expect(await run('del-node', replica.address, '--yes')).toMatchObject({ code: 0 });
+    expect(spare.report?.linkUp).toBe(true);
+  });
+
+  slowIt('replicate keeps the last complete replica beside a copy that does not advance', async () => {
+    const { source, target, replica, run, addSpare } = await startLarge();
+    await source.call('CONFIG', 'SET', 'repl-diskless-sync-delay', 1000);
+    await addSpare();
+    const { code } = await run('replicate', replica.address, target.address, '--yes');
+    expect([code, replica.report?.masterId]).toEqual([6, source.id]);
+  });
+
+  it('del-node waits for CLUSTER RESET, and empties the file', async () => {
+    const { replica, run } = await startLarge();
+    const flushed = flushesFor(replica, 2 * minutes, atRequest(replica, 'RESET'));
+    expect(await run('del-node', replica.address, '--yes')).toMatchObject({ code: 0 });
+    await flushed();
+    expect(await keysAfterRestart(replica)).toBe(0);
+  });
+
+  for (const version of ['redis-7.0', 'valkey-8.1'] as const)
+    slowIt(`resume empties the file of a node that an earlier run has reset, on ${version}`, async () => {
+      const { third, replica, run } = await startLarge({ version });
+      const trib = startTrib(world(), ['del-node', third.address, replica.address, '--yes']);
+      const killed = strike(atRequest(replica, 'RESET'), () => trib.kill('SIGKILL'));
+      await trib.exited.then(killed);
+      expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
+      expect(await keysAfterRestart(replica)).toBe(0);
+    });
+
+  slowIt('replicate waits for a flush during which the replica is marked as failed', async () => {
+    const { target, replica, run } = await startLarge();
+    const flushed = flushesFor(replica, 2 * minutes, atCopy);
+    const { code } = await run('replicate', replica.address, target.address, '--yes');
+    expect([code, replica.isUp]).toEqual([0, true]);
+    await flushed();
+    expect(String(await replica.call('CONFIG', 'GET', bar))).toBe(`${bar},no`);
+  });
+
+  slowIt('replicate fails if a flush outlasts its allowance, and resume lifts the bar', async () => {
+    const { cluster, target, replica, run } = await startLarge();
+    const flushed = flushesFor(replica, 6 * minutes, atCopy);
+    expect(await run('replicate', replica.address, target.address, '--yes')).toMatchObject({ code: 6 });
+    await flushed().then(() => cluster.untilQuiet());
+    expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
+    expect(String(await replica.call('CONFIG', 'GET', bar))).toBe(`${bar},no`);
+  });
+
+  slowIt('replicate gives no allowance to a replica that dies in its flush', async () => {
+    const { target, replica, run } = await startLarge();
+    flushesFor(replica, 0, () => {});
+    const died = strike(atCopy, async () => {
+      replica.pause();
+      await world().sleep(30_000);
+      await replica.crash();
+      return nowMs();
+    });
+    await run('replicate', replica.address, target.address, '--yes');
+    expect(nowMs() - (await died())).toBeLessThan(15_000);
+  });
+
+  for (const command of ['export', 'keys'])
+    slowIt(`${command} waits for a master that loads`, async () => {
+      const { source, replica, run } = await startLarge();
+      await replica.call('CONFIG', 'SET', bar, 'yes');
+      await loadsFor(source, 2.5 * minutes);
+      await source.crash();
+      const booting = source.boot();
+      const { code } = await run(command);
+      const pong = await source.call('PING').catch(String);
+      await booting;
+      expect([code, String(pong)]).toEqual([0, 'PONG']);
+    });
+
+  slowIt('restart waits for a command that ends with the load', async () => {
+    const { cluster, third, replica } = await startLarge();
+    await loadsFor(replica, 6 * minutes);
+    const restartNode = async ({ port }: { port: number }): Promise<void> => {
+      const node = cluster.all.find((one) => one.port === port) as Server;
+      await node.shutDown().then(() => node.boot());
+    };
+    const beginMs = nowMs();
+    const types: string[] = [];
+    for await (const { type } of restart({ seeds: [{ host: third.host, port: third.port }], restartNode }))
+      types.push(type);
+    expect([types.at(-1), nowMs() - beginMs > 6 * minutes]).toEqual(['finished', true]);
+  });
+});

@@ -1,0 +1,48 @@
+import { world } from '../moves/faults.ts';
+import { keyOf } from '../moves/four-slots.ts';
+import { type Moment, strike, when } from '../moves/strikes.ts';
+import type { Server } from './server.ts';
+
+const keys = 80;
+
+/** Makes the keys of `start` so large that a copy or a file has many pieces, between which INFO shows progress. */
+export async function enlarge(master: Server): Promise<void> {
+  await master.call('CONFIG', 'SET', 'rdbcompression', 'no');
+  for (let index = 0; index < keys; index++)
+    await master.call('SET', keyOf(index % 4, index), 'x'.repeat(20_000));
+}
+
+/** The value of rdb-key-save-delay or key-load-delay with which these keys take this long. */
+export const delayFor = (ms: number): string => String((ms * 1000) / keys);
+export const savesFor = (node: Server, ms: number) =>
+  node.call('CONFIG', 'SET', 'rdb-key-save-delay', delayFor(ms));
+
+/** Also after a restart. */
+export async function loadsFor(node: Server, ms: number): Promise<void> {
+  node.lastingConfig.set('key-load-delay', delayFor(ms));
+  // From a file, a node loads a copy in turns of some milliseconds, which never end while computing takes no time.
+  await node.call('CONFIG', 'SET', 'repl-diskless-load', 'on-empty-db');
+  await node.call('CONFIG', 'SET', 'key-load-delay', delayFor(ms));
+}
+
+/** Before the first bytes of a snapshot reach a replica. */
+export const atCopy: Moment = when((_, packet) => packet.includes('redis-bits'));
+
+/** The node reports 10 GB in INFO, and at this moment answers nobody for so long. Returns like `strike`. */
+export function flushesFor(node: Server, ms: number, moment: Moment): () => Promise<void> {
+  const { dispatch } = node.parts;
+  const { execute } = dispatch;
+  dispatch.execute = (session, argv) => {
+    const reply = execute(session, argv);
+    if (argv[0] !== 'INFO' || typeof reply !== 'string') return reply;
+    const text = reply
+      .slice(reply.indexOf('\n') + 1, -2)
+      .replace(/^used_memory:\d+/m, `used_memory:${10 * 2 ** 30}`);
+    return `$${text.length}\r\n${text}\r\n`;
+  };
+  return strike(moment, async () => {
+    node.pause();
+    await world().sleep(ms);
+    if (node.isRunning) node.resume();
+  });
+}
