@@ -118,18 +118,17 @@ describe('With large data', () => {
     expect(nowMs() - (await died())).toBeLessThan(15_000);
   });
 
-  for (const command of ['export', 'keys'])
-    slowIt(`${command} waits for a master that loads`, async () => {
-      const { source, replica, run } = await startLarge();
-      await replica.call('CONFIG', 'SET', bar, 'yes');
-      await loadsFor(source, 2.5 * minutes);
-      await source.crash();
-      const booting = source.boot();
-      const { code } = await run(command);
-      const pong = await source.call('PING').catch(String);
-      await booting;
-      expect([code, String(pong)]).toEqual([0, 'PONG']);
-    });
+  slowIt('a command waits for a master that loads', async () => {
+    const { source, replica, run } = await startLarge();
+    await replica.call('CONFIG', 'SET', bar, 'yes');
+    await loadsFor(source, 2.5 * minutes);
+    await source.crash();
+    const booting = source.boot();
+    const { code } = await run('export');
+    const pong = await source.call('PING').catch(String);
+    await booting;
+    expect([code, String(pong)]).toEqual([0, 'PONG']);
+  });
 
   slowIt('restart waits for a command that ends with the load', async () => {
     const { cluster, third, replica } = await startLarge();

@@ -29,7 +29,7 @@ export async function loadsFor(node: Server, ms: number): Promise<void> {
 export const atCopy: Moment = when((_, packet) => packet.includes('redis-bits'));
 
 /** The node reports 10 GB in INFO, and at this moment answers nobody for so long. Returns like `strike`. */
-export function flushesFor(node: Server, ms: number, moment: Moment): () => Promise<void> {
+export function flushesFor(node: Server, ms: number, moment: Moment): () => Promise<unknown> {
   const { dispatch } = node.parts;
   const { execute } = dispatch;
   dispatch.execute = (session, argv) => {
