@@ -134,6 +134,10 @@ describe('With a simulated cluster', () => {
   }
 
   async function expectMoveToOutlastTimeout(taker: TestNode): Promise<void> {
+    // Small keys would arrive in one piece, after which INFO shows no progress.
+    await taker.call('CONFIG', 'SET', 'rdbcompression', 'no');
+    for (const key of (await taker.call('KEYS', '*')) as string[])
+      await taker.call('SET', key, 'x'.repeat(10_000));
     const move = ['reshard', taker.address, '--range', '0', '--to', taker.id, '--join-timeout', '15s'];
     const { code, stdout } = await trib([...move, '--yes', '--json']);
     expect([code, JSON.parse(stdout).tookMs > 20_000]).toEqual([0, true]);
