@@ -13,7 +13,7 @@ export async function enlarge(master: Server): Promise<void> {
 }
 
 /** The value of rdb-key-save-delay or key-load-delay with which these keys take this long. */
-export const delayFor = (ms: number): string => String((ms * 1000) / keys);
+const delayFor = (ms: number): string => String((ms * 1000) / keys);
 export const savesFor = (node: Server, ms: number) =>
   node.call('CONFIG', 'SET', 'rdb-key-save-delay', delayFor(ms));
 
