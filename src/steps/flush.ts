@@ -1,3 +1,5 @@
+/** Sends a CLUSTER RESET to a replica, which deletes its keys in the main thread and answers nobody until that is done. */
+
 import type { RequestOptions } from '../client/node-client.ts';
 import type { NodeView } from '../cluster/topology.ts';
 import { type Context, defaultJoinTimeoutMs } from '../context/context.ts';

@@ -1,10 +1,13 @@
 /** Names the nodes whose progress keeps a wait going. */
 import type { Peer } from '../../client/peer.ts';
 import { type ClusterNode, hasAddress, nodeById, type Topology } from '../../cluster/topology.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { isOfOtherShard } from '../../plan/shards.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { allowanceFor } from '../../protocol/text/data-work.ts';
-import type { StepContext } from '../context.ts';
+import type { Restarts } from '../restart-options.ts';
+
+type Steps = Pick<Plan, 'steps' | 'shards'>;
 
 export interface Worker {
   readonly node: Peer;
@@ -27,14 +30,18 @@ export function workersIn(topology: Topology, nodes: readonly ClusterNode[] = to
 }
 
 /** The master of another shard that the plan gives to the node. */
-export function newMasterOf(node: Peer, plan: StepContext['plan']): Peer | undefined {
+export function newMasterOf(node: Peer, plan: Steps): Peer | undefined {
   return stepsOf(plan.steps, 'replicate').find(
     (step) => step.node.id === node.id && isOfOtherShard(step.node, step.master.id, plan),
   )?.master;
 }
 
 /** A node of a running plan. A replica that changes its shard may be deleting its old keys before the wait first asks it. */
-export function workerOfPlan(node: Peer, { plan, restarts }: StepContext, master?: Peer): Worker {
+export function workerOfPlan(
+  node: Peer,
+  { plan, restarts }: { readonly plan: Steps; readonly restarts: Restarts },
+  master?: Peer,
+): Worker {
   const planned = newMasterOf(node, plan);
   const before = nodeById(restarts.topology, node.id);
   const staysFull =
