@@ -11,6 +11,7 @@ import { durableRows } from './durable.ts';
 import { failoverRows } from './failover.ts';
 import { keysRows } from './keys.ts';
 import { largeClusterRows } from './large-cluster.ts';
+import { largeMasterRows } from './large-master.ts';
 import { printHead, printRows, type Row } from './measure.ts';
 import { mixedScaleOutRows } from './mixed-scale-out.ts';
 import { networkRows } from './network.ts';
@@ -46,6 +47,7 @@ const groups: Readonly<Record<string, () => Promise<Row[]>>> = {
   redis8: redis8Rows,
   start: async () => [...(await startRows()), await createRow()],
   large: largeClusterRows,
+  'large-master': largeMasterRows,
   thousand: thousandNodeRows,
   data: dataRows,
   sync: syncRows,

@@ -70,8 +70,7 @@ export async function cutOver(
     const volatile = sumOf([...source.shards, ...target.shards], ({ info }) => infoVolatileKeys(info));
     if (difference > volatile) await audit();
   };
-  try {
-    syncer.isUrgent = true;
+  const underPause = async (): Promise<void> => {
     await lock.pause(timeoutMs);
     await inTime(finish());
     if (!staysLocked) syncer.saveCutover('begun');
@@ -83,6 +82,10 @@ export async function cutOver(
         'failed',
         `A master of the source still accepts writes. ${unlocked[0]?.reason ?? ''}`.trim(),
       );
+  };
+  try {
+    syncer.isUrgent = true;
+    await (context.pool.options.waiting?.withDeadline(underPause) ?? underPause());
   } catch (error) {
     if (staysLocked) await endPause();
     else warn(await giveUp(lock, syncer, context));

@@ -90,7 +90,7 @@ export const slow: readonly string[] = [
 
 /** `npm test` runs one case of each kind from these files, and `.ci/run` also those of slow.ts. */
 export const sampled: readonly string[] = [
-  ...within('sim/moves', 'hand-over', 'large-data', 'moves', 'precautions', 'unsaved'),
+  ...within('sim/moves', 'hand-over', 'large-data', 'large-master', 'moves', 'precautions', 'unsaved'),
   ...within('operations', 'both-engines', 'plans/rebalance'),
   'cluster/placement',
   'e2e/clusters/local-cluster',

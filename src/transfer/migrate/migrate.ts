@@ -85,8 +85,13 @@ export const transferPauseMs = growing(20, 1000);
  * Keys that cannot be sent are given up after this time without progress. `cause`: the reply behind the last failure. A
  * node that loads or is busy has as long as it has for any request.
  */
-export function transferTimeoutMs({ joinTimeoutMs }: Context, cause: unknown, usualMs = 30_000): number {
-  return isWaitedFor(cause) ? Math.max(usualMs, joinTimeoutMs) : usualMs;
+export function transferTimeoutMs(
+  { joinTimeoutMs, pool }: Context,
+  cause: unknown,
+  usualMs = 30_000,
+): number {
+  if (!isWaitedFor(cause)) return usualMs;
+  return pool.options.waiting?.isLoadAdvancing ? Number.POSITIVE_INFINITY : Math.max(usualMs, joinTimeoutMs);
 }
 
 /** Throws NotNow for temporary errors, a TribError for others. */

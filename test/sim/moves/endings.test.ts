@@ -24,6 +24,7 @@ async function expectScreen(
   const lines = `${stripVTControlCharacters(text)}$ # exit code ${code}`
     .replaceAll(world().dir, '/tmp')
     .replace(/lists.\w{8}/g, 'lists/01234567')
+    .replace(/\(about [\d.]+ \w+\)/g, '(about N kB)')
     .replace(/Node \w{8}/g, 'Node 01234567')
     .replace(/\d{4}-\d\d-\d\d \d\d:\d\d/g, 'YYYY-MM-DD HH:MM')
     .replace(/\d+(\.\d)? s\b/g, 'N s')

@@ -28,8 +28,8 @@ export async function loadsFor(node: Server, ms: number): Promise<void> {
 /** Before the first bytes of a snapshot reach a replica. */
 export const atCopy: Moment = when((_, packet) => packet.includes('redis-bits'));
 
-/** The node reports 10 GB in INFO, and at this moment answers nobody for so long. Returns like `strike`. */
-export function flushesFor(node: Server, ms: number, moment: Moment): () => Promise<unknown> {
+/** The node reports this much memory in INFO. */
+export function reportsMemory(node: Server, bytes: number): void {
   const { dispatch } = node.parts;
   const { execute } = dispatch;
   dispatch.execute = (session, argv) => {
@@ -37,9 +37,29 @@ export function flushesFor(node: Server, ms: number, moment: Moment): () => Prom
     if (argv[0] !== 'INFO' || typeof reply !== 'string') return reply;
     const text = reply
       .slice(reply.indexOf('\n') + 1, -2)
-      .replace(/^used_memory:\d+/m, `used_memory:${10 * 2 ** 30}`);
+      .replace(/^used_memory:\d+/m, `used_memory:${bytes}`);
     return `$${text.length}\r\n${text}\r\n`;
   };
+}
+
+/** The node answers nobody while it deletes the keys of slots that it has lost. The result collects these times. */
+export function deletesFor(node: Server, msPerKey: number): number[] {
+  const { host } = node.core;
+  const { deleteKeysInSlots } = host;
+  const blocks: number[] = [];
+  host.deleteKeysInSlots = (slots) => {
+    const ms = msPerKey * slots.reduce((sum, slot) => sum + host.countKeysInSlot(slot), 0);
+    blocks.push(ms);
+    deleteKeysInSlots(slots);
+    node.pause();
+    world().scheduler.after(ms, () => node.isRunning && node.resume());
+  };
+  return blocks;
+}
+
+/** The node reports 10 GB in INFO, and at this moment answers nobody for so long. Returns like `strike`. */
+export function flushesFor(node: Server, ms: number, moment: Moment): () => Promise<unknown> {
+  reportsMemory(node, 10 * 2 ** 30);
   return strike(moment, async () => {
     node.pause();
     await world().sleep(ms);
