@@ -250,9 +250,7 @@ export class NodeClient {
     const sendOnce = () =>
       this.#pipeline(commands, timeoutMs ?? this.#options.replyTimeoutMs, options.blocks);
     const refusalIn = (replies: Reply[]) => reasonToResend(commands, replies, repeatable);
-    const send = () =>
-      this.#options.waiting?.repeat(this.address, sendOnce, refusalIn, waitMs, this.infoWhileLoading) ??
-      sendOnce();
+    const send = () => this.#whilePutOff(sendOnce, refusalIn, waitMs);
     // One reset says nothing about the node, so even a client without retries connects once more.
     const ifReset = (error: unknown) => (error instanceof ConnectionBroke ? send() : Promise.reject(error));
     if (!repeatable) return options.survivesReset === true ? send().catch(ifReset) : send();
@@ -350,13 +348,7 @@ export class NodeClient {
       work().catch((error: unknown) => (error instanceof NotNow ? error : Promise.reject(error)));
     const refusalIn = (result: Result | NotNow) =>
       result instanceof NotNow && isWaitedFor(result.cause) ? result.cause : undefined;
-    const result = await (this.#options.waiting?.repeat(
-      this.address,
-      attempt,
-      refusalIn,
-      waitMs,
-      this.infoWhileLoading,
-    ) ?? attempt());
+    const result = await this.#whilePutOff(attempt, refusalIn, waitMs);
     if (result instanceof NotNow) throw result;
     return result;
   }
@@ -370,8 +362,12 @@ export class NodeClient {
   ): Promise<Reply[]> {
     const send = () => this.#write(connection, commands, timeoutMs);
     const refusalIn = (replies: Reply[]) => replies.find(isWaitedFor);
+    return this.#whilePutOff(send, refusalIn, waitMs);
+  }
+
+  #whilePutOff<T>(ask: () => Promise<T>, refusalIn: (answer: T) => ReplyError | undefined, waitMs?: number) {
     return (
-      this.#options.waiting?.repeat(this.address, send, refusalIn, waitMs, this.infoWhileLoading) ?? send()
+      this.#options.waiting?.repeat(this.address, ask, refusalIn, waitMs, this.infoWhileLoading) ?? ask()
     );
   }
 

@@ -1,5 +1,9 @@
 import { expect, it } from 'vitest';
 import { DeletionTime } from '../../src/move/atomic/deletion-time.ts';
+import { type Dialect, dialects } from '../../src/move/atomic/dialects.ts';
+import { Portions } from '../../src/move/atomic/portions.ts';
+import type { Ends } from '../../src/move/ends.ts';
+import { parseInfo } from '../../src/protocol/text/info.ts';
 
 const many = 50_000_000;
 
@@ -27,4 +31,14 @@ it.each([
   const time = new DeletionTime(many, 0, 15_000);
   time.learn(keys, blockedMs, 0);
   expect(time.maxKeys).toBe(next);
+});
+
+it('Redis deletes in the background, so its portions have one gigabyte, however many keys that is', async () => {
+  const sourceInfo = parseInfo(
+    `redis_version:8.8.0\nused_memory_dataset:${10 * 2 ** 30}\ndb0:keys=${100 * 2 ** 20}`,
+  );
+  const keys = new Map([0, 1, 2, 3, 4, 5].map((slot) => [slot, slot * 1_000_000]));
+  const redis = dialects.find(({ brand }) => brand === 'redis') as Dialect;
+  const portions = await Portions.of(redis, { sourceInfo } as Ends, keys);
+  expect(portions.next(keys.keys(), 1)).toEqual([0, 1, 2, 3, 4]);
 });

@@ -56,13 +56,6 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
     expect(await moveSlots(stepOf(0, 99), running().context)).toBe('already');
   });
 
-  it('moves portions of one gigabyte', async () => {
-    // 100 MiB per key; slot 4 has 4 keys, and so on.
-    peers.datasetBytes = 100 * 100 * 2 ** 20;
-    expect(await moveSlots(stepOf(0, 8), running().context)).toBe('done');
-    expect(peers.started).toEqual(['0-4', '5-5', '6-6', '7-7', '8-8']);
-  });
-
   it.each([
     ['9.0.4', 2],
     ['9.0.5', 1],
