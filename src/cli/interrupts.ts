@@ -107,6 +107,7 @@ export class Interrupts {
     if (event.type === 'step-started' && event.step.kind === 'roll-back') this.#texts = whileKeysReturn;
     if (event.type === texts?.from) this.#texts = texts;
     if (event.type === 'progress' && event.state !== undefined) this.#texts = whileServersMigrate;
+    if (event.type === 'keys-moved' && this.#texts === whileServersMigrate) this.#texts = whileKeysMove;
   }
 
   #signalled(name: SignalName): void {

@@ -64,7 +64,7 @@ export interface RequestOptions {
   readonly repeatable?: boolean;
   /** It is sent once more if its connection breaks, as an old one does after a reboot. Repeatable commands always are. */
   readonly survivesReset?: boolean;
-  /** It blocks the node, so a FAIL flag does not end the wait for its reply. */
+  /** The node is expected to block, so a FAIL flag does not end the wait for its reply. */
   readonly blocks?: boolean;
   readonly timeoutMs?: number | undefined;
   /** How long the node may load or be busy, within the deadline of the operation. Default: `timeoutMs`, if given. */

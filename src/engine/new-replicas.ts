@@ -14,6 +14,7 @@ import { filterAsync } from '../core/collections.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { type Facts, isWritten, serversOf } from '../preflight/facts.ts';
 import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
+import { presenceOf } from '../survey/presence.ts';
 
 /** A master begins a snapshot after repl-diskless-sync-delay, 5 s by default. */
 const firstCopyMs = 10_000;
@@ -61,7 +62,7 @@ export async function untilReplicasSync(facts: Facts, context: Context): Promise
     if ((await wait.poll(whyNot, () => pauseMs)) !== undefined && signal.aborted) throw new Interrupted();
     for (const [index, { id }] of replicas.entries()) if (isLinked(infos[index])) linked.add(id);
     if (waitMs === 0) continue;
-    if (!infos.some(isLinked)) refuseLastReplica(master, replicas, facts);
+    if (!infos.some(isLinked)) await refuseLastReplica(master, replicas, facts, context);
     emit(
       warning(`A replica of ${name} did not get in sync. To find the cause: ${advice`trib check ${name}`}`),
     );
@@ -76,17 +77,26 @@ export async function untilReplicasSync(facts: Facts, context: Context): Promise
 }
 
 /** Throws a TribError if the plan takes a replica that is in sync from a master whose `staying` ones are not. */
-function refuseLastReplica(
+async function refuseLastReplica(
   master: ClusterNode,
   staying: readonly ClusterNode[],
   { topology, outlook, plan }: Facts,
-): void {
+  context: Context,
+): Promise<void> {
   if (!outlook.minReplicas.has(master.id) || plan.operation === 'fix') return;
   const complete = replicasOf(topology, master.id).filter(
     (node) => !staying.includes(node) && node.view?.masterLinkUp,
   );
   if (complete.length === 0) return;
   const name = nameOfNode(master);
+  if ((await presenceOf(master, context, { timeoutMs: 1000 })) !== 'there')
+    throw new TribError(
+      'timeout',
+      `${name} has stopped answering, and ${namesOf(complete)} may have the only copy of its keys.`,
+      {
+        hint: `See ${advice`trib check ${nameOfNode(complete[0] as ClusterNode)}`}`,
+      },
+    );
   throw new TribError(
     'timeout',
     `${name} would lose its last complete replica, because ${namesOf(staying)} did not get in sync.`,

@@ -2,6 +2,7 @@
  * Waits until a replica is synchronized: it is connected, and has reached the offset that its master had when the
  * wait began. Under writes it never reaches the present offset.
  */
+
 import { whyBehind } from '../cluster/readiness.ts';
 import { lineIn, type NodeView, type Replication } from '../cluster/topology.ts';
 import type { Outcome, StepContext } from '../context/context.ts';
@@ -11,7 +12,7 @@ import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { WaitReplicaSync } from '../plan/steps/waits.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import type { DataProgress } from '../protocol/text/data-progress.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { presenceOf, refuseFailed } from '../survey/presence.ts';
 
@@ -25,10 +26,7 @@ export async function waitReplicaSync(
   const wait = new DataWait(context, joinLimit(context, 'advance'), () => [
     workerOfPlan(replica, context, master),
   ]);
-  const giveUp = (reason: string) =>
-    new TribError('timeout', `${formatAddress(replica.address)} has not caught up: ${reason}.`, {
-      hint: 'See the logs of the replica and its master. A replica of an older version cannot read the data of a newer master. The synchronization continues: try again later, or increase --join-timeout.',
-    });
+  const giveUp = (reason: string) => notCaughtUp(replica, reason, wait.progressOf(replica));
   return wait.until(giveUp, async () => {
     const views = await tryAskNodes(context.pool, [replica]);
     if (typeof views === 'string') {
@@ -51,6 +49,21 @@ export async function waitReplicaSync(
     if (reason === undefined) return undefined;
     return wait.show(reason);
   });
+}
+
+function notCaughtUp(replica: NodeRef, reason: string, progress: DataProgress | undefined): TribError {
+  const error = (why: string, cause = '') =>
+    new TribError('timeout', `${nameOfRef(replica)} has not caught up: ${why}.`, {
+      hint: `See the logs of the replica and its master. ${cause}The synchronization continues: try again later, or increase --join-timeout.`,
+    });
+  if (progress?.hasStartedAgain)
+    return error(
+      'its copy has started again, and is not yet further than before',
+      'If that repeats, raise client-output-buffer-limit for replicas, or repl-timeout. ',
+    );
+  if (progress?.phase !== undefined && progress.phase !== 'catch-up')
+    return error('its copy has stopped advancing');
+  return error(reason, 'A replica of an older version cannot read the data of a newer master. ');
 }
 
 /** Throws a TribError if the master has failed or was replaced. The executor then waits for its successor. */

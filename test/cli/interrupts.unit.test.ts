@@ -35,6 +35,12 @@ describe('Ctrl-C', () => {
     ]);
   });
 
+  it('promises no cancel once MIGRATE has taken over from atomic migrations', () => {
+    const migrated = { type: 'progress', state: 'success' } as TribEvent;
+    const [stopping] = saidAfter(started, migrated, { type: 'keys-moved', slot: 1, keys: 1 });
+    expect(stopping).toContain('Finishing the slots');
+  });
+
   it('does not speak of Sentinels in a cluster', () => {
     expect(saidAfter(started).join()).not.toContain('Sentinels');
   });

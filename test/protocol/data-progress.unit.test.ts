@@ -54,9 +54,11 @@ describe('DataProgress', () => {
     expect(follow([down, saving], [down], [down, saving]).progress.allowanceMs).toBe(0);
   });
 
+  it('estimates no time from the first few keys', () => {
+    expect(follow(read(1), read(2)).progress.text).toBe('is receiving its copy (2 %)');
+  });
+
   it('takes the percent of a diskless copy from its master', () => {
-    expect(follow(read(10), read(20)).progress.text).toBe(
-      'is receiving the data of its master (20 %, about 80 s left)',
-    );
+    expect(follow(read(10), read(20)).progress.text).toBe('is receiving its copy (20 %, about 80 s left)');
   });
 });

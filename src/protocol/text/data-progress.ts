@@ -3,11 +3,11 @@ import { roughly } from '../../core/duration.ts';
 import type { Phase, Work } from './data-work.ts';
 
 const activities: Readonly<Record<Phase, string>> = {
-  snapshot: 'waits for a snapshot of its master',
-  transfer: 'is receiving the data of its master',
+  snapshot: 'waits for a snapshot',
+  transfer: 'is receiving its copy',
   flush: 'is deleting its old keys',
-  blocked: 'does not answer, as is usual while it deletes or saves many keys',
-  'load-copy': 'is loading the data of its master',
+  blocked: 'is silent, as in a long flush, load or save',
+  'load-copy': 'is loading its copy',
   'catch-up': 'is catching up with its master',
   load: 'is loading its data',
   save: 'is saving its data',
@@ -17,13 +17,15 @@ const activities: Readonly<Record<Phase, string>> = {
 /** A copy that returns to an earlier one of these has started again. */
 const copyPhases: readonly Phase[] = ['snapshot', 'transfer', 'load-copy'];
 /** The shortest observation from which the time left is estimated. */
-const estimateAfterMs = 2000;
+const estimateAfter = { ms: 2000, share: 0.02 };
 
 export class DataProgress {
   /** The time of the last advance. */
   advancedMs = Number.NEGATIVE_INFINITY;
   /** The time that the phase may take from then on without any sign. */
   allowanceMs = 0;
+  /** True if a copy has started again since the last advance. */
+  hasStartedAgain = false;
   #work: Work | undefined;
   readonly #furthest = new Map<Phase, number>();
   #first = { share: 0, atMs: 0 };
@@ -31,6 +33,11 @@ export class DataProgress {
 
   get phase(): Phase | undefined {
     return this.#work?.phase;
+  }
+
+  /** Changes with each phase, and with each quarter of it. */
+  get milestone(): string {
+    return `${this.phase} ${Math.floor(4 * (this.#work?.share ?? 0))}`;
   }
 
   /** Follows the name of the server: "is loading its data (84 %, about 40 s left)". */
@@ -49,13 +56,21 @@ export class DataProgress {
       [this.advancedMs, this.allowanceMs] = [nowMs, 0];
     if (work === undefined) return;
     if (isNextInQueue(before, work)) this.#furthest.delete('snapshot');
-    if (this.#advances(work)) [this.advancedMs, this.allowanceMs] = [nowMs, work.allowanceMs ?? 0];
+    if (this.#isBehindEarlierCopy(work)) this.hasStartedAgain = true;
+    else if (this.#advances(work))
+      [this.advancedMs, this.allowanceMs, this.hasStartedAgain] = [nowMs, work.allowanceMs ?? 0, false];
     this.#estimate(before, work, nowMs);
   }
 
+  #isBehindEarlierCopy({ phase, position = 0 }: Work): boolean {
+    if (!copyPhases.includes(phase)) return false;
+    const later = copyPhases.slice(copyPhases.indexOf(phase) + 1);
+    return (
+      later.some((other) => this.#furthest.has(other)) || position < (this.#furthest.get(phase) ?? position)
+    );
+  }
+
   #advances({ phase, position = 0 }: Work): boolean {
-    const later = copyPhases.includes(phase) ? copyPhases.slice(copyPhases.indexOf(phase) + 1) : [];
-    if (later.some((other) => this.#furthest.has(other))) return false;
     const furthest = this.#furthest.get(phase);
     this.#furthest.set(phase, Math.max(position, furthest ?? position));
     // To have a lag is no progress; only one that shrinks is.
@@ -66,7 +81,10 @@ export class DataProgress {
     if (before?.phase !== phase || before.share === undefined || share < before.share)
       this.#first = { share, atMs: nowMs };
     const [gained, tookMs] = [share - this.#first.share, nowMs - this.#first.atMs];
-    this.#leftMs = gained > 0 && tookMs >= estimateAfterMs ? (tookMs / gained) * (1 - share) : undefined;
+    this.#leftMs =
+      gained >= estimateAfter.share && tookMs >= estimateAfter.ms
+        ? (tookMs / gained) * (1 - share)
+        : undefined;
   }
 }
 

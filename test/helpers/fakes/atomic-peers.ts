@@ -39,8 +39,6 @@ export class AtomicPeers {
   /** Error reply to the start of a migration. */
   refusal: string | undefined;
   offeredBy: readonly End[] = ['source', 'target'];
-  /** Size of the data set on each node. There are 100 keys; COUNTKEYSINSLOT replies with the number of the slot. */
-  datasetBytes = 10_000;
   version = '9.1.0';
   cancelled = 0;
 
@@ -117,7 +115,8 @@ export class AtomicPeers {
     return [
       version,
       'rdb_last_load_keys_loaded:0',
-      `used_memory_dataset:${this.datasetBytes}`,
+      'used_memory_dataset:10000',
+      // COUNTKEYSINSLOT does not agree with this: it replies with the number of the slot.
       'db0:keys=100,expires=0',
     ].join('\r\n');
   }

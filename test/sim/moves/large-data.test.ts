@@ -45,9 +45,7 @@ describe('With large data', () => {
     await source.call('CONFIG', 'SET', 'repl-diskless-sync', 'no');
     await Promise.all([savesFor(source, 1.5 * minutes), loadsFor(spare, 1.5 * minutes)]);
     const { code, text } = await run('replace-node', source.address, spare.address, '--yes');
-    expect(text).toMatch(
-      /snapshot of its master \(\d+ %, about .* left\).*is loading the data of its master/s,
-    );
+    expect(text).toMatch(/waits for a snapshot \(\d+ %, about .* left\).*is loading its copy/s);
     expect([code, spare.role]).toEqual([0, 'master']);
   });
 
@@ -59,6 +57,59 @@ describe('With large data', () => {
     expect([hurried.code, await replica.call('DBSIZE')]).toEqual([6, 80]);
     expect(await run('del-node', replica.address, '--yes')).toMatchObject({ code: 0 });
     expect(spare.report?.linkUp).toBe(true);
+  });
+
+  slowIt(
+    'replace-node waits for a new node that loads, but answers so rarely that it is marked as failed',
+    async () => {
+      const { source, spare, run } = await startLarge({ nodeTimeoutMs: 5000 });
+      await loadsFor(spare, 8000);
+      const stalled = strike(atCopy, async () => {
+        await world().sleep(3000);
+        let wasMarked = false;
+        for (let count = 0; count < 6; count++) {
+          spare.pause();
+          await world().sleep(20_000);
+          wasMarked ||= source.core.state.node(spare.id)?.failed === true;
+          spare.resume();
+          await world().sleep(300);
+        }
+        return wasMarked;
+      });
+      const { code, text } = await run('replace-node', source.address, spare.address, '--yes');
+      expect([await stalled(), code, spare.role], text).toEqual([true, 0, 'master']);
+    },
+  );
+
+  slowIt('replace-node gives up on a copy that always starts again, and says so', async () => {
+    const { source, spare, run } = await startLarge();
+    await savesFor(source, 40_000);
+    let isRunning = true;
+    const broken = strike(atCopy, async () => {
+      for (let ms = 25_000; isRunning; ms = 15_000) {
+        await world().sleep(ms);
+        await source.call('CLIENT', 'KILL', 'TYPE', 'replica');
+      }
+    });
+    const { code, text } = await run('replace-node', source.address, spare.address, '--yes');
+    isRunning = false;
+    await broken();
+    expect([code, text]).toEqual([6, expect.stringMatching(/started again.*client-output-buffer-limit/s)]);
+  });
+
+  slowIt('del-node names a master that has died during the copy', async () => {
+    const { source, replica, run, addSpare } = await startLarge();
+    await savesFor(source, 2 * minutes);
+    await addSpare();
+    const died = strike(atCopy, () =>
+      world()
+        .sleep(10_000)
+        .then(() => source.crash()),
+    );
+    const { code, text } = await run('del-node', replica.address, '--yes');
+    await died();
+    expect([code, text]).toEqual([6, expect.stringContaining(`${source.address} has stopped answering`)]);
+    expect(await replica.call('DBSIZE')).toBe(80);
   });
 
   slowIt('replicate keeps the last complete replica beside a copy that does not advance', async () => {

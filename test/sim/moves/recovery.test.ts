@@ -1,4 +1,5 @@
 /** Who may change keys because of a journal, and what the verdict says of each target. */
+
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -10,6 +11,7 @@ import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { type Child, currentWorld, type World } from '../world/world.ts';
 import { keyOf, start } from './four-slots.ts';
+import { atRequest, inOrder, strike, when } from './strikes.ts';
 
 simulated();
 
@@ -281,16 +283,12 @@ it('A loss is counted when the journal has dropped the names of confirmed keys',
   await barReplica();
   const long = 'x'.repeat(20_000);
   await source.send(Array.from({ length: 300 }, (_, index) => ['SET', keyOf(1, index) + long, index]));
-  let requests = 0;
-  let striking: Promise<unknown> | undefined;
-  const unwatch = world().network.watch((to, packet) => {
-    if (to.localPort === source.port && packet.includes('\nMIGRATE\r') && ++requests === 28)
-      striking = restart(target);
-  });
+  const mostHaveLeft = when(() => source.core.host.countKeysInSlot(1) <= 50);
+  const struck = strike(inOrder(mostHaveLeft, atRequest(source, 'MIGRATE')), () => restart(target));
   const options = { ...defaultMoveOptions, pipeline: 10, keysPerSecond: 100 };
   const request = () => ({ ranges: [{ first: 1, last: 1 }], targetId: target.id, options });
-  const { code, account } = await runToEnd(reshard({ seeds: [source], request })).finally(unwatch);
-  await striking;
+  const { code, account } = await runToEnd(reshard({ seeds: [source], request }));
+  await struck();
   await cluster.untilQuiet();
   expect([code, account?.lost]).toEqual([1, 320 - Number(await target.call('DBSIZE'))]);
   expect(account?.missing.length).toBeLessThan(100);
