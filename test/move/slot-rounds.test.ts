@@ -34,10 +34,11 @@ interface Move {
   readonly options?: Partial<MoveOptions>;
   readonly pace?: Pace;
   readonly onMoved?: () => unknown;
+  readonly onBatch?: () => unknown;
 }
 
 /** Moves the slots to the other master. Returns the most that the source migrated before the target had taken them. */
-async function move({ command, options, pace, onMoved }: Move): Promise<number> {
+async function move({ command, options, pace, onMoved, onBatch }: Move): Promise<number> {
   await cluster.refresh();
   const source = cluster.masterOf(keys[0] ?? '');
   const target = cluster.masters.find((node) => node !== source) as TestNode;
@@ -51,6 +52,7 @@ async function move({ command, options, pace, onMoved }: Move): Promise<number> 
   const approve = () => use().then(() => true);
   const { error } = await runToEnd(reshard({ seeds: [source], request, approve, pace }), async ({ type }) => {
     if (type === 'slot-moved') await Promise.all([use(), onMoved?.()]);
+    if (type === 'keys-moved') await onBatch?.();
   });
   expect(error).toBeUndefined();
   expect(await target.call('DBSIZE')).toBe(keys.length);
@@ -66,6 +68,11 @@ async function move({ command, options, pace, onMoved }: Move): Promise<number> 
   return most;
 }
 
+async function isClosed(): Promise<boolean> {
+  const views = await Promise.all(cluster.masters.map((node) => node.call('CLUSTER', 'NODES')));
+  return !/\[\d+-[<>]-/.test(views.join());
+}
+
 it('opens many slots on idle masters, which a health check does not change', async () => {
   expect(await move({ command: ['PING'] })).toBeGreaterThan(31);
 });
@@ -75,7 +82,8 @@ it('opens one slot at a time beside a single MGET', async () => {
 });
 
 it('opens one round while the last one closes, beside commands with one key', async () => {
-  const most = await move({ command: ['GET', staying] });
+  // The rate limits the keys of a round, which would otherwise have all of them.
+  const most = await move({ command: ['GET', staying], options: { keysPerSecond: 5000 } });
   expect(most).toBeGreaterThan(1);
   expect(most).toBeLessThanOrEqual(2 * 24);
 });
@@ -88,10 +96,6 @@ it.each([[['MGET', staying]], [['PING']]])(
   'has no slot open while it is paused beside %j',
   async (command) => {
     const pace = new Pace(undefined, systemClock);
-    const isClosed = async () => {
-      const views = await Promise.all(cluster.masters.map((node) => node.call('CLUSTER', 'NODES')));
-      return !/\[\d+-[<>]-/.test(views.join());
-    };
     let moved = 0;
     const onMoved = async () => {
       if (++moved !== slots / 4 + 1) return;
@@ -102,6 +106,22 @@ it.each([[['MGET', staying]], [['PING']]])(
     await move({ command, options: { keysPerSecond: 1000 }, pace, onMoved });
   },
 );
+
+it('finishes a round of thousands of keys before it pauses', async () => {
+  const pace = new Pace(undefined, systemClock);
+  let batches = 0;
+  const onBatch = async () => {
+    if (++batches !== 1) return;
+    // The round then takes longer than it would run without a rest.
+    for (const master of cluster.masters) master.delay(2);
+    pace.change({ paused: true });
+    await until(isClosed, 'all slots to be closed').finally(() => {
+      for (const master of cluster.masters) master.delay(0);
+      pace.change({ paused: false });
+    });
+  };
+  expect(await move({ command: ['GET', staying], pace, onBatch })).toBeGreaterThan(70);
+});
 
 it('opens one slot at a time once an application has read from a replica', async () => {
   await cluster.ready();
