@@ -17,7 +17,7 @@ import { keySlot, SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { maxPayloadBytes } from '../protocol/text/request-limit.ts';
 import { blessedKeysIn, isBundledNode } from '../protocol/text/server-replies.ts';
 import { askNodeTimeoutMs } from '../survey/ask-settings.ts';
-import { askSizes } from '../survey/key-samples.ts';
+import { askSizes, needsExactSize, sizeQuestion } from '../survey/key-samples.ts';
 import { keysIn } from '../survey/slot-keys.ts';
 import { largestKeyBytes } from '../transfer/migrate/size-guard.ts';
 import { atomicOf } from './choose-engine.ts';
@@ -81,7 +81,7 @@ export class LargeSlotFinder {
     const client = pool.at(source);
     let [measured, shownPercent] = [0, -1];
     for await (const page of scanSlot(client, slot, isBundledNode(source.info))) {
-      const sizes = await askSizes(client, page, false);
+      const sizes = await measureKeys(client, page, limitBytes);
       if (sizes.includes(undefined) || signal.aborted) return unknownSizes;
       const key = page.find((_, index) => (sizes[index] ?? 0) > limitBytes);
       if (key !== undefined)
@@ -94,6 +94,19 @@ export class LargeSlotFinder {
     }
     return measured >= leastFoundShare * keys ? undefined : unknownSizes;
   }
+}
+
+/** Measures as the move will. Undefined for a key whose size is denied. */
+async function measureKeys(
+  client: NodeClient,
+  keys: readonly Buffer[],
+  limitBytes: number,
+): Promise<(number | undefined)[]> {
+  const sizes = await askSizes(client, keys, false);
+  for (const [index, key] of keys.entries())
+    if (needsExactSize(sizes[index] ?? 0, limitBytes))
+      sizes[index] = Number(await client.callOrFail(sizeQuestion(key, false, true), { repeatable: true }));
+  return sizes;
 }
 
 const unknownSizes =

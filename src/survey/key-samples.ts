@@ -5,6 +5,8 @@ import type { DatabaseKeys } from '../protocol/text/info.ts';
 import { completeCounts, countKeysIn, keysIn, listKeys } from './slot-keys.ts';
 
 const commandsAtOnce = 1000;
+/** With the default pause, a larger key gets a MIGRATE of its own. */
+const largestEstimatedBytes = 160_000;
 
 /** `keys` stand for `count` keys of a database. If the server denies a command, the sample is empty. */
 export interface KeySample {
@@ -60,12 +62,22 @@ export async function sampleDatabase(
 
 /**
  * `usesScript`: for a master that `crashesAtExpiry`. A script that declares no key is never redirected, so the server
- * propagates the deletion of an expired key at its end.
+ * propagates the deletion of an expired key at its end. Unless `isExact`, the server estimates a collection from five elements.
  */
-export function sizeQuestion(key: Buffer, usesScript: boolean): Command {
-  return usesScript
-    ? ['EVAL_RO', "return redis.pcall('MEMORY', 'USAGE', ARGV[1])", 0, key]
-    : ['MEMORY', 'USAGE', key];
+export function sizeQuestion(key: Buffer, usesScript: boolean, isExact = false): Command {
+  if (usesScript)
+    return [
+      'EVAL_RO',
+      `return redis.pcall('MEMORY', 'USAGE', ARGV[1]${isExact ? ", 'SAMPLES', 0" : ''})`,
+      0,
+      key,
+    ];
+  return isExact ? ['MEMORY', 'USAGE', key, 'SAMPLES', 0] : ['MEMORY', 'USAGE', key];
+}
+
+/** Reading all elements takes a small part of the time of their MIGRATE. A key above `limitBytes` is never sent, and not read either. */
+export function needsExactSize(estimatedBytes: number, limitBytes: number): boolean {
+  return estimatedBytes > largestEstimatedBytes && estimatedBytes <= limitBytes;
 }
 
 /**

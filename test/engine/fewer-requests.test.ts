@@ -44,6 +44,21 @@ it('The size of every key is asked once, and again when it is a second old', asy
   expect((await guard.fit(keys)).stays?.why).toBe('too large');
 });
 
+it.each([
+  [300e6, 'too large'],
+  [160e6, undefined],
+])('A collection of %i bytes whose first elements are small is measured as a whole', async (bytes, why) => {
+  const { client, context } = await serve('7.2.9', '', {
+    'MEMORY USAGE uneven SAMPLES 0': `:${bytes}\r\n`,
+    MEMORY: ':8000000\r\n',
+    CONFIG: array([]),
+  });
+  const guard = await SizeGuard.of({ source: client, stream: client }, context);
+  const keys = [Buffer.from('uneven')];
+  expect((await guard.fit(keys)).stays?.why).toBe(why);
+  expect(await guard.neededMs(keys, 0)).toBeGreaterThan(15_000);
+});
+
 it('A key does not pass for small because the cluster is down', async () => {
   const { client, context } = await serve('7.2.9', '', {
     MEMORY: '-CLUSTERDOWN The cluster is down\r\n',
