@@ -9,9 +9,6 @@ import type { Database } from '../../keyspace/database.ts';
 import type { Entry } from '../../keyspace/entry.ts';
 import { typeOf } from '../../keyspace/types/types.ts';
 
-/** Keys between two looks at the clock. */
-const KEYS_PER_CHECK = 16;
-
 interface CurrentSlot {
   readonly slot: number;
   readonly keys: readonly (readonly [Database, string])[];
@@ -45,7 +42,7 @@ export class SlotSender {
       while (current.sent < current.keys.length) {
         const [database, key] = current.keys[current.sent++] as readonly [Database, string];
         this.#send(database, key);
-        if (current.sent % KEYS_PER_CHECK === 0 && isOver()) return false;
+        if (isOver()) return false;
       }
       this.#finish(current);
     }

@@ -50,8 +50,9 @@ it('the target has what the source has, whatever is written meanwhile', () => {
     for (const one of before) run(source, one.db, argvOf(one));
     const sender = new SlotSender(source, slots, (dbIndex, argv) => run(target, dbIndex, argv));
     for (const some of between) {
-      // At most one group of keys, so that writes come in the middle of slots.
-      sender.step(() => true);
+      // Only some keys, so that writes come in the middle of slots.
+      let sent = 0;
+      sender.step(() => ++sent === 16);
       for (const one of some) {
         run(source, one.db, argvOf(one));
         sender.forward(one.db, slotOf(one.key), [one.key], argvOf(one));
@@ -60,4 +61,12 @@ it('the target has what the source has, whatever is written meanwhile', () => {
     while (!sender.step(() => false));
     expect(contents(target)).toEqual(contents(source));
   });
+});
+
+it('a step ends with the key that uses up its time, also in a slot of few keys', () => {
+  const source = testKeyspace({ slotted: true }).databases;
+  for (const key of keys.slice(0, 6)) run(source, 0, ['SET', key, 'large']);
+  let sent = 0;
+  const isComplete = new SlotSender(source, slots, () => sent++).step(() => true);
+  expect([isComplete, sent]).toEqual([false, 1]);
 });
