@@ -14,7 +14,7 @@ import { infoNumber } from '../protocol/text/info.ts';
 import { Throttle } from '../throttle/throttle.ts';
 import { type Facts, type Flow, isWritten, type Server, serversOf } from './facts.ts';
 
-/** Small keys that a master handles in a millisecond of its time, by `npm run bench -- share share-copy large-master`. */
+/** Small keys that a master handles in a millisecond of its time, roughly. */
 const keysPerMs: Readonly<Record<Way, number>> = {
   migrate: 60,
   import: 60,

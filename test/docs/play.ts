@@ -114,6 +114,7 @@ function inOneLine(text: string, varies: readonly RegExp[]): string {
   return varies
     .reduce((steady, pattern) => steady.replace(pattern, 'N'), text)
     .replace(/\b[\da-f]{8}(?= +(?:master|replica)\b)/g, 'ID')
+    .replace(/\(about [\d.]+ \w+\)/g, '(about N kB)')
     .replace(/^• Press p to pause.*/m, '')
     .replace(/\s+/g, ' ')
     .replace(/ (in|after) [\d.]+ m?s\b/g, ' $1 some time')
