@@ -32,9 +32,11 @@ const maxOpenBatches = 80;
 const moreAtFirst = 3;
 
 const rounds: Readonly<Record<Exclude<Traffic, 'none'>, Size>> = {
-  'single keys': { slots: 128, keys: 4000 },
+  'single keys': { slots: 128, keys: 500 },
   'several keys': { slots: 32, keys: 150 },
 };
+/** Fewer rounds save time, but their sizes and batches follow each other so closely that busier clients would fall behind. */
+const roundBesideLightLoad: Size = { slots: 128, keys: 4000 };
 /** Where commands fail on open slots, at most one in this many slots of a move is open at a time. */
 const slotsForEachOpen = 250;
 /**
@@ -75,7 +77,10 @@ export function nextOfStream(
 /** How many of the `waiting` slots form the next round: at least one, whatever its size. */
 export function nextRound(waiting: Counted, ends: Ends, context: StepContext): number {
   const traffic = trafficOn(ends, context);
-  const { slots, keys } = rounds[traffic === 'none' ? 'single keys' : traffic];
+  const isLight = traffic !== 'several keys' && context.pace?.throttle.hasLightLoad(ends.source) !== false;
+  const { slots, keys } = isLight
+    ? roundBesideLightLoad
+    : rounds[traffic === 'none' ? 'single keys' : traffic];
   const harmless =
     traffic === 'several keys' ? Math.floor(countSlots(ends.step.slots) / slotsForEachOpen) : slots;
   const limit = {

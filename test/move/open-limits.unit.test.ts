@@ -1,0 +1,17 @@
+import { expect, it } from 'vitest';
+import type { StepContext } from '../../src/context/context.ts';
+import type { Ends } from '../../src/move/ends.ts';
+import { nextRound } from '../../src/move/migrate/open-limits.ts';
+import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
+
+it.each([
+  [4000, 'single keys', 'light'],
+  [500, 'single keys', 'heavier'],
+  [150, 'several keys', 'light'],
+])('A round has %i keys beside commands with %s and a %s load', (keys, traffic, load) => {
+  const slots = [{ first: 0, last: 8191 }];
+  const ends = { step: { slots }, targetSlots: SlotSet.fromRanges(slots).complement() } as unknown as Ends;
+  const throttle = { trafficOn: () => traffic, hasLightLoad: () => load === 'light' };
+  const waiting = Array.from({ length: 200 }, () => ({ keys: 50 }));
+  expect(50 * nextRound(waiting, ends, { pace: { throttle } } as unknown as StepContext)).toBe(keys);
+});
