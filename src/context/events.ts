@@ -242,7 +242,7 @@ export type TribEvent =
       readonly uncompared?: readonly string[];
       /** Keys whose values the cluster cannot read; absent if there are none. */
       readonly rejected?: readonly string[];
-      /** How many keys these lists leave out, since each ends at 100,000 names; absent if there are none. */
+      /** How many keys these lists leave out, since each ends at 100 MB; absent if there are none. */
       readonly unnamed?: number;
       /** Keys outside the slots of their file, which were left out; absent if there are none. */
       readonly strayKeys?: number;

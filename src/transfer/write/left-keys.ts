@@ -2,13 +2,16 @@
 import { keyLines } from '../keys-differ.ts';
 
 /** Every key of a large cluster can conflict, and so many names fit neither into a Map nor into JSON. */
-const maxNames = 100_000;
+const maxCharacters = 100_000_000;
+/** What JSON puts around a name. */
+const charactersAround = 10;
 
 export class LeftKeys {
   /** The reply of the server, if any, for each name. */
   readonly #replies = new Map<string, string | undefined>();
   /** The keys beyond `names`. Among these, one that is added twice counts twice. */
   unnamed = 0;
+  #characters = 0;
 
   get count(): number {
     return this.#replies.size + this.unnamed;
@@ -25,7 +28,8 @@ export class LeftKeys {
   /** Ignores a name that it has: SCAN may list a key twice, and so may the files of a restore. */
   add(name: string, reply?: string): void {
     if (this.has(name)) return;
-    if (this.#replies.size < maxNames) this.#replies.set(name, reply);
+    this.#characters += name.length + charactersAround;
+    if (this.#characters <= maxCharacters) this.#replies.set(name, reply);
     else this.unnamed++;
   }
 
