@@ -1,19 +1,21 @@
 /** Manages directives that a plan changes temporarily, and restores them however the plan ends, if that is safe. */
 
-import { asFailure, ifFailed } from '../client/command.ts';
+import { asFailure, ifFailed, NotNow } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
+import { redisCli } from '../cluster/remedy.ts';
 import type { Context, StepContext } from '../context/context.ts';
 import { newMasterOf } from '../context/data-wait/workers.ts';
-import { warning } from '../context/events.ts';
-import { advice } from '../core/advice.ts';
+import { type TribEvent, warning } from '../context/events.ts';
+import { advice, inMessage } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
-import type { NodeRef, Step } from '../plan/plan.ts';
+import { type NodeRef, nameOfRef, type Step } from '../plan/plan.ts';
 import { isOfOtherShard } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { fetchOwnNode } from '../survey/cluster-nodes.ts';
+import { ownLineOf } from '../protocol/text/nodes.ts';
+import { fetchNodes, fetchOwnNode } from '../survey/cluster-nodes.ts';
 import { displacementOf, isAbsent, presenceOf } from '../survey/presence.ts';
 import { probeRights } from '../survey/probe-rights.ts';
 
@@ -56,7 +58,9 @@ export class TemporarySettings {
       this.#changed[kind].clear();
       return nodes;
     };
-    await setBack(take('replica-migration'), allowMigration, 'yes', context);
+    const pinned = take('replica-migration');
+    if (pinned.length > 0 && (await isHalfReplaced(context))) context.emit(stillPinned(pinned));
+    else await setBack(pinned, allowMigration, 'yes', context);
     const barred = take('replica-failover');
     const lacking = await lackingData(barred, context);
     await setBack(
@@ -70,6 +74,23 @@ export class TemporarySettings {
       context.emit(warning(message));
     }
   }
+}
+
+/** True if the shard has both the old and the new node of a replacement, and would lose a replica to another master. */
+async function isHalfReplaced({ plan, pool }: StepContext): Promise<boolean> {
+  const [joining] = stepsOf(plan.steps, 'join');
+  const oldId = stepsOf(plan.steps, 'replica-migration').find(({ replaces }) => replaces)?.emptiedId;
+  if (joining === undefined || oldId === undefined) return false;
+  const lines = await fetchNodes(pool.at(joining.node), { waitMs: 0 }).catch(asFailure);
+  // A node that loads its copy may not list the nodes.
+  if (lines instanceof TribError) return lines instanceof NotNow;
+  return ownLineOf(lines)?.masterId !== undefined && lines.some(({ id }) => id === oldId);
+}
+
+function stillPinned(nodes: readonly NodeRef[]): TribEvent {
+  const commands = nodes.map((node) => inMessage(redisCli(node, 'config', 'set', allowMigration, 'yes')));
+  const heading = `${allowMigration} is still no on ${nodes.map(nameOfRef).join(', ')}, so that no replica leaves the shard before you resume the plan. If you give the plan up, run:`;
+  return warning([heading, ...commands].join('\n  '));
 }
 
 /** The nodes that follow the master of another shard by now, have no link to it, and stay in the cluster. */

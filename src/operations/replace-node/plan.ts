@@ -30,14 +30,14 @@ export function mayBeReplaced(topology: Topology, { id, role, view, slotCount }:
 }
 
 /**
- * `canPin`: trib may switch off the replica migration of the new node. Throws a TribError ("unsafe") if that node is not
+ * `pinned`: those of `mayMigrate` on which trib can prevent it. Throws a TribError ("unsafe") if the new node is not
  * empty, or if data would be lost with the old one.
  */
 export function planReplaceNode(
   topology: Topology,
   newcomer: Newcomer,
   oldId: string,
-  canPin = false,
+  pinned: readonly NodeRef[] = [],
   successor: Successor = 'none',
 ): PlainPlan {
   const named = nodeById(topology, oldId);
@@ -55,9 +55,7 @@ export function planReplaceNode(
   const staying = isOnly ? [node] : [...othersThatAnswer(topology, old).map(refTo), node];
   const joining: Step = { kind: 'join', node, members };
   const around = (allow: boolean): Step[] =>
-    canPin && wouldMigrate(topology, old)
-      ? [{ kind: 'replica-migration', node, allow, emptiedId: old.id, replaces: true }]
-      : [];
+    pinned.map((one) => ({ kind: 'replica-migration', node: one, allow, emptiedId: old.id, replaces: true }));
   const steps: Step[] = [
     ...around(false),
     ...(old.role === 'replica'
@@ -90,13 +88,12 @@ function unknownSuccessor(topology: Topology, old: ClusterNode, node: ClusterNod
   );
 }
 
-/** With the new node the shard has a spare replica, which the cluster gives to a master that has none. */
-function wouldMigrate(topology: Topology, old: ClusterNode): boolean {
-  const hasReplica = (id: string) => replicasOf(topology, id).some(({ view }) => view !== undefined);
-  return (
-    hasReplica(old.masterId ?? old.id) &&
-    topology.nodes.some(({ id, slotCount }) => slotCount > 0 && !hasReplica(id))
-  );
+/** With the new node the shard has a spare replica. The cluster gives one of these to a master that has none. */
+export function mayMigrate(topology: Topology, masterId: string, { node }: Newcomer): NodeRef[] {
+  const liveReplicas = (id: string) => replicasOf(topology, id).filter(({ view }) => view !== undefined);
+  const isWanted = slotHolders(topology).some(({ id }) => liveReplicas(id).length === 0);
+  const replicas = liveReplicas(masterId);
+  return isWanted && replicas.length > 0 ? [node, ...replicas].map(refTo) : [];
 }
 
 /** The new replica synchronizes before the old one leaves. */

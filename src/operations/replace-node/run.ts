@@ -13,7 +13,6 @@ import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { PlainPlan } from '../../plan/plan.ts';
-import { refTo } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -21,7 +20,7 @@ import { infoNumber } from '../../protocol/text/info.ts';
 import { pinnable } from '../../steps/replica-migration.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
 import { surveyNewcomer } from '../add-node/newcomer.ts';
-import { mayBeReplaced, planReplaceNode } from './plan.ts';
+import { mayBeReplaced, mayMigrate, planReplaceNode } from './plan.ts';
 import { askSuccessor } from './successor.ts';
 
 export interface ReplaceNodeOptions extends SeededOptions {
@@ -44,8 +43,10 @@ export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEve
     const oldId = old.id;
     const successor = mayBeReplaced(topology, old) ? await askSuccessor(context.pool, topology, old) : 'none';
     const newcomer = await surveyNewcomer(context.pool, options.newNode);
-    const pinned = await pinnable([{ node: refTo(newcomer.node), emptiedId: oldId }], context.pool);
-    const plan = planReplaceNode(topology, newcomer, oldId, pinned.length > 0, successor);
+    const masterId = typeof successor === 'string' ? (old.masterId ?? oldId) : successor.id;
+    const members = mayMigrate(topology, masterId, newcomer).map((node) => ({ node, emptiedId: oldId }));
+    const pinned = (await pinnable(members, context.pool)).map(({ node }) => node);
+    const plan = planReplaceNode(topology, newcomer, oldId, pinned, successor);
     yield yield* runPlan(await withRefusedSyncs(plan, context.pool), topology, context);
   });
 }

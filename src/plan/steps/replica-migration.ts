@@ -15,7 +15,7 @@ export interface ReplicaMigration {
    * exactly this node, and the plan can continue without it. Otherwise it means the master of a shard, which must stay one.
    */
   readonly emptiedId?: string;
-  /** The node replaces the one of `emptiedId`, and must not move to a master without replicas meanwhile. */
+  /** The node of `emptiedId` is being replaced, and this member of its shard must not move to a master without replicas meanwhile. */
   readonly replaces?: boolean;
 }
 
@@ -30,7 +30,7 @@ export const replicaMigrationKind: StepKind<ReplicaMigration> = {
     const setting = `cluster-allow-replica-migration of ${nameOfRef(node)}`;
     if (allow) return `set ${setting} back to yes`;
     const ofReplica = replaces ? 'stays in its shard' : 'keeps its master when that has no slots left';
-    const effect = emptiedId === node.id ? 'stays a master' : ofReplica;
+    const effect = emptiedId === node.id && !replaces ? 'stays a master' : ofReplica;
     return `set ${setting} to no temporarily, so that it ${effect}`;
   },
   needs: ({ node, emptiedId }) => (emptiedId === undefined ? [node] : []),

@@ -155,7 +155,7 @@ describe('replace-node', () => {
     'the replica of a dead master': [replace(withDead([7], emptyShard), 8), 'cannot synchronize'],
     'the only member that answers': [replace(deadReplica, 1), 'No other node'],
     'a dead master with an unknown successor': [
-      () => planReplaceNode(withDead([7], sixAnd({ number: 7 })), newcomer(), idOf(7), false, 'unknown'),
+      () => planReplaceNode(withDead([7], sixAnd({ number: 7 })), newcomer(), idOf(7), [], 'unknown'),
       'which master has replaced it',
     ],
   });
