@@ -43,12 +43,21 @@ const phases = {
 };
 
 /** The parts of a line, the most important first. */
-export function syncText({ phase, written, deleted, total, refused, lagMs }: SyncProgress): string[] {
+export function syncText({
+  phase,
+  written,
+  deleted,
+  total,
+  waiting,
+  refused,
+  lagMs,
+}: SyncProgress): string[] {
   return [
     phases[phase],
     ...(lagMs === null ? [] : [`lag ${(lagMs / 1000).toFixed(1)} s`]),
     ...(refused === 0 ? [] : [`${counted(refused, 'key')} refused`]),
     `${total === null || written > total ? counted(written, 'key') : `${written} of ${counted(total, 'key')}`} copied`,
+    ...(lagMs === null && waiting > 0 ? [`${counted(waiting, 'change')} waiting`] : []),
     ...(deleted === 0 ? [] : [`${deleted} deleted`]),
   ];
 }

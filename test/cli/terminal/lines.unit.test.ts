@@ -47,6 +47,12 @@ describe('lines on a terminal', () => {
     process.exitCode = 0;
   });
 
+  it('show the backlog of a sync that has no lag yet', () => {
+    const counts = { written: 70, deleted: 0, total: 50, onSource: 50, waiting: 9, refused: 0, lagMs: null };
+    const line = new Progress(session, () => 0).saw({ type: 'sync-progress', phase: 'copying', ...counts });
+    expect(line).toBe('Copying, 70 keys copied, 9 changes waiting');
+  });
+
   it('say why a sync waits, until it advances', () => {
     const progress = new Progress(session, () => 0);
     const counts = { written: 7, deleted: 0, total: null, onSource: 7, waiting: 0, refused: 0 };
