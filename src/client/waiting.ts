@@ -4,7 +4,7 @@
  */
 import { type Clock, delay } from '../core/clock.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { DataProgress } from '../protocol/text/data-progress.ts';
+import { DataProgress, longAfterMs } from '../protocol/text/data-progress.ts';
 import { incomingWork } from '../protocol/text/data-work.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import { type Commands, ifFailed, type Reply, ReplyError } from './command.ts';
@@ -17,8 +17,8 @@ export interface WaitingOptions {
   readonly signal: AbortSignal;
   /** Called once for each wait that lasts a second. */
   readonly onWait: (node: Address, reason: string) => void;
-  /** Called with the state of a load, whenever that has been read. */
-  readonly onProgress?: (state: string) => void;
+  /** Called with the state of a load, whenever that has been read. `isMilestone`: it has reached another quarter. */
+  readonly onProgress?: (state: string, isMilestone: boolean) => void;
 }
 
 interface Wait {
@@ -110,9 +110,12 @@ export class Waiting {
     if (wait.lastMs - wait.lookedMs >= lookEveryMs) {
       wait.lookedMs = wait.lastMs;
       wait.looking = askInfo?.().then((info) => {
+        const before = wait.progress.milestone;
         wait.progress.see(incomingWork(info), wait.lastMs);
         this.#advancedMs = Math.max(this.#advancedMs, wait.progress.advancedMs);
-        if (wait.progress.text !== undefined) this.#options.onProgress?.(`${name} ${wait.progress.text}`);
+        const { text, milestone } = wait.progress;
+        const isMilestone = milestone !== before && wait.lastMs - wait.sinceMs >= longAfterMs;
+        if (text !== undefined) this.#options.onProgress?.(`${name} ${text}`, isMilestone);
       }, ifFailed(undefined));
     }
     await wait.looking;

@@ -5,6 +5,7 @@ import type { NodeLine } from '../protocol/text/nodes.ts';
 import { findDisagreements, isPropagating } from './disagreement.ts';
 import { usesFormerAddress } from './listed-addresses.ts';
 import { isFailing, isSettled } from './merge.ts';
+import { describeState } from './node-state.ts';
 import { findSides } from './sides.ts';
 import {
   type ClusterNode,
@@ -111,8 +112,14 @@ function blank({ nodes }: Topology): string[] {
   return alone.map((node) => `${nameOfNode(node)} is not part of a cluster`);
 }
 
-function silences({ nodes }: Topology): string[] {
-  return nodes.filter(({ view }) => view === undefined).map((node) => `${nameOfNode(node)} does not answer`);
+function silences(topology: Topology): string[] {
+  return topology.nodes
+    .filter(({ view }) => view === undefined)
+    .map((node) => `${nameOfNode(node)} ${whySilent(topology, node)}`);
+}
+
+function whySilent(topology: Topology, node: ClusterNode): string {
+  return node.refusal === undefined ? 'does not answer' : describeState(topology, node);
 }
 
 /** Masters that do not answer: their slots are unavailable, whatever other nodes still report. */
@@ -186,11 +193,12 @@ function differingSlots(topology: Topology): string[] {
 function replicasBehind(topology: Topology, goals: Goals): string[] {
   return topology.nodes.flatMap((node: ClusterNode) => {
     if (node.masterId === undefined) return [];
-    const reason =
-      node.view && usesFormerAddress(node.view)
-        ? 'it uses a former address of its master'
-        : whyBehind(node.view, node.masterId, goals.get(node.masterId));
-    return reason === undefined ? [] : [`replica ${nameOfNode(node)} is not up to date: ${reason}`];
+    const behind = `replica ${nameOfNode(node)} is not up to date`;
+    if (node.view === undefined) return [`${behind}: it ${whySilent(topology, node)}`];
+    const reason = usesFormerAddress(node.view)
+      ? 'it uses a former address of its master'
+      : whyBehind(node.view, node.masterId, goals.get(node.masterId));
+    return reason === undefined ? [] : [`${behind}: ${reason}`];
   });
 }
 

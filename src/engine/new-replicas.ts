@@ -1,6 +1,7 @@
 /** Waits, before the preflight is judged, for replicas that are about to be in sync, as right after `add-node`. */
 
 import { ifFailed } from '../client/command.ts';
+import { infoWithoutWaiting } from '../client/info-without-waiting.ts';
 import { connectMs } from '../cluster/readiness.ts';
 import { type ReplicaQuota, replicaQuota, syncingReplicas } from '../cluster/refused-writes.ts';
 import { type ClusterNode, nameOfNode, namesOf, replicasOf, type Topology } from '../cluster/topology.ts';
@@ -46,7 +47,10 @@ export async function untilReplicasSync(facts: Facts, context: Context): Promise
     let [sinceMs, waitMs] = [startMs, 0];
     const whyNot = async (): Promise<string | undefined> => {
       const [info = new Map(), ...others] = await Promise.all(
-        [master, ...replicas].map((node) => pool.at(node).info('replication', {}).catch(ifFailed(new Map()))),
+        [
+          pool.at(master).info('replication', {}),
+          ...replicas.map((node) => infoWithoutWaiting(pool.at(node), 'replication')),
+        ].map((asking) => asking.catch(ifFailed(new Map()))),
       );
       // A replica that is silent while it deletes its old keys is still where it was last seen.
       const silent = replicas.filter((_, index) => others[index]?.size === 0 && infos.length > 0);

@@ -5,7 +5,7 @@ import { dialProxy, ProxyWatch } from '../client/dial.ts';
 import { Waiting } from '../client/waiting.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { type Context, defaultJoinTimeoutMs } from '../context/context.ts';
-import type { TribEvent } from '../context/events.ts';
+import { note, type TribEvent } from '../context/events.ts';
 import { CrashWatch } from '../context/guards/crash-watch.ts';
 import { Job } from '../context/jobs/job.ts';
 import { nameJobsIn } from '../context/jobs/refuse-beside-jobs.ts';
@@ -124,7 +124,10 @@ function openContext<Options extends OperationOptions>(
   // An operation can pass its context to another as the options.
   const isJoinTimeoutGiven =
     (options as Partial<Context>).isJoinTimeoutGiven ?? options.joinTimeoutMs !== undefined;
-  const onProgress = (example: string): void => emit({ type: 'waiting', missing: 1, example });
+  const onProgress = (example: string, isMilestone: boolean): void => {
+    if (isMilestone) emit(note(`Waiting: ${example}.`));
+    emit({ type: 'waiting', missing: 1, example });
+  };
   const pool = openPool(options, {
     waiting: new Waiting({
       clock,

@@ -46,7 +46,7 @@ export async function replicaFailover(
   const names = (await lackingData(late, context)).map(nameOfRef);
   if (names.length > 0)
     throw new TribError('timeout', `The copy for ${names.join(', ')} does not advance.`, {
-      hint: `See the logs of the replica and its master. If the master may be down, see ${advice`trib check`} first.`,
+      hint: `See the logs of the replica and its master. If the copy is only slow, raise --join-timeout. If the master may be down, see ${advice`trib check`} first.`,
     });
   if (await setBack(nodes, noFailover, 'no', context)) return 'done';
   throw new TribError('failed', `A replica still has ${noFailover} yes, so it would not replace its master.`);

@@ -1,8 +1,9 @@
 /** Asks one node and its master how far its work is, and tells a node that is blocked by that work from a dead one. */
 
-import { asFailure, ifFailed, NotNow } from '../../client/command.ts';
+import { asFailure, ifFailed } from '../../client/command.ts';
 import { Connection } from '../../client/connection.ts';
 import { isRefused } from '../../client/dial.ts';
+import { infoWithoutWaiting } from '../../client/info-without-waiting.ts';
 import type { RequestOptions } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
@@ -14,9 +15,9 @@ import { allowanceIn, incomingWork, savingWork, type Work } from '../../protocol
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { Worker } from './workers.ts';
 
-const answering = { timeoutMs: 2000, waitMs: 0 };
+const answering = { timeoutMs: 2000 };
 /** A server that loads answers only between keys, every 2 MB. The cluster may mark it as failed meanwhile. */
-const answeringLate = { timeoutMs: 30_000, waitMs: 0, blocks: true };
+const answeringLate = { timeoutMs: 30_000, blocks: true };
 
 export class Probe {
   readonly progress = new DataProgress();
@@ -70,14 +71,7 @@ export class Probe {
 
   /** Uses a connection of its own, because a timeout closes it. */
   #askInfo(node: Peer, options: RequestOptions): Promise<InfoFields> {
-    const client = this.#pool.at(node, 'progress');
-    return client
-      .info(undefined, options)
-      .catch((error: unknown) =>
-        error instanceof NotNow && error.state === 'loading'
-          ? client.infoWhileLoading()
-          : Promise.reject(error),
-      );
+    return infoWithoutWaiting(this.#pool.at(node, 'progress'), undefined, options);
   }
 
   /**

@@ -19,6 +19,9 @@ const copyPhases: readonly Phase[] = ['snapshot', 'transfer', 'load-copy'];
 /** The shortest observation from which the time left is estimated. */
 const estimateAfter = { ms: 2000, share: 0.02 };
 
+/** A wait that lasts longer gets a line for each milestone, since a pipe shows no progress otherwise. */
+export const longAfterMs = 10_000;
+
 export class DataProgress {
   /** The time of the last advance. */
   advancedMs = Number.NEGATIVE_INFINITY;

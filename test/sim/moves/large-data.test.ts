@@ -7,7 +7,7 @@ import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { nowMs, world } from './faults.ts';
-import { start } from './four-slots.ts';
+import { keyOf, start } from './four-slots.ts';
 import { atRequest, strike } from './strikes.ts';
 
 const minutes = 60_000;
@@ -169,13 +169,50 @@ describe('With large data', () => {
     expect(nowMs() - (await died())).toBeLessThan(15_000);
   });
 
+  slowIt('a replica that loads extends no given timeout, and is not called silent', async () => {
+    const { source, target, spare, run, addSpare } = await startLarge();
+    await target.call('SET', keyOf(6000, 0), 1);
+    await loadsFor(spare, 2 * minutes);
+    await addSpare().then(() => world().sleep(10_000));
+    const beginMs = nowMs();
+    await run('reshard', '--range=6000', '--to', source.address, '--yes', '--replica-timeout=5s');
+    expect(nowMs() - beginMs).toBeLessThan(minutes);
+    expect((await run('wait', '--for=replicas', '--timeout=2s')).text).toContain(
+      'up to date: it is loading its data',
+    );
+  });
+
+  slowIt('no replica migrates to an orphaned master during or after an interrupted replacement', async () => {
+    const { cluster, source, third, spare, replica, run } = await startLarge();
+    await cluster
+      .replicasOf(third)[0]
+      ?.crash()
+      .then(() => world().sleep(30_000));
+    for (const node of [spare, replica]) await node.call('CONFIG', 'SET', 'cluster-migration-barrier', 1);
+    await savesFor(source, 2 * minutes);
+    const trib = startTrib(world(), ['replace-node', third.address, replica.address, spare.address, '--yes']);
+    const stopped = strike(atCopy, () =>
+      world()
+        .sleep(20_000)
+        .then(() => trib.kill('SIGINT')),
+    );
+    const { stdout } = await trib.exited;
+    await stopped().then(() => world().sleep(20_000));
+    expect([spare, replica].map(({ report }) => report?.masterId)).toEqual([source.id, source.id]);
+    expect(stdout).toContain('config set cluster-allow-replica-migration yes');
+    expect(await run('resume', '--yes')).toMatchObject({ code: 0 });
+    for (const node of [spare, replica])
+      expect(String(await node.call('CONFIG', 'GET', 'cluster-allow-replica-migration'))).toMatch(/yes$/);
+  });
+
   slowIt('a command waits for a master that loads', async () => {
     const { source, replica, run } = await startLarge();
     await replica.call('CONFIG', 'SET', bar, 'yes');
     await loadsFor(source, 2.5 * minutes);
     await source.crash();
     const booting = source.boot();
-    const { code } = await run('export');
+    const { code, text } = await run('rebalance', '--dry-run');
+    expect(text).toMatch(/is loading its data \(5\d %/);
     const pong = await source.call('PING').catch(String);
     await booting;
     expect([code, String(pong)]).toEqual([0, 'PONG']);
