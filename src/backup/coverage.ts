@@ -39,13 +39,15 @@ export function checkCoverage(
   const remedy = absent.length > 0 ? `Put what is missing into ${dir}.` : 'Use a complete backup.';
   // A file that backup.json lists and that is gone counts as damage.
   throw new TribError(absent[0]?.expected === undefined ? 'unsafe' : 'failed', gaps.join('\n'), {
-    hint: `Nothing was changed. ${remedy} To use the keys that are there, add --partial.`,
+    unchanged: true,
+    hint: `${remedy} To use the keys that are there, add --partial.`,
   });
 }
 
 export function mixedFiles(message: string): TribError {
   return new TribError('unsafe', message, {
-    hint: 'Nothing was changed. Move the files that you do not mean out of the folder, or name each file that you mean instead of the folder, one per run.',
+    unchanged: true,
+    hint: 'Move the files that you do not mean out of the folder, or name each file that you mean instead of the folder, one per run.',
   });
 }
 
@@ -60,7 +62,8 @@ function unownedSlots(shards: readonly SavedShard[], source: string): SlotRange[
           'unsafe',
           `${source} gives slot ${slot} to both ${other.name} and ${shard.name}.`,
           {
-            hint: 'Nothing was changed. Name each file instead of the folder, one per run, beginning with the one whose values are to stay.',
+            unchanged: true,
+            hint: 'Name each file instead of the folder, one per run, beginning with the one whose values are to stay.',
           },
         );
       owners[slot] = shard;

@@ -30,7 +30,8 @@ export function checkStrayKeys(files: readonly CountedFile[], partial: boolean):
   const message = [...signs, doubt].join(' ');
   if (partial) return [message];
   throw new TribError('unsafe', message, {
-    hint: `Nothing was changed. To use these keys, move ${NODES_FILE} out of the folder, and name the folder or each file, one per run. To leave them out, add --partial.`,
+    unchanged: true,
+    hint: `To use these keys, move ${NODES_FILE} out of the folder, and name the folder or each file, one per run. To leave them out, add --partial.`,
   });
 }
 

@@ -19,7 +19,7 @@ export async function writePlan(file: string, plan: Plan): Promise<string> {
     await writeWhole(file, serialisePlan(plan));
   } catch (error) {
     throw new TribError('failed', `Cannot write the plan to ${file}: ${messageOf(error)}`, {
-      hint: 'Nothing was changed.',
+      unchanged: true,
     });
   }
   return file;

@@ -5,11 +5,12 @@
 
 import { type ErrorCode, exitCodes, messageOf, TribError } from '../core/errors.ts';
 import { escapeJsonControls } from '../core/escape.ts';
+import { nothingChanged } from '../core/hint.ts';
 import { messageWithAccess, plainMessage, type Sides } from './advised-access.ts';
 import type { Dialect } from './dialects/dialect.ts';
 import { seeCluster } from './endings/completed.ts';
 import type { RunState } from './endings/ending.ts';
-import { arrange, nothingChanged } from './endings/ending.ts';
+import { arrange } from './endings/ending.ts';
 import { eventHead } from './event-head.ts';
 import type { OutputMode } from './session.ts';
 import { areStreamsJoined, documentText, writeError } from './standard-streams.ts';

@@ -3,6 +3,9 @@
  * An error message tells the operator what happened, on which node, and what to do. It never contains a password.
  */
 
+import { type Hint, type HintPart, hintText, nothingChanged, partsOf } from './hint.ts';
+import type { Reason } from './reasons.ts';
+
 /** Process exit codes by kind of failure. 130 and 143 are the shell's codes for SIGINT and SIGTERM. */
 export const exitCodes = {
   ok: 0,
@@ -24,25 +27,63 @@ export const exitCodes = {
 
 export type ErrorCode = Exclude<keyof typeof exitCodes, 'ok'>;
 
+const usualReasons: Readonly<Record<ErrorCode, Reason>> = {
+  failed: 'failed',
+  usage: 'invalid-input',
+  connect: 'unreachable',
+  auth: 'access-denied',
+  unsafe: 'refused',
+  timeout: 'timed-out',
+  interrupted: 'interrupted',
+  terminated: 'interrupted',
+};
+
 export interface TribErrorOptions {
-  /** What the operator can do about it: a sentence that is printed below the message. */
-  readonly hint?: string | undefined;
+  /** What the operator can do about it. It is printed below the message. */
+  readonly hint?: Hint | undefined;
+  /** Default: that of a cause with the same code, or else the usual one of the code. */
+  readonly reason?: Reason | undefined;
+  /** The node in question: its address, or the word that was to name it. Default: that of the cause. */
+  readonly node?: string | undefined;
+  /** The refused work has not begun, and the hint begins by saying so. */
+  readonly unchanged?: boolean | undefined;
   readonly cause?: unknown;
 }
 
 export class TribError extends Error {
   override readonly name = 'TribError';
   readonly code: ErrorCode;
+  readonly reason: Reason;
+  readonly node: string | undefined;
   readonly hint: string | undefined;
+  readonly #hint: Hint | undefined;
+  readonly #unchanged: boolean;
 
   constructor(code: ErrorCode, message: string, options: TribErrorOptions = {}) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause });
+    const { hint, cause, unchanged = false } = options;
+    super(message, cause === undefined ? undefined : { cause });
+    const inner = cause instanceof TribError ? cause : undefined;
     this.code = code;
-    this.hint = options.hint;
+    this.reason = options.reason ?? (inner?.code === code ? inner.reason : usualReasons[code]);
+    this.node = options.node ?? inner?.node;
+    this.#hint = hint;
+    this.#unchanged = unchanged;
+    const text = hint === undefined ? undefined : hintText(hint);
+    this.hint = unchanged ? `${nothingChanged} ${text ?? ''}`.trim() : text;
   }
 
   get exitCode(): number {
     return exitCodes[this.code];
+  }
+
+  /** The hint, without the sentence that nothing was changed. */
+  get parts(): HintPart[] {
+    return partsOf(this.#hint);
+  }
+
+  /** The options of an error that wraps this one, and keeps what it says. */
+  get asCause(): TribErrorOptions {
+    return { hint: this.#hint, unchanged: this.#unchanged, cause: this };
   }
 }
 

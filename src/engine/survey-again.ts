@@ -49,7 +49,8 @@ export async function* surveyAgain(
   const reasons = [...whyNotAsApproved(plan, approved, now), ...emptiedMasters(plan, approved, now)];
   if (reasons.length > 0) {
     throw new Conflict([heading, ...changes, ...reasons].join('\n  '), {
-      hint: 'Nothing was changed. Run the command again for a new plan.',
+      unchanged: true,
+      hint: 'Run the command again for a new plan.',
     });
   }
   yield note([heading, ...changes, 'The plan still fits.'].join(' '));

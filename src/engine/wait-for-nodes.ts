@@ -56,7 +56,8 @@ export async function waitForNodes(
     },
     giveUp: (missing) =>
       new TribError('timeout', [`Not all nodes are ready after ${limit}:`, ...missing].join('\n  '), {
-        hint: 'Nothing was changed. Check the names and the logs of these nodes, or raise --wait-for-nodes.',
+        unchanged: true,
+        hint: 'Check the names and the logs of these nodes, or raise --wait-for-nodes.',
       }),
   }).finally(() => pool.close());
 }

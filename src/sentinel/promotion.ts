@@ -46,7 +46,7 @@ export function refuseHandover(group: Group, watched: WatchedMaster, contenders:
   );
   if (diverged !== undefined) {
     const { message, cure } = divergence(group, watched, diverged);
-    throw new TribError('unsafe', message, { hint: `Nothing was changed. ${cure}` });
+    throw new TribError('unsafe', message, { unchanged: true, hint: cure });
   }
   const unlinked = contenders.filter(({ view }) => view?.linkUp !== true);
   if (unlinked.length === 0) return;
@@ -59,7 +59,7 @@ export function refuseHandover(group: Group, watched: WatchedMaster, contenders:
   throw new TribError(
     'unsafe',
     `${namesOf(unlinked)} would be promoted, but is not connected to its master, so it cannot get the last writes.`,
-    { hint: `Nothing was changed. See ${advice`trib check ${seed}`} for the reason.${instead}` },
+    { unchanged: true, hint: `See ${advice`trib check ${seed}`} for the reason.${instead}` },
   );
 }
 
@@ -81,7 +81,8 @@ export function judgeAge(
       ? `Start ${nameOf(watched.master)} with its data, or promote`
       : 'Promote';
   throw new TribError('unsafe', message, {
-    hint: `Nothing was changed. ${other} a replica that has these writes; see ${advice`trib check`}. To discard them, add --allow-data-loss.`,
+    unchanged: true,
+    hint: `${other} a replica that has these writes; see ${advice`trib check`}. To discard them, add --allow-data-loss.`,
   });
 }
 

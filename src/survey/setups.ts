@@ -127,6 +127,7 @@ export async function requireSetups(
     ? ' To change only the others now, add --skip-unreachable.'
     : '';
   throw new TribError(isDenied ? 'auth' : 'unsafe', lines.join('\n'), {
-    hint: `Nothing was changed. ${remedy}${skip}`,
+    unchanged: true,
+    hint: `${remedy}${skip}`,
   });
 }

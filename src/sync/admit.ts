@@ -91,7 +91,8 @@ export async function refuseUnrecordedCutover(
 
 function targetInUse(message: string): TribError {
   return new TribError('unsafe', message, {
-    hint: 'Nothing was changed. If they are back on the source, first run the command with --release, and without --cutover or --once. For a new start, add --start-over.',
+    unchanged: true,
+    hint: 'If they are back on the source, first run the command with --release, and without --cutover or --once. For a new start, add --start-over.',
   });
 }
 

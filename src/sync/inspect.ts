@@ -69,7 +69,7 @@ export async function inspect(inspection: Inspection, context: Context): Promise
       'Nothing was changed. Check the direction, the patterns, and that the source still has its data. To delete these keys, add --allow-data-loss.',
     );
   if (lost.length > 0 && !request.replaceTarget && !context.allowDataLoss)
-    throw new TribError('unsafe', lost.join('\n'), { hint: `Nothing was changed. ${sourceLossHint}` });
+    throw new TribError('unsafe', lost.join('\n'), { unchanged: true, hint: sourceLossHint });
   for (const { losses: its, cause } of ofSource) context.emit(warning(`${cause} ${its.warning}`));
   if (!losses.isEmpty) context.emit(warning(losses.warning));
   return isContinued;

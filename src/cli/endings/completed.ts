@@ -2,9 +2,9 @@
 
 import { advice, adviceIn } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import type { Observed } from '../../engine/outcome/observed.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { adviceOf, rootFindings } from '../views/advice.ts';
-import type { Observed } from './observed.ts';
 
 export interface Words {
   readonly message: string;

@@ -3,6 +3,7 @@
  */
 
 import { adviceIn } from '../../core/advice.ts';
+import { nothingChanged } from '../../core/hint.ts';
 import { plainMessage } from '../advised-access.ts';
 
 /** Each text is a sentence or more, and may be followed by indented lines with a list or a command. */
@@ -23,8 +24,6 @@ export interface RunState {
   /** Escaped names of the keys in question. A message lists only the first. */
   readonly keyNames: readonly string[];
 }
-
-export const nothingChanged = 'Nothing was changed.';
 
 /** A command with one of these undoes work or gives up data. It is offered, but is not the next step if there is another. */
 const lastResorts = / --(?:roll-back|replace|forget)\b/;

@@ -27,6 +27,7 @@ export async function refuseOtherCluster(
   });
   if (isOwn) return;
   throw new TribError('unsafe', `No node in ${file} belongs to the cluster of @${profile.name}.`, {
-    hint: 'Nothing was changed. Name the profile of its cluster, or give connection flags instead.',
+    unchanged: true,
+    hint: 'Name the profile of its cluster, or give connection flags instead.',
   });
 }

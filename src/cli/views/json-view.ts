@@ -3,11 +3,11 @@
 import { describeImpact } from '../../cluster/impact.ts';
 import { outlookOf } from '../../cluster/outlook.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
+import { addAccounts } from '../../engine/outcome/accounts.ts';
 import { planData } from '../../plan/plan-file.ts';
 import type { Account, Preflight } from '../../plan/reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type Session, writeJson } from '../session.ts';
-import { addAccounts } from './accounts.ts';
 import { clusterData } from './data.ts';
 import { groupData } from './group/data.ts';
 import type { Output, View } from './output.ts';

@@ -1,9 +1,9 @@
 /** Marks the refusals that another process causes. */
-import { TribError } from '../../core/errors.ts';
+import { TribError, type TribErrorOptions } from '../../core/errors.ts';
 
 /** Another process changes the cluster, or has just done so. A new plan may succeed. */
 export class Conflict extends TribError {
-  constructor(message: string, options: { readonly hint: string }) {
+  constructor(message: string, options: TribErrorOptions) {
     super('unsafe', message, options);
   }
 }

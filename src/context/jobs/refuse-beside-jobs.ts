@@ -33,14 +33,16 @@ export async function refuseBesideSync({ pool, clock }: JobContext, topology: To
   const sync = jobs.find(({ operation }) => operation === 'sync');
   if (sync === undefined) return;
   throw new TribError('unsafe', `*** ${describeJob(sync, clock.nowMs())}`, {
-    hint: 'Nothing was changed. An import deletes the keys on its source, and a sync from there would delete them in the cluster too. Stop the sync, or add --copy.',
+    unchanged: true,
+    hint: 'An import deletes the keys on its source, and a sync from there would delete them in the cluster too. Stop the sync, or add --copy.',
   });
 }
 
 export function jobsRunning(jobs: readonly Answer[], topology: Topology, nowMs: number): TribError {
   const seed = seedsOf(topology);
   return new Conflict(jobs.map(({ job }) => `*** ${describeJob(job, nowMs)}`).join('\n'), {
-    hint: `Nothing was changed. Wait until it ends. To show, pause or speed it up: ${advice`trib pace ${seed}`}`,
+    unchanged: true,
+    hint: `Wait until it ends. To show, pause or speed it up: ${advice`trib pace ${seed}`}`,
   });
 }
 

@@ -62,8 +62,9 @@ export function blockedByUnfinished(missingKeys: number, topology: Topology): Tr
     'unsafe',
     `A shard of an unfinished move has restarted or failed over, and lacks ${lacks}.`,
     {
+      unchanged: true,
       hint: [
-        `Nothing was changed. Copy the RDB or append only file of its source first. Then this says whether they are lost, and finishes the move: ${advice`trib resume ${seedsOf(topology)}`}`,
+        `Copy the RDB or append only file of its source first. Then this says whether they are lost, and finishes the move: ${advice`trib resume ${seedsOf(topology)}`}`,
         `If you have given up that move, and miss no keys: ${advice`trib resume ${seedsOf(topology)} --forget`}`,
       ].join('\n'),
     },

@@ -184,7 +184,8 @@ export async function refuseRollBackBeforePutBack(
     'unsafe',
     `The target has failed since the move, and may lack ${counted(keys, 'key')} that --durable has copied. After a roll-back, trib could not put all of them back.`,
     {
-      hint: `Nothing was changed. This puts them back and finishes the move, which you can undo afterwards: ${advice`trib resume ${seedsOf(topology)}`}\nTo roll back anyway, add --allow-data-loss.`,
+      unchanged: true,
+      hint: `This puts them back and finishes the move, which you can undo afterwards: ${advice`trib resume ${seedsOf(topology)}`}\nTo roll back anyway, add --allow-data-loss.`,
     },
   );
 }

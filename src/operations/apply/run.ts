@@ -180,7 +180,8 @@ function refuseWhileTargetIsCutOff(plan: Plan, topology: Topology): void {
       'unsafe',
       `${nameOfNode(target)} is cut off from the cluster, and was replaced by ${nameOfNode(successor)}. It may have the only copy of moved keys, and deletes them when it rejoins.`,
       {
-        hint: `Nothing was changed. ${describeRemedy(saveRemedy(target))}\nThen restore its network, or stop it, and continue: ${advice`trib resume ${nameOfNode(successor)}`}`,
+        unchanged: true,
+        hint: `${describeRemedy(saveRemedy(target))}\nThen restore its network, or stop it, and continue: ${advice`trib resume ${nameOfNode(successor)}`}`,
       },
     );
   }
@@ -192,7 +193,8 @@ function refuseWhileReplicaIsAhead(left: readonly LeftEvidence[], topology: Topo
   const emptied = findProblems(topology).filter(({ kind }) => kind === 'master-lost-data');
   if (emptied.length === 0) return;
   throw new TribError('unsafe', explain(emptied), {
-    hint: `Nothing was changed. Afterwards, continue with: ${advice`trib resume ${seedsOf(topology)}`}`,
+    unchanged: true,
+    hint: `Afterwards, continue with: ${advice`trib resume ${seedsOf(topology)}`}`,
   });
 }
 

@@ -145,7 +145,8 @@ async function refuseSuccessors(pool: ClientPool, nodes: readonly Peer[]): Promi
     'unsafe',
     'The nodes are empty, but a cluster has looked for its members at their addresses.',
     {
-      hint: 'Nothing was changed. Run trib check on a remaining node of that cluster. To create a new one anyway, leave out --if-not-exists.',
+      unchanged: true,
+      hint: 'Run trib check on a remaining node of that cluster. To create a new one anyway, leave out --if-not-exists.',
     },
   );
 }

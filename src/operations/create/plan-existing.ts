@@ -101,7 +101,8 @@ export function remarksOn(cluster: Topology, { replicas }: CreateRequest): strin
   const seed = formatAddress(cluster.seed);
   if (replicas > 0 && cluster.nodes.every(({ role }) => role === 'master'))
     throw new TribError('unsafe', `The cluster of ${seed} exists, but it has no replicas.`, {
-      hint: `Nothing was changed. Ask for 0 replicas, or add some: ${advice`trib add-node NEW_HOST:PORT ${seed} --replica --if-not-exists`}`,
+      unchanged: true,
+      hint: `Ask for 0 replicas, or add some: ${advice`trib add-node NEW_HOST:PORT ${seed} --replica --if-not-exists`}`,
     });
   const short = slotHolders(cluster).filter(({ id }) => replicasOf(cluster, id).length < replicas);
   const silent = cluster.nodes.filter(({ view }) => view === undefined);

@@ -32,7 +32,8 @@ export function delFailedNodes(options: SeededOptions): AsyncGenerator<TribEvent
     await refuseBesideJobs(context, topology);
     if (leftEvidence(plan, topology, context).length > 0 || migrationsIn(topology)?.length)
       throw new TribError('unsafe', besideMove, {
-        hint: `Nothing was changed. Let it end, or finish it: ${advice`trib resume ${seedsOf(topology)}`}`,
+        unchanged: true,
+        hint: `Let it end, or finish it: ${advice`trib resume ${seedsOf(topology)}`}`,
       });
     yield yield* runPlan(plan, topology, context);
   });

@@ -33,8 +33,9 @@ export async function findForgotten(
   if (candidates.length === 0) return undefined;
   const seed = seedsOf(topology);
   throw new TribError('unsafe', `"${word}" matches no node, but may be a member that does not answer.`, {
+    unchanged: true,
     hint: [
-      'Nothing was changed. If it is, name it by its ID:',
+      'If it is, name it by its ID:',
       ...candidates.map(({ id }) => advice`trib del-node ${seed} ${id} --if-exists`),
     ].join('\n  '),
   });

@@ -25,7 +25,8 @@ export function planDelFailed(topology: Topology): PlainPlan {
   const reason = whyDeadNodesStay(topology);
   if (reason !== undefined)
     throw new TribError('unsafe', reason, {
-      hint: `Nothing was changed. See what to do first: ${advice`trib check ${seedsOf(topology)}`}`,
+      unchanged: true,
+      hint: `See what to do first: ${advice`trib check ${seedsOf(topology)}`}`,
     });
   const failed = failedNodes(topology);
   const nodes = topology.nodes.filter((node) => !failed.includes(node) && hasAddress(node)).map(refTo);

@@ -45,7 +45,8 @@ export function planAwayFrom(topology: Topology, place: string, there: readonly 
     'unsafe',
     stuck.map((name) => `${name} has no replica outside ${place} that is in sync.`).join('\n'),
     {
-      hint: `Nothing was changed. See ${advice`trib check ${seeds}`}, or add one: ${advice`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${stuck[0] ?? 'NODE'}`}.`,
+      unchanged: true,
+      hint: `See ${advice`trib check ${seeds}`}, or add one: ${advice`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${stuck[0] ?? 'NODE'}`}.`,
     },
   );
 }

@@ -80,8 +80,9 @@ function unknownSuccessor(topology: Topology, old: ClusterNode, node: ClusterNod
     'unsafe',
     `${argumentFor(old)} is a dead master without slots, and the nodes do not show which master has replaced it.`,
     {
+      unchanged: true,
       hint: [
-        `Nothing was changed. Give the new node to the master with the fewest replicas: ${advice`trib add-node ${nameOfNode(node)} ${seeds} --replica ${master} --copy-setup`}`,
+        `Give the new node to the master with the fewest replicas: ${advice`trib add-node ${nameOfNode(node)} ${seeds} --replica ${master} --copy-setup`}`,
         `Then remove the dead one: ${advice`trib del-node ${seeds} ${old.id}`}`,
       ].join('\n'),
     },

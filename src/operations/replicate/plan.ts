@@ -21,7 +21,8 @@ export function planReplicate(topology: Topology, node: ClusterNode, master: Clu
   const silent = [node, master].find((one) => !isUp(one));
   if (silent !== undefined)
     throw new TribError('unsafe', `${nameOfNode(silent)} ${describeState(topology, silent)}.`, {
-      hint: `Nothing was changed. See ${advice`trib check ${seedsOf(topology)}`}`,
+      unchanged: true,
+      hint: `See ${advice`trib check ${seedsOf(topology)}`}`,
     });
   refuseLoss(topology, node, false);
   return plainPlan('replicate', topology.seed, [
@@ -49,6 +50,7 @@ function refuseRoles(topology: Topology, node: ClusterNode, master: ClusterNode)
   const [follower] = replicasOf(topology, node.id).filter(isUp);
   if (follower !== undefined)
     throw new TribError('unsafe', `${name} has a replica, which would follow it into that shard.`, {
-      hint: `Nothing was changed. Give that one a master first: ${advice`trib replicate ${seeds} ${nameOfNode(follower)} ${nameOfNode(master)}`}`,
+      unchanged: true,
+      hint: `Give that one a master first: ${advice`trib replicate ${seeds} ${nameOfNode(follower)} ${nameOfNode(master)}`}`,
     });
 }

@@ -1,6 +1,5 @@
 /** Recognizes a reshard that repeats an unfinished one, as a retry in a script does. A new plan would move further slots. */
 
-import { nothingChanged } from '../../cli/endings/ending.ts';
 import { Journal } from '../../cli/journal.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import type { Topology } from '../../cluster/topology.ts';
@@ -9,6 +8,7 @@ import { advice } from '../../core/advice.ts';
 import { systemClock } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { nothingChanged } from '../../core/hint.ts';
 import { whyStale } from '../../plan/assess.ts';
 import type { MoveOptions, Plan } from '../../plan/plan.ts';
 import { masterNow, shardsIn } from '../../plan/shards.ts';

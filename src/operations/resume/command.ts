@@ -195,8 +195,9 @@ function refuseSurprise(candidate: Candidate): void {
     ? 'other slots have changed owners since'
     : 'that is too long ago to run it without confirmation';
   throw new TribError('unsafe', `${capital(describeCandidate(candidate))}, and ${why}.`, {
+    unchanged: true,
     hint: [
-      'Nothing was changed. To run it anyway:',
+      'To run it anyway:',
       `  ${advice`trib apply ${file} --yes`}`,
       'To delete it:',
       `  ${advice`trib resume ${plan.profile === undefined ? formatAddress(plan.seed) : profileWord(plan.profile)} --forget`}`,

@@ -99,7 +99,8 @@ function bystanderOf(
     'unsafe',
     'On Valkey, a move can be rolled back only in a cluster with a third master.',
     {
-      hint: `Nothing was changed. Finish the move instead: remove what stopped it, then run ${advice`trib fix`} without --roll-back.`,
+      unchanged: true,
+      hint: `Finish the move instead: remove what stopped it, then run ${advice`trib fix`} without --roll-back.`,
     },
   );
 }

@@ -36,7 +36,8 @@ export async function sentinelFailover(
   const chosen = step.isChosen ? watched.replicas.find(({ id }) => id === step.contenders[0]?.id) : undefined;
   if (first === undefined || !sameAddress(watched.master.address, step.master) || (step.isChosen && !chosen))
     throw new Conflict(`The servers of ${name} have changed since the plan was made.`, {
-      hint: 'Nothing was changed. Run the command again.',
+      unchanged: true,
+      hint: 'Run the command again.',
     });
   const candidates = candidatesFor(group, watched, chosen, force);
   const contenders = contendersAmong(candidates, chosen);

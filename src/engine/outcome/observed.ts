@@ -7,8 +7,7 @@ import type { Account } from '../../plan/reports.ts';
 import type { Step } from '../../plan/steps/kinds.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { addAccounts } from '../views/accounts.ts';
-import type { EventOf } from '../views/output.ts';
+import { addAccounts } from './accounts.ts';
 import type { DataFacts } from './data.ts';
 import { describeData } from './data.ts';
 
@@ -88,7 +87,13 @@ export class Observed {
     });
   }
 
-  #noted({ severity, message, revivedSlots = [], failover, restarted }: EventOf<'note'>): void {
+  #noted({
+    severity,
+    message,
+    revivedSlots = [],
+    failover,
+    restarted,
+  }: Extract<TribEvent, { type: 'note' }>): void {
     if (severity === 'warning') this.warnings.push(message);
     this.#revivedSlots.addAll(SlotSet.fromRanges(revivedSlots));
     if (restarted !== undefined) this.troubled.add(formatAddress(restarted));

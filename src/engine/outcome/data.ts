@@ -2,13 +2,13 @@
 
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
+import { nothingChanged } from '../../core/hint.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Account, FailureReport } from '../../plan/reports.ts';
 import type { Step } from '../../plan/steps/kinds.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
 import { wipesKeys } from '../../plan/steps/wipe.ts';
 import { nameSlots, type SlotSet } from '../../protocol/slots/slot-set.ts';
-import { nothingChanged } from './ending.ts';
 
 export interface DataFacts {
   readonly plan: Plan | undefined;

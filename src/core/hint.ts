@@ -1,0 +1,46 @@
+/** Defines the parts of a hint, by which endings and `next` arrange it without reading its sentences. Pure. */
+
+export interface HintPart {
+  /** A sentence or more. Indented lines with a list or a command may follow. */
+  readonly text: string;
+  /**
+   * Steps are taken in their order. An "alternative" is only for the case that what stands before it is not possible or not
+   * wanted. A "state" describes the run or the cluster, and asks for nothing.
+   */
+  readonly role: 'step' | 'alternative' | 'state';
+  /** For a command whose words do not show that. */
+  readonly givesUpData?: boolean;
+}
+
+/** A string has one step on each line. */
+export type Hint = string | readonly (string | HintPart)[];
+
+export const nothingChanged = 'Nothing was changed.';
+
+export function asAlternative(text: string): HintPart {
+  return { text, role: 'alternative' };
+}
+
+export function asState(text: string): HintPart {
+  return { text, role: 'state' };
+}
+
+export function partsOf(hint: Hint = []): HintPart[] {
+  return [hint]
+    .flat()
+    .flatMap((part) =>
+      typeof part === 'string' ? paragraphsOf(part).map((text): HintPart => ({ text, role: 'step' })) : part,
+    );
+}
+
+export function hintText(hint: Hint): string {
+  return [hint]
+    .flat()
+    .map((part) => (typeof part === 'string' ? part : part.text))
+    .join('\n');
+}
+
+/** An indented line belongs to the one above. */
+export function paragraphsOf(text: string): string[] {
+  return text.split(/\n(?! )/).filter((paragraph) => paragraph !== '');
+}
