@@ -1,5 +1,5 @@
-// Generates oclif.manifest.json and docs/commands.md from the built commands, and docs/node-commands.md and
-// docs/node-directives.md from the tables of the node. With --check, writes nothing and exits with 1 if a file is
+// Generates oclif.manifest.json and docs/commands.md from the built commands, and docs/reasons.md, docs/node-commands.md and
+// docs/node-directives.md from tables of the source. With --check, writes nothing and exits with 1 if a file is
 // outdated.
 import { readFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -7,6 +7,7 @@ import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Plugin } from '@oclif/core';
 import { nodeReference } from './node-reference.mjs';
+import { reasonReference } from './reason-reference.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -115,6 +116,7 @@ const manifest = await loadManifest();
 const files = {
   'oclif.manifest.json': `${JSON.stringify(sorted(manifest), undefined, 2)}\n`,
   'docs/commands.md': commandsPage(manifest),
+  'docs/reasons.md': await reasonReference(root),
   ...(await nodeReference(root)),
 };
 const check = process.argv.includes('--check');

@@ -1,39 +1,16 @@
 // Generates the reference pages of the node: commands with their arguments, and directives.
-import { mkdir, rm } from 'node:fs/promises';
-import { pathToFileURL } from 'node:url';
-import { build } from 'esbuild';
+import { loadSource } from './load-source.mjs';
 
-/** Bundles and imports the tables of the node. */
-async function loadTables(root) {
-  const folder = `${root}dist.${process.pid}`;
-  await mkdir(folder);
-  try {
-    const outfile = `${folder}/tables.mjs`;
-    await build({
-      stdin: {
-        contents: [
-          "export { categoriesOf } from './src/node/commands/table/categories.ts';",
-          "export { argumentsOf } from './src/node/commands/table/docs.ts';",
-          "export { deprecations } from './src/node/commands/table/retired.ts';",
-          "export { usageOf } from './src/node/commands/table/syntax.ts';",
-          "export { createCommandTable } from './src/node/commands/table/table.ts';",
-          "export { allRows } from './src/node/command-list.ts';",
-          "export { directiveTable } from './src/node/config/directives.ts';",
-        ].join('\n'),
-        resolveDir: root,
-      },
-      bundle: true,
-      packages: 'external',
-      platform: 'node',
-      target: 'node20',
-      format: 'esm',
-      outfile,
-    });
-    return await import(pathToFileURL(outfile).href);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
-}
+const loadTables = (root) =>
+  loadSource(root, 'node', [
+    "export { categoriesOf } from './src/node/commands/table/categories.ts';",
+    "export { argumentsOf } from './src/node/commands/table/docs.ts';",
+    "export { deprecations } from './src/node/commands/table/retired.ts';",
+    "export { usageOf } from './src/node/commands/table/syntax.ts';",
+    "export { createCommandTable } from './src/node/commands/table/table.ts';",
+    "export { allRows } from './src/node/command-list.ts';",
+    "export { directiveTable } from './src/node/config/directives.ts';",
+  ]);
 
 /** Escapes text for a table cell. */
 const cell = (text) => text.replaceAll('|', '\\|');

@@ -2,6 +2,7 @@
 
 import type { TribEvent } from '../context/events.ts';
 import { inMessage, isCommandLine, replaceAdvice } from '../core/advice.ts';
+import { type Hint, type HintPart, partsOf } from '../core/hint.ts';
 import { shellWords } from '../core/platform/shell.ts';
 import { shellLine, wordsOfLine } from '../core/shell-words.ts';
 import { profileWord } from './profiles/word.ts';
@@ -112,6 +113,10 @@ function redisCliLine(words: readonly string[], sides: Sides): string {
 
 export function messageWithAccess(text: string, sides: Sides): string {
   return replaceAdvice(text, (line) => inMessage(commandWithAccess(line, sides)));
+}
+
+export function hintWithAccess(hint: Hint, sides: Sides): HintPart[] {
+  return partsOf(hint).map((part) => ({ ...part, text: messageWithAccess(part.text, sides) }));
 }
 
 /** For pipes and JSON: a command that ends its line loses its backquotes, so that the line can be copied to its end. */

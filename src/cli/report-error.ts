@@ -3,10 +3,10 @@
  * a password.
  */
 
-import { type ErrorCode, exitCodes, messageOf, TribError } from '../core/errors.ts';
+import { messageOf, type RunEnd, TribError } from '../core/errors.ts';
 import { escapeJsonControls } from '../core/escape.ts';
 import { nothingChanged } from '../core/hint.ts';
-import { messageWithAccess, plainMessage, type Sides } from './advised-access.ts';
+import { hintWithAccess, messageWithAccess, plainMessage, type Sides } from './advised-access.ts';
 import type { Dialect } from './dialects/dialect.ts';
 import { seeCluster } from './endings/completed.ts';
 import type { RunState } from './endings/ending.ts';
@@ -17,9 +17,7 @@ import { areStreamsJoined, documentText, writeError } from './standard-streams.t
 import { printable } from './style.ts';
 
 export interface Failure {
-  readonly code: ErrorCode;
-  readonly message: string;
-  readonly hint: string | undefined;
+  readonly error: TribError;
   /** Further fields of the JSON document. */
   readonly fields?: object | undefined;
   /** Present if the command changes a cluster. */
@@ -28,7 +26,7 @@ export interface Failure {
 
 const maxUnexpectedLength = 300;
 
-type Details = Pick<Failure, 'fields' | 'state'>;
+type Details = Pick<Failure, 'fields' | 'state'> & { readonly end?: RunEnd };
 
 const detailsOfErrors = new WeakMap<Error, Details>();
 
@@ -38,58 +36,65 @@ export function withDetails(error: unknown, details: Details): unknown {
   return error;
 }
 
-/** Converts a thrown value to a failure without `secrets`, and adds the access of this run to the commands that it advises. */
-export function failureOf(error: unknown, secrets: readonly string[], sides?: Sides): Failure {
-  const clean = (text: string): string => {
-    const redacted = redact(text, secrets);
-    return sides === undefined ? redacted : messageWithAccess(redacted, sides);
-  };
-  if (error instanceof TribError) {
-    const { code, message, hint } = error;
-    const isRefusal = code === 'unsafe' && hint?.startsWith(nothingChanged) === true;
-    const state = isRefusal ? { data: nothingChanged, progress: [], keyNames: [] } : undefined;
-    return { code, message: clean(message), hint: hint && clean(hint), state, ...detailsOfErrors.get(error) };
-  }
-  // inquirer throws this after Ctrl-C in a prompt.
-  if (error instanceof Error && error.name === 'ExitPromptError') {
-    return { code: 'interrupted', message: nothingChanged, hint: undefined };
-  }
+/** Converts a thrown value to a failure, and adds the access of this run to the commands that it advises. */
+export function failureOf(thrown: unknown, secrets: readonly string[], sides?: Sides): Failure {
+  const { end, ...details } = (thrown instanceof Error && detailsOfErrors.get(thrown)) || {};
+  const known = thrown instanceof TribError ? thrown : fromUnknown(thrown, secrets, details);
+  const error = sides === undefined ? known : errorWithAccess(known, sides);
+  if (end !== undefined) error.after(end);
+  const isRefusal = error.code === 'unsafe' && error.asCause.unchanged;
+  const state = isRefusal ? { data: nothingChanged, keyNames: [] } : undefined;
+  return isClosedPrompt(thrown) ? { error } : { error, state, ...details };
+}
+
+function errorWithAccess(error: TribError, sides: Sides): TribError {
+  const hint = error.hint === undefined ? undefined : hintWithAccess(error.parts, sides);
+  return new TribError(error.code, messageWithAccess(error.message, sides), { ...error.asCause, hint });
+}
+
+/** inquirer throws this after Ctrl-C in a prompt. */
+function isClosedPrompt(thrown: unknown): boolean {
+  return thrown instanceof Error && thrown.name === 'ExitPromptError';
+}
+
+/** Nobody has removed the `secrets` from its text. */
+function fromUnknown(thrown: unknown, secrets: readonly string[], { state }: Details): TribError {
+  if (isClosedPrompt(thrown)) return new TribError('interrupted', nothingChanged);
   // Further lines can be a stack or source code.
-  const [line = ''] = redact(messageOf(error), secrets).trim().split('\n', 1);
-  const message = `Unexpected error: ${line.slice(0, maxUnexpectedLength)}`;
-  const state = error instanceof Error ? detailsOfErrors.get(error)?.state : undefined;
-  return { code: 'failed', message, hint: state && clean(seeCluster('HOST:PORT')), state };
+  const [line = ''] = redact(messageOf(thrown), secrets).trim().split('\n', 1);
+  return new TribError('failed', `Unexpected error: ${line.slice(0, maxUnexpectedLength)}`, {
+    reason: 'unexpected',
+    hint: state && [seeCluster('HOST:PORT')],
+  });
 }
 
 /** Prints the failure and sets the exit code. */
 export async function reportFailure(failure: Failure, mode: OutputMode, dialect?: Dialect): Promise<void> {
-  const exitCode = exitCodes[failure.code];
+  const { error, state } = failure;
+  const { code, exitCode, message, hint, parts } = error;
   process.exitCode = exitCode;
   if (mode !== 'human') return writeFailureData(failure, mode, exitCode);
-  if (dialect !== undefined) writeRefusal(failure, dialect);
+  if (dialect !== undefined) writeRefusal(error, dialect);
   const { writeEnding, writeMessage } = await import('./endings/write.ts');
-  const { code, message, hint = '', state } = failure;
   const mark = code === 'interrupted' ? undefined : 'error';
-  if (state === undefined) writeMessage(hint === '' ? message : `${message}\n${hint}`, mark);
-  else writeEnding(arrange(message, hint, state), state.keyNames, mark);
+  if (state === undefined) writeMessage(hint ? `${message}\n${hint}` : message, mark);
+  else writeEnding(arrange(message, parts, error.data?.summary ?? state.data), state.keyNames, mark);
 }
 
 /** Ends the output of --json or --events. */
-export function writeFailureData(
-  { code, message, hint, fields }: Failure,
-  mode: 'json' | 'events',
-  exitCode: number,
-): void {
-  const error = { code, exitCode, message: plainMessage(message), hint: hint && plainMessage(hint) };
+export function writeFailureData(failure: Failure, mode: 'json' | 'events', exitCode: number): void {
+  const { code, message, hint, reason, node, retryable, next, data, changed } = failure.error;
+  const texts = { message: plainMessage(message), hint: hint && plainMessage(hint) };
+  const error = { code, exitCode, ...texts, reason, node, retryable, next, data };
   const json =
     mode === 'json'
-      ? documentText({ ok: false, error, ...fields })
-      : JSON.stringify({ ...eventHead(), type: 'failed', ...error });
+      ? documentText({ ok: false, changed, error, ...failure.fields })
+      : JSON.stringify({ ...eventHead(), type: 'failed', changed, ...error });
   process.stdout.write(`${escapeJsonControls(json)}\n`);
 }
 
 /** Prints the dialect's words for the failure, unless trib's message would repeat them in the same place. */
-function writeRefusal({ message }: Failure, dialect: Dialect): void {
+function writeRefusal({ message }: TribError, dialect: Dialect): void {
   const refusal = dialect.refusalFor(message);
   if (refusal === undefined || (message.startsWith(refusal.text) && areStreamsJoined())) return;
   if (refusal.stream === 'stdout') process.stdout.write(printable(`${refusal.text}\n`));

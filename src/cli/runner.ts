@@ -10,17 +10,19 @@ import { JobProgress } from '../context/jobs/job-progress.ts';
 import type { SeededOptions } from '../context/options.ts';
 import { systemClock } from '../core/clock.ts';
 import { roughly } from '../core/duration.ts';
-import { exitCodes, messageOf, TribError } from '../core/errors.ts';
+import { exitCodes, TribError } from '../core/errors.ts';
 import { outsiderWarnings } from '../engine/listed-outsiders.ts';
 import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { Pace } from '../throttle/pace.ts';
-import { messageWithAccess } from './advised-access.ts';
+import { hintWithAccess, messageWithAccess } from './advised-access.ts';
 import { Asker } from './ask.ts';
 import { EarlierRuns } from './earlier-runs.ts';
 import type { Words } from './endings/completed.ts';
 import { arrange } from './endings/ending.ts';
+import { explain } from './endings/explain.ts';
+import { commandsToContinue, type Run, wordsOfEnd, wordsOfStop } from './endings/rest.ts';
 import { writeEnding, writeMessage } from './endings/write.ts';
 import { approvesAll } from './environment.ts';
 import { type ChangeFlags, changeOptionsOf } from './flags.ts';
@@ -77,6 +79,7 @@ export class Runner {
   readonly #journal = new Journal();
   readonly #earlierRuns = new EarlierRuns(this.#journal);
   readonly #record: RunRecord;
+  readonly #run: Run;
   readonly #interrupts: Interrupts;
   #view: View = { show() {}, pause() {} };
   /** How long the operator took to answer. */
@@ -93,7 +96,8 @@ export class Runner {
     const { output, flags = {}, question, asksOnlyFor, planOrigin } = setup;
     this.#session = session;
     this.#setup = setup;
-    this.#record = new RunRecord(planOrigin, session, this.#journal, output.stop);
+    this.#record = new RunRecord(planOrigin, this.#journal);
+    this.#run = { record: this.#record, session, texts: output.stop };
     const openConnections = new Set<Connection>();
     this.#interrupts = new Interrupts({
       texts: output.stop,
@@ -101,7 +105,7 @@ export class Runner {
         this.#view.pause();
         session.writeError(`${text}\n`);
       },
-      showEnd: (message) => this.#writeEnding(this.#record.stopped(this.#record.left, message)),
+      showEnd: (message) => this.#writeEnding(wordsOfStop(this.#run, this.#record.left, message)),
       beforeExit: (name) => {
         for (const connection of openConnections) connection.withdraw();
         this.#endOutput(name);
@@ -160,8 +164,7 @@ export class Runner {
           view.show(shown);
       }
     } catch (error) {
-      // After a failure, the doubt is part of the error.
-      this.#doubts = this.#doubts.filter((doubt) => !messageOf(error).includes(doubt));
+      if (repeatsDoubts(error)) this.#doubts = [];
       // `trib resume` would take a repair that has only reported a loss for the latest plan.
       if (record.isRepairDone) this.#removePlan();
       throw this.#explained(error);
@@ -178,8 +181,9 @@ export class Runner {
   #end(): void {
     const [session, record] = [this.#session, this.#record];
     const { finished } = record;
-    if (session.mode === 'human' && this.#left !== undefined) this.#writeEnding(record.stopped(this.#left));
-    else if (session.isTerminal && this.#changesCluster) this.#writeEnding(record.completed());
+    if (session.mode === 'human' && this.#left !== undefined)
+      this.#writeEnding(wordsOfStop(this.#run, this.#left));
+    else if (session.isTerminal && this.#changesCluster) this.#writeEnding(wordsOfEnd(this.#run));
     process.exitCode = exitCodeAfter(finished, this.#interrupts.exitCode);
     if (finished?.outcome === 'done') this.#removePlan();
   }
@@ -191,20 +195,20 @@ export class Runner {
   #explained(error: unknown): unknown {
     const record = this.#record;
     const fields = this.#view.reports;
-    if (!this.#changesCluster) return withDetails(error, { fields });
-    const explained = record.explain(error);
+    const end = record.endBy(error);
+    if (!this.#changesCluster) return withDetails(error, { fields, end });
+    const explained = error instanceof TribError ? explain(error, this.#run) : error;
     const isBadInput = error instanceof TribError && error.code === 'usage' && !record.hasBegun;
-    return withDetails(explained, { fields, state: isBadInput ? undefined : record.state });
+    return withDetails(explained, { fields, end, state: isBadInput ? undefined : record.state });
   }
 
   #writeEnding(words: Words | undefined): void {
     if (words === undefined) return;
     const { state } = this.#record;
-    const [message = '', hint = ''] = [words.message, words.hint].map((text) =>
-      messageWithAccess(text, this.#session.sides),
-    );
+    const { sides } = this.#session;
+    const [message, hint] = [messageWithAccess(words.message, sides), hintWithAccess(words.hint, sides)];
     this.#view.pause();
-    if (this.#changesCluster) writeEnding(arrange(message, hint, state), state.keyNames);
+    if (this.#changesCluster) writeEnding(arrange(message, hint, state.data), state.keyNames);
     else writeMessage(message, undefined);
   }
 
@@ -215,10 +219,15 @@ export class Runner {
 
   /** Programs get their document or last event even if a signal ends the process at once. */
   #endOutput(name: SignalName): void {
-    const { mode } = this.#session;
+    const { mode, sides } = this.#session;
     if (mode === 'human' || this.#record.finished !== undefined) return;
     const code = name === 'SIGINT' ? 'interrupted' : 'terminated';
-    writeFailureData({ code, message: `Stopped by ${name}.`, hint: undefined }, mode, signalCodes[name]);
+    const record = this.#record;
+    const hint = record.hasBegun
+      ? hintWithAccess(wordsOfStop(this.#run, record.left).hint, sides)
+      : undefined;
+    const error = new TribError(code, `Stopped by ${name}.`, { hint }).after(record.endBy());
+    writeFailureData({ error }, mode, signalCodes[name]);
     process.stdout.uncork();
   }
 
@@ -239,7 +248,7 @@ export class Runner {
     }
     if (event.type === 'interrupted') {
       this.#left = event.left;
-      const continueWith = this.#record.commandsToContinue(event.left);
+      const continueWith = commandsToContinue(this.#run, event.left);
       return [{ ...event, continueWith, goOn: continueWith }];
     }
     if (event.type === 'finished' && this.#session.isTerminal) {
@@ -247,7 +256,8 @@ export class Runner {
       if (event.ok) this.#doubts = [];
       return [{ ...event, tookMs: Math.max(0, event.tookMs - this.#answerMs) }];
     }
-    if (this.#session.mode !== 'human') return [event];
+    if (this.#session.mode !== 'human')
+      return [event.type === 'finished' ? this.#record.complete(event) : event];
     if (event.type === 'preflight') return preflightNotes(event, this.options.dryRun === true);
     if (event.type === 'accounted') {
       if (event.doubt !== undefined) this.#doubts.push(...event.doubt.split('\n'));
@@ -314,6 +324,10 @@ async function* unlessNothingToDo(events: AsyncIterable<TribEvent>): AsyncGenera
     if (!(error instanceof NothingToDo)) throw error;
     yield* unchanged(error.operation, error.message, 0);
   }
+}
+
+function repeatsDoubts(error: unknown): boolean {
+  return error instanceof TribError && (error.reason === 'keys-lost' || error.reason === 'keys-in-doubt');
 }
 
 function givingWay({ throttle, limits }: Pace, { leftMs }: JobProgress): string {

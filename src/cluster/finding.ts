@@ -3,57 +3,11 @@
 import type { Severity } from '../core/severity.ts';
 import { shortList } from '../core/short-list.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
+import type { findingKinds } from './finding-kinds.ts';
 import type { Remedy } from './remedy.ts';
 import { nameOfNode } from './topology.ts';
 
-export type FindingKind =
-  | 'master-unavailable'
-  | 'master-lost-data'
-  | 'foreign-data'
-  | 'stranded-keys'
-  | 'partition'
-  | 'split-brain'
-  | 'split-shard'
-  | 'shared-shard-id'
-  | 'two-clusters'
-  | 'replica-without-master'
-  | 'outsider'
-  | 'no-failover-majority'
-  | 'no-automatic-failover'
-  | 'misplaced-keys'
-  | 'not-in-cluster'
-  | 'unreachable'
-  | 'failing'
-  | 'disagreement'
-  | 'open-slots'
-  | 'open-on-replica'
-  | 'uncovered-slots'
-  | 'multiple-owners'
-  | 'unknown-node'
-  | 'unknown-master'
-  | 'broken-link'
-  | 'address-mismatch'
-  | 'unusable-address'
-  | 'epoch-collision'
-  | 'replica-without-link'
-  | 'replica-behind'
-  | 'replica-beside-master'
-  | 'majority-at-risk'
-  | 'uneven-masters'
-  | 'configuration-drift'
-  | 'missing-index'
-  | 'unknown-indexes'
-  | 'master-without-replica'
-  | 'not-serving'
-  | 'refuses-writes'
-  | 'protected-mode'
-  | 'unfit-replica'
-  | 'many-clients'
-  | 'client-buffers'
-  | 'incompatible-servers'
-  | 'failed-migration'
-  | 'untested-version'
-  | 'migrating-slots';
+export type FindingKind = keyof typeof findingKinds;
 
 export interface Finding {
   readonly kind: FindingKind;

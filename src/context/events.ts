@@ -8,6 +8,7 @@ import type { Layout } from '../cluster/layout.ts';
 import type { SettingDifference, SetupComparison, UserDifference } from '../cluster/setup-diff.ts';
 import type { SlotReport } from '../cluster/slot-report.ts';
 import type { Topology } from '../cluster/topology.ts';
+import type { DataState } from '../core/data-state.ts';
 import type { BackupManifest } from '../plan/backup-manifest.ts';
 import type { KeyReport, ListedKey } from '../plan/key-reports.ts';
 import type { ClientsReport, SlowlogReport, TopReport, Unavailable } from '../plan/load-reports.ts';
@@ -318,6 +319,10 @@ export interface Finished {
   readonly ok: boolean;
   /** Present if `ifNotExists` or `ifExists` found nothing to do. */
   readonly unchanged?: true;
+  /** Whether the run has changed anything. Absent for an operation that only reads. */
+  readonly changed?: boolean;
+  /** Present after a move. */
+  readonly data?: DataState;
   /** Number of slots and keys moved. */
   readonly slots: number;
   readonly keys: number;

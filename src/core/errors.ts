@@ -3,8 +3,10 @@
  * An error message tells the operator what happened, on which node, and what to do. It never contains a password.
  */
 
+import type { DataState } from './data-state.ts';
 import { type Hint, type HintPart, hintText, nothingChanged, partsOf } from './hint.ts';
-import type { Reason } from './reasons.ts';
+import { type NextCommand, nextCommands } from './next.ts';
+import { type Reason, reasons } from './reasons.ts';
 
 /** Process exit codes by kind of failure. 130 and 143 are the shell's codes for SIGINT and SIGTERM. */
 export const exitCodes = {
@@ -47,7 +49,19 @@ export interface TribErrorOptions {
   readonly node?: string | undefined;
   /** The refused work has not begun, and the hint begins by saying so. */
   readonly unchanged?: boolean | undefined;
+  /** Something has changed, although no event of the run shows that. Default: as for the cause. */
+  readonly changed?: boolean | undefined;
+  /** For a refusal that repeats what an earlier run has found. Default: as for the cause. */
+  readonly data?: DataState | undefined;
   readonly cause?: unknown;
+}
+
+/** What a run had done when an error ended it. */
+export interface RunEnd {
+  readonly changed: boolean;
+  /** The same request would do nothing twice. */
+  readonly mayBeRepeated: boolean;
+  readonly data?: DataState | undefined;
 }
 
 export class TribError extends Error {
@@ -56,6 +70,12 @@ export class TribError extends Error {
   readonly reason: Reason;
   readonly node: string | undefined;
   readonly hint: string | undefined;
+  /** True if the run has changed something, or may have. */
+  changed: boolean;
+  /** The cause can pass, and a repetition cannot do anything twice. */
+  retryable: boolean;
+  /** Only after a move. */
+  data: DataState | undefined;
   readonly #hint: Hint | undefined;
   readonly #unchanged: boolean;
 
@@ -70,6 +90,26 @@ export class TribError extends Error {
     this.#unchanged = unchanged;
     const text = hint === undefined ? undefined : hintText(hint);
     this.hint = unchanged ? `${nothingChanged} ${text ?? ''}`.trim() : text;
+    this.changed = options.changed ?? inner?.changed ?? false;
+    this.data = options.data ?? inner?.data;
+    this.retryable = this.#mayPass && !this.changed;
+  }
+
+  get #mayPass(): boolean {
+    return reasons[this.reason].passes && this.data?.state !== 'lost' && this.data?.state !== 'unknown';
+  }
+
+  /** Adds what only the whole run knows. */
+  after({ changed, mayBeRepeated, data }: RunEnd): this {
+    this.changed ||= changed;
+    this.data = data ?? this.data;
+    this.retryable = this.#mayPass && mayBeRepeated;
+    return this;
+  }
+
+  /** The advised commands. They are for a person to review. */
+  get next(): NextCommand[] {
+    return nextCommands(this.message, this.parts);
   }
 
   get exitCode(): number {

@@ -10,6 +10,8 @@ export interface HintPart {
   readonly role: 'step' | 'alternative' | 'state';
   /** For a command whose words do not show that. */
   readonly givesUpData?: boolean;
+  /** It says no more than its command, so it is left out after another part that has the same. */
+  readonly isPlain?: boolean;
 }
 
 /** A string has one step on each line. */

@@ -1,6 +1,6 @@
 /** Runs an operation with its own context, and ends it properly however its caller stops. */
 
-import { NotNow } from '../client/command.ts';
+import { asFailure, NotNow } from '../client/command.ts';
 import { dialProxy, ProxyWatch } from '../client/dial.ts';
 import { Waiting } from '../client/waiting.ts';
 import type { Topology } from '../cluster/topology.ts';
@@ -19,6 +19,8 @@ import { systemRandom } from '../core/random.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import { Pace } from '../throttle/pace.ts';
 import { Channel } from './channel.ts';
+import { Effects } from './outcome/effects.ts';
+import { Observed } from './outcome/observed.ts';
 
 /**
  * The operation continues after a `yield` only when its caller has handled the event; `context.emit` does not wait.
@@ -38,17 +40,19 @@ export async function* withContext<Options extends OperationOptions>(
   const events = withEmitted(operation(context), channel);
   let topology: Topology | undefined;
   let hasBegun = false;
+  const [effects, observed] = [new Effects(), new Observed()];
+  const data = () => observed.dataState(effects.plan, undefined);
   try {
     for (let next = await events.next(); next.done !== true; next = await events.next()) {
       const event = next.value;
       if ('topology' in event) topology = event.topology;
       hasBegun ||= job.isAnnounced || event.type === 'file-started';
-      job.saw(event);
-      yield event;
+      for (const follower of [job, effects, observed]) follower.saw(event);
+      yield event.type === 'finished' ? effects.complete(event, data()) : event;
     }
   } catch (error) {
-    await throwDeeperCause(error, context, hasBegun);
-    throw hasBegun || topology === undefined ? error : await nameJobsIn(error, context, topology);
+    const cause = await causeOf(error, context, hasBegun, topology);
+    throw cause instanceof TribError ? cause.after(effects.endBy(cause, data())) : cause;
   } finally {
     left.abort();
     try {
@@ -82,8 +86,18 @@ async function* withEmitted(
   }
 }
 
+async function causeOf(
+  error: unknown,
+  context: Context,
+  hasBegun: boolean,
+  topology: Topology | undefined,
+): Promise<unknown> {
+  const deeper = await throwDeeperCause(error, context, hasBegun).catch(asFailure);
+  return deeper ?? (hasBegun || topology === undefined ? error : nameJobsIn(error, context, topology));
+}
+
 /** Throws if the error is only a symptom. */
-async function throwDeeperCause(error: unknown, context: Context, hasBegun: boolean): Promise<void> {
+async function throwDeeperCause(error: unknown, context: Context, hasBegun: boolean): Promise<undefined> {
   if (error instanceof Interrupted || (error instanceof NotNow && context.signal.aborted && !hasBegun))
     throw new TribError('interrupted', 'Interrupted while waiting.');
   if (!(error instanceof TribError) || error.code === 'usage') return;

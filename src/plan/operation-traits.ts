@@ -25,6 +25,8 @@ interface OperationTraits {
   readonly reviewsFailovers: boolean;
   /** A new plan replaces any unfinished plan of the same operation. */
   readonly replacesEarlierPlans: boolean;
+  /** Its request names a state to reach, so that repeating it after a stop does nothing twice. */
+  readonly mayBeRepeated: boolean;
 }
 
 const keepsTopology: OperationTraits = {
@@ -38,13 +40,14 @@ const keepsTopology: OperationTraits = {
   emptiesSources: false,
   reviewsFailovers: false,
   replacesEarlierPlans: false,
+  mayBeRepeated: true,
 };
 const changesRoles: OperationTraits = { ...keepsTopology, needsLease: true };
 const movesSlots: OperationTraits = { ...changesRoles, readsJournals: true, continuesAfterStall: true };
 
 export const operationTraits: Readonly<Record<PlanOperation, OperationTraits>> = {
   create: { ...changesRoles, needsLease: false, reportsDemotions: true },
-  reshard: movesSlots,
+  reshard: { ...movesSlots, mayBeRepeated: false },
   rebalance: movesSlots,
   drain: { ...movesSlots, emptiesSources: true, reportsDemotions: true },
   'del-node': { ...movesSlots, emptiesSources: true },
@@ -53,14 +56,21 @@ export const operationTraits: Readonly<Record<PlanOperation, OperationTraits>> =
   'add-node': { ...changesRoles, confirmsNewMembers: true },
   'replace-node': { ...changesRoles, worksOnProblems: true, confirmsNewMembers: true },
   replicate: changesRoles,
-  failover: { ...changesRoles, reviewsFailovers: true },
-  restart: { ...changesRoles, needsLease: false, expectsRestarts: true, replacesEarlierPlans: true },
+  failover: { ...changesRoles, reviewsFailovers: true, mayBeRepeated: false },
+  restart: {
+    ...changesRoles,
+    needsLease: false,
+    expectsRestarts: true,
+    replacesEarlierPlans: true,
+    mayBeRepeated: false,
+  },
   'set-timeout': keepsTopology,
   'config-set': keepsTopology,
   'acl-sync': keepsTopology,
-  restore: keepsTopology,
-  import: keepsTopology,
+  // These would write keys again that clients have deleted meanwhile.
+  restore: { ...keepsTopology, mayBeRepeated: false },
+  import: { ...keepsTopology, mayBeRepeated: false },
   // A deletion may have been stopped because its pattern was wrong.
-  'delete-keys': { ...keepsTopology, replacesEarlierPlans: true },
+  'delete-keys': { ...keepsTopology, replacesEarlierPlans: true, mayBeRepeated: false },
   sync: { ...keepsTopology, expectsRestarts: true },
 };

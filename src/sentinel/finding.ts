@@ -2,38 +2,10 @@
 
 import type { Severity } from '../core/severity.ts';
 import type { Address } from '../protocol/text/addresses.ts';
+import type { groupFindingKinds } from './finding-kinds.ts';
 import { nameOf, type WatchedMaster } from './group.ts';
 
-export type GroupFindingKind =
-  | 'no-master'
-  | 'master-down'
-  | 'unreachable-address'
-  | 'wrong-role'
-  | 'reported-down'
-  | 'no-majority'
-  | 'no-quorum'
-  | 'disagreement'
-  | 'unknown-sentinel'
-  | 'same-id'
-  | 'stale-sentinel'
-  | 'tilt'
-  | 'few-sentinels'
-  | 'majority-at-risk'
-  | 'master-without-replica'
-  | 'no-candidate'
-  | 'unknown-age'
-  | 'old-candidate'
-  | 'master-lost-data'
-  | 'other-history'
-  | 'refuses-writes'
-  | 'stale-replica'
-  | 'other-master'
-  | 'replica-without-link'
-  | 'replica-behind'
-  | 'never-promoted'
-  | 'wrong-password'
-  | 'configuration-drift'
-  | 'failover';
+export type GroupFindingKind = keyof typeof groupFindingKinds;
 
 export interface GroupFinding {
   readonly kind: GroupFindingKind;

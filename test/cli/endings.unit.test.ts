@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { wordsOfSuccess } from '../../src/cli/endings/completed.ts';
+import { type Words, wordsOfSuccess } from '../../src/cli/endings/completed.ts';
 import { arrange, endingText } from '../../src/cli/endings/ending.ts';
 import { endingLines } from '../../src/cli/endings/terminal.ts';
 import { linesOfEnding } from '../../src/cli/endings/write.ts';
@@ -9,6 +9,7 @@ import type { Session } from '../../src/cli/session.ts';
 import { paintFor, signsFor } from '../../src/cli/style.ts';
 import { Progress } from '../../src/cli/views/terminal/progress.ts';
 import type { TribEvent } from '../../src/context/events.ts';
+import { asState } from '../../src/core/hint.ts';
 import { Observed } from '../../src/engine/outcome/observed.ts';
 import type { TargetFailure } from '../../src/move/verdict/verdict.ts';
 import { inWords } from '../../src/move/verdict/words.ts';
@@ -18,7 +19,7 @@ import { keyLines } from '../../src/transfer/keys-differ.ts';
 import { clusterOf, threeMasters } from '../helpers/fakes/views.ts';
 
 const screen = { width: 80, paint: paintFor(false, false, {}) };
-const state = { data: 'Safe.', progress: ['Stopped.'], keyNames: [] };
+const state = 'Safe.';
 const sound = { type: 'accounted', sent: 900, found: 900, evicted: 0, leftOnSource: 0, missing: [] } as const;
 const scattered = new SlotSet(Array.from({ length: 2000 }, (_, at) => 2 * at));
 
@@ -28,12 +29,8 @@ function observing(...events: TribEvent[]): Observed {
   return observed;
 }
 
-function screenOf(
-  { message, hint }: { message: string; hint: string },
-  observed: Observed,
-  sign: string,
-): string {
-  const ending = arrange(message, hint, { ...state, data: observed.describeData(undefined, undefined) });
+function screenOf({ message, hint }: Words, observed: Observed, sign: string): string {
+  const ending = arrange(message, hint, observed.dataState(undefined, undefined).summary);
   const lines = linesOfEnding(ending, [], sign === '' ? undefined : 'error', {
     ...screen,
     signs: signsFor({}),
@@ -43,7 +40,11 @@ function screenOf(
 
 describe('an ending', () => {
   it('offers a command that gives up work, but not as the next one', () => {
-    const hint = 'To undo it: `trib fix a:1 --roll-back`\nStopped.\nTo continue:\n  `trib resume a:1`';
+    const hint = [
+      'To undo it: `trib fix a:1 --roll-back`',
+      asState('Stopped.'),
+      'To continue:\n  `trib resume a:1`',
+    ];
     expect(endingText(arrange('It failed.', hint, state))).toBe(
       'It failed.\nTo undo it: trib fix a:1 --roll-back\nStopped.\nData: Safe.\nNext: To continue:\n  trib resume a:1',
     );
@@ -65,6 +66,20 @@ describe('an ending', () => {
       'Next: See',
       '      trib check a:1',
     ]);
+  });
+
+  it('keeps every step, although the screen is too short', () => {
+    const commands = [
+      ...Array.from({ length: 15 }, (_, at) => `trib restore FILE a:1 --range ${at}`),
+      'trib resume a:1',
+    ];
+    const ending = arrange('It failed.', commands.map((line) => `Run: \`${line}\``).join('\n'), state);
+    const lines = endingLines(ending, screen, {
+      sign: 'x',
+      isShortened: false,
+      saveWhole: () => 'Full text: f',
+    });
+    expect(lines.map((line) => line.trim()).filter((line) => line.startsWith('trib'))).toEqual(commands);
   });
 
   it('leaves nothing out if it cannot be saved', () => {
@@ -109,7 +124,7 @@ describe('an ending', () => {
 
   it('repeats a loss that an earlier run has reported', () => {
     const lost = { is: 'lost', cause: 'target-failed', slots: [], keys: 7, checked: [] } as const;
-    expect(observing({ ...sound, earlierFailures: [lost] }).describeData(undefined, 'checked')).toMatch(
+    expect(observing({ ...sound, earlierFailures: [lost] }).dataState(undefined, 'checked').summary).toMatch(
       /^Unknown. An earlier run reported 7 keys lost. This run has not checked/,
     );
   });

@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { messageWithAccess, plainMessage } from '../../src/cli/advised-access.ts';
+import { explain } from '../../src/cli/endings/explain.ts';
+import { commandsToContinue } from '../../src/cli/endings/rest.ts';
 import { Journal } from '../../src/cli/journal.ts';
 import { RunRecord } from '../../src/cli/run-record.ts';
 import type { Session } from '../../src/cli/session.ts';
 import { Conflict } from '../../src/context/jobs/conflict.ts';
-import { messageOf, TribError } from '../../src/core/errors.ts';
+import { TribError } from '../../src/core/errors.ts';
 import { MoveStopped } from '../../src/move/stop.ts';
 import { defaultMoveOptions, PLAN_VERSION, type Plan, refTo } from '../../src/plan/plan.ts';
 import { KeysDiffer } from '../../src/transfer/keys-differ.ts';
@@ -36,11 +38,10 @@ function hintAfter(error: TribError, isTerminal: boolean): string {
     isTerminal,
     sides: { cluster: { addresses: [], settings: { tls: true } } },
   } as unknown as Session;
-  const record = new RunRecord(undefined, session, new Journal({ XDG_STATE_HOME: '/nonexistent' }));
+  const record = new RunRecord(undefined, new Journal({ XDG_STATE_HOME: '/nonexistent' }));
   record.saw({ type: 'planned', plan, topology });
   record.saw({ type: 'step-started', index: 0, count: 1, step });
-  const explained = record.explain(error);
-  if (!(explained instanceof TribError)) throw new Error(messageOf(explained));
+  const explained = explain(error, { record, session });
   return plainMessage(messageWithAccess(explained.hint ?? '', session.sides));
 }
 
@@ -62,14 +63,13 @@ describe('an operation that ended early', () => {
   it('advises no command that would be refused or find nothing to do', () => {
     expect(hintAfter(new TribError('failed', 'x'), false)).toContain('trib fix');
     expect(hintAfter(new Conflict('x', { hint: 'Make a new plan.' }), false)).not.toContain('trib ');
-    const record = new RunRecord(
-      'plan.json',
-      { sides: { cluster: { addresses: [], settings: {} } } } as unknown as Session,
-      new Journal({}),
-    );
+    const session = { sides: { cluster: { addresses: [], settings: {} } } } as unknown as Session;
+    const record = new RunRecord('plan.json', new Journal({}));
     record.saw({ type: 'planned', plan, topology });
-    expect(record.commandsToContinue([step])).toEqual(['trib apply plan.json --yes']);
-    expect(record.commandsToContinue([{ kind: 'wait-agreement', nodes: [], roles: false }])).toEqual([]);
+    expect(commandsToContinue({ record, session }, [step])).toEqual(['trib apply plan.json --yes']);
+    expect(
+      commandsToContinue({ record, session }, [{ kind: 'wait-agreement', nodes: [], roles: false }]),
+    ).toEqual([]);
   });
 
   it('shows on a terminal how to continue in spite of conflicting keys', () => {

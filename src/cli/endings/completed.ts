@@ -2,13 +2,14 @@
 
 import { advice, adviceIn } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import type { Hint, HintPart } from '../../core/hint.ts';
 import type { Observed } from '../../engine/outcome/observed.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { adviceOf, rootFindings } from '../views/advice.ts';
 
 export interface Words {
   readonly message: string;
-  readonly hint: string;
+  readonly hint: Hint;
 }
 
 /** `seeds`: for advised commands. */
@@ -52,10 +53,14 @@ export function wordsOfShortfall({ refusals, findings, warnings }: Observed, see
   const advised = warnings.findLast((text) => adviceIn(text).length > 0);
   return {
     message: `Problems are left.${errors[0] === undefined ? '' : ` ${errors[0].message}`}`,
-    hint: advised ?? (errors[0] && adviceOf(errors[0]).join('\n')) ?? seeCluster(seeds),
+    hint: advised ?? (errors[0] && adviceOf(errors[0]).join('\n')) ?? [seeCluster(seeds)],
   };
 }
 
-export function seeCluster(seeds: string): string {
-  return `See the state of the cluster: ${advice`trib check ${seeds}`}`;
+export function seeCluster(seeds: string): HintPart {
+  return {
+    text: `See the state of the cluster: ${advice`trib check ${seeds}`}`,
+    role: 'step',
+    isPlain: true,
+  };
 }

@@ -2,8 +2,8 @@
  * Gives one shape to every ending that is not a plain success: what happened, what is known of the data, and what to do next. Pure.
  */
 
-import { adviceIn } from '../../core/advice.ts';
-import { nothingChanged } from '../../core/hint.ts';
+import { type Hint, type HintPart, paragraphsOf, partsOf } from '../../core/hint.ts';
+import { hasCommand, inOrder, tribCommandsIn } from '../../core/next.ts';
 import { plainMessage } from '../advised-access.ts';
 
 /** Each text is a sentence or more, and may be followed by indented lines with a list or a command. */
@@ -19,53 +19,26 @@ export interface Ending {
 /** What a run knows beside the message and the hint of its error. */
 export interface RunState {
   readonly data: string;
-  /** The lines of the hint that describe the run or the cluster, and are no steps. */
-  readonly progress: readonly string[];
   /** Escaped names of the keys in question. A message lists only the first. */
   readonly keyNames: readonly string[];
 }
 
-/** A command with one of these undoes work or gives up data. It is offered, but is not the next step if there is another. */
-const lastResorts = / --(?:roll-back|replace|forget)\b/;
-
-/** A hint has its steps in the order in which to take them. */
-export function arrange(message: string, hint: string, { data, progress }: RunState): Ending {
-  const [first = '', ...others] = paragraphsOf(message);
-  // A refusal lists the findings of a check, each with its remedy.
-  const isRemedy = (text: string): boolean => adviceIn(text).length > 0;
-  const ofHint = paragraphsOf(hint.replace(nothingChanged, '').replace(/^ (?=\S)/, ''));
-  const texts = ofHint.length > 0 ? ofHint : others.filter(isRemedy);
-  const isUsual = (text: string): boolean => adviceIn(text).some((line) => !lastResorts.test(line));
-  const isAside = (text: string): boolean =>
-    progress.includes(text) || (adviceIn(text).length > 0 && !isUsual(text) && texts.some(isUsual));
-  const steps = withoutRepetitions(texts.filter((text) => !isAside(text)));
-  const endsWithPlan = adviceIn(steps.at(-1) ?? '').some((line) => /^trib (?:resume|apply) /.test(line));
-  const end = endsWithPlan && steps.slice(0, -1).some(isRemedy) ? steps.length - 1 : steps.length;
+export function arrange(message: string, hint: Hint, data: string): Ending {
+  const { steps, asides } = inOrder(message, partsOf(hint));
+  const textsOf = (parts: readonly HintPart[]): string[] => parts.map(({ text }) => text);
+  const [last, placed] = [steps.at(-1), textsOf([...steps, ...asides])];
+  const endsWithPlan =
+    last?.role === 'step' && tribCommandsIn(last).some((name) => name === 'resume' || name === 'apply');
+  const end = endsWithPlan && steps.slice(0, -1).some(hasCommand) ? steps.length - 1 : steps.length;
   return {
-    happened: [first, ...others.filter((text) => !texts.includes(text)), ...texts.filter(isAside)].filter(
-      Boolean,
-    ),
+    happened: [
+      ...paragraphsOf(message).filter((text, at) => at === 0 || !placed.includes(text)),
+      ...textsOf(asides),
+    ],
     data,
-    next: end === 0 ? ['Remove the cause, and run the same command again.'] : steps.slice(0, end),
-    later: steps.slice(end),
+    next: end === 0 ? ['Remove the cause, and run the same command again.'] : textsOf(steps.slice(0, end)),
+    later: textsOf(steps.slice(end)),
   };
-}
-
-function paragraphsOf(text: string): string[] {
-  return text.split(/\n(?! )/).filter((paragraph) => paragraph !== '');
-}
-
-/** Each failure gives its own advice, and the run adds how to continue. */
-function withoutRepetitions(steps: readonly string[]): string[] {
-  const nameOf = (line: string): string =>
-    (!lastResorts.test(line) && /^trib (?:check|resume)/.exec(line)?.[0]) || line;
-  return steps.filter((text, at) => {
-    // With a second sentence, it says more than the command.
-    const [line, ...others] = /\. /.test(text) ? [] : adviceIn(text);
-    const name = line === undefined || others.length > 0 ? undefined : nameOf(line);
-    const isRepeated = name !== undefined && steps.slice(0, at).flatMap(adviceIn).map(nameOf).includes(name);
-    return !isRepeated && steps.indexOf(text) === at;
-  });
 }
 
 export function mapEnding({ happened, data, next, later }: Ending, change: (text: string) => string): Ending {

@@ -14,7 +14,7 @@ type Screen = Pick<Session, 'width' | 'paint'>;
 /** A screen of 24 rows also has the result line above and the prompt below. */
 const maxRows = 22;
 
-/** So many lines of what has happened matter more than a second piece of advice. */
+/** So many lines of what has happened are always shown. */
 const minLines = 2;
 
 const labelWidth = 'Data: '.length;
@@ -37,7 +37,7 @@ export function messageLines(texts: readonly string[], sign: string, screen: Scr
 }
 
 /**
- * Leaves out what does not fit the screen, the least important first. `saveWhole` returns the line that says where the whole text
+ * Leaves out details of what has happened to fit the screen, but no step. `saveWhole` returns the line that says where the whole text
  * is, or undefined if it cannot be saved. `isShortened`: lists were left out already.
  */
 export function endingLines(
@@ -61,16 +61,12 @@ export function countRows(lines: readonly string[], width: number): number {
   return sumOf(lines, (line) => Math.ceil(stripVTControlCharacters(line).length / width) || 1);
 }
 
-/** Undefined if only the first sentence, the data and the next command are left. */
+/** Undefined if only the first lines and those with a command are left. */
 function withoutLeast(ending: Ending): Ending | undefined {
-  const { happened, next, later } = ending;
-  const lines = happened.flatMap((text) => text.split('\n'));
-  const first = next.findIndex((text) => adviceIn(text).length > 0);
-  const withoutLine = { ...ending, happened: lines.slice(0, -1) };
-  if (lines.length > minLines) return withoutLine;
-  if (next.length > Math.max(0, first) + 1) return { ...ending, next: next.slice(0, -1) };
-  if (lines.length > 1) return withoutLine;
-  return later.length > 0 ? { ...ending, later: [] } : undefined;
+  const hasAdvice = (text: string): boolean => adviceIn(text).length > 0;
+  const lines = ending.happened.flatMap((text) => (hasAdvice(text) ? text : text.split('\n')));
+  const last = lines.findLastIndex((text) => !hasAdvice(text));
+  return last < minLines ? undefined : { ...ending, happened: lines.toSpliced(last, 1) };
 }
 
 function layOut(ending: Ending, sign: string, screen: Screen): string[] {

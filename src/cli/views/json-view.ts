@@ -15,7 +15,7 @@ import type { Output, View } from './output.ts';
 type ListName = 'replies' | 'files' | 'restarted' | 'notes' | 'differing';
 
 export class JsonView implements View {
-  readonly reports: { preflight?: Preflight; account?: Account; deletion?: object } = {};
+  readonly reports: { preflight?: Preflight; account?: Account; deletion?: object; keys?: object } = {};
   readonly #session: Session;
   readonly #output: Output;
   readonly #document = {};
@@ -43,15 +43,16 @@ export class JsonView implements View {
     if (event.type === 'preflight') this.reports.preflight = { results: event.results, memory: event.memory };
     if (event.type === 'accounted') this.reports.account = addAccounts(this.reports.account, event);
     if (event.type === 'deletion-ended') this.reports.deletion = withoutType(event);
+    if (event.type === 'keys-settled') this.reports.keys = withoutType(event);
     if (event.type === 'finished') this.#end(event);
   }
 
   pause(): void {}
 
-  #end({ ok, operation, outcome, unchanged, slots, keys, tookMs }: Finished): void {
+  #end({ ok, operation, outcome, changed, unchanged, data, slots, keys, tookMs }: Finished): void {
     const moved = this.#movesSlots || this.#output.countsMoves ? { slots, keys } : {};
     const lists = Object.fromEntries(Object.entries(this.#lists).filter(([, items]) => items.length > 0));
-    const head = { ok, operation, outcome, unchanged, ...moved, tookMs };
+    const head = { ok, operation, outcome, changed, unchanged, ...moved, data, tookMs };
     writeJson(this.#session, { ...head, ...this.#document, ...lists, ...this.reports });
   }
 }
@@ -88,8 +89,6 @@ function fieldsOf(event: TribEvent): object {
       return {
         source: { ...event.source, keys: event.keys, databases: event.databases, others: event.others },
       };
-    case 'keys-settled':
-      return { keys: withoutType(event) };
     case 'settings-compared':
     case 'users-compared':
     case 'synced':

@@ -2,6 +2,7 @@
 
 import { sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
+import type { DataState } from '../../core/data-state.ts';
 import { nothingChanged } from '../../core/hint.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Account, FailureReport } from '../../plan/reports.ts';
@@ -30,20 +31,30 @@ const checks: Record<FailureReport['checked'][number], string> = {
   roles: 'the roles of the nodes',
 };
 
-export function describeData(facts: DataFacts): string {
+export function judgeData(facts: DataFacts): DataState {
   const { account, revivedSlots } = facts;
   const { failures = [], earlierFailures } = account ?? {};
   const earlier = earlierFailures && ofEarlierRuns(earlierFailures);
   const evictions = account && describeEvictions(account);
   const revived =
     revivedSlots.size === 0 ? undefined : `Deleted keys can be back in ${nameSlots(revivedSlots)}.`;
-  if (failures.length > 0) return sentences(ofFailures(failures), earlier, evictions, revived);
+  const losses = failures.filter(({ is }) => is === 'lost');
+  const lostKeys =
+    sumOf(losses, ({ keys }) => keys) + (account?.evicted ?? 0) + (account?.evictedOnSource ?? 0);
+  const stated = (state: DataState['state'], ...parts: (string | undefined)[]): DataState => ({
+    state,
+    summary: sentences(...parts, revived),
+    ...(state === 'lost' && { lostKeys }),
+  });
+  if (failures.length > 0)
+    return stated(losses.length > 0 ? 'lost' : 'unknown', ofFailures(failures), earlier, evictions);
   if (earlier !== undefined)
-    return sentences('Unknown.', earlier, 'It has found no new loss.', evictions, revived);
-  const [verdict, reason] = account === undefined ? ofSteps(facts) : ofAccount(account, facts);
-  if (verdict !== 'Safe.') return sentences(verdict, reason, evictions, revived);
-  if (evictions !== undefined) return sentences(evictions, 'There is no sign of another loss.', revived);
-  return sentences(revived === undefined ? verdict : 'No key lost.', reason, revived);
+    return stated('unknown', 'Unknown.', earlier, 'It has found no new loss.', evictions);
+  const [state, reason] = account === undefined ? ofSteps(facts) : ofAccount(account, facts);
+  if (state === 'unknown') return stated(state, 'Unknown.', reason, evictions);
+  if (state === 'not-moved') return stated(state, reason, evictions);
+  if (evictions !== undefined) return stated('lost', evictions, 'There is no sign of another loss.');
+  return stated(state, revived === undefined ? 'Safe.' : 'No key lost.', reason);
 }
 
 function sentences(...parts: readonly (string | undefined)[]): string {
@@ -87,59 +98,59 @@ function describeEvictions({ evicted, evictedOnSource = 0 }: Account): string | 
   return parts.length === 0 ? undefined : `${parts.join(' and ')}, to stay within maxmemory.`;
 }
 
-type Words = readonly [verdict: 'Safe.' | 'Unknown.' | undefined, reason: string];
+type Words = readonly [state: Exclude<DataState['state'], 'lost'>, reason: string];
 
 function ofAccount(
   { sent, found, leftOnSource, unchecked }: Account,
   { plan, steps, earlierMove }: DataFacts,
 ): Words {
-  if (plan?.operation === 'sync') return [undefined, afterSync];
+  if (plan?.operation === 'sync') return ['not-moved', afterSync];
   if (unchecked !== undefined)
-    return ['Unknown.', `trib could not check the keys on ${unchecked.join(' and ')}.`];
+    return ['unknown', `trib could not check the keys on ${unchecked.join(' and ')}.`];
   if (found === null && sent > 0 && !steps.every(({ isFinished }) => isFinished))
-    return ['Unknown.', `trib has sent ${counted(sent, 'key')}, but could not count them on the target.`];
+    return ['unknown', `trib has sent ${counted(sent, 'key')}, but could not count them on the target.`];
   const earlier = earlierMove === 'checked' ? ' Those of the earlier run are there too.' : '';
   const left = leftOnSource
     ? ` ${counted(leftOnSource, 'key is', 'keys are')} still on the source.`
     : earlier;
   if (sent === 0 && earlierMove === 'checked') return afterEarlierMove;
-  if (sent === 0) return ['Safe.', `This run has sent no key.${left}`];
+  if (sent === 0) return ['safe', `This run has sent no key.${left}`];
   const keys = counted(sent, 'key');
-  if (found === null) return ['Safe.', `The target has accepted ${keys}.${left}`];
+  if (found === null) return ['safe', `The target has accepted ${keys}.${left}`];
   return [
-    'Safe.',
+    'safe',
     found >= sent
       ? `The target has the ${keys} that trib sent.${left}`
       : `The target has ${found} of the ${keys} that trib sent; the others have expired, were deleted by clients, or were sent twice.${left}`,
   ];
 }
 
-const afterEarlierMove: Words = ['Safe.', 'The target has the keys that the earlier run sent.'];
+const afterEarlierMove: Words = ['safe', 'The target has the keys that the earlier run sent.'];
 const afterSync = 'A sync deletes nothing on its source. The target can lack keys and writes.';
 
 function ofSteps({ plan, steps, earlierMove, hasOutage, deletedKeys }: DataFacts): Words {
   const wipe = steps.find(({ step }) => step.kind === 'wipe' && wipesKeys(step));
   if (wipe !== undefined)
     return [
-      undefined,
+      'not-moved',
       `The reset ${wipe.isFinished ? 'has' : 'may have'} deleted the keys that the nodes had.`,
     ];
   const unchanged = steps.length === 0 ? nothingChanged : undefined;
-  if (hasOutage) return ['Unknown.', sentences(unchanged, 'The cluster has a problem that can cost keys.')];
+  if (hasOutage) return ['unknown', sentences(unchanged, 'The cluster has a problem that can cost keys.')];
   if (earlierMove === 'unchecked')
     return [
-      unchanged === undefined ? 'Unknown.' : undefined,
+      unchanged === undefined ? 'unknown' : 'not-moved',
       sentences(unchanged, 'This run has not checked the keys of the unfinished move.'),
     ];
   if (earlierMove === 'checked') return afterEarlierMove;
-  if (steps.length === 0) return [undefined, nothingChanged];
-  if (plan?.operation === 'sync') return [undefined, afterSync];
+  if (steps.length === 0) return ['not-moved', nothingChanged];
+  if (plan?.operation === 'sync') return ['not-moved', afterSync];
   if (plan?.operation === 'delete-keys')
-    return [undefined, `At least ${counted(deletedKeys, 'key')} deleted. Other matching keys may be left.`];
+    return ['not-moved', `At least ${counted(deletedKeys, 'key')} deleted. Other matching keys may be left.`];
 
   if (plan?.operation === 'create' || !steps.some(canCostKeys))
-    return [undefined, 'This run has moved and deleted no key.'];
-  return ['Unknown.', 'trib has not counted the keys since its last change.'];
+    return ['not-moved', 'This run has moved and deleted no key.'];
+  return ['unknown', 'trib has not counted the keys since its last change.'];
 }
 
 function canCostKeys({ step, isFinished }: DataFacts['steps'][number]): boolean {

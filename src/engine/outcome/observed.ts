@@ -2,6 +2,7 @@
 
 import type { Finding } from '../../cluster/finding.ts';
 import type { TribEvent } from '../../context/events.ts';
+import type { DataState } from '../../core/data-state.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Account } from '../../plan/reports.ts';
 import type { Step } from '../../plan/steps/kinds.ts';
@@ -9,7 +10,7 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { addAccounts } from './accounts.ts';
 import type { DataFacts } from './data.ts';
-import { describeData } from './data.ts';
+import { judgeData } from './data.ts';
 
 export class Observed {
   /** "A failed over to B." */
@@ -76,7 +77,15 @@ export class Observed {
     earlierMove: DataFacts['earlierMove'],
     problems: readonly Finding[] = [],
   ): string {
-    return describeData({
+    return this.dataState(plan, earlierMove, problems).summary;
+  }
+
+  dataState(
+    plan: Plan | undefined,
+    earlierMove: DataFacts['earlierMove'],
+    problems: readonly Finding[] = [],
+  ): DataState {
+    return judgeData({
       plan,
       earlierMove,
       account: this.account,

@@ -38,7 +38,12 @@ export class Down extends BareCommand {
     }
     if (session.mode !== 'human') {
       const result = ended ?? { stopped: 0, nodes: 0, kept: false, unchanged: true };
-      const document = { ok: true, dir, ...result };
+      const document = {
+        ok: true,
+        changed: ended !== undefined && (ended.stopped > 0 || !ended.kept),
+        dir,
+        ...result,
+      };
       // Scripts read this document as one line.
       if (session.mode === 'json') session.write(`${JSON.stringify(document)}\n`);
       else writeResult(session, 'down', document);

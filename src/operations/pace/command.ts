@@ -54,7 +54,8 @@ export class Pace extends TribCommand {
         hint: `Set the pace when you start a job: ${advice`trib reshard --rate N --max-pause MS`}. Jobs whose ACL user has no access to Pub/Sub channels are not found.`,
       });
     }
-    if (session.mode !== 'human') writeResult(session, 'pace', { ok: true, jobs }, 'jobs');
+    if (session.mode !== 'human')
+      writeResult(session, 'pace', { ok: true, changed: change !== undefined, jobs }, 'jobs');
     else if (jobs.length === 0) session.write('No trib is changing this cluster.\n');
     else session.write(jobs.flatMap(linesOf).join(''));
   }

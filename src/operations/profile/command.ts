@@ -123,7 +123,13 @@ async function add(profile: Profile, replace: boolean, session: Session): Promis
     else document.contents = document.createNode({ profiles: { [name]: fields } });
   });
   if (session.mode !== 'human')
-    return writeResult(session, 'profile', { ok: true, file: profileFile(), name, ...fieldsOf(profile) });
+    return writeResult(session, 'profile', {
+      ok: true,
+      changed: true,
+      file: profileFile(),
+      name,
+      ...fieldsOf(profile),
+    });
   session.write(`${marked('done', `Saved @${name} in ${profileFile()}`, session)}\n`);
   if (!session.isQuiet) session.write(`To try it: ${commandLine`trib check ${profileWord(name)}`}\n`);
 }
@@ -135,7 +141,8 @@ async function remove(name: string, session: Session): Promise<void> {
     if (!document.deleteIn(['profiles', name]) && !document.deleteIn(['profiles', Number(name)]))
       throw new TribError('failed', `Cannot remove @${name}. Edit ${profileFile()} instead.`);
   });
-  if (session.mode !== 'human') writeResult(session, 'profile', { ok: true, file: profileFile(), name });
+  if (session.mode !== 'human')
+    writeResult(session, 'profile', { ok: true, changed: true, file: profileFile(), name });
   else session.write(`${marked('done', `Removed @${name}. Its cluster was not changed.`, session)}\n`);
 }
 

@@ -85,6 +85,7 @@ export function releaseSource(options: ReleaseOptions): AsyncGenerator<TribEvent
         'failed',
         ['These nodes of the source may still refuse writes:', ...failures].join('\n  '),
         {
+          changed: nodes > 0,
           hint: 'All others accept writes. Run the command again when these nodes allow it.',
         },
       );

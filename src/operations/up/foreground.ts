@@ -69,7 +69,12 @@ export async function startAndShow(session: Session, flags: UpSettings): Promise
     const { cluster, topology, group } = made;
     const summary = { dir, cluster, topology, group, tookMs, down: stop };
     if (session.mode === 'human') session.write(await upText(summary, session));
-    else writeResult(session, 'up', { ok: true, ...localClusterData(dir, made.cluster) });
+    else
+      writeResult(session, 'up', {
+        ok: true,
+        changed: made.processes.length > 0,
+        ...localClusterData(dir, made.cluster),
+      });
     if (made.detach) for (const node of made.processes) node.release();
     else await runUntilSignal(session, dir, made.processes, signal);
   } catch (error) {

@@ -50,6 +50,7 @@ export interface StepKind<S> {
   readonly pacing: 'migrate' | 'restore' | 'unlink' | 'none';
   /** True if it only serves other steps, as waits do, so that it is no reason to resume a plan. */
   readonly isAuxiliary?: true;
+  readonly isWait?: true;
   /**
    * Updates the step after failovers: where it means the master of a shard, it names the present one. Undefined if
    * nothing is left to do. Kinds without this method mean exactly the nodes that they name.

@@ -29,7 +29,7 @@ export function agreementOf(topology: Topology, { roles }: Pick<WaitAgreement, '
 }
 
 /** What the kinds that only wait have in common: they need no rights, and change nothing. */
-export const onlyWaits = { rights: none, ...changesNoShard, isAuxiliary: true } as const;
+export const onlyWaits = { rights: none, ...changesNoShard, isAuxiliary: true, isWait: true } as const;
 
 export const waitAgreementKind: StepKind<WaitAgreement> = {
   schema: ({ nodes, flag }) => ({ nodes, roles: flag }),

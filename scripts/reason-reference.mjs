@@ -1,0 +1,32 @@
+// Generates the reference of the reasons of errors and the kinds of findings.
+import { loadSource } from './load-source.mjs';
+
+const table = (head, rows) =>
+  [head, head.map(() => '---'), ...rows.map(([name, ...cells]) => [`\`${name}\``, ...cells])]
+    .map((cells) => `| ${cells.join(' | ')} |`)
+    .join('\n');
+
+export async function reasonReference(root) {
+  const { reasons, findingKinds, groupFindingKinds } = await loadSource(root, 'reasons', [
+    "export { reasons } from './src/core/reasons.ts';",
+    "export { findingKinds } from './src/cluster/finding-kinds.ts';",
+    "export { groupFindingKinds } from './src/sentinel/finding-kinds.ts';",
+  ]);
+  const ofReasons = Object.entries(reasons).map(([name, { text, passes }]) => [
+    name,
+    text,
+    passes ? 'yes' : 'no',
+  ]);
+  return `${[
+    '# Reasons and findings',
+    '<!-- Generated from the source by scripts/generate.mjs. -->',
+    'New versions may add to these lists, and give a closer reason to an error that has a general one today.',
+    '## Reasons of errors',
+    'An [error](output.md#errors) is `retryable` only if its reason can pass.',
+    table(['reason', 'meaning', 'can pass'], ofReasons),
+    '## Findings in a cluster',
+    table(['kind', 'meaning'], Object.entries(findingKinds).sort()),
+    '## Findings in a group of Sentinels',
+    table(['kind', 'meaning'], Object.entries(groupFindingKinds).sort()),
+  ].join('\n\n')}\n`;
+}

@@ -1,0 +1,87 @@
+/** Adds what is left and how to continue to an error that has ended a run. */
+
+import { seedsOf } from '../../cluster/remedy.ts';
+import { nameOfNode, replicasOf } from '../../cluster/topology.ts';
+import { Conflict } from '../../context/jobs/conflict.ts';
+import { advice, adviceIn, commandLine, inMessage, replaceAdvice } from '../../core/advice.ts';
+import { isCausedBy, TribError } from '../../core/errors.ts';
+import { asAlternative, asState, type Hint, type HintPart, partsOf } from '../../core/hint.ts';
+import { wordsOfLine } from '../../core/shell-words.ts';
+import { AtomicMigrationFailed } from '../../move/atomic/failure.ts';
+import { KeysStay } from '../../move/migrate/stuck-slot.ts';
+import { MoveStopped } from '../../move/stop.ts';
+import { isBlank } from '../../plan/steps/step-kind.ts';
+import { KeysDiffer, keysOfSlots } from '../../transfer/keys-differ.ts';
+import { commandToContinue, howLines } from '../continuation.ts';
+import type { RunRecord } from '../run-record.ts';
+import { seeCluster } from './completed.ts';
+import { howToContinue, howToResume, type Run, whatIsLeft } from './rest.ts';
+
+/** A move that could still ask both masters has said which slots are open. */
+const namingOpenSlots = [MoveStopped, KeysDiffer, KeysStay, AtomicMigrationFailed];
+
+export function explain(error: TribError, run: Run): TribError {
+  const { record } = run;
+  const { hasBegun, plan } = record;
+  if (error instanceof KeysDiffer)
+    for (const name of keysOfSlots(error.found)) record.observed.keyNames.add(name);
+  // The hint of a refused connection is for a wrong address.
+  const own = hasBegun && error.reason === 'connection-refused' ? [] : error.parts;
+  const parts = [...own, ...partsOf(hasBegun ? afterStop(error, run) : afterRefusal(error, run))];
+  const seeds = record.seeds(hasBegun ? error.node : undefined);
+  if (hasBegun && parts.every(({ role }) => role === 'state')) parts.push(seeCluster(seeds));
+  // The node that the operator has named may be the one that has failed.
+  const usual = plan && [commandLine`trib check`, commandLine`trib check ${seedsOf(plan)}`];
+  const withSeeds = (line: string): string =>
+    usual?.includes(line) ? advice`trib check ${seeds}` : inMessage(line);
+  const hint = parts.map((part) => ({ ...part, text: replaceAdvice(part.text, withSeeds) }));
+  return hint.length === 0 ? error : new TribError(error.code, error.message, { ...error.asCause, hint });
+}
+
+/** An unfinished move is the likely cause, and `trib fix` would finish only its open slots. */
+function afterRefusal({ code, message, hint = '' }: TribError, run: Run): Hint {
+  const { record } = run;
+  const advised = [message, hint].flatMap(adviceIn).map(wordsOfLine);
+  const isMasterDown = record.problems.some(({ kind }) => kind === 'master-unavailable');
+  if (isMasterDown && code !== 'usage' && advised.length === 0) return [seeCluster(record.seeds())];
+  if (advised.some(([, name]) => name === 'resume') || !record.hasEvidence) return [];
+  if (record.isOwnPlan) return howToResume(record);
+  return advised.flat().includes('--roll-back') ? howToContinue(run, record.left) : [];
+}
+
+function afterStop(error: TribError, run: Run): HintPart[] {
+  const { record, texts } = run;
+  const { left, topology, plan } = record;
+  // A plan for servers outside a cluster is not kept.
+  if (topology !== undefined && isBlank(topology)) return [];
+  if (left.length === 0 && plan?.operation === 'reshard')
+    return [asState('All slots have moved, so do not repeat the reshard.')];
+  if (left.length === 0 || (texts?.repeat !== undefined && error.code === 'unsafe')) return [];
+  // The plan no longer fits the cluster, so it cannot be resumed.
+  const isOutdated = isCausedBy(error, [Conflict]);
+  const mayBeOpen =
+    record.hasMoved && record.slotsIn(left) > 0 && !isOutdated && !isCausedBy(error, namingOpenSlots);
+  return [
+    ...(mayBeOpen ? [asState('Slots may still be open.')] : []),
+    ...howToReplace(error, run),
+    asState(whatIsLeft(run, left)),
+    ...(isOutdated ? [] : howToContinue(run, left, cautionAfter(error, record))),
+  ];
+}
+
+/** A master that returns without the moved keys makes its replicas drop them too. */
+function cautionAfter(error: TribError, { cluster, hasMoved }: RunRecord): string | undefined {
+  if (error.code !== 'connect' || !hasMoved || cluster === undefined) return undefined;
+  const down = cluster.nodes.find((node) => nameOfNode(node) === error.node);
+  return down?.role === 'master' && replicasOf(cluster, down.id).length === 0
+    ? `${nameOfNode(down)} has no replica, so clients get errors while it is down. Start it again, with its data. To continue then`
+    : 'Do not start a failed master again yet. To continue, or to see what that needs';
+}
+
+/** "trib resume" alone would find the same conflict again. */
+function howToReplace(error: TribError, { record, session }: Run): HintPart[] {
+  const isMove = record.left.some(({ kind }) => kind === 'move-slots');
+  if (!session.isTerminal || !isMove || !(error instanceof KeysDiffer) || !error.mayReplace) return [];
+  const fix = commandToContinue(record.seeds(), undefined, ['--replace'], 'fix');
+  return howLines('To keep the values of the source', fix, session).map(asAlternative);
+}

@@ -1,0 +1,98 @@
+/** Says what is left of a run, and which command continues it. */
+
+import { seedsOf } from '../../cluster/remedy.ts';
+import { advice } from '../../core/advice.ts';
+import { counted } from '../../core/counted.ts';
+import type { HintPart } from '../../core/hint.ts';
+import { leavesEvidence } from '../../move/journal/open.ts';
+import type { Step } from '../../plan/plan.ts';
+import { countMovedSlots } from '../../plan/slots-of-plan.ts';
+import { commandWithAccess } from '../advised-access.ts';
+import { commandToContinue, howLines } from '../continuation.ts';
+import { isWorthResuming } from '../left-of-plan.ts';
+import type { RunRecord } from '../run-record.ts';
+import type { Session } from '../session.ts';
+import type { StopTexts } from '../views/output.ts';
+import { seeCluster, type Words, wordsOfShortfall, wordsOfSuccess } from './completed.ts';
+
+export interface Run {
+  readonly record: RunRecord;
+  readonly session: Session;
+  readonly texts?: StopTexts | undefined;
+}
+
+/** The ending after a signal. `message`: what an exit at once leaves behind. */
+export function wordsOfStop(run: Run, left: readonly Step[], message = whatIsLeft(run, left)): Words {
+  return { message, hint: [howToContinue(run, left, 'To continue')[0] ?? seeCluster(run.record.seeds())] };
+}
+
+/** The ending of a run without an error; undefined for a plain success. */
+export function wordsOfEnd({ record }: Run): Words | undefined {
+  const { observed, finished, plan, planFile = '' } = record;
+  if (finished?.outcome !== 'done') return undefined;
+  if (!finished.ok) return wordsOfShortfall(observed, record.seeds());
+  const isEventful = observed.isEventful || record.earlierMove === 'checked';
+  if (!isEventful || finished.operation === 'sync') return undefined;
+  const words = wordsOfSuccess(observed, record.seeds());
+  // A repair finishes only the open slots of a move.
+  const hasRest =
+    finished.operation === 'fix' &&
+    plan !== undefined &&
+    record.journal.others(planFile, plan).some((other) => countMovedSlots(other.plan) > 0);
+  return hasRest ? { ...words, hint: howToResume(record) } : words;
+}
+
+export function howToResume(record: RunRecord): string {
+  return `To finish the move that was interrupted: ${advice`trib resume ${record.seeds()}`}`;
+}
+
+export function whatIsLeft({ record, texts }: Run, left: readonly Step[]): string {
+  if (texts?.repeat !== undefined) return texts.repeat.whatIsLeft;
+  const slots = record.slotsIn(left);
+  if (slots > 0) return `Stopped: ${counted(record.movedSlots, 'slot')} moved, ${slots} left.`;
+  if (!canResume(record, left)) return 'Stopped: all changes are made, so there is nothing to resume.';
+  return `Stopped: ${counted(left.length, 'step')} left.`;
+}
+
+/** Empty if nothing is left. `aim`: the words before the command, if they are not the usual ones after an error. */
+export function howToContinue(run: Run, left: readonly Step[], aim?: string): HintPart[] {
+  const { record, session, texts } = run;
+  if (texts?.repeat !== undefined && record.plan !== undefined)
+    return [{ text: texts.repeat.how(record.plan), role: 'step' }];
+  const lines = howLines(aim ?? 'To continue once the cause is removed', commandFor(run, left), session);
+  return lines.map((text) => ({ text, role: 'step', isPlain: aim === undefined }));
+}
+
+export function commandsToContinue(run: Run, left: readonly Step[]): string[] {
+  const line = commandFor(run, left);
+  return line === undefined ? [] : [commandWithAccess(line, run.session.sides)];
+}
+
+function commandFor({ record, texts }: Run, left: readonly Step[]): string | undefined {
+  const { plan, planFile: file, journal } = record;
+  if (plan === undefined || !canResume(record, left)) return undefined;
+  const flags = texts?.resumeWords ?? [];
+  if (file === undefined) {
+    const isMove = left.some(({ kind }) => kind === 'move-slots');
+    return isMove ? commandToContinue(record.seeds(), undefined, flags, 'fix') : undefined;
+  }
+  // With --yes, resume takes the latest plan for the cluster, unless one deletes keys.
+  const isLatest =
+    journal.holds(file) &&
+    journal
+      .others(file, plan)
+      .every(
+        (other) =>
+          other.file < file && ![plan, other.plan].some(({ operation }) => operation === 'delete-keys'),
+      );
+  return commandToContinue(seedsOf(plan), isLatest ? undefined : file, flags);
+}
+
+/** `trib resume` finds nothing to do if only waits are left, unless a cluster has not formed or moved keys are unchecked. */
+function canResume(record: RunRecord, left: readonly Step[]): boolean {
+  const { plan } = record;
+  if (plan === undefined || left.length === 0) return false;
+  if (left.some(isWorthResuming) || plan.operation === 'create') return true;
+  // A resumed plan no longer has the moves that are done.
+  return (leavesEvidence(plan) || !record.isOwnPlan) && record.hasEvidence;
+}

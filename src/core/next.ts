@@ -1,0 +1,88 @@
+/** Finds what to do next in the parts of a hint. It looks at their roles and commands, never at their sentences. Pure. */
+
+import { adviceIn } from './advice.ts';
+import { type HintPart, partsOf } from './hint.ts';
+import { shellWords } from './platform/shell.ts';
+import { wordsOfLine } from './shell-words.ts';
+
+export interface NextCommand {
+  /** The program and its arguments, without quotes. */
+  readonly command: readonly string[];
+  /** Only for the case that the command before it is not possible or not wanted. */
+  readonly alternative: boolean;
+  /** The words that the operator has to fill in, such as FILE. */
+  readonly placeholders: readonly string[];
+  /** It can delete or overwrite keys, or the only record of a loss. */
+  readonly givesUpData: boolean;
+}
+
+const placeholder = /^(?:[A-Z][A-Z_]*|\.\.\.)$|:PORT\b| BYTES /;
+const givingUpFlag =
+  /^--(?:allow-data-loss|delete-old-copies|fix-with-unreachable-masters|force|forget|purge|replace|replace-target|reset|takeover)$/;
+const givingUpCommand = / (?:flushall|flushdb|del|unlink|replicaof|cluster (?:reset|replicate))(?: |$)/i;
+
+function givesUpData(line: string): boolean {
+  const words = wordsOfLine(line);
+  // Without --keep, the data of a local cluster ends with it.
+  if (words[0] === 'trib') return words[1] === 'down' || words.some((word) => givingUpFlag.test(word));
+  return givingUpCommand.test(line);
+}
+
+function undoesWork(line: string): boolean {
+  return wordsOfLine(line).some((word) => ['--roll-back', '--replace', '--forget'].includes(word));
+}
+
+export function hasCommand({ text }: HintPart): boolean {
+  return adviceIn(text).length > 0;
+}
+
+/** The trib commands of a part, such as "resume", without those that undo work. */
+export function tribCommandsIn({ text }: HintPart): string[] {
+  return adviceIn(text).flatMap((line) => {
+    const [program, name = ''] = wordsOfLine(line);
+    return program === 'trib' && !undoesWork(line) ? name : [];
+  });
+}
+
+export interface Ordered {
+  /** In the order in which to take them, each followed by its alternatives. */
+  readonly steps: readonly HintPart[];
+  /** States, and commands that undo work although a later step would finish it. */
+  readonly asides: readonly HintPart[];
+}
+
+/** A refusal without a hint lists the findings of a check in its `message`, each with its remedy. */
+export function inOrder(message: string, hint: readonly HintPart[]): Ordered {
+  const parts = hint.length > 0 ? hint : partsOf(message).slice(1).filter(hasCommand);
+  const isUsual = (part: HintPart): boolean => !adviceIn(part.text).every(undoesWork);
+  const isAside = (part: HintPart, at: number): boolean =>
+    part.role === 'state' || (hasCommand(part) && !isUsual(part) && parts.slice(at).some(isUsual));
+  const steps = parts.filter((part, at) => !isAside(part, at));
+  const isRepeated = (part: HintPart, at: number): boolean => {
+    const [name = ''] = part.isPlain ? tribCommandsIn(part) : [];
+    return steps
+      .slice(0, at)
+      .some((other) => other.text === part.text || tribCommandsIn(other).includes(name));
+  };
+  return { steps: steps.filter((part, at) => !isRepeated(part, at)), asides: parts.filter(isAside) };
+}
+
+export function nextCommands(message: string, hint: readonly HintPart[]): NextCommand[] {
+  const { steps, asides } = inOrder(message, hint);
+  const found = [...steps, ...asides].flatMap((part) =>
+    adviceIn(part.text).map((line) => ({ line, part, words: wordsOfLine(line) })),
+  );
+  return (
+    found
+      .filter(({ line }, at) => found.findIndex((other) => other.line === line) === at)
+      // Those lines are for the file of a Sentinel.
+      .filter(({ words }) => words[0] !== 'sentinel')
+      .map(({ line, part, words }) => ({
+        // Only a shell can run the pipe that gives redis-cli its password.
+        command: words[0] === shellWords[0] ? [...shellWords, line] : words,
+        alternative: part.role === 'alternative' || asides.includes(part),
+        placeholders: [...new Set(words.filter((word) => placeholder.test(word)))],
+        givesUpData: part.givesUpData === true || givesUpData(line),
+      }))
+  );
+}
