@@ -73,7 +73,7 @@ export class NotNow extends TribError {
     message: string,
     options: TribErrorOptions & { readonly loadedPercent?: number | undefined } = {},
   ) {
-    super('failed', message, options);
+    super('failed', message, { ...options, reason: options.reason ?? 'node-not-ready' });
     this.state = options.cause instanceof ReplyError ? options.cause.state : undefined;
     this.loadedPercent = options.loadedPercent;
   }
@@ -107,7 +107,12 @@ export class ConnectionBroke extends ConnectionLost {}
 export class ProtectedMode extends ConnectionLost {
   constructor(address: Address) {
     const { text, command } = protectedModeRemedy(address);
-    super(`${formatAddress(address)} ${inProtectedMode}.`, { hint: `${text}: ${inMessage(command)}` });
+    const node = formatAddress(address);
+    super(`${node} ${inProtectedMode}.`, {
+      reason: 'access-denied',
+      node,
+      hint: `${text}: ${inMessage(command)}`,
+    });
   }
 }
 
@@ -174,18 +179,34 @@ export function withoutArguments({ message }: ReplyError): string {
 
 /** Converts an error reply into an error for the operator. */
 export function refusal(address: Address, command: Command, error: ReplyError): TribError {
-  const message = `${formatAddress(address)} refused ${nameOf(command)}: ${error.message}`;
+  const node = formatAddress(address);
+  const message = `${node} refused ${nameOf(command)}: ${error.message}`;
   switch (error.code) {
     case 'NOAUTH':
-      return new TribError('auth', message, { hint: 'Give the password with REDISCLI_AUTH or --pass.' });
+      return new TribError('auth', message, {
+        reason: 'password-missing',
+        node,
+        hint: 'Give the password with REDISCLI_AUTH or --pass.',
+      });
     case 'WRONGPASS':
     case 'NOPERM':
       return new TribError('auth', message, {
+        reason: error.code === 'WRONGPASS' ? 'wrong-password' : 'access-denied',
+        node,
         hint: 'Check the password, the username and the permissions of the user (ACL).',
       });
     default:
-      return error.isPassing ? new NotNow(message, { cause: error }) : new TribError('failed', message);
+      return error.isPassing
+        ? new NotNow(message, { node, cause: error })
+        : new TribError('failed', message, { node });
   }
+}
+
+/** Like `refusal`, but the reply is always its cause. */
+export function refusalWithCause(address: Address, command: Command, cause: ReplyError): TribError {
+  const error = refusal(address, command, cause);
+  const { code, message, reason, node, hint } = error;
+  return cause.isPassing ? error : new TribError(code, message, { reason, node, hint, cause });
 }
 
 /** For `catch`: the value that stands for an expected error. Any other is thrown. */

@@ -122,6 +122,7 @@ export class Connection {
       returnFatalError: () =>
         this.#fail(
           new TribError('failed', `${formatAddress(address)} did not reply with the Redis protocol.`, {
+            node: formatAddress(address),
             hint: 'Is this the client port of the node? Its bus port is usually 10000 higher.',
           }),
         ),
@@ -275,11 +276,11 @@ function rejectionIn({ message }: ReplyError, address: Address): ConnectionLost 
 
 function replyTimeout(address: Address, first: Command, timeoutMs: number): TribError {
   const message = `${formatAddress(address)} did not answer ${nameOf(first)} within ${timeoutMs} ms.`;
-  return new TribError('timeout', message);
+  return new TribError('timeout', message, { node: formatAddress(address) });
 }
 
 export function lost(address: Address, reason: string, hint?: string, proxy?: Address): ConnectionLost {
   const way = proxy === undefined ? '' : ` through the proxy ${formatAddress(proxy)}`;
   const message = `The connection to ${formatAddress(address)}${way} was lost: ${reason}.`;
-  return new ConnectionBroke(message, { hint });
+  return new ConnectionBroke(message, { node: formatAddress(address), hint });
 }

@@ -3,10 +3,11 @@ import { isIP, type Socket } from 'node:net';
 import { type Clock, delay } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { codeOf } from '../core/file-errors.ts';
+import type { Hint, HintPart } from '../core/hint.ts';
 import { systemNetwork } from '../core/network.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { ConnectionBroke, ConnectionLost, ProxyGone } from './command.ts';
-import { openTunnel, type SocksProxy } from './proxy.ts';
+import { openTunnel, type SocksProxy, tunnelQuestion } from './proxy.ts';
 import { openTlsSocket, plainPortHint, type TlsSettings, tlsFailure } from './tls.ts';
 
 export interface DialOptions {
@@ -116,8 +117,9 @@ const proxyHint = 'Is the proxy running? ssh -D PORT offers one.';
 export function dialProxy(proxy: Address, clock: Clock, { connectTimeoutMs }: DialOptions): Promise<Socket> {
   return openSocket(proxy, clock, connectTimeoutMs).catch((error: TribError) => {
     const Failure = isRefused(error) ? ProxyRefuses : ConnectionLost;
-    // Without its cause, since it says nothing about the node.
-    throw new Failure(error.message.replace('connect to', 'connect to the proxy'), { hint: proxyHint });
+    const why = error.cause instanceof Error ? reasonOf(error.cause) : noAnswer(connectTimeoutMs);
+    // Without its cause and its reason, since it says nothing about a node.
+    throw new Failure(`Cannot connect to the proxy ${formatAddress(proxy)}: ${why}.`, { hint: proxyHint });
   });
 }
 
@@ -158,28 +160,35 @@ function openSocket(
   });
 }
 
-const unreachableHint = 'Is the node running, and is this its client port?';
+const addressQuestion: HintPart = { text: 'Is the node running, and is this its client port?', role: 'step' };
+const unreachableHint: Hint = [addressQuestion];
 
-function unreachable(
-  address: Address,
-  reason: string,
-  hint = unreachableHint,
-  cause?: Error,
-): ConnectionLost {
+/** True for the part of a hint that suspects a wrong address. It is of no use once the node has answered there. */
+export function doubtsAddress(part: HintPart): boolean {
+  return part === addressQuestion || part === tunnelQuestion;
+}
+
+function unreachable(address: Address, why: string, hint = unreachableHint, cause?: Error): ConnectionLost {
   // A reset can arrive before the socket has reported that it is connected.
   const Failure = codeOf(cause) === 'ECONNRESET' ? ConnectionBroke : ConnectionLost;
-  return new Failure(`Cannot connect to ${formatAddress(address)}: ${reason}.`, { hint, cause });
+  const reason = codeOf(cause) === 'ECONNREFUSED' ? 'connection-refused' : 'unreachable';
+  const node = formatAddress(address);
+  return new Failure(`Cannot connect to ${node}: ${why}.`, { reason, node, hint, cause });
 }
 
 /** Whether no process listens at the address. */
-export function isRefused({ cause }: TribError): boolean {
-  return codeOf(cause) === 'ECONNREFUSED';
+export function isRefused({ reason }: TribError): boolean {
+  return reason === 'connection-refused';
 }
 
 /** The connection or its TLS handshake timed out. `connecting`: there is no TCP connection yet. */
 function connectTimeout(address: Address, timeoutMs: number, connecting: boolean): ConnectionLost {
-  if (connecting) return unreachable(address, `no answer within ${timeoutMs} ms`);
+  if (connecting) return unreachable(address, noAnswer(timeoutMs));
   return unreachable(address, `no word of TLS within ${timeoutMs} ms`, plainPortHint);
+}
+
+function noAnswer(timeoutMs: number): string {
+  return `no answer within ${timeoutMs} ms`;
 }
 
 const reasons: Readonly<Record<string, string>> = {

@@ -53,7 +53,7 @@ export class Invalidations {
         Array.isArray(message) ? onChange(message.map((key) => key.latin1Slice())) : onGap(),
     }).catch((error: unknown) => {
       if (error instanceof TribError && !isTemporary(error))
-        return new ReplyError(error.message.replace(/^.*? refused SUBSCRIBE: /, ''));
+        return error.cause instanceof ReplyError ? error.cause : new ReplyError(error.message);
       throw error;
     });
     if (subscription instanceof ReplyError) return subscription;

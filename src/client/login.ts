@@ -26,6 +26,7 @@ export interface LoginOptions {
 export class NoSuchDatabase extends TribError {
   constructor(address: Address, database: number) {
     super('failed', `${formatAddress(address)} has no database ${database}.`, {
+      node: formatAddress(address),
       hint: 'Valkey 9 has several databases in a cluster (cluster-databases); other servers have database 0 only.',
     });
   }
@@ -38,7 +39,7 @@ export async function authenticate(
   timeoutMs: number,
   mayRenew = true,
 ): Promise<boolean> {
-  const { address } = connection;
+  const node = formatAddress(connection.address);
   const { credentials } = options;
   if (credentials === undefined) return false;
   const { username, password } = credentials;
@@ -53,7 +54,8 @@ export async function authenticate(
   const [info] = await connection.send([['INFO', 'server']], timeoutMs);
   if (Buffer.isBuffer(info) && isSentinelInfo(parseInfo(info.toString()))) return false;
   if (username !== undefined && isAuthArityError(reply.message)) {
-    throw new TribError('auth', `${formatAddress(address)} has no users: it is older than Redis 6.0.`, {
+    throw new TribError('auth', `${node} has no users: it is older than Redis 6.0.`, {
+      node,
       hint: 'Leave out --user: before Redis 6.0, the password is enough.',
     });
   }
@@ -61,8 +63,10 @@ export async function authenticate(
     if (options.createsUsers) return false;
     throw new TribError(
       'auth',
-      `${formatAddress(address)} refused the password (${reply.code}): it lacks that user, and has only the open default user.`,
+      `${node} refused the password (${reply.code}): it lacks that user, and has only the open default user.`,
       {
+        reason: 'wrong-password',
+        node,
         hint: 'Check --user. A member that has lost its users gets them with trib acl sync, and a new node with --copy-setup.',
       },
     );
@@ -80,7 +84,9 @@ export async function authenticate(
   const ofChange = options.nextPassword
     ? ' If only some nodes have the new password, log in with the old one and set the same new one.'
     : '';
-  throw new TribError('auth', `${formatAddress(address)} refused the password (${reply.code}).`, {
+  throw new TribError('auth', `${node} refused the password (${reply.code}).`, {
+    reason: 'wrong-password',
+    node,
     hint: `Check ${credentials.renew === undefined ? '--pass or REDISCLI_AUTH' : '--pass-command'}, and --user.${ofChange}`,
   });
 }

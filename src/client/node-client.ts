@@ -282,10 +282,11 @@ export class NodeClient {
   /** `isRequest`: its success shows that the node answers. A process that hangs still accepts connections. */
   #unlessDown<Result>(work: () => Promise<Result>, isRequest = true): Promise<Result> {
     return this.#liveness.during(work, isRequest, this.#clock, () => {
-      const message = `${formatAddress(this.address)} does not answer, and the cluster has marked it as failed.`;
+      const node = formatAddress(this.address);
+      const message = `${node} does not answer, and the cluster has marked it as failed.`;
       return this.#connection?.closed === false
-        ? new TribError('timeout', message)
-        : new ConnectionLost(message);
+        ? new TribError('timeout', message, { node })
+        : new ConnectionLost(message, { node });
     });
   }
 
@@ -404,8 +405,8 @@ export class NodeClient {
   }
 
   async #open(timeoutMs: number): Promise<Connection> {
-    if (this.#closed)
-      throw new ConnectionLost(`The connection to ${formatAddress(this.address)} was closed.`);
+    const node = formatAddress(this.address);
+    if (this.#closed) throw new ConnectionLost(`The connection to ${node} was closed.`, { node });
     const { database = 0, noTouch = false } = this.#options;
     const connection = await this.#openProven(this.address, timeoutMs).catch((error: unknown) => {
       // No command was sent yet, so one reset harms no request.

@@ -1,12 +1,11 @@
 /** Lets a new connection prove that it leads to its peer, before it carries anything else. */
 
-import { TribError } from '../core/errors.ts';
 import { shortId } from '../core/short-id.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { replicationIdOf, runIdOf } from '../protocol/text/history.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
 import { isSentinelInfo } from '../protocol/text/server-replies.ts';
-import { ConnectionLost, ReplyError, refusal } from './command.ts';
+import { ConnectionLost, ReplyError, refusal, refusalWithCause } from './command.ts';
 import type { Connection } from './connection.ts';
 import type { Directory } from './directory.ts';
 import type { Peer } from './peer.ts';
@@ -16,6 +15,7 @@ export class OtherServer extends ConnectionLost {
   /** `who` has answered instead of `expected`. */
   constructor(address: Address, who: string, expected: string) {
     super(`Another server answers at ${formatAddress(address)}: ${who}, not ${expected}.`, {
+      node: formatAddress(address),
       hint: 'trib left it alone. Either the address leads elsewhere from this host, or the server was replaced.',
     });
   }
@@ -55,7 +55,7 @@ export class Proof {
     const questions = [['INFO', 'server'], ...(streams === undefined ? [] : [['INFO', 'replication']])];
     const replies = await connection.send(questions, timeoutMs);
     const refused = replies.find((reply) => reply instanceof ReplyError);
-    if (refused !== undefined) throw unproven(address, refused);
+    if (refused !== undefined) throw refusalWithCause(address, ['INFO'], refused);
     const info = parseInfo(replies.join('\n'));
     const runId = runIdOf(info) ?? '';
     connection.runId = runId;
@@ -85,9 +85,4 @@ async function askNodeId(connection: Connection, timeoutMs: number): Promise<str
   if (!(reply instanceof ReplyError)) return /^(\w+)(?:$| \S+ myself)/m.exec(String(reply))?.[1];
   if (reply.isPassing) throw refusal(connection.address, command, reply);
   return undefined;
-}
-
-function unproven(address: Address, cause: ReplyError): TribError {
-  const error = refusal(address, ['INFO'], cause);
-  return cause.isPassing ? error : new TribError(error.code, error.message, { hint: error.hint, cause });
 }

@@ -1,6 +1,7 @@
 /** Opens tunnels through a SOCKS5 proxy, such as `ssh -D`. The proxy resolves host names. */
 import type { Socket } from 'node:net';
 import { messageOf, TribError } from '../core/errors.ts';
+import type { HintPart } from '../core/hint.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { ConnectionLost } from './command.ts';
 
@@ -35,6 +36,11 @@ export async function openTunnel(
   }
 }
 
+export const tunnelQuestion: HintPart = {
+  text: 'Is the node running, and does the proxy reach it at this address?',
+  role: 'step',
+};
+
 function failure(message: string, proxy: string, node: string, timeoutMs: number): TribError {
   if (/authentication/i.test(message))
     return new TribError('auth', `The proxy ${proxy} refused the login.`, {
@@ -49,6 +55,7 @@ function failure(message: string, proxy: string, node: string, timeoutMs: number
         ?.replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
         .toLowerCase() ?? 'the proxy closed the connection');
   return new ConnectionLost(`Cannot connect to ${node} through the proxy ${proxy}: ${reason}.`, {
-    hint: 'Is the node running, and does the proxy reach it at this address?',
+    node,
+    hint: [tunnelQuestion],
   });
 }

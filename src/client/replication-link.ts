@@ -52,7 +52,8 @@ export async function createBacklog(client: NodeClient, clock: Clock): Promise<v
     String(await client.pipeline([['INFO', 'replication']])).includes('repl_backlog_active:1');
   const polling = { clock, timeoutMs: handshakeMs, pauseMs: growing(2, 100) };
   const isActive = await poll(hasBacklog, polling).finally(() => socket.destroy());
-  if (!isActive) throw new ConnectionLost(`${formatAddress(client.address)} did not accept PSYNC.`);
+  const node = formatAddress(client.address);
+  if (!isActive) throw new ConnectionLost(`${node} did not accept PSYNC.`, { node });
 }
 
 export interface StreamRequest {
@@ -82,14 +83,14 @@ async function followStream(client: NodeClient, request: StreamRequest): Promise
     isEndless: true,
   });
   const acknowledging = clock.every(acknowledgeEveryMs, () => reader.send(['REPLCONF', 'ACK', 0]));
-  const name = formatAddress(client.address);
+  const node = formatAddress(client.address);
   try {
     reader.send(['PSYNC', id, offset + 1]);
     const reply = (await reader.line()).trim();
     const cause = new ReplyError(reply.slice(1));
     if (isWaitedFor(cause)) throw refusal(client.address, ['PSYNC'], cause);
     if (!reply.startsWith('+CONTINUE'))
-      throw new ConnectionLost(`${name} replied to PSYNC: ${reply.slice(1)}`);
+      throw new ConnectionLost(`${node} replied to PSYNC: ${cause.message}`, { node });
     request.onStart(reply.split(' ')[1] ?? id);
     const parser = new RequestParser();
     parser.fromMaster = true;
@@ -99,7 +100,7 @@ async function followStream(client: NodeClient, request: StreamRequest): Promise
       for (let args = parser.next(); args !== undefined && !signal.aborted; args = parser.next())
         request.onCommand(args, offset + parser.consumedBytes);
     }
-    throw new ConnectionLost(`The replication stream of ${name} is malformed: ${parser.error}.`);
+    throw new ConnectionLost(`The replication stream of ${node} is malformed: ${parser.error}.`, { node });
   } finally {
     acknowledging.cancel();
     reader.close();

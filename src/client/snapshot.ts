@@ -81,11 +81,12 @@ async function untilNoSave(
 
 function snapshotError(address: Address, header: string): TribError {
   const cause = new ReplyError(header.replace(/^-/, '').trim());
-  const message = `${formatAddress(address)} did not send a snapshot: ${cause.message}`;
+  const node = formatAddress(address);
+  const message = `${node} did not send a snapshot: ${cause.message}`;
   if (isAccessDenied(cause.message))
-    return new TribError('auth', message, { hint: 'The user needs the commands SYNC and REPLCONF.' });
+    return new TribError('auth', message, { node, hint: 'The user needs the commands SYNC and REPLCONF.' });
   const willPass = lacksMasterLink(cause.message) || isWaitedFor(cause);
-  return willPass ? new NotNow(message, { cause }) : new TribError('failed', message);
+  return willPass ? new NotNow(message, { node, cause }) : new TribError('failed', message, { node });
 }
 
 async function* untilSize(reader: SocketReader, sizeBytes: number): AsyncGenerator<Buffer, void> {

@@ -7,7 +7,7 @@ import RedisParser from 'redis-parser';
 import { type Clock, within } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { ConnectionLost, encodeCommands, ReplyError, refusal } from './command.ts';
+import { ConnectionLost, encodeCommands, ReplyError, refusalWithCause } from './command.ts';
 import type { NodeClient } from './node-client.ts';
 
 export interface SubscriptionOptions {
@@ -40,12 +40,12 @@ export class Subscription {
   static async #subscribe(client: NodeClient, options: SubscriptionOptions): Promise<Subscription> {
     const { channel, clock, timeoutMs, onMessage } = options;
     const socket = (await client.connect(timeoutMs)).detach();
-    const where = formatAddress(client.address);
+    const node = formatAddress(client.address);
     const subscribe = ['SUBSCRIBE', channel];
     return new Promise((resolve, reject) => {
       let subscription: Subscription | undefined;
       const timer = clock.after(timeoutMs, () =>
-        fail(new TribError('timeout', `${where} did not answer SUBSCRIBE within ${timeoutMs} ms.`)),
+        fail(new TribError('timeout', `${node} did not answer SUBSCRIBE within ${timeoutMs} ms.`, { node })),
       );
       const fail = (error: TribError): void => {
         timer.cancel();
@@ -66,12 +66,12 @@ export class Subscription {
           resolve(subscription);
         },
         returnError: (error: Error) =>
-          fail(refusal(client.address, subscribe, new ReplyError(error.message))),
-        returnFatalError: (error: Error) => fail(new TribError('failed', messageOf(error))),
+          fail(refusalWithCause(client.address, subscribe, new ReplyError(error.message))),
+        returnFatalError: (error: Error) => fail(new TribError('failed', messageOf(error), { node })),
       });
       socket.on('data', (chunk: Buffer) => parser.execute(chunk));
       socket.on('error', () => {});
-      socket.on('close', () => fail(new ConnectionLost(`The connection to ${where} was lost.`)));
+      socket.on('close', () => fail(new ConnectionLost(`The connection to ${node} was lost.`, { node })));
       socket.resume();
       socket.write(encodeCommands([subscribe]));
     });

@@ -122,10 +122,12 @@ const ownCertificateRejected =
 export function tlsFailure(address: Address, error: Error): TribError | undefined {
   const code = codeOf(error);
   const name = formatAddress(address);
+  const facts = { reason: 'tls-failed', node: name } as const;
+  const tlsError = (message: string, hint?: string) => new TribError('auth', message, { ...facts, hint });
   for (const [pattern, fault, hint] of certificateFaults)
     if (pattern.test(code)) return tlsError(`The certificate of ${name} ${fault}.`, hint);
   if (code === 'ERR_SSL_WRONG_VERSION_NUMBER' || code === 'ERR_SSL_PACKET_LENGTH_TOO_LONG')
-    return new TribError('connect', `${name} does not speak TLS.`, { hint: plainPortHint });
+    return new TribError('connect', `${name} does not speak TLS.`, { ...facts, hint: plainPortHint });
   if (/CERTIFICATE_REQUIRED|ALERT_HANDSHAKE_FAILURE/.test(code))
     return tlsError(
       `${name} rejected the TLS handshake: it asks for a certificate, or for another cipher.`,
@@ -142,10 +144,6 @@ export function tlsFailure(address: Address, error: Error): TribError | undefine
 }
 
 export const plainPortHint = 'Is the port one for TLS? Without --tls, trib connects in plain text.';
-
-function tlsError(message: string, hint?: string): TribError {
-  return new TribError('auth', message, { hint });
-}
 
 /** Returns OpenSSL's reason, without the location in its source code. */
 function reasonOf(error: unknown): string {
