@@ -88,9 +88,10 @@ async function followStream(client: NodeClient, request: StreamRequest): Promise
     reader.send(['PSYNC', id, offset + 1]);
     const reply = (await reader.line()).trim();
     const cause = new ReplyError(reply.slice(1));
+    const { message } = cause;
     if (isWaitedFor(cause)) throw refusal(client.address, ['PSYNC'], cause);
     if (!reply.startsWith('+CONTINUE'))
-      throw new ConnectionLost(`${node} replied to PSYNC: ${cause.message}`, { node });
+      throw new ConnectionLost(`${node} replied to PSYNC: ${message}`, { node });
     request.onStart(reply.split(' ')[1] ?? id);
     const parser = new RequestParser();
     parser.fromMaster = true;
