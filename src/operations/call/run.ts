@@ -23,6 +23,7 @@ import {
 } from '../../survey/sentinels.ts';
 import { surveySeed, unlessSentinel } from '../../survey/survey.ts';
 import { ignoresDatabase, onlyReads } from './kinds.ts';
+import { shutDown } from './shutdown.ts';
 
 const groups = ['all', 'masters', 'replicas', 'sentinels'] as const;
 
@@ -134,8 +135,11 @@ async function ask(
   if (!hasAddress(callee)) return failed(address, 'Its address is unknown.');
   const send = async (client: NodeClient): Promise<Reply> =>
     (await client.pipeline([command], { timeoutMs }))[0] ?? null;
-  const sendProven = async (): Promise<Reply> =>
-    send(pool.at(await callee.find()).in(ignoresDatabase(command) ? 0 : database));
+  const sendProven = async (): Promise<Reply> => {
+    const client = pool.at(await callee.find()).in(ignoresDatabase(command) ? 0 : database);
+    const isShutdown = /^shutdown$/i.test(String(command[0]));
+    return isShutdown ? shutDown(client, () => send(client), pool.clock, timeoutMs) : send(client);
+  };
   try {
     let reply = await sendProven().catch((error: unknown) => {
       if (error instanceof NotNow && error.cause instanceof ReplyError) return error.cause;
