@@ -12,7 +12,12 @@ import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 /** Throws a TribError ("unsafe") that says what the node contains. */
 export function refuseUsed(node: ClusterNode): void {
   const message = describeUse(node);
-  if (message !== undefined) throw new TribError('unsafe', message, { hint: adviceFor(node) });
+  if (message !== undefined)
+    throw new TribError('unsafe', message, {
+      reason: 'not-empty',
+      node: nameOfNode(node),
+      hint: adviceFor(node),
+    });
 }
 
 function adviceFor(node: ClusterNode): string {
@@ -42,6 +47,7 @@ export function refuseMixture(nodes: readonly ClusterNode[]): void {
   if (mixture === undefined) return;
   const [some, others] = mixture.nodes.map(namesOf);
   throw new TribError('unsafe', `[ERR] ${mixture.effect} (${some} and ${others}).`, {
+    reason: 'incompatible',
     hint: 'Use one kind of server. To migrate to the other, create a new cluster and copy the keys with trib sync.',
   });
 }

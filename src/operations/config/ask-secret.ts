@@ -9,6 +9,6 @@ export async function askSecret(name: string): Promise<string> {
   givenPasswords.push(secret);
   if (secret === '') throw new TribError('usage', 'config set got an empty line as the password.');
   if (process.stdin.isTTY && secret !== (await askPassword('Once more:', 'config set')))
-    throw new TribError('usage', 'The two values differ. Nothing was changed.');
+    throw new TribError('usage', 'The two values differ.', { unchanged: true });
   return secret;
 }

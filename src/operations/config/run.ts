@@ -49,7 +49,8 @@ export function configSet(options: ConfigSetOptions): AsyncGenerator<TribEvent, 
     yield { type: 'surveyed', topology };
     const nodes = chosen(topology, options);
     const reached = nodes.filter(({ view }) => view !== undefined || !options.skipUnreachable);
-    if (reached.length === 0) throw new TribError('unsafe', `None of the ${options.only} answers.`);
+    if (reached.length === 0)
+      throw new TribError('unsafe', `None of the ${options.only} answers.`, { reason: 'unreachable' });
     const plan = planSetConfig(
       topology,
       await requireSetups(context.pool, reached, partsForSetting(name)),

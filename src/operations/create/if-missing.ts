@@ -156,5 +156,6 @@ function inUse({ reasons, cluster }: Obstacles, waitedMs: number, hasRepaired: b
   const heading = `${subject} not ready after ${formatDuration(waitedMs)}:`;
   const advice = cluster === undefined ? '' : explain(findProblems(cluster));
   const next = advice === '' ? 'To wait longer, raise --join-timeout.' : advice;
-  return notReady(heading, [...new Set(reasons)], hasRepaired ? next : `Nothing was changed.\n${next}`);
+  const { code, message } = notReady(heading, [...new Set(reasons)]);
+  return new TribError(code, message, { unchanged: !hasRepaired, hint: next });
 }

@@ -20,6 +20,7 @@ import {
 import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import type { Reason } from '../../core/reasons.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { CreateRequest } from './plan.ts';
@@ -34,22 +35,23 @@ export function haveNoCluster(given: readonly ClusterNode[], cluster: Topology):
 export function refuseBroken(given: readonly ClusterNode[], cluster: Topology, hasRepaired: boolean): void {
   const seed = formatAddress(cluster.seed);
   const findings = findProblems(cluster);
-  const refusal = (message: string, ...advice: string[]): TribError =>
+  const refusal = (reason: Reason, message: string, ...advice: string[]): TribError =>
     new TribError('unsafe', message, {
-      hint: [hasRepaired ? '' : 'Nothing was changed.', explain(findings), ...advice]
-        .filter((line) => line !== '')
-        .join('\n'),
+      reason,
+      unchanged: !hasRepaired,
+      hint: [explain(findings), ...advice].flat().filter((line) => line !== ''),
     });
   const outside = given.filter(
     (node) => nodeById(cluster, node.id) === undefined || (isAlone(node) && cluster.nodes.length > 1),
   );
   if (outside.length > 0)
     throw refusal(
+      'refused',
       `The cluster of ${seed} exists, but without ${namesOf(outside)}.`,
       ...outside.map((node) => adviceFor(node, seed)),
     );
   if (findings.some(({ kind }) => kind === 'master-lost-data'))
-    throw refusal(`The cluster of ${seed} exists, but a master has lost its data.`);
+    throw refusal('cluster-unhealthy', `The cluster of ${seed} exists, but a master has lost its data.`);
 }
 
 function adviceFor(node: ClusterNode, seed: string): string {
@@ -101,6 +103,7 @@ export function remarksOn(cluster: Topology, { replicas }: CreateRequest): strin
   const seed = formatAddress(cluster.seed);
   if (replicas > 0 && cluster.nodes.every(({ role }) => role === 'master'))
     throw new TribError('unsafe', `The cluster of ${seed} exists, but it has no replicas.`, {
+      reason: 'too-few-nodes',
       unchanged: true,
       hint: `Ask for 0 replicas, or add some: ${advice`trib add-node NEW_HOST:PORT ${seed} --replica --if-not-exists`}`,
     });

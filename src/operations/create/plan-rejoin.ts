@@ -67,6 +67,8 @@ function refuseOverwriting(cluster: Topology): void {
         'unsafe',
         `${nameOfNode(master)} may have the only copy of its keys: the node that has replaced it, ${successor.id.slice(0, 8)}, does not answer.`,
         {
+          reason: 'data-at-risk',
+          node: nameOfNode(master),
           hint: `If that node will not return with its files, start no pod, and run this twice, to reconnect the nodes and then to promote this copy: ${advice`trib fix ${seeds} --fix-with-unreachable-masters --allow-data-loss`}`,
         },
       );
@@ -76,6 +78,7 @@ function refuseOverwriting(cluster: Topology): void {
   const ahead = replicasAhead(cluster);
   if (ahead.length > 0)
     throw new TribError('unsafe', ahead.map(({ message }) => message).join(' '), {
+      reason: 'data-at-risk',
       hint: describeRemedies(choicesBeside(cluster, planRecovery(cluster), ahead)),
     });
 }

@@ -8,8 +8,10 @@ import { mastersOf, nameOfNode, namesOf, slotOwners, viewsOf } from '../../clust
 import { advice, inMessage } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { asAlternative, type HintPart } from '../../core/hint.ts';
 import { describeUse } from '../../plan/empty-node.ts';
 import { keysByNode } from '../../plan/steps/wipe.ts';
+import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import type { Cast, CreateRequest } from './plan.ts';
@@ -32,7 +34,7 @@ export function nodesAt(addresses: readonly Address[], { nodes }: Topology): Clu
   );
 }
 
-type Explanation = readonly [cause: string, ...steps: string[]];
+type Explanation = readonly [cause: string, ...steps: (string | HintPart)[]];
 
 /** `topology`: the views of the given nodes. Throws a TribError ("unsafe") unless all are empty. */
 export function refuseAnyUsed(topology: Topology, wanted: Wanted): void {
@@ -60,20 +62,31 @@ export function refuseOtherMembers(topology: Topology, wanted: Wanted): void {
   throw notEmpty(member, [
     cause,
     `Use another node, or take this one out of that cluster: ${advice`trib del-node ${nameOfNode(peer)} ${nameOfNode(member)} ${drain}`}`,
-    'To replace that whole cluster instead, name all its nodes and use --reset.',
+    asAlternative('To replace that whole cluster instead, name all its nodes and use --reset.'),
   ]);
 }
 
 /** Soft resets keep the IDs, by which the other given nodes know these. */
-function leaveDeadCluster(first: ClusterNode, members: readonly ClusterNode[], wanted: Wanted): string[] {
+function leaveDeadCluster(
+  first: ClusterNode,
+  members: readonly ClusterNode[],
+  wanted: Wanted,
+): (string | HintPart)[] {
   if (members.some(keysOf))
     return [
       `It does not reach them, so the named nodes may have the only copy of their keys. See: ${advice`trib check ${nameOfNode(first)}`}`,
-      `If the keys are not needed, run FLUSHALL on the masters and CLUSTER RESET on ${namesOf(members)}, and then: ${createLine(wanted, '--reset')}`,
+      {
+        ...asAlternative(
+          `If the keys are not needed, run FLUSHALL on the masters and CLUSTER RESET on ${namesOf(members)}, and then: ${createLine(wanted, '--reset')}`,
+        ),
+        givesUpData: true,
+      },
     ];
   return [
-    'It does not reach them. If they are gone for good, make the named nodes forget them:',
-    ...members.map((node) => `  ${inMessage(redisCli(node, 'cluster', 'reset'))}`),
+    [
+      'It does not reach them. If they are gone for good, make the named nodes forget them:',
+      ...members.map((node) => `  ${inMessage(redisCli(node, 'cluster', 'reset'))}`),
+    ].join('\n'),
     `Then create the cluster: ${createLine(wanted, '--reset')}`,
   ];
 }
@@ -91,23 +104,38 @@ function explainUse(topology: Topology, wanted: Wanted): Explanation {
     loaded.length === 0
       ? `No node has keys. To start over: ${createLine(wanted, '--reset')}`
       : `If the keys are not needed, delete them and start over: ${createLine(wanted, '--reset', '--allow-data-loss')}`;
+  const orStartOver = asAlternative(startOver);
   if (isFormed(topology)) {
     const masters = mastersOf(topology).length;
     const cause = `These nodes already form a cluster, with ${counted(masters, 'master')} and ${counted(nodes.length - masters, 'replica')}.`;
     if (masters === cast.masters.length)
-      return [cause, `To use it as it is: ${createLine(wanted, '--if-not-exists')}`, startOver];
+      return [cause, `To use it as it is: ${createLine(wanted, '--if-not-exists')}`, orStartOver];
     const look = `To see it: ${advice`trib check ${seedsOf(topology)}`}`;
-    return loaded.length === 0 ? [cause, startOver] : [cause, look, startOver];
+    return loaded.length === 0 ? [cause, startOver] : [cause, look, orStartOver];
   }
   // A node that loads keys without a nodes.conf claims their slots. A repair of it alone would give it all slots.
   if (loaded.length > 1 && nodes.every(isAlone))
     return [
       `${loaded.length} nodes have keys but know no other node, as after loading the files of an earlier cluster.`,
       `To rebuild it with these keys: ${advice`trib fix ${loaded.map(nameOfNode)}`}`,
-      startOver,
+      orStartOver,
     ];
+  const member = loaded.find((node) => !isAlone(node) || node.slotCount === SLOT_COUNT);
+  if (member !== undefined) return [...keepCluster(member, nodes, wanted), orStartOver];
   if (loaded.length > 0) return [`An earlier use has left ${keysByNode(viewsOf(topology))}.`, startOver];
   return ['An earlier use has left slots or roles that do not fit this cluster.', startOver];
+}
+
+/** `member` has keys, and its cluster may be serving them. */
+function keepCluster(member: ClusterNode, nodes: readonly ClusterNode[], { file }: Wanted): Explanation {
+  const seed = nameOfNode(member);
+  const outside = nodes.filter((node) => node !== member && !settledLineIn(member.view, node.id));
+  const cause = `${seed} belongs to a cluster that has keys${outside.length === 0 ? '' : `, and lacks ${namesOf(outside)}`}.`;
+  if (outside.length === 0 || outside.some(describeUse))
+    return [cause, `To see it: ${advice`trib check ${seed}`}`];
+  if (file !== undefined) return [cause, `To make it match the file: ${advice`trib apply ${file}`}`];
+  const additions = outside.map((node) => `\n  ${advice`trib add-node ${nameOfNode(node)} ${seed}`}`);
+  return [cause, `To keep it and add the rest, as masters or with --replica:${additions.join('')}`];
 }
 
 function isFormed(topology: Topology): boolean {
@@ -127,5 +155,9 @@ function createLine({ addresses, file, request }: Wanted, ...flags: string[]): s
 }
 
 function notEmpty(node: ClusterNode, [cause, ...steps]: Explanation): TribError {
-  return new TribError('unsafe', `${describeUse(node)}\n${cause}`, { hint: steps.join('\n') });
+  return new TribError('unsafe', `${describeUse(node)}\n${cause}`, {
+    reason: 'not-empty',
+    node: nameOfNode(node),
+    hint: steps,
+  });
 }

@@ -148,6 +148,7 @@ function activationsOf(holders: Cast['masters'], replicas: Cast['replicas']): Ac
 
 function tooFewMasters(count: number): TribError {
   return new TribError('usage', `Automatic failover needs at least ${fewestMasters} masters, got ${count}.`, {
+    reason: 'too-few-nodes',
     hint: 'To create the cluster without automatic failover, add --allow-few-masters.',
   });
 }
@@ -159,6 +160,7 @@ export function refuseTooFew(nodeCount: number, { replicas, allowFewMasters = fa
     throw new TribError(
       'usage',
       `${replicas} replicas per master need more than ${counted(nodeCount, 'node')}.`,
+      { reason: 'too-few-nodes' },
     );
   }
   throw new TribError(
@@ -169,7 +171,10 @@ export function refuseTooFew(nodeCount: number, { replicas, allowFewMasters = fa
       `*** This is not possible with ${nodeCount} nodes and ${replicas} replicas per node.`,
       `*** At least ${fewestMasters * (replicas + 1)} nodes are required.`,
     ].join('\n'),
-    { hint: 'To create a cluster with fewer masters, without automatic failover, add --allow-few-masters.' },
+    {
+      reason: 'too-few-nodes',
+      hint: 'To create a cluster with fewer masters, without automatic failover, add --allow-few-masters.',
+    },
   );
 }
 

@@ -57,7 +57,11 @@ export async function whyNotOnlyCluster(
     throw new TribError(
       'unsafe',
       `${nameOfNode(node)}, a record of ${service.host}, has keys or belongs to a cluster, but not to one with the given nodes.`,
-      { hint: `trib does not merge clusters. See: ${advice`trib check ${nameOfNode(node)}`}` },
+      {
+        reason: 'not-empty',
+        node: nameOfNode(node),
+        hint: `trib does not merge clusters. See: ${advice`trib check ${nameOfNode(node)}`}`,
+      },
     );
   };
   const asking = Promise.all(ips.map((host) => whyNot({ host, port: service.port })));

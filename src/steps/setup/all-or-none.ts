@@ -6,6 +6,8 @@ import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
 import { type Context, uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
+import { asState, nothingChanged } from '../../core/hint.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 
 export interface Change {
   readonly node: Peer;
@@ -65,12 +67,11 @@ export async function undoAll(
   }
   if (left.size > 0)
     throw new TribError('failed', [reason, ...left].join('\n'), {
-      hint: 'The other nodes are as they were.',
+      node: formatAddress(culprit.address),
+      hint: [asState('The other nodes are as they were.')],
     });
   context.emit({ type: 'replied', node: culprit.address, ok: false, reply: reason });
-  context.emit(
-    warning(made.length === 0 ? 'Nothing was changed.' : 'The changes before this one were undone.'),
-  );
+  context.emit(warning(made.length === 0 ? nothingChanged : 'The changes before this one were undone.'));
 }
 
 /** Tries every node, then throws a TribError if one has failed. */
@@ -86,7 +87,9 @@ export async function saveAll(
   const reasons = failures.flatMap((failure) => failure?.reason ?? []);
   if (reasons.length === 0) return;
   throw new TribError('failed', reasons.join('\n'), {
-    hint: 'The change is in effect, but a node that could not save it will forget it at a restart.',
+    hint: [
+      asState('The change is in effect, but a node that could not save it will forget it at a restart.'),
+    ],
   });
 }
 

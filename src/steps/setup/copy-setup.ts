@@ -33,6 +33,7 @@ export async function copySetup(step: CopySetup, context: Context): Promise<'don
       'failed',
       `${name} has not accepted the users and settings of ${nameOfRef(step.source)}.`,
       {
+        node: name,
         hint: 'It has not joined. Set what it has refused by hand, in a form that it accepts.',
       },
     );
