@@ -5,16 +5,10 @@ import type { Input } from '@oclif/core/interfaces';
 import type { TribEvent } from '../context/events.ts';
 import type { OperationOptions } from '../context/options.ts';
 import { systemClock } from '../core/clock.ts';
+import { hideSecrets } from '../core/secrets.ts';
 import type { Sides } from './advised-access.ts';
-import {
-  accessOf,
-  type ConnectionFlags,
-  connectionFlags,
-  givenPasswords,
-  type Others,
-} from './connection.ts';
+import { accessOf, type ConnectionFlags, connectionFlags, type Others, secretsOfRun } from './connection.ts';
 import type { Dialect } from './dialects/dialect.ts';
-import { secretsOf } from './environment.ts';
 import { type FlagsOf, type localFlags, outputFlags, verboseFlags } from './flags.ts';
 import type { HelpGroup } from './help.ts';
 import { failureOf, reportFailure } from './report-error.ts';
@@ -23,7 +17,7 @@ import { clusterIn, clusterOf, type NamedCluster, noCluster } from './seeds.ts';
 import { modeOfWords, processSession, type Session, writeCluster, writeLog } from './session.ts';
 import { type Follower, warnOfSecondValues } from './stray-words.ts';
 import { withUnitHint } from './unit-hint.ts';
-import { asksForHelp, refuseSwitchValues, translateUsageError } from './usage-error.ts';
+import { asksForHelp, refusedFlagOf, refuseSwitchValues, translateUsageError } from './usage-error.ts';
 import type { CommandLog } from './verbose/command-log.ts';
 import { writeWarning } from './views/marks.ts';
 
@@ -38,6 +32,7 @@ export abstract class BareCommand extends Command {
   #sides: Sides | undefined;
   #commandLog: CommandLog | undefined;
   #followers: readonly Follower[] = [];
+  readonly #forgetSecrets = hideSecrets(() => secretsOfRun(this.argv));
 
   /** Parses the command line. `words` are its arguments in order; `given` names the flags that are not defaults. */
   protected async read<Own extends object, Base extends object>(
@@ -96,6 +91,7 @@ export abstract class BareCommand extends Command {
 
   protected override async finally(): Promise<void> {
     this.#commandLog?.flush();
+    this.#forgetSecrets();
   }
 
   protected override async catch(error: unknown): Promise<void> {
@@ -107,15 +103,16 @@ export abstract class BareCommand extends Command {
       await showHelp(this.id, this.config.options.root);
       return;
     }
-    const secrets = [...givenPasswords, ...secretsOf(process.env)];
     const failure = failureOf(
       translateUsageError(error, this.id ?? '', this.ctor, this.argv),
-      secrets,
+      secretsOfRun(this.argv),
       this.#sides,
     );
     // The flags of redis-cli have other names, and no units.
     const explained =
-      this.dialect === undefined ? withUnitHint(failure, this.argv, this.ctor.flags) : failure;
+      this.dialect === undefined
+        ? withUnitHint(failure, this.argv, this.ctor.flags, refusedFlagOf(error))
+        : failure;
     await reportFailure(explained, modeOfWords(this.argv), this.dialect);
   }
 }

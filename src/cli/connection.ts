@@ -5,9 +5,10 @@ import type { SeededOptions } from '../context/options.ts';
 import { LONGEST_TIMER_MS } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { SOURCE_PASSWORD } from '../core/password-variables.ts';
+import { quotedInput } from '../core/secrets.ts';
 import { type Credentials, type Endpoint, formatAddress } from '../protocol/text/addresses.ts';
 import type { Side, Sides } from './advised-access.ts';
-import { passwordOf } from './environment.ts';
+import { passwordOf, secretsOf } from './environment.ts';
 import { type FlagsOf, inGroup, seconds } from './flags.ts';
 import type { NamedCluster } from './seeds.ts';
 import { proxyOf, type Settings, settingsIn } from './settings.ts';
@@ -74,6 +75,15 @@ export interface Others {
 
 /** The passwords of this run, to remove them from errors. */
 export const givenPasswords: string[] = [];
+
+/** Reads the words too, because an error can come before they are parsed. */
+export function secretsOfRun(argv: readonly string[]): string[] {
+  const typed = argv.flatMap((word, at) => {
+    const [flag, value = argv[at + 1]] = /^(?:-a|--(?:(?:cluster-)?from-)?pass)(?:=(.*))?$/s.exec(word) ?? [];
+    return flag === undefined ? [] : (value ?? []);
+  });
+  return [...givenPasswords, ...secretsOf(process.env), ...typed];
+}
 
 /** Opens no connection. Throws a TribError. */
 export async function accessOf(
@@ -176,7 +186,7 @@ async function credentialsOf(
   const variable = prefix === '' ? 'REDISCLI_AUTH' : SOURCE_PASSWORD;
   throw new TribError(
     'usage',
-    `${flags[`${prefix}user`] === undefined ? `The user "${username}"` : '--user'} needs a password.`,
+    `${flags[`${prefix}user`] === undefined ? `The user ${quotedInput(username)}` : '--user'} needs a password.`,
     {
       hint: `Set ${variable}, or use --${prefix}askpass, --${prefix}pass or --${prefix}pass-command.`,
     },

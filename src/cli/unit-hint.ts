@@ -11,19 +11,19 @@ export function withUnitHint(
   failure: Failure,
   argv: readonly string[],
   flags: Readonly<Record<string, Command.Flag.Any>> = {},
+  refusedFlag?: string,
 ): Failure {
   const hints = argv.flatMap((word, at) => {
     const [, name = '', value = argv[at + 1] ?? ''] = /^--([\w-]+)(?:=(.*))?$/.exec(word) ?? [];
     const flag = flags[name];
     const isShort = flag?.type === 'option' && flag.helpValue === 'MS' && shortNumber.test(value);
-    if (!isShort || !mayHaveCaused(failure, name, value)) return [];
+    if (!isShort || !(name === refusedFlag || mayHaveCaused(failure, name))) return [];
     return `--${name} ${value} means ${counted(Number(value), 'millisecond')}. For seconds, write --${name} ${value}s.`;
   });
   return hints.length === 0 ? failure : { ...failure, hint: hints.concat(failure.hint ?? []).join('\n') };
 }
 
-function mayHaveCaused({ code, message, hint = '' }: Failure, flag: string, value: string): boolean {
-  if (code === 'usage') return message.startsWith(`--${flag} takes`);
-  if (code === 'timeout' && flag.endsWith('timeout')) return true;
-  return new RegExp(`--${flag}\\b|\\b${value} ?ms\\b`).test(`${message} ${hint}`);
+/** A step that has run out of time can also end as a plain failure. */
+function mayHaveCaused({ code }: Failure, flag: string): boolean {
+  return flag.endsWith('timeout') && (code === 'timeout' || code === 'failed');
 }

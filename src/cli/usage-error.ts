@@ -6,7 +6,8 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Command } from '@oclif/core/command';
 import { advice } from '../core/advice.ts';
-import { TribError } from '../core/errors.ts';
+import { messageOf, TribError } from '../core/errors.ts';
+import { foreign, quotedInput } from '../core/secrets.ts';
 import { NotAnAddress } from '../protocol/text/addresses.ts';
 import { argumentHint, flagHints, phraseHint } from './habits.ts';
 
@@ -52,6 +53,17 @@ export function refuseSwitchValues(argv: readonly string[], { baseFlags, flags }
   }
 }
 
+const wrongChoice = /^Expected (?!--)(.*) to be one of: (.*)/;
+
+function isOfOclif(error: unknown): error is Error {
+  return error instanceof Error && 'oclif' in error;
+}
+
+/** The flag whose parser has thrown the error. oclif names it in the text that it wraps around the message. */
+export function refusedFlagOf(error: unknown): string | undefined {
+  return /^Parsing --(\S+)/.exec(messageOf(error))?.[1];
+}
+
 /** Returns other errors unchanged. */
 export function translateUsageError(
   error: unknown,
@@ -62,9 +74,8 @@ export function translateUsageError(
   const [first] = argv;
   const translated = reworded(error, commandId, command);
   // oclif takes the value of such a flag for the action.
-  const isAboutAction =
-    translated instanceof TribError && translated.message.startsWith('The first argument');
-  if (isAboutAction && argv.some((word) => /^-[hpu]$/.test(word)))
+  const action = isOfOclif(error) ? wrongChoice.exec(error.message)?.[1] : undefined;
+  if (action !== undefined && argv.some((word) => /^-[hpu]$/.test(word)))
     return new TribError(
       'usage',
       'Give the address as an argument, without -h, -p or -u. The command applies to every node.',
@@ -73,27 +84,28 @@ export function translateUsageError(
       },
     );
   const hint = phraseHint(commandId, first);
-  const isAboutFirst =
-    translated instanceof TribError &&
-    translated.code === 'usage' &&
-    translated.message.includes(`"${first}"`);
-  return hint !== undefined && isAboutFirst
-    ? new TribError('usage', translated.message, { hint })
+  if (hint === undefined || !(translated instanceof TribError) || translated.code !== 'usage')
+    return translated;
+  const refused = error instanceof NotAnAddress ? error.word : (action ?? translated.node);
+  return refused === first
+    ? new TribError('usage', translated.message, { hint, cause: translated })
     : translated;
 }
 
 function reworded(error: unknown, commandId: string, command: Command.Class): unknown {
   const known = flagsOf(command);
   const hint = `See: ${advice`trib ${commandId} --help`}`;
-  // oclif wraps the errors of flag parsers in its own text.
-  if (error instanceof TribError && error.message.startsWith('Parsing --')) {
-    return new TribError(error.code, withoutFrame(error.message), { hint: error.hint ?? hint });
+  if (error instanceof TribError && refusedFlagOf(error) !== undefined) {
+    return new TribError(error.code, withoutFrame(error.message), { hint: error.hint ?? hint, cause: error });
   }
   if (error instanceof NotAnAddress)
-    return new TribError('usage', error.message, { hint: argumentHint(error.word, known) ?? error.hint });
-  if (!(error instanceof Error) || !('oclif' in error)) return error;
+    return new TribError('usage', error.message, {
+      hint: argumentHint(error.word, known) ?? error.hint,
+      cause: error,
+    });
+  if (!isOfOclif(error)) return error;
   if ('flags' in error && Array.isArray(error.flags)) {
-    const names = error.flags.map((flag) => String(flag).replace(/=.*$/s, ''));
+    const names = error.flags.map((flag) => foreign(String(flag).replace(/=.*$/s, '')));
     return new TribError('usage', `Unknown ${names.length === 1 ? 'flag' : 'flags'}: ${names.join(', ')}`, {
       hint: [...flagHints(names, { flags: known, usage: String(command.usage ?? commandId) }), hint].join(
         '\n',
@@ -120,10 +132,14 @@ function withoutFrame(message: string): string {
     .replace(/^Parsing --\S+\s+/, '')
     .replace(/\s*See more help with --help$/, '')
     .replace(
-      /^Expected (?!--)(.*) to be one of: (.*)/,
+      wrongChoice,
       (_, word: string, choices: string) =>
         // A URL may hold a password.
-        `The first argument must be one of ${choices}${word.includes('@') ? '' : `, not "${word}"`}.`,
+        `The first argument must be one of ${choices}${word.includes('@') ? '' : `, not ${quotedInput(word)}`}.`,
+    )
+    .replace(
+      /(?<=^Expected --[\w-]+=).*(?= to be one of)|(?<=^Unexpected arguments?: | but received: ).*/s,
+      foreign,
     )
     .trim();
   const [, aboutFlags] = /^The following errors? occurred:\s+(.*)$/s.exec(text) ?? [];

@@ -1,5 +1,6 @@
 /** Words the errors of the YAML parser for people who edit a file. Pure. */
 import type { YAMLError } from 'yaml';
+import { foreign } from '../core/secrets.ts';
 
 const reasons: { readonly [Code in YAMLError['code']]?: string } = {
   TAB_AS_INDENT: 'a tab is used for indentation, and YAML allows only spaces',
@@ -19,5 +20,5 @@ export function reasonOfYaml({ code, message }: YAMLError, line: string): string
   if (/^\s*(?:```|~~~)/.test(line)) return 'this line is Markdown (```), not YAML; delete it';
   if (code === 'BAD_SCALAR_START')
     return `a value cannot begin with ${line.includes('@') ? '@' : 'this character'}; put it in quotes`;
-  return reasons[code] ?? (message.split('\n')[0] ?? message).replace(/\.$/, '');
+  return reasons[code] ?? foreign(message.split('\n')[0] ?? message).replace(/\.$/, '');
 }

@@ -1,6 +1,7 @@
 /** Reads YAML as people save it. Errors name the line. */
 import type { Document, LineCounter, Node } from 'yaml';
 import { TribError } from '../core/errors.ts';
+import { quotedInput } from '../core/secrets.ts';
 import { reasonOfYaml } from './yaml-errors.ts';
 
 type Yaml = typeof import('yaml');
@@ -174,7 +175,11 @@ export class YamlFile {
         continue;
       }
       if (known?.includes(name) === false)
-        throw this.wrong(keyAt, `unknown field "${name}"`, `Known fields of ${what}: ${known.join(', ')}.`);
+        throw this.wrong(
+          keyAt,
+          `unknown field ${quotedInput(name)}`,
+          `Known fields of ${what}: ${known.join(', ')}.`,
+        );
       values.set(name, { name, at: keyAt, value: held });
     }
     // Own fields take precedence, then earlier merged mappings.

@@ -8,6 +8,7 @@
 
 import { inMessage } from '../core/advice.ts';
 import { TribError, type TribErrorOptions } from '../core/errors.ts';
+import { foreign, withoutEchoedSecrets } from '../core/secrets.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { inProtectedMode, protectedModeRemedy } from '../protocol/text/protected-mode.ts';
 import {
@@ -37,7 +38,7 @@ export type Commands = readonly Command[] | EncodedCommands;
 /** Bulk and simple strings are Buffers. Inside arrays and pipelines, errors are values and not thrown. */
 export type Reply = Buffer | number | null | ReplyError | Reply[];
 
-/** An error reply. The message is the text of the node: "ERR unknown subcommand ...". */
+/** An error reply. The message is the text of the node, without passwords: "ERR unknown subcommand ...". */
 export class ReplyError extends Error {
   override readonly name = 'ReplyError';
 
@@ -45,7 +46,7 @@ export class ReplyError extends Error {
   constructor(message: string) {
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
-    super(message);
+    super(withoutEchoedSecrets(message));
     Error.stackTraceLimit = stackTraceLimit;
   }
 
@@ -160,16 +161,19 @@ const beforeSecret = /^(?:auth2?|setuser|requirepass|(?:master|primary)auth|.*-p
 
 /**
  * The reply to an unknown command repeats its arguments and may cut them inside a password, which a search for the
- * password would then miss. Removes them if the command carries one.
+ * password would then miss. Removes them if the command carries one, and a password that another error quotes.
  */
 export function withoutSecrets(commands: readonly Command[], replies: readonly Reply[]): Reply[] {
-  return replies.map((reply, index) =>
-    reply instanceof ReplyError &&
-    echoedArguments.test(reply.message) &&
-    commands[index]?.some((arg) => beforeSecret.test(String(arg)))
-      ? new ReplyError(withoutArguments(reply))
-      : reply,
-  );
+  return replies.map((reply, index) => {
+    if (!(reply instanceof ReplyError)) return reply;
+    // A value can be very large, and is no keyword.
+    const carriesSecret = commands[index]?.some((arg) => isShort(arg) && beforeSecret.test(String(arg)));
+    return carriesSecret ? new ReplyError(withoutArguments(reply).replace(/(['"`]).*?\1/g, foreign)) : reply;
+  });
+}
+
+function isShort(arg: Arg): boolean {
+  return typeof arg === 'number' || arg.length <= maxJoinedBytes;
 }
 
 /** The text of an error reply, without the arguments that it repeats. */

@@ -8,6 +8,7 @@ import RedisParser from 'redis-parser';
 import type { Clock, Timer } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { nextTurn } from '../core/real-time.ts';
+import { quotedInput } from '../core/secrets.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { isMaxClients, isProtectedMode } from '../protocol/text/server-replies.ts';
 import {
@@ -205,7 +206,7 @@ export class Connection {
     if (this.#lastWords !== undefined)
       return lost(
         this.address,
-        `${reason} after the reply "${withoutArguments(this.#lastWords)}"`,
+        `${reason} after the reply ${quotedInput(withoutArguments(this.#lastWords))}`,
         undefined,
         proxy,
       );

@@ -1,6 +1,7 @@
 /** Prepares a new connection: AUTH, SELECT and CLIENT NO-TOUCH. */
 
 import { TribError } from '../core/errors.ts';
+import { foreign } from '../core/secrets.ts';
 import { type Address, type Credentials, formatAddress } from '../protocol/text/addresses.ts';
 import { parseInfo } from '../protocol/text/info.ts';
 import { hasBug, hasTrait } from '../protocol/text/releases.ts';
@@ -63,7 +64,7 @@ export async function authenticate(
     if (options.createsUsers) return false;
     throw new TribError(
       'auth',
-      `${node} refused the password (${reply.code}): it lacks that user, and has only the open default user.`,
+      `${node} refused the password (${foreign(reply.code)}): it lacks that user, and has only the open default user.`,
       {
         reason: 'wrong-password',
         node,
@@ -84,7 +85,7 @@ export async function authenticate(
   const ofChange = options.nextPassword
     ? ' If only some nodes have the new password, log in with the old one and set the same new one.'
     : '';
-  throw new TribError('auth', `${node} refused the password (${reply.code}).`, {
+  throw new TribError('auth', `${node} refused the password (${foreign(reply.code)}).`, {
     reason: 'wrong-password',
     node,
     hint: `Check ${credentials.renew === undefined ? '--pass or REDISCLI_AUTH' : '--pass-command'}, and --user.${ofChange}`,

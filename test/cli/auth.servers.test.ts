@@ -67,6 +67,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
     expect(ran.stderr).toMatch(/REDISCLI_AUTH|password/);
     const json = checked(await trib(['check', live.seed, '--json', ...words]));
     expect([json.code, JSON.parse(json.stdout).error.code]).toEqual([4, 'auth']);
+    expect(checked(await trib(['check', live.seed, '--events', ...words])).code).toBe(4);
   });
 
   it.each<[string, string[], string]>([

@@ -19,5 +19,8 @@ it.each([
   ['--timeout 3000', 'timeout', 'Not ready.', undefined],
   ['--max-pause 30 --connect-timeout 30', 'timeout', 'Not ready.', undefined],
 ] as const)('%s, after the error %s', (line, code, message, expected) => {
-  expect(withUnitHint({ code, message, hint: undefined }, line.split(' '), flags).hint).toBe(expected);
+  const refusedFlag = code === 'usage' ? 'timeout' : undefined;
+  expect(withUnitHint({ code, message, hint: undefined }, line.split(' '), flags, refusedFlag).hint).toBe(
+    expected,
+  );
 });

@@ -3,11 +3,12 @@
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { milliseconds } from '../../cli/flags.ts';
-import { redact } from '../../cli/report-error.ts';
 import { databaseNamedBy, takeCluster } from '../../cli/seeds.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import { wrongWords } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
+import { foreign } from '../../core/secrets.ts';
+import { ignoresDatabase } from './kinds.ts';
 import { call } from './run.ts';
 import { splitCall } from './split-call.ts';
 
@@ -26,7 +27,7 @@ const misplacedFlags = [
 export class Call extends TribCommand {
   static override summary = 'Run a command on every node.';
   static override description =
-    'Everything after the address belongs to the command, except --json, --events, --no-color, --masters, --replicas and --sentinels; after "--", these do too. All nodes are called at the same time, so a node that hangs does not delay the others. Exits 1 if a node fails or replies with an error.';
+    'Everything after the address belongs to the command, except --json, --events, --no-color, --masters, --replicas and --sentinels; after "--", these do too. All nodes are called at the same time, so a node that hangs does not delay the others. Exits 1 if a node fails or replies with an error. SHUTDOWN has no reply: it succeeds if the node then refuses connections, or has restarted.';
   static override usage = 'call HOST:PORT COMMAND [ARGUMENT...]';
   static override examples = [
     '<%= config.bin %> call 127.0.0.1:7000 config get maxmemory',
@@ -67,9 +68,11 @@ export class Call extends TribCommand {
     }
     const session = await this.session(flags, cluster);
     if (session.mode === 'human' && !session.isTerminal && !session.isQuiet) {
-      const shown = redact(withoutPasswords(command).map(withoutPassFlag).join(' '), [
-        session.connection.credentials?.password ?? '',
-      ]);
+      // The name of a command of the server is no secret, even if the password is "cluster".
+      const shown = withoutPasswords(command)
+        .map(withoutPassFlag)
+        .map((word, at) => (at === 0 && ignoresDatabase([word]) ? word : foreign(word)))
+        .join(' ');
       session.write(`${session.paint('bold', '>>> Calling')} ${shown}\n`);
     }
     const misplaced = this.argv.includes('--')
