@@ -1,17 +1,34 @@
-/** Lets callers of the library write seeds as on the command line. */
+/** The operations as the library offers them: with checked options, defaults, and seeds as on the command line. */
 
 import { tlsSettings } from './client/tls.ts';
 import type { TribEvent } from './context/events.ts';
-import type { SeededOptions } from './context/options.ts';
+import type { OperationOptions, SeededOptions } from './context/options.ts';
+import { hideSecrets } from './core/secrets.ts';
 import { membersOf } from './engine/with-context.ts';
+import {
+  commonShape,
+  type RequestShape,
+  refuseWrong,
+  requestShapes,
+  type Shape,
+  shapes,
+} from './library-options.ts';
+import {
+  addNodeRequest,
+  checkedRequest,
+  type GivenAddNode,
+  type GivenRebalance,
+  rebalanceRequest,
+} from './library-requests.ts';
 import { aclDiff as runAclDiff, aclSync as runAclSync } from './operations/acl/run.ts';
-import { addNode as runAddNode } from './operations/add-node/run.ts';
+import { type AddNodeOptions, addNode as runAddNode } from './operations/add-node/run.ts';
 import { type ApplyOptions, apply as runApply } from './operations/apply/run.ts';
 import { backup as runBackup } from './operations/backup/run.ts';
 import { call as runCall } from './operations/call/run.ts';
 import { check as runCheck, surveyCluster as runSurveyCluster } from './operations/check/run.ts';
 import { clients as runClients } from './operations/clients/run.ts';
 import { configDiff as runConfigDiff, configSet as runConfigSet } from './operations/config/run.ts';
+import { create as runCreate } from './operations/create/run.ts';
 import { delFailedNodes as runDelFailedNodes } from './operations/del-node/failed.ts';
 import { delNode as runDelNode } from './operations/del-node/run.ts';
 import { deleteKeys as runDeleteKeys } from './operations/delete-keys/run.ts';
@@ -22,7 +39,7 @@ import { fix as runFix } from './operations/fix/run.ts';
 import { importKeys as runImportKeys } from './operations/import/run.ts';
 import { keys as runKeys } from './operations/keys/run.ts';
 import { locate as runLocate } from './operations/locate/run.ts';
-import { rebalance as runRebalance } from './operations/rebalance/run.ts';
+import { type RebalanceOptions, rebalance as runRebalance } from './operations/rebalance/run.ts';
 import { replaceNode as runReplaceNode } from './operations/replace-node/run.ts';
 import { replicate as runReplicate } from './operations/replicate/run.ts';
 import { reshard as runReshard } from './operations/reshard/run.ts';
@@ -30,8 +47,13 @@ import { restart as runRestart } from './operations/restart/run.ts';
 import { restore as runRestore } from './operations/restore/run.ts';
 import { setTimeoutOfNodes as runSetTimeoutOfNodes } from './operations/set-timeout/run.ts';
 import { slowlog as runSlowlog } from './operations/slowlog/run.ts';
-import { sync as runSync } from './operations/sync/run.ts';
+import { releaseSource as runReleaseSource, sync as runSync } from './operations/sync/run.ts';
 import { top as runTop } from './operations/top/run.ts';
+import {
+  applyLayout as runApplyLayout,
+  createFrom as runCreateFrom,
+  diff as runDiff,
+} from './operations/topology/run.ts';
 import { verify as runVerify } from './operations/verify/run.ts';
 import { wait as runWait } from './operations/wait/run.ts';
 import { type Address, chosenDatabase, type Endpoint, parseEndpoints } from './protocol/text/addresses.ts';
@@ -54,7 +76,8 @@ function withSeeds<Options extends SeededOptions>(
       credentials: options.credentials ?? given.find((seed) => seed.credentials)?.credentials,
       tls: options.tls ?? (given.some((seed) => seed.tls) ? tlsSettings({}) : undefined),
     };
-    yield* operation({ ...membersOf(options), ...parsed } as Options);
+    const logins = given.map((seed) => seed.credentials);
+    yield* hiding(logins, operation, { ...membersOf(options), ...parsed } as Options);
   };
 }
 
@@ -67,45 +90,97 @@ function inDatabaseOfUrl<Options extends { readonly seeds: unknown; readonly dat
   };
 }
 
-/** Without `seeds`, the plan has the addresses. */
-export async function* apply(
-  options: Omit<ApplyOptions, 'seeds'> & { readonly seeds?: Seeds | undefined },
-): AsyncGenerator<TribEvent, void> {
-  yield* withSeeds<ApplyOptions & SeededOptions>(runApply)({
-    ...membersOf(options),
-    seeds: options.seeds ?? [],
-  });
+/** Refuses wrong options, and keeps their passwords out of messages. */
+function checked<Options extends OperationOptions>(
+  shape: Shape,
+  operation: Operation<Options>,
+): Operation<Options> {
+  return async function* (options) {
+    refuseWrong(options, { ...shape, ...commonShape }, 'options');
+    const { credentials, sourceCredentials, client, secretValue } = options;
+    const logins = [credentials, sourceCredentials, client?.credentials, client?.proxy, client?.sourceProxy];
+    yield* hiding([...logins, { password: secretValue }], operation, options);
+  };
 }
 
-export const aclDiff = withSeeds(runAclDiff);
-export const aclSync = withSeeds(runAclSync);
-export const addNode = withSeeds(runAddNode);
-export const backup = withSeeds(runBackup);
-export const call = inDatabaseOfUrl(withSeeds(runCall));
-export const check = withSeeds(runCheck);
-export const clients = withSeeds(runClients);
-export const configDiff = withSeeds(runConfigDiff);
-export const configSet = withSeeds(runConfigSet);
-export const surveyCluster = withSeeds(runSurveyCluster);
-export const delNode = withSeeds(runDelNode);
-export const deleteKeys = inDatabaseOfUrl(withSeeds(runDeleteKeys));
-export const drain = withSeeds(runDrain);
-export const exportLayout = withSeeds(runExportLayout);
-export const failover = withSeeds(runFailover);
-export const fix = withSeeds(runFix);
-export const importKeys = withSeeds(runImportKeys);
-export const keys = inDatabaseOfUrl(withSeeds(runKeys));
-export const locate = withSeeds(runLocate);
-export const rebalance = withSeeds(runRebalance);
-export const replaceNode = withSeeds(runReplaceNode);
-export const delFailedNodes = withSeeds(runDelFailedNodes);
-export const replicate = withSeeds(runReplicate);
-export const reshard = withSeeds(runReshard);
-export const restart = withSeeds(runRestart);
-export const restore = withSeeds(runRestore);
-export const setTimeoutOfNodes = withSeeds(runSetTimeoutOfNodes);
-export const slowlog = withSeeds(runSlowlog);
-export const sync = withSeeds(runSync);
-export const top = withSeeds(runTop);
-export const verify = withSeeds(runVerify);
-export const wait = withSeeds(runWait);
+async function* hiding<Options>(
+  logins: readonly ({ readonly password?: string | undefined } | undefined)[],
+  operation: Operation<Options>,
+  options: Options,
+): AsyncGenerator<TribEvent, void> {
+  const forget = hideSecrets(() => logins.map((login) => login?.password?.toString()));
+  try {
+    yield* operation(options);
+  } finally {
+    forget();
+  }
+}
+
+function withRequest<Options extends { readonly request: (...args: never[]) => unknown }>(
+  operation: Operation<Options>,
+  shapeOf: RequestShape,
+): Operation<Options> {
+  return (options) =>
+    operation({
+      ...options,
+      async request(...args: never[]) {
+        refuseWrong(options, shapes.withRequest, 'options');
+        return checkedRequest(await options.request(...args), shapeOf);
+      },
+    });
+}
+
+type WithOptionalRequest<Options, Request> = Omit<Options, 'request'> & {
+  readonly request?: Request | undefined;
+};
+
+const addNodeWithDefaults: Operation<WithOptionalRequest<AddNodeOptions, GivenAddNode>> = (options) =>
+  runAddNode({ ...options, request: (topology) => addNodeRequest(options.request ?? {}, topology) });
+
+const rebalanceWithDefaults: Operation<WithOptionalRequest<RebalanceOptions, GivenRebalance>> = (options) =>
+  runRebalance({ ...options, request: (topology) => rebalanceRequest(options.request ?? {}, topology) });
+
+/** Without `seeds`, the plan has the addresses. */
+export const apply = checked(
+  shapes.apply,
+  (options: Omit<ApplyOptions, 'seeds'> & { readonly seeds?: Seeds | undefined }) =>
+    withSeeds<ApplyOptions & SeededOptions>(runApply)({ ...membersOf(options), seeds: options.seeds ?? [] }),
+);
+
+export const aclDiff = checked(shapes.seeded, withSeeds(runAclDiff));
+export const aclSync = checked(shapes.aclSync, withSeeds(runAclSync));
+export const addNode = checked(shapes.addNode, withSeeds(addNodeWithDefaults));
+export const applyLayout = checked(shapes.withLayout, runApplyLayout);
+export const backup = checked(shapes.backup, withSeeds(runBackup));
+export const call = checked(shapes.call, inDatabaseOfUrl(withSeeds(runCall)));
+export const check = checked(shapes.seeded, withSeeds(runCheck));
+export const clients = checked(shapes.seeded, withSeeds(runClients));
+export const configDiff = checked(shapes.configDiff, withSeeds(runConfigDiff));
+export const configSet = checked(shapes.configSet, withSeeds(runConfigSet));
+export const create = checked(shapes.create, runCreate);
+export const createFrom = checked(shapes.withLayout, runCreateFrom);
+export const delFailedNodes = checked(shapes.seeded, withSeeds(runDelFailedNodes));
+export const delNode = checked(shapes.withRequest, withSeeds(withRequest(runDelNode, requestShapes.ofNode)));
+export const deleteKeys = checked(shapes.deleteKeys, inDatabaseOfUrl(withSeeds(runDeleteKeys)));
+export const diff = checked(shapes.withLayout, runDiff);
+export const drain = checked(shapes.withRequest, withSeeds(withRequest(runDrain, requestShapes.ofNode)));
+export const exportLayout = checked(shapes.seeded, withSeeds(runExportLayout));
+export const failover = checked(shapes.failover, withSeeds(withRequest(runFailover, requestShapes.failover)));
+export const fix = checked(shapes.seeded, withSeeds(runFix));
+export const importKeys = checked(shapes.importKeys, withSeeds(runImportKeys));
+export const keys = checked(shapes.keys, inDatabaseOfUrl(withSeeds(runKeys)));
+export const locate = checked(shapes.locate, withSeeds(runLocate));
+export const rebalance = checked(shapes.rebalance, withSeeds(rebalanceWithDefaults));
+export const releaseSource = checked(shapes.releaseSource, runReleaseSource);
+export const replaceNode = checked(shapes.replaceNode, withSeeds(runReplaceNode));
+export const replicate = checked(shapes.replicate, withSeeds(runReplicate));
+export const reshard = checked(shapes.withRequest, withSeeds(withRequest(runReshard, requestShapes.reshard)));
+export const restart = checked(shapes.seeded, withSeeds(runRestart));
+export const restore = checked(shapes.restore, withSeeds(runRestore));
+export const setTimeoutOfNodes = checked(shapes.setTimeoutOfNodes, withSeeds(runSetTimeoutOfNodes));
+export const slowlog = checked(shapes.slowlog, withSeeds(runSlowlog));
+export const surveyCluster = checked(shapes.seeded, withSeeds(runSurveyCluster));
+export const sync = checked(shapes.sync, withSeeds(runSync));
+export const top = checked(shapes.seeded, withSeeds(runTop));
+export const verify = checked(shapes.verify, withSeeds(runVerify));
+export const wait = checked(shapes.wait, withSeeds(runWait));

@@ -10,9 +10,8 @@ import { mastersOf, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { balanceUnits, isLoadUnit } from '../../plan/plan.ts';
 import { output } from './lines.ts';
+import { defaultThresholdPercent } from './plan.ts';
 import { rebalance } from './run.ts';
-
-const loadThresholdPercent = 10;
 
 export class Rebalance extends TribCommand {
   static override group = { name: 'slots', position: 2 } as const;
@@ -46,7 +45,7 @@ export class Rebalance extends TribCommand {
       helpValue: 'PERCENT',
       min: 0,
       max: 100,
-      default: 2,
+      default: defaultThresholdPercent('slots'),
     }),
     measure: seconds({
       summary: 'How long to measure the load with --by cpu and --by network, 5 seconds by default.',
@@ -62,8 +61,7 @@ export class Rebalance extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words, given } = await this.read(Rebalance);
     if (flags.simulate) flags['dry-run'] = true;
-    // Load changes every second and would always exceed a threshold of 2%.
-    if (!given.has('threshold') && isLoadUnit(flags.by)) flags.threshold = loadThresholdPercent;
+    if (!given.has('threshold')) flags.threshold = defaultThresholdPercent(flags.by);
     // As in redis-cli, more weights may follow the first. No address contains "=".
     const weights = [...(flags.weight ?? []), ...words.filter(isWeight)];
     const nodes = weights.map((word) => word.split('=')[0]);

@@ -32,6 +32,11 @@ export interface RebalanceRequest {
   readonly options: MoveOptions;
 }
 
+/** Load changes every second and would always exceed a threshold of 2%. */
+export function defaultThresholdPercent(by: BalanceUnit): number {
+  return isLoadUnit(by) ? 10 : 2;
+}
+
 /**
  * `loads`: load of each slot in the unit of the request; undefined if slots are counted. The plan has no steps if the
  * masters are balanced. Throws a TribError: "usage" if the weights are invalid for this cluster, "unsafe" if the
