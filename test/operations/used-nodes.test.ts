@@ -24,7 +24,7 @@ it.each([1, 3])('the first advice keeps the keys that a cluster of %i serves', a
     [createFrom({ layout: await layoutOf(names), file: 'c.yaml' }), /apply|diff/, {}],
     [addNode({ seeds, newNode }), /check/, notEmpty],
     [replaceNode({ seeds, newNode, oldId: () => `${seeds[0]}` }), /check/, notEmpty],
-    [applyLayout({ layout: await layoutOf([...seeds, node]) }), /check|^$/, {}],
+    [applyLayout({ layout: await layoutOf([...seeds, node]) }), /check|cannot/, {}],
   ] as const) {
     const error = await eventsOf(events).catch((thrown) => thrown);
     expect(error).toMatchObject({ code: 'unsafe', ...facts });
