@@ -18,6 +18,7 @@ import { modeOfWords } from './cli/session.ts';
 import { exitAfterOutput, guardStreams } from './cli/standard-streams.ts';
 import { advice } from './core/advice.ts';
 import { exitCodes, TribError } from './core/errors.ts';
+import { asAlternative } from './core/hint.ts';
 import { commands } from './operations/index.ts';
 
 export { commands };
@@ -111,9 +112,10 @@ function unknownCommand(name: string, next?: string): TribError {
     ofClient ??
     phraseHint(name, next) ??
     (meant.length === 0 ? undefined : `Did you mean ${meant.join(' or ')}?`);
+  const seeHelp = `See: ${advice`trib --help`}`;
   // The value of a flag may be a password.
   const message = name.startsWith('-') ? 'Missing COMMAND.' : `Unknown command "${name}".`;
   return new TribError('usage', message, {
-    hint: `${question === undefined ? '' : `${question}\n`}See: ${advice`trib --help`}`,
+    hint: question === undefined ? seeHelp : [asAlternative(question), asAlternative(seeHelp)],
   });
 }

@@ -3,6 +3,7 @@
 import { basename } from 'node:path';
 import { advice, scriptLines } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { asAlternative } from '../core/hint.ts';
 import { shellWord } from '../core/shell-words.ts';
 import { beginsCompressed, familyOfVersion, MAGIC_BYTES } from '../protocol/rdb/version.ts';
 import { readBytesAt } from './append-only.ts';
@@ -24,14 +25,20 @@ function needsServer(message: string, file: string, server: string): TribError {
   const port = 6399;
   const source = `127.0.0.1:${port}`;
   const hint = [
-    'Use a newer trib, or load the file into a server with the version and modules that wrote it:',
-    ...scriptLines(
-      `d=$(mktemp -d) && cp ${shellWord(file)} "$d/dump.rdb" && ${server} --dir "$d" --bind 127.0.0.1 --port ${port}`,
-    ),
+    [
+      'Use a newer trib, or load the file into a server with the version and modules that wrote it:',
+      ...scriptLines(
+        `d=$(mktemp -d) && cp ${shellWord(file)} "$d/dump.rdb" && ${server} --dir "$d" --bind 127.0.0.1 --port ${port}`,
+      ),
+    ].join('\n'),
     `To copy it into an empty cluster, even an older one, run: ${advice`trib sync HOST:PORT --from ${source} --once`}`,
-    `To compare it with a cluster, run: ${advice`trib verify HOST:PORT --from ${source}`}`,
-    `If the backup has several files, load each in turn and add it to a cluster of that version: ${advice`trib import HOST:PORT --from ${source} --copy`}`,
-    'An import leaves out function libraries. That cluster can then be the source of the first two commands.',
-  ].join('\n');
-  return new TribError('unsafe', message, { hint });
+    asAlternative(`To compare it with a cluster, run: ${advice`trib verify HOST:PORT --from ${source}`}`),
+    asAlternative(
+      `If the backup has several files, load each in turn and add it to a cluster of that version: ${advice`trib import HOST:PORT --from ${source} --copy`}`,
+    ),
+    asAlternative(
+      'An import leaves out function libraries. That cluster can then be the source of the first two commands.',
+    ),
+  ];
+  return new TribError('unsafe', message, { reason: 'incompatible', hint });
 }

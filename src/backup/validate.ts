@@ -192,6 +192,7 @@ export async function refuseChanged(validated: VerifiedFile): Promise<void> {
   const { sha256 } = await readSums(validated.file, () => {});
   if (sha256 === validated.sha256) return;
   throw new TribError('unsafe', `${validated.file} has changed since the restore was planned.`, {
+    reason: 'plan-outdated',
     hint: 'Put the original file back, or start again with trib restore.',
   });
 }

@@ -4,6 +4,7 @@
  */
 
 import { TribError } from '../core/errors.ts';
+import { nothingChanged } from '../core/hint.ts';
 import { nextInputLine } from './input-lines.ts';
 import { inquire } from './inquire.ts';
 import type { Session } from './session.ts';
@@ -64,10 +65,10 @@ export class Asker {
     const line = await nextInputLine();
     const isEchoed = this.#session.canAsk && line !== undefined;
     if (this.#session.mode === 'human' && !isEchoed) this.#session.write('\n');
-    if (line === undefined && this.#session.canAsk)
-      throw new TribError('interrupted', 'Nothing was changed.');
+    if (line === undefined && this.#session.canAsk) throw new TribError('interrupted', nothingChanged);
     if (line === undefined) {
       throw new TribError('usage', `Missing ${flag}.`, {
+        reason: flag === '--yes' ? 'confirmation-needed' : 'invalid-input',
         hint: 'Add the flag, run the command on a terminal, or pipe the answer to it.',
       });
     }
@@ -86,7 +87,7 @@ export class Asker {
         return await parse(line);
       } catch (error) {
         if (!this.#session.canAsk || !(error instanceof TribError) || error.code !== 'usage') throw error;
-        this.tell(this.#session.dialect?.refusalFor(error.message)?.text ?? error.message);
+        this.tell(this.#session.dialect?.refusalFor(error)?.text ?? error.message);
       }
     }
   }

@@ -1,5 +1,6 @@
 /** Asks one question on a terminal. */
 import { TribError } from '../core/errors.ts';
+import { nothingChanged } from '../core/hint.ts';
 
 /** Throws a TribError ("interrupted") after Ctrl-D, which inquirer would wait out for ever. */
 export async function inquire(
@@ -19,7 +20,7 @@ export async function inquire(
     const answers = await prompt([{ ...question, name: 'answer' } as never]);
     return Reflect.get(answers, 'answer');
   } catch (error) {
-    throw ended.signal.aborted ? new TribError('interrupted', 'Nothing was changed.') : error;
+    throw ended.signal.aborted ? new TribError('interrupted', nothingChanged) : error;
   } finally {
     stdin.off('keypress', onKey);
   }

@@ -99,6 +99,8 @@ async function refuseBareName([word = '', ...others]: readonly string[]): Promis
   const profile = await findProfile(word).catch(ifFailed(undefined));
   if (profile !== undefined)
     throw new TribError('usage', `"${word}" is not an address of a node.`, {
+      reason: 'invalid-address',
+      node: word,
       hint: `Did you mean ${profileWord(word)}?`,
     });
 }
@@ -137,7 +139,7 @@ async function clusterOfEnvironment(): Promise<NamedCluster | undefined> {
     return { ...(await parseCluster([text])), origin: 'TRIB_CLUSTER' };
   } catch (cause) {
     if (!(cause instanceof TribError)) throw cause;
-    throw new TribError(cause.code, `TRIB_CLUSTER: ${cause.message}`, { cause, hint: cause.hint });
+    throw new TribError(cause.code, `TRIB_CLUSTER: ${cause.message}`, cause.asCause);
   }
 }
 

@@ -63,7 +63,10 @@ export function warnOfStray(word: string | undefined, session: Session): void {
 /** Rethrows the error about the addresses of a command line, with a hint if there is such a word. */
 export function explainStray(error: unknown, word: string | undefined): never {
   if (word === undefined || isProfileName(word) || !(error instanceof TribError)) throw error;
-  throw new TribError(error.code, error.message, { hint: `--from takes one argument. ${severalValues}` });
+  throw new TribError(error.code, error.message, {
+    cause: error,
+    hint: `--from takes one argument. ${severalValues}`,
+  });
 }
 
 /** A sentence if one of several `addresses` may be meant as another pattern. It names none, since a URL may hold a password. */

@@ -48,6 +48,7 @@ function howUnderstood({ seeds, profile, origin }: NamedCluster): string[] {
 export function requireFrom(from: string | undefined, what: string): string {
   if (from) return from;
   throw new TribError('usage', `Missing --from HOST:PORT, ${what}.`, {
+    reason: 'source-missing',
     hint: 'An address without --from is taken as the target. Put --from before the address of the source.',
   });
 }

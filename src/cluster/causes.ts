@@ -5,6 +5,7 @@
 
 import { commandLine } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
+import { asClause } from '../core/sentence.ts';
 import { listRanges } from '../protocol/slots/slot-set.ts';
 import { cause, holdings, reportCopy } from './cause.ts';
 import { keysLost, keysOf } from './copies.ts';
@@ -217,7 +218,7 @@ function promotionRemedies(
           'A replica may be elected within seconds. See whether and when',
           commandLine`trib check ${seedsOf(topology)}`,
         ),
-        alternative({ ...promotion, text: `Only if none will be, ${promotion.text.replace(/^P/, 'p')}` }),
+        alternative({ ...promotion, text: `Only if none will be, ${asClause(promotion.text)}` }),
       ]
     : [promotion];
   return [...movedRemedies(topology), ...promotions, ...returnRemedies(topology, master, heir)];

@@ -1,4 +1,6 @@
 /** Puts causes before their symptoms, and gives each finding its remedies. Pure. */
+
+import { asState, type HintPart, hintText } from '../core/hint.ts';
 import { severities } from '../core/severity.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { findCauses } from './causes.ts';
@@ -6,7 +8,7 @@ import type { Finding, FindingKind } from './finding.ts';
 import { fixRemedy } from './fix-remedies.ts';
 import { planRecovery } from './recovery.ts';
 import { remediesFor } from './remedies.ts';
-import { describeRemedies } from './remedy.ts';
+import { describeRemedies, partsOfRemedies } from './remedy.ts';
 import { nodeById, type Topology } from './topology.ts';
 
 const splits: readonly FindingKind[] = ['partition', 'split-brain', 'two-clusters'];
@@ -104,10 +106,24 @@ function causeOf(
   }
 }
 
-/** The causes of these findings with their remedies, a line each, for the hint of an error. */
-export function explain(findings: readonly Finding[]): string {
+/** The causes of these findings with their remedies, for the hint of an error. Causes can share their remedies. */
+export function explainInParts(findings: readonly Finding[]): HintPart[] {
   const causes = findings.filter(({ severity, causedBy }) => severity === 'error' && causedBy === undefined);
-  return [
-    ...new Set(causes.flatMap(({ message, cure }) => (cure === undefined ? [message] : [message, cure]))),
-  ].join('\n');
+  const parts = new Map<string | undefined, HintPart[]>();
+  for (const { message, cure, remedies = [] } of causes)
+    parts.set(message, [asState(message)]).set(cure, partsOfRemedies(remedies));
+  return [...parts.values()].flat();
+}
+
+/** The same as text, a line each. */
+export function explain(findings: readonly Finding[]): string {
+  return hintText(explainInParts(findings));
+}
+
+/** The remedies of some findings, each once. A symptom has those of its cause, which is among `all`. */
+export function partsOfCures(some: readonly Finding[], all: readonly Finding[]): HintPart[] {
+  const ofCures = new Map(all.flatMap(({ cure, remedies }) => (remedies ? [[cure, remedies] as const] : [])));
+  return [...new Set(some.map(({ cure }) => cure))].flatMap((cure) =>
+    partsOfRemedies(ofCures.get(cure) ?? []),
+  );
 }

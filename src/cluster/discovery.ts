@@ -184,15 +184,9 @@ function isAt(view: NodeView, address: Address): boolean {
   return view.isNameOfOwnIp === true && sameAddress(announcedBy(view) ?? view.address, address);
 }
 
-const displaced = 'another node uses its address';
-
-export function isDisplaced({ silence }: ClusterNode): boolean {
-  return silence?.startsWith(displaced) === true;
-}
-
 /** Why any other node that is listed at the address of this one does not answer. */
 export function displacedBy({ id, address }: NodeView): Silence {
-  return { address, reason: `${displaced}: ${shortId(id)}` };
+  return { address, kind: 'displaced', reason: `another node uses its address: ${shortId(id)}` };
 }
 
 /** A server that runs but does not tell its ID, as while it loads. */

@@ -37,8 +37,8 @@ export function findDrift(topology: Topology): Finding[] {
 }
 
 /** True for findings about the settings that a plan changes while it runs, and restores itself. */
-export function isOfTemporarySetting({ message }: Pick<Finding, 'message'>): boolean {
-  return /cluster-allow-replica-migration|cluster-replica-no-failover/.test(message);
+export function isOfTemporarySetting({ setting }: Pick<Finding, 'severity' | 'setting'>): boolean {
+  return setting === 'cluster-allow-replica-migration' || setting === 'cluster-replica-no-failover';
 }
 
 /** "1 on A, B; 2 on C". Undefined if the nodes that have a value all have the same. */
@@ -73,7 +73,9 @@ function differing(name: string, nodes: readonly ClusterNode[], seeds: string): 
       ? 'If that is not intended, set a limit above what every node uses'
       : 'Set it everywhere';
   const remedy = inspect(text, commandLine`trib config set ${seeds} ${name} VALUE`);
-  return [drift(`Setting ${name} is not the same everywhere: ${values}.`, nodes, remedy)];
+  return [
+    { ...drift(`Setting ${name} is not the same everywhere: ${values}.`, nodes, remedy), setting: name },
+  ];
 }
 
 function differingPasswords(nodes: readonly ClusterNode[], seeds: string): Finding[] {

@@ -27,7 +27,13 @@ export function findIneligibleReplicas(topology: Topology): Finding[] {
     // A replica that is allowed to replace a failed master does so at once, whatever its data.
     const allow = barred && isUp(master) && redisCli(barred, 'config', 'set', noFailover, 'no');
     const remedies = allow ? [inspect('If that is not intended, allow it', allow)] : [];
-    return [{ ...finding('no-automatic-failover', 'warning', message, [master, ...replicas]), remedies }];
+    return [
+      {
+        ...finding('no-automatic-failover', 'warning', message, [master, ...replicas]),
+        remedies,
+        ...(replicas.some(isBarred) && { setting: noFailover }),
+      },
+    ];
   });
 }
 

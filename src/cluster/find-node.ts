@@ -22,6 +22,8 @@ export function onlyMatch(topology: Topology, given: string, found: readonly Clu
   const [node] = found;
   if (node === undefined) {
     throw new TribError('usage', `No node of the cluster matches "${word}".`, {
+      reason: 'unknown-node',
+      node: word,
       hint: `Give a node ID, a unique prefix of one, or host:port. Nodes: ${topology.nodes.map(short).join(', ')}.`,
     });
   }
@@ -41,6 +43,8 @@ export function findMaster(topology: Topology, word: string): ClusterNode {
   if (node.role === 'master') return node;
   const master = topology.nodes.find(({ id }) => id === node.masterId);
   throw new TribError('usage', `${nameOfNode(node)} is a replica; only masters have slots.`, {
+    reason: 'not-a-master',
+    node: nameOfNode(node),
     hint: master && `Its master is ${master.id} (${nameOfNode(master)}).`,
   });
 }

@@ -23,6 +23,8 @@ export interface Finding {
   readonly cure?: string;
   /** For a symptom: the kind of the finding that explains it. */
   readonly causedBy?: FindingKind;
+  /** The setting that differs between the nodes, or that bars a replica from elections. */
+  readonly setting?: string;
   /** The nodes that hold data of the slots. */
   readonly copies?: readonly CopyReport[];
 }

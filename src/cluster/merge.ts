@@ -67,8 +67,8 @@ export function mergeViews(
 
 /** Replaces the views of a topology. Nodes that did not answer keep the reason. */
 export function withViews(topology: Topology, views: readonly NodeView[]): Topology {
-  const silences = topology.nodes.flatMap(({ address, silence, refusal, loadedPercent }) =>
-    silence === undefined ? [] : [{ address, reason: silence, refusal, loadedPercent }],
+  const silences = topology.nodes.flatMap(({ address, silence, silenceKind, refusal, loadedPercent }) =>
+    silence === undefined ? [] : [{ address, reason: silence, kind: silenceKind, refusal, loadedPercent }],
   );
   return { ...topology, ...mergeViews(topology.seed, views, silences) };
 }
@@ -125,6 +125,7 @@ function clusterNode(
     suspectedBy,
     view,
     silence: view === undefined ? (silence?.reason ?? notAsked) : undefined,
+    ...(silence?.kind !== undefined && { silenceKind: silence.kind }),
     ...(refusal !== undefined && { refusal, loadedPercent: (view ?? silence)?.loadedPercent }),
   };
 }

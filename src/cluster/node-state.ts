@@ -1,5 +1,6 @@
 /** Tells the state of a node from its reply to the survey and from the views of its peers. Pure. */
 
+import { withoutFullStop } from '../core/sentence.ts';
 import { sameAddress } from '../protocol/text/addresses.ts';
 import { inProtectedMode } from '../protocol/text/protected-mode.ts';
 import { isFailing } from './merge.ts';
@@ -84,7 +85,7 @@ export function strangerAt(topology: Topology, node: ClusterNode): ClusterNode |
 
 /** Completes "Master HOST:PORT". */
 export function describeState(topology: Topology, node: ClusterNode): string {
-  const failure = node.view?.countFailure?.replace(/\.$/, '');
+  const failure = node.view?.countFailure && withoutFullStop(node.view.countFailure);
   const progress = node.loadedPercent === undefined ? '' : ` (${Math.floor(node.loadedPercent)} %)`;
   return {
     up: failure === undefined ? 'answers' : `did not count its keys (${failure})`,

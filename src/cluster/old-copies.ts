@@ -8,6 +8,7 @@ import { advice } from '../core/advice.ts';
 import { sumOf } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
+import { asAlternative, asState, type HintPart } from '../core/hint.ts';
 import { nameSlots, SlotSet } from '../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { cutOf } from '../protocol/text/history.ts';
@@ -50,21 +51,32 @@ export function oldCopiesInDoubt(holder: Address, owner: Address, hidden: readon
   const gather = advice`trib fix ${to} --search-multiple-owners`;
   const remove = `To delete them, and keep those that ${to} lacks in a file: ${advice`trib fix ${to} --delete-old-copies --yes`}`;
   // MIGRATE deletes the keys that it has sent, so an unfinished move leaves few on both masters.
-  const ways =
+  const ways: (string | HintPart)[] =
     2 * shared > keys && !hidden.every(({ mayHaveArrived }) => mayHaveArrived)
       ? [
-          `As most are on both masters, they are probably old copies. ${remove}`,
-          `This gives them to ${to} instead, and so brings back keys that clients have deleted there: ${gather}`,
+          {
+            text: `As most are on both masters, they are probably old copies. ${remove}`,
+            role: 'step',
+            givesUpData: true,
+          },
+          asAlternative(
+            `This gives them to ${to} instead, and so brings back keys that clients have deleted there: ${gather}`,
+          ),
         ]
       : [
           `If a move of these slots to ${from} was not finished, they are the only copies. To give them to ${to}: ${gather}`,
-          `If these slots have moved away from the shard of ${from}, they are old copies. ${remove}`,
+          {
+            text: `If these slots have moved away from the shard of ${from}, they are old copies. ${remove}`,
+            role: 'alternative',
+            givesUpData: true,
+          },
         ];
   return new TribError(
     'unsafe',
     `${from} has ${counted(keys, 'key')} of ${nameSlots(slotsOfKeys(hidden))}, which ${to} serves. ${to} has ${shared} of them too, and trib cannot tell whether clients have deleted the others.`,
     {
-      hint: ['trib has left them where they are, and clients do not see them.', ...ways].join('\n'),
+      reason: 'data-at-risk',
+      hint: [asState('trib has left them where they are, and clients do not see them.'), ...ways],
     },
   );
 }

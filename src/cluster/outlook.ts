@@ -8,6 +8,7 @@ import type { Finding, FindingKind } from './finding.ts';
 import { describeImpact } from './impact.ts';
 import { describeState, isGone, stateOf } from './node-state.ts';
 import { type Outage, planRecovery } from './recovery.ts';
+import { isOnlyPaused } from './refused-writes.ts';
 import { type ClusterNode, nameOfNode, nodeById, type Topology } from './topology.ts';
 
 export interface Outlook {
@@ -80,7 +81,7 @@ function prospectOf(topology: Topology, outages: readonly Outage[], cause: Findi
     case 'master-lost-data':
       return { heals: 'no', reason: 'act now, while a replica still has the keys' };
     case 'refuses-writes':
-      return ofRefusedWrites(node, cause);
+      return ofRefusedWrites(node);
     case 'partition':
       return { heals: 'unknown', reason: 'some nodes do not reach each other' };
     case 'failing':
@@ -142,8 +143,8 @@ function ofNode(topology: Topology, node: ClusterNode): Prospect {
 }
 
 /** Keys can expire, replicas can return, and a server repeats a failed save. Only a pause has a known end. */
-function ofRefusedWrites(node: ClusterNode, { message }: Finding): Prospect {
-  if (!message.includes('CLIENT PAUSE'))
+function ofRefusedWrites(node: ClusterNode): Prospect {
+  if (!isOnlyPaused(node))
     return { heals: 'unknown', reason: `${nameOfNode(node)} refuses writes while the cause below lasts` };
   const leftMs = node.view?.pause?.leftMs;
   const reason = `the pause of ${nameOfNode(node)} has a time limit`;

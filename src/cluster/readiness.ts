@@ -1,6 +1,7 @@
 /** Reports what a cluster still lacks to be available, converged or fully replicated. Pure. */
 
 import { counted } from '../core/counted.ts';
+import { withoutFullStop } from '../core/sentence.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { findDisagreements, isPropagating } from './disagreement.ts';
 import { usesFormerAddress } from './listed-addresses.ts';
@@ -187,7 +188,7 @@ function differingRoles(topology: Topology): string[] {
 }
 
 function differingSlots(topology: Topology): string[] {
-  return findDisagreements(topology).map(({ message }) => message.replace(/\.$/, ''));
+  return findDisagreements(topology).map(({ message }) => withoutFullStop(message));
 }
 
 function replicasBehind(topology: Topology, goals: Goals): string[] {

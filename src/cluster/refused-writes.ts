@@ -45,6 +45,7 @@ interface Obstacle extends Pick<Refusal, 'remedy' | 'inGroup'> {
   readonly severity: 'error' | 'warning';
   /** Completes "Master X". */
   readonly predicate: string;
+  readonly isPause?: true;
 }
 
 interface Master {
@@ -87,8 +88,18 @@ export function writeObstaclesOf({ view, address }: Master, seed: string): Obsta
   );
   return [
     ...found,
-    { severity: 'error', predicate: `holds writes: it is paused${left} (CLIENT PAUSE)`, remedy },
+    {
+      severity: 'error',
+      predicate: `holds writes: it is paused${left} (CLIENT PAUSE)`,
+      remedy,
+      isPause: true,
+    },
   ];
+}
+
+/** For a master that refuses writes: true if it accepts them once its pause has ended. */
+export function isOnlyPaused(master: Master): boolean {
+  return writeObstaclesOf(master, '').every(({ severity, isPause }) => isPause || severity !== 'error');
 }
 
 const saveFailureRemedy = inspect(

@@ -256,7 +256,7 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
         {
           action: 'connect',
           nodes,
-          text: `Run trib on a host that reaches ${name}, add --proxy, or list a forwarded port for it too. If that is not its address, correct its cluster-announce-* settings. If it has just failed, check again after the node timeout${node.silence?.includes('did not answer') ? '. If it accepts connections but answers no client, it may be under CLIENT PAUSE ALL, which ends only by itself' : ''}`,
+          text: `Run trib on a host that reaches ${name}, add --proxy, or list a forwarded port for it too. If that is not its address, correct its cluster-announce-* settings. If it has just failed, check again after the node timeout${node.silenceKind === 'no-reply' ? '. If it accepts connections but answers no client, it may be under CLIENT PAUSE ALL, which ends only by itself' : ''}`,
         },
       ];
     case 'down': {

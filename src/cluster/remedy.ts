@@ -1,5 +1,6 @@
 /** Defines a remedy: one thing to do about a finding, as data. Pure. */
 import { commandLine, inMessage } from '../core/advice.ts';
+import type { HintPart } from '../core/hint.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { type ClusterNode, hasAddress, nameOfNode, type Topology } from './topology.ts';
 
@@ -29,6 +30,14 @@ export function describeRemedy({ text, command, discards }: Remedy): string {
 
 export function describeRemedies(remedies: readonly Remedy[]): string {
   return remedies.map(describeRemedy).join(' ');
+}
+
+export function partsOfRemedies(remedies: readonly Remedy[]): HintPart[] {
+  return remedies.map((remedy) => ({
+    text: describeRemedy(remedy),
+    role: remedy.alternative ? 'alternative' : 'step',
+    givesUpData: remedy.discards !== undefined,
+  }));
 }
 
 /** The addresses with which another command finds the same nodes, as one argument. */

@@ -2,6 +2,8 @@
 import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
+import { asAlternative } from '../core/hint.ts';
+import { withoutFullStop } from '../core/sentence.ts';
 import { infoVolatileKeys } from '../protocol/text/info.ts';
 import { rdbVersionOf } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
@@ -33,11 +35,9 @@ export function whyUnsteady(topology: Topology, nextId?: string): string | undef
     const reason = whyBehind(node.view, master.id, undefined);
     return reason === undefined ? [] : [`${nameOfNode(node)} is not in sync: ${reason}`];
   });
-  return (
-    blockingFindings(topology)[0]?.message.replace(/\.$/, '') ??
-    missingFor('converged', topology)[0] ??
-    unsynced[0]
-  );
+  const [blocking] = blockingFindings(topology);
+  if (blocking !== undefined) return withoutFullStop(blocking.message);
+  return missingFor('converged', topology)[0] ?? unsynced[0];
 }
 
 function formatOf({ view }: ClusterNode): number {
@@ -98,8 +98,13 @@ export function refuseRisks(
   if (downtimes.length + losses.length === 0) return;
   const hints = [
     `Add a replica: ${advice`trib add-node NEW_HOST:PORT ${seedsOf(topology)} --replica`}.`,
-    ...(downtimes.length > 0 ? ['To accept the downtime, run trib restart with --allow-downtime.'] : []),
-    ...(losses.length > 0 ? ['To discard the keys, add --allow-data-loss.'] : []),
+    ...(downtimes.length > 0
+      ? [asAlternative('To accept the downtime, run trib restart with --allow-downtime.')]
+      : []),
+    ...(losses.length > 0 ? [asAlternative('To discard the keys, add --allow-data-loss.')] : []),
   ];
-  throw new TribError('unsafe', [...new Set(downtimes), ...losses].join('\n'), { hint: hints.join('\n') });
+  throw new TribError('unsafe', [...new Set(downtimes), ...losses].join('\n'), {
+    reason: losses.length > 0 ? 'data-at-risk' : 'service-at-risk',
+    hint: hints,
+  });
 }

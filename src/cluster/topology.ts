@@ -124,6 +124,8 @@ export interface Silence {
   readonly address: Address;
   /** The reason, for an operator. */
   readonly reason: string;
+  /** "no-reply": it has accepted the connection. "displaced": another node uses its address. */
+  readonly kind?: 'no-reply' | 'displaced' | undefined;
   readonly refusal?: Refusal | undefined;
   readonly loadedPercent?: number | undefined;
 }
@@ -149,6 +151,7 @@ export interface ClusterNode {
   readonly suspectedBy: readonly string[];
   readonly view: NodeView | undefined;
   readonly silence: string | undefined;
+  readonly silenceKind?: Silence['kind'];
   /** Newer servers tell their view while they load, so a node may have both. */
   readonly refusal?: Refusal | undefined;
   readonly loadedPercent?: number | undefined;

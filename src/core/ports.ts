@@ -53,6 +53,7 @@ export async function portsFrom(
   const requireFree = async (port: number, what: string): Promise<void> => {
     if (await isPortFree(port, host)) return;
     throw new TribError('failed', `The ${what} ${port} on ${host} is taken by another program.`, {
+      reason: 'port-taken',
       hint: otherPortHint,
     });
   };

@@ -46,6 +46,7 @@ export const reasons = {
   'keys-differ': lasting('Both ends of a move have a key, with different values.'),
   'keys-exist': lasting('The target has some of the keys already.'),
   'no-room': lasting('The keys do not fit into the memory of a node.'),
+  'writes-refused': lasting('A node refuses writes, as after a failed save or with too few replicas.'),
   incompatible: lasting('A node lacks the version, module or setting that the data or the change needs.'),
   'data-at-risk': lasting('The change could lose keys.'),
   'service-at-risk': lasting('The change would stop or lock out clients or replicas.'),

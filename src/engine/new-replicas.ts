@@ -105,6 +105,7 @@ async function refuseLastReplica(
     'timeout',
     `${name} would lose its last complete replica, because ${namesOf(staying)} did not get in sync.`,
     {
+      reason: 'replica-not-ready',
       hint: `Try again when that copy is complete, or remove ${namesOf(staying)} first. To find the cause: ${advice`trib check ${name}`}`,
     },
   );

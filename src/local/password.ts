@@ -63,6 +63,7 @@ export function credentialsFor(
 ): Credentials {
   if (given !== undefined) return { username: given.username ?? user, password: given.password };
   throw new TribError('auth', `The cluster in ${dir} has a password, and none was given.`, {
+    reason: 'password-missing',
     hint: 'Give it in REDISCLI_AUTH, with --askpass or with --pass.',
   });
 }
@@ -75,6 +76,7 @@ export function requireSamePassword(
 ): void {
   const refuse = (what: string): never => {
     throw new TribError('auth', `The cluster in ${dir} was made with another ${what}.`, {
+      reason: 'wrong-password',
       hint: `Give the ${what} that it was made with.`,
     });
   };

@@ -180,10 +180,10 @@ export async function waitUntilReady(
   const isServing = async ({ renew }: Attempt): Promise<boolean> => {
     const end = node.ended();
     if (end !== undefined) {
-      throw new TribError(
-        'failed',
-        `The node on port ${port} ended at its start (${end}): ${lastLogLines(dir)}`,
-      );
+      const log = lastLogLines(dir);
+      throw new TribError('failed', `The node on port ${port} ended at its start (${end}): ${log}`, {
+        reason: /listening|in use/i.test(log) ? 'port-taken' : 'failed',
+      });
     }
     const state = await stateOf({ host: node.host, port }, node.pid, clock, access).catch(ifFailed('silent'));
     if (state === 'loads') renew();

@@ -112,9 +112,10 @@ export async function startNodes(
       await stopProcesses(nodes, clock);
       for (const { dir } of nodes) removeFolder(join(request.dir, dir));
       onStart([]);
-      const portTaken = error instanceof TribError && /listening|in use/i.test(error.message);
+      const portTaken = error instanceof TribError && error.reason === 'port-taken';
       if (!portTaken || attempt === maxPortAttempts) throw error;
-      if (request.firstPort !== 0) throw new TribError('failed', error.message, { hint: otherPortHint });
+      if (request.firstPort !== 0)
+        throw new TribError('failed', error.message, { hint: otherPortHint, cause: error });
     }
   }
 }
@@ -136,7 +137,10 @@ async function choosePorts(request: StartRequest, random: Random) {
       throw new TribError(
         'failed',
         `The plain port ${port} is ${isOwn ? 'needed for TLS' : 'not available'}.`,
-        { hint: 'Choose another --plain-port, or --plain-port 0 for free ones.' },
+        {
+          reason: isOwn || port > highestPort ? 'invalid-input' : 'port-taken',
+          hint: 'Choose another --plain-port, or --plain-port 0 for free ones.',
+        },
       );
   }
   return { ports, plainPorts };

@@ -14,6 +14,7 @@ import { advice } from '../core/advice.ts';
 import { listOf } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
+import { asClause } from '../core/sentence.ts';
 import type { MoveSlots, Shard } from '../plan/plan.ts';
 import type { NodeRef } from '../plan/steps/step-kind.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
@@ -135,6 +136,7 @@ async function prepare(own: Connected, context: MoveContext): Promise<Prepared> 
     until: ({ obstacle }) => obstacle === undefined,
     giveUp: ({ obstacle }) =>
       new TribError('unsafe', `Slots cannot be moved safely: ${obstacle}.`, {
+        reason: 'cluster-unsettled',
         hint: 'Every master must know the source and the target. A removed node cannot rejoin for 60 s.',
       }),
   });
@@ -198,7 +200,7 @@ async function whyOtherNotReady(step: MoveSlots, other: NodeClient): Promise<str
   try {
     return whyNotReady(step, other.address, await fetchNodes(other));
   } catch (error) {
-    if (error instanceof OtherServer) return error.message.replace(/^A/, 'a').replace(/\.$/, '');
+    if (error instanceof OtherServer) return asClause(error.message);
     if (error instanceof NotNow) return error.message;
     if (error instanceof ConnectionLost || (error instanceof TribError && error.code === 'timeout'))
       return `${formatAddress(other.address)} is unreachable`;
@@ -275,12 +277,14 @@ export async function refuseUnfitTarget({ source, target, sourceInfo, targetInfo
       'unsafe',
       `${from} has keys in ${listOf('database', lacking)}, which ${to} does not have.`,
       {
+        reason: 'incompatible',
         hint: `None of its slots were moved. Set cluster-databases of ${to} as on ${from}, then restart ${to}.`,
       },
     );
   const [written, read] = [sourceInfo, targetInfo].map(brandedVersion);
   if (written === read || (await readsFormatOf(source, target)) !== false) return;
   throw new TribError('unsafe', `${to} (${read}) cannot read the keys of ${from} (${written}).`, {
+    reason: 'incompatible',
     hint: `None of its slots were moved. Slots can only move to the same or a newer version: upgrade ${to} first.`,
   });
 }

@@ -5,6 +5,7 @@ import { ReplicasBehind } from '../context/guards/stops.ts';
 import { closeAbandoned } from '../context/jobs/late-commands.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { asAlternative, asState } from '../core/hint.ts';
 import type { MoveSlots } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
@@ -36,6 +37,7 @@ export function refuseToEmptyAfterLoss(
     'failed',
     `The move has stopped, because its end would overwrite the files of ${formatAddress(source.address)}.`,
     {
+      reason: 'data-at-risk',
       hint: 'Copy the files of the source before you continue. Some slots may be open; clients can use them.',
     },
   );
@@ -48,10 +50,15 @@ export async function stopMove(step: MoveSlots, error: TribError, context: MoveC
   const source = formatAddress(step.source.address);
   const state =
     open.length === 0
-      ? noOpenSlot
-      : `Slots ${formatRanges(rangesOf(open), ',')} stay open; clients reach their keys on both masters. To undo their move: ${advice`trib fix ${source} --roll-back`}`;
-  const hint = error.hint === undefined ? state : `${error.hint}\n${state}`;
-  return new MoveStopped(error.code, error.message, { hint, cause: error });
+      ? [asState(noOpenSlot)]
+      : [
+          asState(
+            `Slots ${formatRanges(rangesOf(open), ',')} stay open; clients reach their keys on both masters.`,
+          ),
+          asAlternative(`To undo their move: ${advice`trib fix ${source} --roll-back`}`),
+        ];
+  const hint = [...error.parts, ...state];
+  return new MoveStopped(error.code, error.message, { ...error.asCause, hint });
 }
 
 /** Returns the slots that stay open; undefined if an end has failed over. */

@@ -11,7 +11,7 @@ import { freePorts } from '../core/ports.ts';
 import { type Random, systemRandom } from '../core/random.ts';
 import { checkConfiguredUser } from './clients/acl/user-table.ts';
 import { plainWire, type Wire } from './clients/connections/wire.ts';
-import { Cluster } from './cluster/bus/cluster.ts';
+import { BusPortError, Cluster } from './cluster/bus/cluster.ts';
 import type { ConfStore } from './cluster/bus/conf-file.ts';
 import { allRows, sentinelRows } from './command-list.ts';
 import {
@@ -67,6 +67,9 @@ export interface RunningNode {
 export class NodeStartError extends Error {
   override readonly name = 'NodeStartError';
 }
+
+/** The node cannot listen on one of its ports. */
+export class ListenError extends NodeStartError {}
 
 /** Another program can take a free port before the node listens on it. */
 const MAX_PORT_TRIES = 5;
@@ -167,7 +170,10 @@ class Node implements RunningNode {
     await this.#load(cluster, options.data);
     if (this.#closing !== undefined) return;
     if (cluster === undefined) this.#startReplication();
-    else await cluster.start().catch((reason: unknown) => Promise.reject(this.#failed(messageOf(reason))));
+    else
+      await cluster.start().catch((reason: unknown) => {
+        throw this.#failed(messageOf(reason), reason instanceof BusPortError ? ListenError : NodeStartError);
+      });
     parts.persistence.start();
     if (this.port > 0 || parts.tlsPort > 0) log('notice', 'Ready to accept connections');
     const { unixPath } = parts.listener;
@@ -225,9 +231,12 @@ class Node implements RunningNode {
   async #listen(anyPort: boolean): Promise<void> {
     const { config, listener } = this.parts;
     if (!(await (anyPort ? this.#listenAnywhere() : listener.listen('port'))))
-      throw this.#failed(`Failed listening on port ${config.number('port')} (TCP), aborting.`);
+      throw this.#failed(`Failed listening on port ${config.number('port')} (TCP), aborting.`, ListenError);
     if (!(await listener.listen('tls-port')))
-      throw this.#failed(`Failed listening on port ${config.number('tls-port')} (TLS), aborting.`);
+      throw this.#failed(
+        `Failed listening on port ${config.number('tls-port')} (TLS), aborting.`,
+        ListenError,
+      );
     const unixPath = toPath(config.text('unixsocket'));
     if (unixPath !== '') {
       const path = resolve(toPath(config.text('dir')), unixPath);
@@ -260,9 +269,9 @@ class Node implements RunningNode {
     }
   }
 
-  #failed(reason: string): NodeStartError {
+  #failed(reason: string, Failure = NodeStartError): NodeStartError {
     this.parts.log('warning', reason);
-    return new NodeStartError(reason);
+    return new Failure(reason);
   }
 
   #logStartup(argv: readonly string[]): void {

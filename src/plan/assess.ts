@@ -3,12 +3,13 @@
  * cluster has changed so that a step cannot be executed. Pure.
  */
 
-import { explain } from '../cluster/diagnosis.ts';
+import { explainInParts } from '../cluster/diagnosis.ts';
 import { findProblems } from '../cluster/health.ts';
 import { seedsOf } from '../cluster/remedy.ts';
 import { nameOfNode, nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
 import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
+import { asAlternative, type Hint } from '../core/hint.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { withNewMaster } from './new-masters.ts';
@@ -64,7 +65,7 @@ export function withoutDoneMoves(plan: Plan, topology: Topology): Plan {
 }
 
 /** What the operator can do about a stale plan. */
-export function remedyFor(plan: Plan, topology: Topology): string {
+export function remedyFor(plan: Plan, topology: Topology): Hint {
   const seed = seedsOf(topology);
   const silent = topology.nodes.filter(({ view, slotCount }) => view === undefined && slotCount > 0);
   const needs = new Set(needed(plan.steps, topology).map(({ id }) => id));
@@ -76,10 +77,18 @@ export function remedyFor(plan: Plan, topology: Topology): string {
   );
   // The journal of a move may have the only copies of keys, and --forget deletes it.
   if (lost.length === 0 && absent !== undefined && stepsOf(plan.steps, 'move-slots').length === 0)
-    return `If ${nameOfRef(absent.node)} can be started again, do that and run this command again. Otherwise drop the plan with ${advice`trib resume ${seed} --forget`}, and see ${advice`trib check ${seed}`}.`;
+    return [
+      `If ${nameOfRef(absent.node)} can be started again, do that and run this command again.`,
+      asAlternative(
+        `Otherwise drop the plan with ${advice`trib resume ${seed} --forget`}, and see ${advice`trib check ${seed}`}.`,
+      ),
+    ];
   if (lost.length === 0)
     return hasOnlyProblems ? 'Once that is resolved, run this command again.' : 'Make a new plan.';
-  return `${explain(findProblems(topology))}\nIf no shard was given up, continue with: ${advice`trib resume ${seed}`}`;
+  return [
+    ...explainInParts(findProblems(topology)),
+    `If no shard was given up, continue with: ${advice`trib resume ${seed}`}`,
+  ];
 }
 
 /** Slots for which the plan itself settles the owner. */

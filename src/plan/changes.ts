@@ -1,7 +1,6 @@
 /** Compares the cluster for which a plan was approved with the cluster just before its first step. Pure. */
 
 import { isDeposed } from '../cluster/broken-moves.ts';
-import { isDisplaced } from '../cluster/discovery.ts';
 import { describeState } from '../cluster/node-state.ts';
 import { type ClusterNode, nameOfId, nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
@@ -31,7 +30,8 @@ function changeOf(old: ClusterNode | undefined, node: ClusterNode, now: Topology
   if (old === undefined) return 'has joined the cluster';
   if (node.refusal !== undefined && node.refusal !== old.refusal) return describeState(now, node);
   if (node.view === undefined && old.view === undefined) return undefined;
-  if (node.view === undefined) return `no longer answers${isDisplaced(node) ? ` (${node.silence})` : ''}`;
+  if (node.view === undefined)
+    return `no longer answers${node.silenceKind === 'displaced' ? ` (${node.silence})` : ''}`;
   if (old.view === undefined) return 'answers again';
   if (old.view.runId !== node.view.runId) return 'was restarted';
   if (old.masterId !== node.masterId)

@@ -1,11 +1,16 @@
 /** Finds cluster problems that make a change unsafe. Pure. */
 
 import { deadPredecessors } from '../cluster/broken-moves.ts';
+import { partsOfCures } from '../cluster/diagnosis.ts';
+import type { Finding } from '../cluster/finding.ts';
 import { findProblems } from '../cluster/health.ts';
+import { stillPassing } from '../cluster/readiness.ts';
 import { seedsOf } from '../cluster/remedy.ts';
 import { type ClusterNode, mastersOf, nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { asState, type Hint } from '../core/hint.ts';
+import type { Reason } from '../core/reasons.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Transfer } from './steps/move-slots.ts';
 
@@ -36,7 +41,7 @@ export function refuseNewMembers(topology: Topology, doing: string, leaving = ''
   const isAwaited = topology.nodes.some((node) =>
     deadPredecessors(topology, node).some(({ id }) => id === leaving),
   );
-  refuse(doing, obstacles(topology, { there, known: none, closed: isAwaited ? none : every }));
+  refuse(doing, topology, obstacles(topology, { there, known: none, closed: isAwaited ? none : every }));
 }
 
 /**
@@ -45,12 +50,12 @@ export function refuseNewMembers(topology: Topology, doing: string, leaving = ''
  */
 export function refuseUnwritable(topology: Topology, doing: string): void {
   const there = (id: string): boolean => holdsSlots(topology, id);
-  refuse(doing, obstacles(topology, { there, known: none, closed: none }));
+  refuse(doing, topology, obstacles(topology, { there, known: none, closed: none }));
 }
 
 /** Throws a TribError ("unsafe") if slots cannot be moved. `doing`: "resharding". */
 export function refuseMoves(topology: Topology, moves: readonly Move[], doing: string): void {
-  refuse(doing, whyNotMoved(topology, moves));
+  refuse(doing, topology, obstaclesToMoves(topology, moves));
 }
 
 /**
@@ -63,22 +68,31 @@ export function refuseTransfers(
   involved: readonly ClusterNode[],
   doing: string,
 ): void {
-  refuse(doing, whyNotMoved(topology, transfers, involved));
+  refuse(doing, topology, obstaclesToMoves(topology, transfers, involved));
   const open = mastersOf(topology).flatMap((node) => openBesides(topology, node, transfers));
   if (open.length > 0)
-    refuse(doing, [...open, `Finish or cancel that move first: ${advice`trib fix ${seedsOf(topology)}`}`]);
+    throw refusal(doing, 'cluster-unhealthy', [
+      ...open.map(asState),
+      `Finish or cancel that move first: ${advice`trib fix ${seedsOf(topology)}`}`,
+    ]);
+}
+
+/** Reasons why slots cannot be moved, followed by their remedies. */
+export function whyNotMoved(topology: Topology, moves: readonly Move[]): string[] {
+  const findings = obstaclesToMoves(topology, moves);
+  return [...findings.map(({ message }) => message), ...new Set(findings.flatMap(({ cure }) => cure ?? []))];
 }
 
 /**
- * Reasons why slots cannot be moved, a sentence each. Slots that are open between the ends of a move are allowed:
+ * Slots that are open between the ends of a move are allowed:
  * they belong to an interrupted move and are moved first. Replicas and masters without slots may be unreachable.
  * `involved`: masters besides the ends that all others must know.
  */
-export function whyNotMoved(
+function obstaclesToMoves(
   topology: Topology,
   moves: readonly Move[],
   involved: readonly ClusterNode[] = [],
-): string[] {
+): Finding[] {
   const ends = new Set(moves.flatMap(({ source, target }) => [source.id, target.id]));
   const known = new Set([...ends, ...involved.map(({ id }) => id)]);
   return obstacles(topology, {
@@ -88,9 +102,9 @@ export function whyNotMoved(
   });
 }
 
-/** The messages of all findings that stand in the way, followed by their remedies. */
-function obstacles(topology: Topology, { there, known, closed }: Needs): string[] {
-  const findings = findProblems(topology).filter(({ kind, severity, nodes }) => {
+/** The findings that stand in the way. */
+function obstacles(topology: Topology, { there, known, closed }: Needs): Finding[] {
+  return findProblems(topology).filter(({ kind, severity, nodes }) => {
     if (severity !== 'error') return false;
     switch (kind) {
       case 'master-unavailable':
@@ -115,15 +129,21 @@ function obstacles(topology: Topology, { there, known, closed }: Needs): string[
         return true;
     }
   });
-  const remedies = new Set(findings.flatMap(({ cure }) => cure ?? []));
-  return [...findings.map(({ message }) => message), ...remedies];
 }
 
-function refuse(doing: string, reasons: readonly string[]): void {
-  if (reasons.length === 0) return;
-  throw new TribError('unsafe', `*** Please fix your cluster problems before ${doing}`, {
-    hint: reasons.join('\n'),
-  });
+function refuse(doing: string, topology: Topology, findings: readonly Finding[]): void {
+  if (findings.length === 0) return;
+  const isSettling =
+    findings.every(({ kind }) => kind === 'disagreement' || kind === 'unknown-node') &&
+    stillPassing(topology).length > 0;
+  throw refusal(doing, isSettling ? 'cluster-unsettled' : 'cluster-unhealthy', [
+    ...findings.map(({ message }) => asState(message)),
+    ...partsOfCures(findings, findProblems(topology)),
+  ]);
+}
+
+function refusal(doing: string, reason: Reason, hint: Hint): TribError {
+  return new TribError('unsafe', `*** Please fix your cluster problems before ${doing}`, { reason, hint });
 }
 
 function holdsSlots(topology: Topology, id: string): boolean {

@@ -90,6 +90,7 @@ function judgeFunctions(flow: WithSource<Flow>, { dialect }: Facts): Objection[]
 
 export const usersRule: Rule = {
   name: 'users',
+  reason: 'service-at-risk',
   holds: 'The targets have the ACL users of the sources.',
   // One master speaks for the source of a sync, or each pair of masters would get a warning.
   judge: (facts) =>

@@ -25,6 +25,7 @@ import { unprotectRemedy } from '../cluster/protection.ts';
 import { describeRemedy } from '../cluster/remedy.ts';
 import { lineIn, type NodeView, nameOfNode, nodeById, type Topology, viewsOf } from '../cluster/topology.ts';
 import { filterAsync, getOrAdd } from '../core/collections.ts';
+import { withoutFullStop } from '../core/sentence.ts';
 import type { Plan } from '../plan/plan.ts';
 import { nameOfRef } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
@@ -291,7 +292,7 @@ async function ofProtection(
   return [...members, ...newcomers.map(({ view }) => view)].map((node) => ({
     effect: 'Applications on other hosts would be refused',
     cause: `${nameOfNode(node)} is in protected mode without a password`,
-    remedy: describeRemedy(unprotectRemedy(node)).slice(0, -1),
+    remedy: withoutFullStop(describeRemedy(unprotectRemedy(node))),
     isNeeded: owners.has(node.id),
   }));
 }

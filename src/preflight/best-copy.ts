@@ -13,6 +13,7 @@ import { type Objection, type Rule, refusedUnless, unknown } from './rule.ts';
 
 export const bestCopyRule: Rule = {
   name: 'best-copy',
+  reason: 'data-at-risk',
   holds: 'No step discards the best copy of any keys.',
   judge({ plan, topology, options, unheld = [], wiped = [] }) {
     const keys = keysByNode(wiped);
@@ -35,7 +36,7 @@ export const bestCopyRule: Rule = {
 
 function describeUnheld(node: NodeRef): Objection {
   const message = `${nameOfRef(node)} refuses CONFIG, so trib cannot keep it from being elected before it has the data of its new master.`;
-  return unknown(message);
+  return unknown('election', message);
 }
 
 function describeLoss({ step, node, keys, oldCopy, ahead }: DataLoss, topology: Topology): string {

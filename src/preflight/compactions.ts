@@ -42,6 +42,7 @@ const lateRules = warning(
 
 export const compactionsRule: Rule = {
   name: 'compactions',
+  reason: 'data-at-risk',
   holds: 'Time series keep their compaction rules.',
   judge({ plan, flows, options }) {
     const [restore] = stepsOf(plan.steps, 'restore-files');
@@ -60,7 +61,7 @@ export const compactionsRule: Rule = {
         const message = `It is unknown whether time series have compaction rules, which a copy would lack: ${reason}`;
         const remedy =
           'Allow TS.INFO on the source. To copy the series without their rules, add --allow-data-loss.';
-        return losesRules ? loss({ message, remedy }) : unknown(message);
+        return losesRules ? loss({ message, remedy }) : unknown('rules', message);
       }),
       ...lossesOf(all.filter(isWhole), restore === undefined).map(loss),
       ...(split.length === 0 ? [] : [warning(leftOut)]),

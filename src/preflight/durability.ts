@@ -10,6 +10,7 @@ import { mayCrashAtExpiry } from './server-bugs.ts';
 
 export const durabilityRule: Rule = {
   name: 'durability',
+  reason: 'incompatible',
   judge(facts) {
     const moves = facts.flows.filter(({ step }) => step.kind === 'move-slots');
     const returns = facts.flows.filter(({ step }) => step.kind === 'roll-back');

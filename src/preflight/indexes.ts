@@ -17,12 +17,13 @@ import { type Objection, type Rule, refusedUnless, unknown, warning } from './ru
 
 export const indexesRule: Rule = {
   name: 'indexes',
+  reason: 'data-at-risk',
   holds: 'The targets have the search indexes of the sources.',
   judge(facts) {
     const { sources = [], targets = [], gaps = [], lostIndexes = [] } = facts.modules ?? {};
     if (sources.every(({ indexes }) => indexes?.length === 0)) return undefined;
     return [
-      ...describeUnlisted([...sources, ...targets]).map((message) => unknown(message)),
+      ...describeUnlisted([...sources, ...targets]).map((message) => unknown('indexes', message)),
       ...(facts.dialect !== undefined && sources.some(missesAtomicMoves) ? [countedTwice] : []),
       ...(stepsOf(facts.plan.steps, 'move-slots').length > 0 && sources.some(repeatsRanges)
         ? [repeatedRanges]

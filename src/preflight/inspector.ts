@@ -161,8 +161,8 @@ export class Inspector {
       return await this.#withPaths({ ...facts, flows: migrating, dialect: undefined, denials });
     } catch (error) {
       if (!(error instanceof TribError) || error.code !== 'timeout' || error.hint !== undefined) throw error;
-      const hint = 'Nothing was changed. Run the command again for a new plan.';
-      throw new TribError(error.code, error.message, { hint, cause: error });
+      const hint = 'Run the command again for a new plan.';
+      throw new TribError(error.code, error.message, { unchanged: true, hint, cause: error });
     } finally {
       sources.close();
     }

@@ -24,6 +24,7 @@ import { type Objection, type Rule, refused, refusedUnless, unknown, warning } f
 
 export const loginsRule: Rule = {
   name: 'logins',
+  reason: 'service-at-risk',
   holds: 'The change locks out neither replicas nor trib.',
   judge({ setups, topology, options }) {
     if (setups === undefined) return undefined;
@@ -116,6 +117,7 @@ function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Ob
       ...copied.flatMap((name) => changedRights(name, source, target)),
       ...target.denied.map((part) =>
         unknown(
+          part,
           `${nameOfRef(target.node)} does not let trib read its ${part}, so it is unknown whether replicas can still log in.`,
         ),
       ),

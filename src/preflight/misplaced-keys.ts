@@ -62,11 +62,13 @@ function followsLastSlot(master: ClusterNode, { outlook }: Facts): boolean {
 
 export const misplacedKeysRule: Rule = {
   name: 'misplaced-keys',
+  reason: 'data-at-risk',
   judge: (facts) =>
     facts.misplaced?.map(({ master, keys }) => {
       const name = nameOfNode(master);
       if (keys === undefined)
         return unknown(
+          'keys',
           `It is unknown whether ${name} has keys of slots that it does not own. As a replica, it would delete them.`,
         );
       const found = `${name} has ${counted(keys, 'key')} of slots that it does not own`;

@@ -27,6 +27,7 @@ export const unknownModulesRule: Rule = {
 
 export const replicaModulesRule: Rule = {
   name: 'replica-modules',
+  reason: 'incompatible',
   holds: 'The replicas have the modules that the snapshots of their masters need.',
   judge: (facts) =>
     forEach(facts.modules?.followers ?? [], (follower) =>

@@ -68,6 +68,7 @@ export function setupFor(id: string, { steps }: Plan): CopySetup | undefined {
 
 export const setupRule: Rule = {
   name: 'setup',
+  reason: 'service-at-risk',
   holds: 'The new nodes have the users and settings of the cluster, or the plan copies them.',
   judge: (facts) =>
     forEach(facts.newcomers ?? [], (newcomer) => {
@@ -160,6 +161,8 @@ function unread({ model, setup }: NewcomerFacts, { options }: Facts): Objection[
   return (options.copySetup === true ? [model, setup] : []).flatMap(({ node, denied }) =>
     denied
       .filter((part) => part !== 'categories')
-      .map((part) => unknown(`${nameOfRef(node)} does not let trib read its ${part}, so none are copied.`)),
+      .map((part) =>
+        unknown(part, `${nameOfRef(node)} does not let trib read its ${part}, so none are copied.`),
+      ),
   );
 }

@@ -3,6 +3,7 @@ import { type Rule, refused, warning } from './rule.ts';
 
 export const pathsRule: Rule = {
   name: 'paths',
+  reason: 'incompatible',
   judge: ({ brokenPaths }) =>
     brokenPaths?.map(({ effect, cause, remedy, isNeeded }) =>
       (isNeeded ? refused : warning)(`${effect}: ${cause}.`, `${remedy}.`),

@@ -20,6 +20,7 @@ type Pair = WithSource<Flow>;
 
 export const readableRule: Rule = {
   name: 'readable',
+  reason: 'incompatible',
   holds: 'The nodes can read the data that they receive.',
   judge(facts) {
     const pairs = facts.flows.filter(hasSource).filter(({ way }) => way !== 'promote');
@@ -66,10 +67,12 @@ function objectionTo(mismatch: Mismatch, flow: Pair, facts: Facts): Objection {
       );
     case 'unknown types':
       return unknown(
+        'types',
         `${to} lacks types that ${from} has. It is unknown whether a key uses them, because SCAN or TYPE was refused.`,
       );
     case 'untested types':
       return unknown(
+        listOf('type', mismatch.types),
         `It is unknown whether ${to} can read the ${listOf('type', mismatch.types)} of ${from}: their modules differ, and a test needs DUMP, RESTORE and a target of version 7 or newer that has a slot.`,
       );
     case 'databases':

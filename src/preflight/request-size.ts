@@ -9,6 +9,7 @@ const maxKeysNamed = 10;
 
 export const largeKeysRule: Rule = {
   name: 'large-keys',
+  reason: 'incompatible',
   holds: 'No measured key exceeds proto-max-bulk-len or client-query-buffer-limit.',
   judge({ flows, plan }) {
     // An atomic migration and a sync send a large collection in parts.

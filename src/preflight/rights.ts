@@ -188,6 +188,6 @@ function objectionTo(denials: readonly [Denial, ...Denial[]]): Objection {
         'Remove that rename-command from the server and its replicas. If clients have used a new name, run BGREWRITEAOF before the restart. An ACL rule can deny the command instead.',
       );
     case 'no reply':
-      return unknown(`It is unknown whether ${node} allows ${names}: it did not reply.`);
+      return unknown(names, `It is unknown whether ${node} allows ${names}: it did not reply.`);
   }
 }

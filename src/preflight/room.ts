@@ -6,6 +6,7 @@ import { nodeById } from '../cluster/topology.ts';
 import { advice } from '../core/advice.ts';
 import { byteCount } from '../core/byte-count.ts';
 import { groupBy } from '../core/collections.ts';
+import { asAlternative, partsOf } from '../core/hint.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { MemoryEstimate } from '../plan/reports.ts';
 import { type Facts, type Flow, isWritten, type Server, serversOf } from './facts.ts';
@@ -13,6 +14,7 @@ import { forEach, type Objection, type Rule, refused, unchecked, unknown, warnin
 
 export const roomRule: Rule = {
   name: 'room',
+  reason: 'no-room',
   holds: 'The keys fit under maxmemory.',
   judge: (facts) => forEach(byTarget(facts), ([target, flows]) => judgeRoom(target, flows, facts)),
 };
@@ -78,7 +80,7 @@ function growthOf(flows: readonly Flow[]): number {
 
 function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Facts): Objection[] {
   if (!info.has('maxmemory'))
-    return [unknown(`The memory limit of ${name} is unknown: INFO does not report it.`)];
+    return [unknown('limit', `The memory limit of ${name} is unknown: INFO does not report it.`)];
   const memory = memoryOf(info);
   const { usedBytes, limitBytes, evicts } = memory;
   const neededBytes = usedBytes + growthOf(flows);
@@ -99,14 +101,17 @@ function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Fa
   }
   const canRollBack =
     nodeById(facts.topology, id)?.importing.length && flows.some(({ step }) => step.kind === 'move-slots');
-  const remedy = [
+  const hint = [
     `Raise maxmemory${flows.some(isWritten) ? ', or send fewer keys there' : ''}.`,
-    ...(evicts || !flows.some(isWritten) ? ['To proceed anyway, add --allow-eviction.'] : []),
+    ...(evicts || !flows.some(isWritten) ? [asAlternative('To proceed anyway, add --allow-eviction.')] : []),
     ...(canRollBack
-      ? [`To undo the half-done moves: ${advice`trib fix ${seedsOf(plan)} --roll-back`}.`]
+      ? [asAlternative(`To undo the half-done moves: ${advice`trib fix ${seedsOf(plan)} --roll-back`}.`)]
       : []),
-  ].join(' ');
-  return [refused(`${excess}: it would ${effect}.`, remedy)];
+  ];
+  const remedy = partsOf(hint)
+    .map(({ text }) => text)
+    .join(' ');
+  return [{ ...refused(`${excess}: it would ${effect}.`, remedy), ...(canRollBack && { error: { hint } }) }];
 }
 
 /** Replicas ignore maxmemory, so that of a full master is somewhat above it. */

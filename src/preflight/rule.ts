@@ -1,8 +1,18 @@
 /** Defines a rule of the preflight, and the objections that it can make. Pure. */
+
+import type { Hint } from '../core/hint.ts';
+import type { Reason } from '../core/reasons.ts';
 import type { DeniedCheck, RuleResult } from '../plan/reports.ts';
 import type { Facts } from './facts.ts';
 
-export type Objection = Omit<RuleResult, 'rule'>;
+export interface Objection extends Omit<RuleResult, 'rule'> {
+  /** What is unknown, without the node. People see one warning for each such fact of a rule. */
+  readonly fact?: string;
+  /** For the error after a refusal, in the place of the rule's reason and of the remedy as one step. */
+  readonly error?: { readonly reason?: Reason; readonly hint?: Hint };
+}
+
+export type Judgement = Objection & Pick<RuleResult, 'rule'>;
 
 export interface Rule {
   readonly name: string;
@@ -10,6 +20,8 @@ export interface Rule {
   readonly holds?: string;
   /** Code of the error after a refusal; default "unsafe". */
   readonly code?: 'auth';
+  /** Reason of that error; default: the usual one of its code. */
+  readonly reason?: Reason;
   /** Pure. Undefined if the rule does not concern the plan. */
   judge(facts: Facts): readonly Objection[] | undefined;
 }
@@ -28,12 +40,15 @@ function withOutcome(outcome: Objection['outcome']): (message: string, remedy?: 
 
 export const note = withOutcome('note');
 export const warning = withOutcome('warning');
-export const unknown = withOutcome('unknown');
 export const refused = withOutcome('refused');
+
+export function unknown(fact: string, message: string): Objection {
+  return { outcome: 'unknown', message, fact };
+}
 
 /** People get one warning for all of these. */
 export function unchecked(message: string, denied: DeniedCheck): Objection {
-  return { ...unknown(message), denied };
+  return { outcome: 'unknown', message, denied };
 }
 
 /** A risk that the operator has accepted is only a warning, and needs no remedy. */

@@ -2,6 +2,7 @@
 
 import type { TribEvent } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
+import { asState, partsOf } from '../core/hint.ts';
 import type { RuleResult } from '../plan/reports.ts';
 import { functionsRule, usersRule } from './applications.ts';
 import { bestCopyRule } from './best-copy.ts';
@@ -24,7 +25,7 @@ import { largeKeysRule } from './request-size.ts';
 import { resilienceRule } from './resilience.ts';
 import { rightsRule } from './rights.ts';
 import { estimateMemory, roomRule } from './room.ts';
-import type { Rule } from './rule.ts';
+import type { Judgement, Rule } from './rule.ts';
 import { serverBugsRule } from './server-bugs.ts';
 import { masterauthRule, replicasRule, writesRule } from './serving.ts';
 import { rewriteRule, savedRule, settingRule } from './settings.ts';
@@ -71,31 +72,35 @@ export function* preflight(
   facts: Facts,
   approved?: readonly RuleResult[],
 ): Generator<TribEvent, RuleResult[]> {
-  const results = judge(facts);
+  const judgements = judge(facts);
+  const results = judgements.map(({ error: _, ...result }) => result);
   const isNew = ({ rule, outcome }: RuleResult): boolean =>
     approved?.some((other) => other.rule === rule && other.outcome === outcome) !== true;
   if (approved === undefined || results.some((result) => result.outcome !== 'passed' && isNew(result)))
     yield { type: 'preflight', results, memory: estimateMemory(facts) };
-  refuseObjections(results, 'Nothing was changed.');
+  refuseObjections(judgements);
   return results;
 }
 
-export function judge(facts: Facts): RuleResult[] {
+export function judge(facts: Facts): Judgement[] {
   return rules.flatMap((rule) => resultsOf(rule, facts));
 }
 
-/** Throws a TribError if a rule has refused. `effect`: the sentence before the remedies. */
-export function refuseObjections(results: readonly RuleResult[], effect: string): void {
+/** Throws a TribError if a rule has refused. `effect`: the state of a run that has changed something. */
+export function refuseObjections(results: readonly Judgement[], effect?: string): void {
   const refusals = results.filter(({ outcome }) => outcome === 'refused');
-  if (refusals.length === 0) return;
-  const code = rules.find(({ name }) => name === refusals[0]?.rule)?.code ?? 'unsafe';
-  const remedies = new Set(refusals.flatMap(({ remedy }) => remedy ?? []));
-  throw new TribError(code, refusals.map(({ message }) => message).join('\n'), {
-    hint: `${effect} ${[...remedies].join('\n')}`,
+  const [first] = refusals;
+  if (first === undefined) return;
+  const rule = rules.find(({ name }) => name === first.rule);
+  const remedies = new Map(refusals.map(({ remedy, error }) => [remedy, partsOf(error?.hint ?? remedy)]));
+  throw new TribError(rule?.code ?? 'unsafe', refusals.map(({ message }) => message).join('\n'), {
+    reason: first.error?.reason ?? rule?.reason,
+    unchanged: effect === undefined,
+    hint: [effect === undefined ? [] : asState(effect), ...remedies.values()].flat(),
   });
 }
 
-function resultsOf({ name, holds, judge }: Rule, facts: Facts): RuleResult[] {
+function resultsOf({ name, holds, judge }: Rule, facts: Facts): Judgement[] {
   const objections = judge(facts);
   if (objections?.length === 0 && holds !== undefined)
     return [{ rule: name, outcome: 'passed', message: holds }];

@@ -6,6 +6,7 @@ import { type Objection, type Rule, refusedUnless, warning } from './rule.ts';
 
 export const serverBugsRule: Rule = {
   name: 'server-bugs',
+  reason: 'data-at-risk',
   judge(facts) {
     const objections = facts.flows.flatMap((flow) => [...judgeConsumers(flow, facts), ...judgeExpiry(flow)]);
     return objections.length === 0 ? undefined : objections;

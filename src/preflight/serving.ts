@@ -16,6 +16,7 @@ import { forEach, note, type Objection, type Rule, refused, unchecked, warning }
 
 export const writesRule: Rule = {
   name: 'writes',
+  reason: 'writes-refused',
   holds: 'The nodes accept writes.',
   judge: (facts) =>
     forEach(
@@ -60,7 +61,7 @@ function judgeImport(flow: Flow, { plan }: Facts): Objection[] {
   const { name, info } = flow.target;
   const risk = `${name} has min-replicas-to-write. If it lost a replica during an atomic migration, ${brandedVersion(info)} would drop the remaining keys`;
   return flow.way === 'atomic'
-    ? [refused(`${risk}.`, 'Use --engine migrate.')]
+    ? [{ ...refused(`${risk}.`, 'Use --engine migrate.'), error: { reason: 'data-at-risk' } }]
     : [note(`${risk}, so the slots move with MIGRATE.`)];
 }
 

@@ -129,6 +129,7 @@ const checks: readonly (readonly [RegExp, Check])[] = [
 
 export const settingRule: Rule = {
   name: 'setting',
+  reason: 'service-at-risk',
   holds: 'The new value is not known to evict keys or stop clients.',
   judge({ setups, topology, plan }) {
     if (setups?.step.kind !== 'set-config' || setups.step.value === undefined) return undefined;
@@ -145,7 +146,8 @@ export const settingRule: Rule = {
         check?.(setup, (other) => (other === name ? value : before(other)), topology);
       if (!risk) return [];
       const remedy = `To accept that, run trib config set with --allow-${risk.of}.`;
-      return [refusedUnless(accepted[risk.of], `${nameOfRef(setup.node)} ${risk.effect}.`, remedy)];
+      const objection = refusedUnless(accepted[risk.of], `${nameOfRef(setup.node)} ${risk.effect}.`, remedy);
+      return [risk.of === 'eviction' ? { ...objection, error: { reason: 'data-at-risk' } } : objection];
     });
   },
 };

@@ -100,6 +100,8 @@ export interface Server {
   readonly role: 'master' | 'replica';
   readonly view: ServerView | undefined;
   readonly silence: string | undefined;
+  /** Nothing listens at its address. */
+  readonly isRefused?: boolean;
 }
 
 export interface WatchedMaster {
@@ -120,7 +122,7 @@ export interface Group {
 }
 
 /** The answers of servers, by address. */
-export type ServerAnswers = ReadonlyMap<string, Pick<Server, 'view' | 'silence'>>;
+export type ServerAnswers = ReadonlyMap<string, Pick<Server, 'view' | 'silence' | 'isRefused'>>;
 
 /** A Sentinel that answered, with its view of one master. */
 export interface Watcher {

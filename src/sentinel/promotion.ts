@@ -2,6 +2,7 @@
 
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { asAlternative } from '../core/hint.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { describeLack, divergedReplicas } from './copies.ts';
 import { type Group, nameOf, namesOf, type Server, type WatchedMaster } from './group.ts';
@@ -19,10 +20,13 @@ export function candidatesFor(
   const leader = leaderOf(group, name);
   if (leader !== undefined)
     throw new TribError('unsafe', `A failover of ${name} is in progress.`, {
+      reason: 'cluster-unsettled',
       hint: `${nameOf(leader.sentinel)} ends it when all replicas follow the new master, or after its failover-timeout of ${leader.view.failoverTimeoutMs / 1000} s. See ${advice`trib check ${formatAddress(group.seed)}`}`,
     });
   if (master.view === undefined && !force)
     throw new TribError('unsafe', `Master ${nameOf(master)} does not answer, so it cannot hand over.`, {
+      reason: 'masters-unreachable',
+      node: nameOf(master),
       hint: 'The Sentinels replace it themselves if a majority agrees. To promote a replica now, add --force. Writes that it has not received are lost.',
     });
   const candidates = candidatesIn(group, watched);
@@ -46,7 +50,7 @@ export function refuseHandover(group: Group, watched: WatchedMaster, contenders:
   );
   if (diverged !== undefined) {
     const { message, cure } = divergence(group, watched, diverged);
-    throw new TribError('unsafe', message, { unchanged: true, hint: cure });
+    throw new TribError('unsafe', message, { reason: 'data-at-risk', unchanged: true, hint: cure });
   }
   const unlinked = contenders.filter(({ view }) => view?.linkUp !== true);
   if (unlinked.length === 0) return;
@@ -54,12 +58,20 @@ export function refuseHandover(group: Group, watched: WatchedMaster, contenders:
   const healthy = candidatesIn(group, watched).find(({ view }) => view?.linkUp === true);
   const instead =
     healthy === undefined
-      ? ''
-      : ` To promote a replica that is connected: ${advice`trib failover ${seed} ${nameOf(healthy)} --master ${watched.name}`}`;
+      ? []
+      : [
+          asAlternative(
+            `To promote a replica that is connected: ${advice`trib failover ${seed} ${nameOf(healthy)} --master ${watched.name}`}`,
+          ),
+        ];
   throw new TribError(
     'unsafe',
     `${namesOf(unlinked)} would be promoted, but is not connected to its master, so it cannot get the last writes.`,
-    { unchanged: true, hint: `See ${advice`trib check ${seed}`} for the reason.${instead}` },
+    {
+      reason: 'replica-not-ready',
+      unchanged: true,
+      hint: [`See ${advice`trib check ${seed}`} for the reason.`, ...instead],
+    },
   );
 }
 
@@ -81,6 +93,7 @@ export function judgeAge(
       ? `Start ${nameOf(watched.master)} with its data, or promote`
       : 'Promote';
   throw new TribError('unsafe', message, {
+    reason: 'data-at-risk',
     unchanged: true,
     hint: `${other} a replica that has these writes; see ${advice`trib check`}. To discard them, add --allow-data-loss.`,
   });

@@ -1,4 +1,6 @@
 /** Reports what a group still lacks to be available, converged or fully replicated. Pure. */
+
+import { withoutFullStop } from '../core/sentence.ts';
 import { sameAddress } from '../protocol/text/addresses.ts';
 import {
   type Group,
@@ -82,7 +84,7 @@ function missingVotes(group: Group, { name }: WatchedMaster): string[] {
 function disagreeing(group: Group): string[] {
   return findSentinelProblems(group)
     .filter(({ kind }) => kind === 'disagreement' || kind === 'unknown-sentinel')
-    .map(({ message }) => message.replace(/\.$/, ''));
+    .map(({ message }) => withoutFullStop(message));
 }
 
 function silences({ sentinels, masters }: Group): string[] {

@@ -6,6 +6,7 @@ import { describeRemedy, redisCli } from '../cluster/remedy.ts';
 import { usualSyncSeconds } from '../cluster/sync-failure.ts';
 import { advice, inMessage } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
+import { withoutFullStop } from '../core/sentence.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import {
   bestCopy,
@@ -58,13 +59,8 @@ function isMissed({ flags, silentMs }: ListedServer): boolean {
   return isDown(flags) || silentMs > usualSilenceMs;
 }
 
-/** The reason without the address, which the message names already. */
-function reasonOf({ silence = '', ...server }: Server): string {
-  const [reason = ''] = silence
-    .replace(/\.$/, '')
-    .split(`${nameOf(server)}: `)
-    .slice(-1);
-  return reason;
+function reasonOf({ silence = '', isRefused }: Server): string {
+  return isRefused ? 'connection refused' : withoutFullStop(silence);
 }
 
 function failoverNote(group: Group, watched: WatchedMaster): GroupFinding[] {

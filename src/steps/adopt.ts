@@ -23,7 +23,10 @@ export async function adopt(step: Adopt, context: StepContext): Promise<Outcome>
   const client = context.pool.at(node);
   const view = await askNode(context.pool, node);
   const own = ownLineOf(view.lines);
-  if (own?.id !== node.id) throw new TribError('unsafe', `Another node answers at ${nameOfRef(node)} now.`);
+  if (own?.id !== node.id)
+    throw new TribError('unsafe', `Another node answers at ${nameOfRef(node)} now.`, {
+      reason: 'plan-outdated',
+    });
   // Unlike CLUSTER RESET, this keeps the data of a replica.
   if (own.masterId !== undefined) await client.callOrFail(['CLUSTER', 'FAILOVER', 'TAKEOVER']);
   else if (isAlone({ view }) && own.slots.length > 0)

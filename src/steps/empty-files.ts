@@ -9,6 +9,7 @@ import { type StepContext, uninterruptible } from '../context/context.ts';
 import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
 import { warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
+import { withoutFullStop } from '../core/sentence.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 
@@ -39,7 +40,7 @@ export async function emptyFiles(node: Peer, context: StepContext): Promise<void
     if (info.get('aof_last_bgrewrite_status') === 'err') throw new TribError('failed', `${command} failed`);
   } catch (error) {
     const file = info.get('aof_enabled') === '1' ? 'append only file' : 'RDB file';
-    const message = `The ${file} of ${formatAddress(node.address)} may still have keys: ${asFailure(error).message.replace(/\.$/, '')}. Delete that file before the node starts again.`;
+    const message = `The ${file} of ${formatAddress(node.address)} may still have keys: ${withoutFullStop(asFailure(error).message)}. Delete that file before the node starts again.`;
     context.emit(warning(message));
   }
 }

@@ -9,6 +9,7 @@ import { workerOfPlan } from '../context/data-wait/workers.ts';
 import { warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
+import { withoutFullStop } from '../core/sentence.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { ReplicaFailover } from '../plan/steps/replica-failover.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -118,7 +119,7 @@ async function untilSynchronised(node: NodeRef, copies: Copies, context: StepCon
     await copies.wait.until(giveUp, ({ elapsedMs }) => whyUnsynchronised(node, elapsedMs, copies, context));
     return true;
   } catch (error) {
-    const message = `${asFailure(error).message.replace(/\.$/, '')}. Do not stop its master until it does.`;
+    const message = `${withoutFullStop(asFailure(error).message)}. Do not stop its master until it does.`;
     context.emit(warning(message));
     return false;
   }

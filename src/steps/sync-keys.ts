@@ -41,6 +41,7 @@ function refuseOtherSource({ source, sourceNames }: SyncKeys, ends: Ends): void 
   if (sourceNames?.some((name) => ends.source.layout.names.includes(name)) !== false) return;
   const message = `${source.map(formatAddress).join(', ')} has restarted since the plan was made, or is another server now.`;
   throw new TribError('unsafe', message, {
+    reason: 'plan-outdated',
     unchanged: true,
     hint: 'Run the command again for a new plan.',
   });

@@ -10,6 +10,7 @@ import { type TribEvent, warning } from '../context/events.ts';
 import { advice, inMessage } from '../core/advice.ts';
 import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
+import { withoutFullStop } from '../core/sentence.ts';
 import { type NodeRef, nameOfRef, type Step } from '../plan/plan.ts';
 import { isOfOtherShard } from '../plan/shards.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
@@ -186,7 +187,7 @@ export async function restoreDirective(
     return true;
   } catch (error) {
     const { host, port } = node.address;
-    const message = `${name} of ${formatAddress(node.address)} was not restored to ${value}: ${asFailure(error).message.replace(/\.?$/, '.')} To restore it, run: ${advice`redis-cli -h ${host} -p ${port} config set ${name} ${value}`}`;
+    const message = `${name} of ${formatAddress(node.address)} was not restored to ${value}: ${withoutFullStop(asFailure(error).message)}. To restore it, run: ${advice`redis-cli -h ${host} -p ${port} config set ${name} ${value}`}`;
     context.emit(warning(message));
     return false;
   }

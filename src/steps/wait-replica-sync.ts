@@ -54,6 +54,7 @@ export async function waitReplicaSync(
 function notCaughtUp(replica: NodeRef, reason: string, progress: DataProgress | undefined): TribError {
   const error = (why: string, cause = '') =>
     new TribError('timeout', `${nameOfRef(replica)} has not caught up: ${why}.`, {
+      reason: 'replica-not-ready',
       hint: `See the logs of the replica and its master. ${cause}The synchronization continues: try again later, or increase --join-timeout.`,
     });
   if (progress?.hasStartedAgain)

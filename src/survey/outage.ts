@@ -39,6 +39,7 @@ export function silenceOf(address: Address, error: unknown): Silence {
   if (error instanceof NotNow && error.state !== undefined)
     return { address, reason, refusal: error.state, loadedPercent: error.loadedPercent };
   if (error instanceof TribError && error.code === 'auth') return { address, reason, refusal: 'denied' };
+  if (error instanceof TribError && error.code === 'timeout') return { address, reason, kind: 'no-reply' };
   // The server's last words are part of the error of a lost connection.
   return isMaxClients(reason) ? { address, reason, refusal: 'max-clients' } : { address, reason };
 }
@@ -80,6 +81,8 @@ export async function notClustered(client: NodeClient): Promise<NotClustered> {
     'failed',
     `[ERR] Node ${formatAddress(client.address)} is not configured as a cluster node.`,
     {
+      reason: 'cluster-disabled',
+      node: formatAddress(client.address),
       hint:
         hosts.length === 0
           ? 'Restart it with --cluster-enabled yes.'

@@ -172,9 +172,9 @@ function askOrSilence(pool: ClientPool, address: Address, timeoutMs: number): Pr
 }
 
 /** Throws errors other than a lost connection, a timeout or a refusal of this node. */
-function unanswered(error: unknown): Pick<Server, 'silence'> & { readonly view: undefined } {
+function unanswered(error: unknown): Pick<Server, 'silence' | 'isRefused'> & { readonly view: undefined } {
   if (!(error instanceof TribError) || error.code === 'auth' || error instanceof ProxyGone) throw error;
-  return { view: undefined, silence: error.message };
+  return { view: undefined, silence: error.message, isRefused: error.reason === 'connection-refused' };
 }
 
 /** Throws a TribError. */

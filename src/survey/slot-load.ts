@@ -102,6 +102,7 @@ function withoutCounters(node: ClusterNode, needed: keyof SlotLoad, missing: NoC
   const name = nameOfNode(node);
   if (missing.why === 'unsupported' || node.view === undefined) {
     return new TribError('failed', `${name} cannot report the load of its slots (CLUSTER SLOT-STATS).`, {
+      reason: 'incompatible',
       hint: 'This requires Valkey 8.0 or Redis 8.2.',
     });
   }
@@ -110,6 +111,7 @@ function withoutCounters(node: ClusterNode, needed: keyof SlotLoad, missing: NoC
     'failed',
     `${name} does not count the ${needed === 'cpu' ? 'load' : 'traffic'} of its slots.`,
     {
+      reason: 'incompatible',
       hint: `To enable the counters on all nodes: ${advice`trib config set ${name} cluster-slot-stats-enabled ${value}`}`,
     },
   );

@@ -91,6 +91,7 @@ export async function refuseUnrecordedCutover(
 
 function targetInUse(message: string): TribError {
   return new TribError('unsafe', message, {
+    reason: 'data-at-risk',
     unchanged: true,
     hint: 'If they are back on the source, first run the command with --release, and without --cutover or --once. For a new start, add --start-over.',
   });

@@ -118,6 +118,7 @@ export async function refuseEarlyExpiry(ends: Ends, names: readonly KeyName[]): 
     'unsafe',
     [heading, ...keyLines(missing.slice(0, maxExamples).map(nameOfKey))].join('\n'),
     {
+      reason: 'data-at-risk',
       hint: 'Set the clocks of both sides right, then run the command again.',
     },
   );

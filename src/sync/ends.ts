@@ -4,9 +4,11 @@ import type { Context } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { runIdOf } from '../protocol/text/history.ts';
+import { OnlyBalancer } from '../survey/addresses.ts';
 import { lackingDatabases } from '../survey/databases.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
 import { noSuchDatabase } from '../transfer/live/from-db.ts';
+import { NeedsRoute } from '../transfer/live/needs-route.ts';
 import { forReading, openDataSet } from '../transfer/live/open.ts';
 import { retryOn } from '../transfer/live/retry-unavailable.ts';
 import type { Scope } from '../transfer/live/scope.ts';
@@ -46,7 +48,7 @@ export function openSource(
       cause.code === 'connect' &&
       context.pool.options.proxy &&
       !pool.options.proxy &&
-      !hint.includes('-proxy');
+      !(cause instanceof NeedsRoute || cause instanceof OnlyBalancer);
     const more = lacksProxy ? ' To reach the source through a proxy too, add --from-proxy.' : '';
     throw new TribError(cause.code, cause.message, { hint: hint + more, cause });
   });
@@ -85,6 +87,7 @@ function refuseSame(source: DataSet, target: DataSet): void {
     'unsafe',
     `The source is the target: ${formatAddress(shared.address)} belongs to both.`,
     {
+      reason: 'source-is-target',
       hint: 'Name another cluster or server in --from.',
     },
   );

@@ -5,6 +5,8 @@ import { warning } from '../context/events.ts';
 import { groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
+import { asState, type Hint } from '../core/hint.ts';
+import { withoutFullStop } from '../core/sentence.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
 import { retryOn } from '../transfer/live/retry-unavailable.ts';
 import type { KeyName } from '../transfer/write/entries.ts';
@@ -59,17 +61,24 @@ export async function inspect(inspection: Inspection, context: Context): Promise
   const lost = ofSource.map(({ losses: its, cause }) => its.refusal(cause, '').message);
   if (!hasOnlyCopies && !request.replaceTarget) {
     const heading = hasLedger ? losses.cause : headingOf(losses, keys.unknown, inspection);
-    throw losses.refusal([...lost, heading].join('\n'), hintOf(inspection, objection, lost.length > 0));
+    throw losses.refusal([...lost, heading].join('\n'), hintOf(inspection, objection, lost.length > 0), {
+      unchanged: true,
+    });
   }
   if (!isContinued && !request.startOver)
     await refuseUnrecordedCutover(inspection.ends, admission, checkpoint);
   if (objection !== undefined)
     throw losses.refusal(
       objection,
-      'Nothing was changed. Check the direction, the patterns, and that the source still has its data. To delete these keys, add --allow-data-loss.',
+      'Check the direction, the patterns, and that the source still has its data. To delete these keys, add --allow-data-loss.',
+      { unchanged: true },
     );
   if (lost.length > 0 && !request.replaceTarget && !context.allowDataLoss)
-    throw new TribError('unsafe', lost.join('\n'), { unchanged: true, hint: sourceLossHint });
+    throw new TribError('unsafe', lost.join('\n'), {
+      reason: 'data-at-risk',
+      unchanged: true,
+      hint: sourceLossHint,
+    });
   for (const { losses: its, cause } of ofSource) context.emit(warning(`${cause} ${its.warning}`));
   if (!losses.isEmpty) context.emit(warning(losses.warning));
   return isContinued;
@@ -206,16 +215,19 @@ function hintOf(
   { admission, checkpoint }: Inspection,
   objection: string | undefined,
   hasSourceLost: boolean,
-): string {
+): Hint {
   const remedy =
     admission.saved !== undefined || checkpoint.cutovers.length > 0
       ? replaceHint
       : 'To keep these keys, leave them out with --match or --exclude. To give up the data of the target, add --replace-target.';
-  const flags =
-    objection === undefined ? remedy : `${remedy.replace(/\.$/, ' and --allow-data-loss.')}\n${objection}`;
+  const flags = objection === undefined ? remedy : `${withoutFullStop(remedy)} and --allow-data-loss.`;
   const direction =
     checkpoint.opposite?.isCutOver === false && checkpoint.found === undefined
-      ? ' Check the direction: the last sync went the other way, and ended without a cutover.'
+      ? 'Check the direction: the last sync went the other way, and ended without a cutover. '
       : '';
-  return `Nothing was changed.${direction} ${flags}${hasSourceLost ? '\nThat also gives up the copies of what the source may have lost.' : ''}`;
+  return [
+    direction + flags,
+    ...(objection === undefined ? [] : [asState(objection)]),
+    ...(hasSourceLost ? ['That also gives up the copies of what the source may have lost.'] : []),
+  ];
 }

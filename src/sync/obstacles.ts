@@ -54,6 +54,7 @@ export class Obstacles {
     }
     for (const reason of new Set(keys.map((key) => key.reason)))
       lines.push(`  ${reason}:`, ...keyLines(keys.filter((key) => key.reason === reason).map(nameOfKey)));
-    if (lines.length > 0) throw new TribError('unsafe', lines.join('\n'), { hint: hints.join('\n') });
+    if (lines.length > 0)
+      throw new TribError('unsafe', lines.join('\n'), { reason: 'incompatible', hint: hints.join('\n') });
   }
 }

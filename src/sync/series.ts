@@ -79,7 +79,8 @@ export class Series {
       const all = await rulesAround(inDataSet(source), names).catch(this.#ifDenied);
       const rules = all.filter((rule) => scope.hasKey(rule.source) && scope.hasKey(rule.destination));
       const [loss] = this.#allowsLoss ? [] : lossesOf(rules, true);
-      if (loss !== undefined) throw new TribError('unsafe', loss.message, { hint: loss.remedy });
+      if (loss !== undefined)
+        throw new TribError('unsafe', loss.message, { reason: 'data-at-risk', hint: loss.remedy });
       const families = familiesOf(rules.filter((rule) => !crossesSlots(rule)));
       for (const answer of await target.ask(families, (_, family) => [createRules(family, false)], true))
         accepted(answer, 'EVAL');

@@ -9,6 +9,7 @@ import type { StepContext } from '../context/context.ts';
 import { note } from '../context/events.ts';
 import { allEnded } from '../core/all-ended.ts';
 import { messageOf, TribError } from '../core/errors.ts';
+import { withoutFullStop } from '../core/sentence.ts';
 import { RdbError } from '../protocol/rdb/errors.ts';
 import { isStream } from '../protocol/rdb/fingerprint.ts';
 import { type RdbKey, RdbScanner } from '../protocol/rdb/scanner.ts';
@@ -118,7 +119,7 @@ async function* keysOf(node: Peer, { source, context }: Snapshotting): AsyncGene
     yield keys;
   } catch (error) {
     if (!(error instanceof TribError || error instanceof RdbError)) throw error;
-    const reason = messageOf(error).replace(/\.$/, '');
+    const reason = withoutFullStop(messageOf(error));
     const message = `Copying with SCAN instead of the snapshot of ${formatAddress(node.address)}: ${reason}.`;
     if (!signal.aborted) emit(note(message));
     yield undefined;

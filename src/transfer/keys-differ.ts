@@ -25,7 +25,7 @@ export class KeysDiffer extends TribError {
   readonly mayReplace: boolean;
 
   constructor(message: string, found: readonly DifferingKeys[], hint: string, mayReplace = true) {
-    super('unsafe', message, { hint });
+    super('unsafe', message, { reason: 'keys-differ', hint });
     this.found = found;
     this.mayReplace = mayReplace;
   }

@@ -8,7 +8,7 @@ import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { type DatabaseKeys, type InfoFields, infoDatabases } from '../protocol/text/info.ts';
-import { brandedVersion, isSentinelInfo, lacksLogin } from '../protocol/text/server-replies.ts';
+import { brandedVersion, isSentinelInfo } from '../protocol/text/server-replies.ts';
 import { findMasterNamed } from '../sentinel/find.ts';
 import { findServer } from '../survey/addresses.ts';
 import { findListedServer, surveySentinel } from '../survey/sentinels.ts';
@@ -49,6 +49,7 @@ export async function inspectSource(pool: ClientPool, source: Peer): Promise<Dat
   const info = await askSourceInfo(pool, source);
   if (info.get('cluster_enabled') === '1') {
     throw new TribError('usage', '[ERR] The source node should not be a cluster node.', {
+      reason: 'source-is-cluster',
       hint: 'To copy a cluster to another, use trib sync.',
     });
   }
@@ -83,12 +84,15 @@ export function hintForSource(hint: string): string {
 }
 
 function withPasswordHint(error: unknown): never {
-  if (!(error instanceof TribError) || error.code !== 'auth') throw error;
-  if (!lacksLogin(error.message))
-    throw error.hint?.includes('--pass')
-      ? new TribError('auth', error.message, { hint: hintForSource(error.hint), cause: error })
-      : error;
+  if (!(error instanceof TribError)) throw error;
+  if (error.reason === 'wrong-password')
+    throw new TribError('auth', error.message, {
+      hint: error.hint && hintForSource(error.hint),
+      cause: error,
+    });
+  if (error.reason !== 'password-missing') throw error;
   throw new TribError('auth', error.message, {
+    cause: error,
     hint: 'Set the password of the source with --from-pass, --from-askpass or TRIB_FROM_AUTH.',
   });
 }
@@ -99,6 +103,7 @@ export async function newerSource(source: NodeClient, target: NodeClient): Promi
     `${brandedVersion(await client.info('server'))} (${formatAddress(client.address)})`;
   const [from, to] = await Promise.all([source, target].map(describe));
   return new TribError('unsafe', `${from} writes keys in a format that ${to} cannot read.`, {
+    reason: 'incompatible',
     hint: `Run SAVE on the source, copy its RDB file to a folder, then run: ${advice`trib restore FOLDER HOST:PORT`}`,
   });
 }

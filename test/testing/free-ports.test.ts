@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { NodeStartError } from '../../src/node/node.ts';
+import { ListenError } from '../../src/node/node.ts';
 import { startAll, startOnFreePorts } from '../../src/testing/in-process/free-ports.ts';
 
-const taken = new NodeStartError('Failed listening on port 1 (TCP), aborting.');
+const taken = new ListenError('Failed listening on port 1 (TCP), aborting.');
 
 /** Fails to start with `error`, except at the attempt `succeedsAt`. */
 function attempts(error: Error, succeedsAt: number) {

@@ -1,5 +1,6 @@
 /** Defines what a command does differently when it runs in the place of `redis-cli --cluster`. */
 import type { Judge } from '../../cluster/judge-findings.ts';
+import type { TribError } from '../../core/errors.ts';
 
 export interface Dialect {
   /** Gives findings the severity that they have for the other program. */
@@ -14,8 +15,8 @@ export interface Dialect {
   readonly input?: { readonly at: number; readonly bytes: Buffer };
   /** About options that it ignores too, although they seem to matter. */
   readonly warnings?: readonly string[];
-  /** The other program's words for a failure with this message, if it has any. */
-  refusalFor(message: string): Refusal | undefined;
+  /** The other program's words for this failure, if it has any. */
+  refusalFor(error: TribError): Refusal | undefined;
 }
 
 export interface Refusal {

@@ -2,97 +2,122 @@
  * Gives the words of `redis-cli --cluster` for the failures that it has too, since scripts search for them. Pure.
  * Source: the output of redis-cli 8.8.
  */
+
+import { MastersUnreachable } from '../../cluster/masters-unreachable.ts';
+import { TribError } from '../../core/errors.ts';
+import type { Reason } from '../../core/reasons.ts';
+import { firstLine } from '../../core/sentence.ts';
 import type { Refusal } from './dialect.ts';
 
 interface Row {
   /** Undefined: every command. */
   readonly commands?: readonly string[];
-  /** Matches the start of trib's message. */
-  readonly message: RegExp;
-  /** `subject`: the first group of the match. `args`: the arguments of the command. Default: the matched text. */
-  readonly text?: (subject: string, args: readonly string[]) => string | undefined;
+  readonly reasons: readonly Reason[];
+  /** `args`: the arguments of the command. Default: the first line of the message, which is in these words already. */
+  readonly text?: (error: TribError, args: readonly string[]) => string | undefined;
   /** Default: standard output. */
   readonly stream?: 'stderr';
 }
 
-const noMatch = /^No node of the cluster matches "(.*)"/;
-const notAMaster = (node: string): string =>
-  `*** The specified node (${node}) is not known or not a master, please retry.`;
+const notAMaster = ({ node }: TribError): string | undefined =>
+  node && `*** The specified node (${node}) is not known or not a master, please retry.`;
 
 /** The first row that gives a text wins. */
 const rows: readonly Row[] = [
   {
     commands: ['create', 'add-node'],
-    message: /^\[ERR\] Node (\S+) is (?:not empty|already in this cluster)/,
-    text: (node) =>
+    reasons: ['not-empty', 'already-member'],
+    text: ({ node }) =>
+      node &&
       `[ERR] Node ${node} is not empty. Either the node already knows other nodes (check with CLUSTER NODES) or contains some key in database 0.`,
   },
-  { commands: ['create'], message: /^\*\*\* ERROR: Invalid configuration for cluster creation.*/s },
+  { commands: ['create'], reasons: ['too-few-nodes'], text: ({ message }) => message },
   {
     commands: ['create'],
-    message: /^"(.*)" is not an address/,
-    text: (word) => `Invalid address format: ${word}`,
+    reasons: ['invalid-address'],
+    text: ({ node }) => node && `Invalid address format: ${node}`,
     stream: 'stderr',
   },
-  { commands: ['add-node'], message: noMatch, text: (id) => `[ERR] No such master ID ${id}` },
   {
     commands: ['add-node'],
-    message: /^Cannot connect to (\S+?): /,
-    text: (node, [added]) => (node === added ? `[ERR] Sorry, can't connect to node ${node}` : undefined),
+    reasons: ['unknown-node'],
+    text: ({ node }) => node && `[ERR] No such master ID ${node}`,
   },
   {
     commands: ['add-node'],
-    message: /^\[ERR\] The new node already contains functions/,
+    reasons: ['connection-refused', 'unreachable'],
+    text: ({ node }, [added]) => (node === added ? `[ERR] Sorry, can't connect to node ${node}` : undefined),
+  },
+  {
+    commands: ['add-node'],
+    reasons: ['has-functions'],
     text: () =>
       '>>> New node already contains functions and can not be added to the cluster. Use FUNCTION FLUSH and try again.',
   },
-  { commands: ['del-node'], message: noMatch, text: (id) => `[ERR] No such node ID ${id}` },
-  { commands: ['del-node'], message: /^\[ERR\] Node \S+ is not empty!.*/ },
-  { commands: ['reshard'], message: noMatch, text: notAMaster },
-  { commands: ['reshard'], message: /^(\S+) is a replica;/, text: notAMaster },
-  { commands: ['reshard'], message: /^\*\*\* It is not possible to use the target node.*/ },
-  { commands: ['rebalance'], message: noMatch, text: (id) => `*** No such master node ${id}` },
-  { commands: ['rebalance'], message: /^\*\*\* Please fix your cluster problems.*/ },
+  {
+    commands: ['del-node'],
+    reasons: ['unknown-node'],
+    text: ({ node }) => node && `[ERR] No such node ID ${node}`,
+  },
+  { commands: ['del-node'], reasons: ['has-slots'] },
+  { commands: ['reshard'], reasons: ['unknown-node'], text: notAMaster },
+  { commands: ['reshard'], reasons: ['not-a-master'], text: notAMaster },
+  { commands: ['reshard'], reasons: ['source-is-target'] },
+  {
+    commands: ['rebalance'],
+    reasons: ['unknown-node'],
+    text: ({ node }) => node && `*** No such master node ${node}`,
+  },
+  {
+    commands: ['rebalance'],
+    reasons: ['cluster-unhealthy', 'cluster-unsettled'],
+    text: () => '*** Please fix your cluster problems before rebalancing',
+  },
   {
     commands: ['fix'],
-    message: /^These masters are unreachable[^:]*: (.*)/,
-    text: (names) =>
-      `*** Fixing slots coverage with ${names.split(', ').length} unreachable masters is dangerous: their keys may be lost. If you really want to proceed use the --cluster-fix-with-unreachable-masters option.`,
+    reasons: ['masters-unreachable'],
+    text: dangerOfFix,
   },
-  { commands: ['import'], message: /^\[ERR\] The source node should not be a cluster node.*/ },
+  { commands: ['import'], reasons: ['source-is-cluster'] },
   {
     commands: ['import'],
-    message: /^Missing --from /,
+    reasons: ['source-missing'],
     text: () => "[ERR] Option '--cluster-from' is required for subcommand 'import'.",
     stream: 'stderr',
   },
-  { message: /^\[ERR\] Node \S+ is not configured as a cluster node.*/ },
+  { reasons: ['cluster-disabled'] },
   {
-    message: /^(\S+) refused .*: NOAUTH /,
-    text: (node) => `[ERR] Node ${node} NOAUTH Authentication required.`,
+    reasons: ['password-missing'],
+    text: ({ node }) => node && `[ERR] Node ${node} NOAUTH Authentication required.`,
   },
   {
-    message: /^(\S+) refused the password \(WRONGPASS\)/,
-    text: (node) =>
+    reasons: ['wrong-password'],
+    text: ({ node }) =>
+      node &&
       `Node ${node} replied with error:\nWRONGPASS invalid username-password pair or user is disabled.`,
   },
-  { message: /^\*\*\* Found \d+ key\(s\) in both source node and target node.*/ },
+  { reasons: ['keys-differ'] },
   {
-    message: /^Cannot connect to (\S+): connection refused/,
-    text: (node) => `Could not connect to Redis at ${node}: Connection refused`,
+    reasons: ['connection-refused'],
+    text: ({ node }) => node && `Could not connect to Redis at ${node}: Connection refused`,
     stream: 'stderr',
   },
 ];
 
+function dangerOfFix(error: unknown): string | undefined {
+  if (error instanceof MastersUnreachable)
+    return `*** Fixing slots coverage with ${error.count} unreachable masters is dangerous: their keys may be lost. If you really want to proceed use the --cluster-fix-with-unreachable-masters option.`;
+  return error instanceof TribError ? dangerOfFix(error.cause) : undefined;
+}
+
 export function refusalOfRedisCli(
   command: string,
   args: readonly string[],
-  message: string,
+  error: TribError,
 ): Refusal | undefined {
   for (const row of rows) {
-    const match = row.commands?.includes(command) === false ? null : row.message.exec(message);
-    const text =
-      match === null ? undefined : row.text === undefined ? match[0] : row.text(match[1] ?? '', args);
+    if (row.commands?.includes(command) === false || !row.reasons.includes(error.reason)) continue;
+    const text = row.text === undefined ? firstLine(error.message) : row.text(error, args);
     if (text !== undefined) return { text, stream: row.stream ?? 'stdout' };
   }
   return undefined;

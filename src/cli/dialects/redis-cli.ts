@@ -100,7 +100,7 @@ class Reader {
       delimiter: this.#delimiter,
       addressOrder: this.#addressOrder,
       warnings: this.#warnings(name),
-      refusalFor: (message) => refusalOfRedisCli(name, args.words, message),
+      refusalFor: (error) => refusalOfRedisCli(name, args.words, error),
     };
     if (args.inputAt === undefined) return { argv, dialect };
     return { argv, dialect, inputAt: argv.length - args.words.length + args.inputAt };

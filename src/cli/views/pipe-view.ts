@@ -4,6 +4,7 @@ import type { Finding } from '../../cluster/finding.ts';
 import { describeImpact } from '../../cluster/impact.ts';
 import { outlookOf } from '../../cluster/outlook.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
+import { nothingChanged } from '../../core/hint.ts';
 import { describeStep, type Plan, type Step } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { Session } from '../session.ts';
@@ -171,7 +172,7 @@ export class PipeView implements View {
     );
     if (outcome === 'done' && ok && !unchanged && success !== undefined)
       this.#print(labelled('done', success));
-    if (outcome === 'declined') this.#print('Nothing was changed.');
+    if (outcome === 'declined') this.#print(nothingChanged);
     if (outcome === 'planned') {
       if (this.#plan !== undefined && planned !== undefined) this.#print(...stepLines(this.#plan));
       this.#print('Nothing was changed: this was a dry run.');

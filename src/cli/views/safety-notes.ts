@@ -5,6 +5,7 @@ import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import { roughly } from '../../core/duration.ts';
 import type { Cost, DeniedCheck, MemoryEstimate, Preflight } from '../../plan/reports.ts';
+import type { Judgement } from '../../preflight/rule.ts';
 
 /** Above this share of its limit, the memory of a node is worth a note. */
 const tightShare = 0.8;
@@ -53,12 +54,11 @@ function denialNotes(denials: readonly DeniedCheck[]): TribEvent[] {
 }
 
 /** A fact that is unknown on several nodes is shown for one only. */
-function objectionNotes(results: Preflight['results']): TribEvent[] {
-  const factOf = (message: string): string => message.replaceAll(/\S+:\d+/g, '');
+function objectionNotes(results: readonly Judgement[]): TribEvent[] {
   return results.flatMap((result) => {
-    const { outcome, message, remedy = '' } = result;
+    const { rule, fact, outcome, message, remedy = '' } = result;
     const [first, ...others] =
-      outcome === 'unknown' ? results.filter((other) => factOf(other.message) === factOf(message)) : [result];
+      fact === undefined ? [result] : results.filter((other) => other.rule === rule && other.fact === fact);
     if (first !== result) return [];
     const more = others.length === 0 ? '' : ` The same holds for ${counted(others.length, 'more node')}.`;
     return (outcome === 'note' ? note : warning)(`${message}${more} ${remedy}`.trim());

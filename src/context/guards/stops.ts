@@ -18,6 +18,7 @@ export class ReplicasBehind extends GaveUp {
       'timeout',
       `${behind.length < replicas.length ? 'Not every' : 'No'} replica of ${formatAddress(target)} has caught up within ${Math.round(waitedMs / 100) / 10} s: ${namesOf(behind)}.`,
       {
+        reason: 'replica-not-ready',
         hint: 'Writes that no replica has are lost if their master fails. Continue when a replica is in sync, or add --ignore-lagging-replicas.',
       },
     );
@@ -32,6 +33,8 @@ export function keysEvicted(target: Address, keys: number, { limitBytes, policy 
     'failed',
     `${formatAddress(target)} has evicted ${counted(keys, 'key')} at its maxmemory${limit}.`,
     {
+      reason: 'keys-lost',
+      node: formatAddress(target),
       hint: 'These keys are lost. Raise its maxmemory before you continue, or add --allow-eviction.',
     },
   );
@@ -41,6 +44,8 @@ export function keysEvicted(target: Address, keys: number, { limitBytes, policy 
 export class KeysDropped extends TribError {
   constructor(target: Address, message: string, hint?: string) {
     super('failed', `*** ${message}`, {
+      reason: 'keys-lost',
+      node: formatAddress(target),
       hint:
         hint ??
         `See the log of ${formatAddress(target)} before you send it more keys. A backup may have the lost ones.`,
@@ -62,6 +67,8 @@ export function keysDropped(
 /** `detail`: the reply of the master, or a sentence about it. */
 export function outOfMemory(target: Address, detail: string): TribError {
   return new TribError('failed', `${formatAddress(target)} is out of memory (maxmemory): ${detail}`, {
+    reason: 'no-room',
+    node: formatAddress(target),
     hint: 'Raise its maxmemory before you continue.',
   });
 }

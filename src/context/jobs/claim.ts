@@ -165,8 +165,14 @@ export class Claim {
       if (jobId === this.#context.jobId) this.#isListed = true;
       if (jobId === undefined || jobId === this.#context.jobId) return [];
       const message = `*** Another trib process (${operation}, from ${address}) is changing ${nameOfRef(node)}.`;
-      const hint = `Nothing was changed. Wait until it ends. If its host has crashed, its claim expires after ${expiryMs / 1000} s.`;
-      return [{ jobId, refusal: new Conflict(message, { hint }), isSilent: true, isLate }];
+      const hint = `Wait until it ends. If its host has crashed, its claim expires after ${expiryMs / 1000} s.`;
+      const refusal = new Conflict(message, {
+        reason: 'another-run-active',
+        node: nameOfRef(node),
+        unchanged: true,
+        hint,
+      });
+      return [{ jobId, refusal, isSilent: true, isLate }];
     });
   }
 }

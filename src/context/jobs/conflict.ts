@@ -4,6 +4,6 @@ import { TribError, type TribErrorOptions } from '../../core/errors.ts';
 /** Another process changes the cluster, or has just done so. A new plan may succeed. */
 export class Conflict extends TribError {
   constructor(message: string, options: TribErrorOptions) {
-    super('unsafe', message, options);
+    super('unsafe', message, { reason: 'plan-outdated', ...options });
   }
 }

@@ -33,6 +33,7 @@ export async function refuseBesideSync({ pool, clock }: JobContext, topology: To
   const sync = jobs.find(({ operation }) => operation === 'sync');
   if (sync === undefined) return;
   throw new TribError('unsafe', `*** ${describeJob(sync, clock.nowMs())}`, {
+    reason: 'another-run-active',
     unchanged: true,
     hint: 'An import deletes the keys on its source, and a sync from there would delete them in the cluster too. Stop the sync, or add --copy.',
   });
@@ -41,6 +42,7 @@ export async function refuseBesideSync({ pool, clock }: JobContext, topology: To
 export function jobsRunning(jobs: readonly Answer[], topology: Topology, nowMs: number): TribError {
   const seed = seedsOf(topology);
   return new Conflict(jobs.map(({ job }) => `*** ${describeJob(job, nowMs)}`).join('\n'), {
+    reason: 'another-run-active',
     unchanged: true,
     hint: `Wait until it ends. To show, pause or speed it up: ${advice`trib pace ${seed}`}`,
   });

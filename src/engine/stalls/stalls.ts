@@ -129,7 +129,7 @@ export class Stalls {
       } catch (error) {
         const { message } = asFailure(error);
         if ((await this.#expiry()) === undefined)
-          throw new TribError(expiry.code, `${expiry.message}\n${message}`, { hint: expiry.hint });
+          throw new TribError(expiry.code, `${expiry.message}\n${message}`, expiry.asCause);
       }
     }
     throw expiry;

@@ -41,7 +41,10 @@ export function stuckBecause(stuck: readonly StuckSlot[], why: WhyStuck): SlotKe
 /** Keys were left where they are because of their size; all others have moved. */
 export class KeysStay extends TribError {
   constructor(heading: string, stuck: readonly SlotKeys[], hint: string) {
-    super('unsafe', [heading, ...keyLines(keysOfSlots(stuck))].join('\n'), { hint });
+    super('unsafe', [heading, ...keyLines(keysOfSlots(stuck))].join('\n'), {
+      reason: 'service-at-risk',
+      hint,
+    });
   }
 }
 

@@ -93,6 +93,7 @@ function knows({ view }: ClusterNode, { id }: ClusterNode): boolean {
 function otherRole(topology: Topology, node: ClusterNode, difference: string): TribError {
   const name = nameOfNode(node);
   return new TribError('unsafe', `${name} is in the cluster as ${roleOf(topology, node)}, ${difference}.`, {
+    reason: 'already-member',
     unchanged: true,
     hint: `To accept its role, leave out --replica and --master-id. To change it, remove the node first: ${advice`trib del-node ${formatAddress(topology.seed)} ${name}`}`,
   });

@@ -76,6 +76,8 @@ export function refuseNewcomer(topology: Topology, { node, libraries }: Newcomer
   refuseClone(topology, node);
   if (nodeById(topology, node.id) !== undefined) {
     throw new TribError('unsafe', `[ERR] Node ${nameOfNode(node)} is already in this cluster.`, {
+      reason: 'already-member',
+      node: nameOfNode(node),
       hint: `To list the nodes of the cluster, use ${advice`trib nodes`}.`,
     });
   }
@@ -96,7 +98,11 @@ export function refuseLibraries({ node, libraries }: Newcomer): void {
   throw new TribError(
     'unsafe',
     `[ERR] The new node already contains functions: ${nameOfNode(node)} has ${counted(libraries, 'library', 'libraries')}.`,
-    { hint: 'Use another node, or run FUNCTION FLUSH on this one if its functions are not needed.' },
+    {
+      reason: 'has-functions',
+      node: nameOfNode(node),
+      hint: 'Use another node, or run FUNCTION FLUSH on this one if its functions are not needed.',
+    },
   );
 }
 
@@ -119,11 +125,16 @@ export function masterFor(
     const others = new Set([...except, node.id]);
     const master = homeFor(topology, { host: homeAddressOf(node).host, except: others, mayBeEmpty: true });
     if (master !== undefined) return master;
-    throw new TribError('unsafe', 'No reachable master can take a replica.');
+    throw new TribError('unsafe', 'No reachable master can take a replica.', {
+      reason: 'masters-unreachable',
+    });
   }
   const master = nodeById(topology, masterId);
   if (master === undefined || master.role !== 'master')
     throw new TribError('usage', `[ERR] No such master ID ${masterId}`);
   if (master.view !== undefined) return master;
-  throw new TribError('unsafe', `${nameOfNode(master)} does not answer, so it cannot take a replica.`);
+  throw new TribError('unsafe', `${nameOfNode(master)} does not answer, so it cannot take a replica.`, {
+    reason: 'masters-unreachable',
+    node: nameOfNode(master),
+  });
 }

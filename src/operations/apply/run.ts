@@ -3,7 +3,7 @@
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { hasDeposed } from '../../cluster/broken-moves.ts';
-import { explain } from '../../cluster/diagnosis.ts';
+import { partsOfCures } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { mergeViews, withViews } from '../../cluster/merge.ts';
 import { saveRemedy } from '../../cluster/remedies.ts';
@@ -16,6 +16,7 @@ import { type Finished, type TribEvent, warning } from '../../context/events.ts'
 import type { OperationOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
+import { asState, hintText, partsOf } from '../../core/hint.ts';
 import { poll } from '../../core/poll.ts';
 import { surveyAfterElections } from '../../engine/failovers/elections.ts';
 import { successionNote } from '../../engine/failovers/master-tracker.ts';
@@ -91,11 +92,12 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
   });
 }
 
+const onlyRepaired = asState('Nothing else was changed.');
+
 /** Refusals say that nothing was changed. */
 function afterRepair(error: unknown): unknown {
-  const unchanged = /^Nothing was changed/;
-  if (!(error instanceof TribError) || !error.hint?.match(unchanged)) return error;
-  const hint = error.hint.replace(unchanged, 'Nothing else was changed');
+  if (!(error instanceof TribError) || !error.asCause.unchanged) return error;
+  const hint = [onlyRepaired, ...error.parts];
   return new TribError(error.code, error.message, { hint, cause: error });
 }
 
@@ -146,7 +148,9 @@ async function* runRest(
     return finished;
   }
   const stale = new TribError('unsafe', `The plan no longer fits the cluster:\n  ${reasons.join('\n  ')}`, {
-    hint: `Nothing ${recovery.length > 0 ? 'else ' : ''}was changed. ${remedyFor(plan, topology)}`,
+    reason: 'plan-outdated',
+    unchanged: recovery.length === 0,
+    hint: [...(recovery.length > 0 ? [onlyRepaired] : []), ...partsOf(remedyFor(plan, topology))],
   });
   // The keys of the journal do not depend on the rest of the plan.
   if (context.left.length > 0) {
@@ -155,7 +159,7 @@ async function* runRest(
       const finished = yield* runPlan(repair, topology, { ...context, savePlan: undefined });
       if (finished.outcome !== 'done') return finished;
     } catch (error) {
-      yield warning(`${stale.message}\n${remedyFor(plan, topology)}`);
+      yield warning(`${stale.message}\n${hintText(remedyFor(plan, topology))}`);
       throw error;
     }
     // Old copies open their slots, which may have been the only obstacle.
@@ -180,6 +184,7 @@ function refuseWhileTargetIsCutOff(plan: Plan, topology: Topology): void {
       'unsafe',
       `${nameOfNode(target)} is cut off from the cluster, and was replaced by ${nameOfNode(successor)}. It may have the only copy of moved keys, and deletes them when it rejoins.`,
       {
+        reason: 'data-at-risk',
         unchanged: true,
         hint: `${describeRemedy(saveRemedy(target))}\nThen restore its network, or stop it, and continue: ${advice`trib resume ${nameOfNode(successor)}`}`,
       },
@@ -192,9 +197,13 @@ function refuseWhileReplicaIsAhead(left: readonly LeftEvidence[], topology: Topo
   if (left.length === 0) return;
   const emptied = findProblems(topology).filter(({ kind }) => kind === 'master-lost-data');
   if (emptied.length === 0) return;
-  throw new TribError('unsafe', explain(emptied), {
+  throw new TribError('unsafe', emptied.map(({ message }) => message).join('\n'), {
+    reason: 'data-at-risk',
     unchanged: true,
-    hint: `Afterwards, continue with: ${advice`trib resume ${seedsOf(topology)}`}`,
+    hint: [
+      ...partsOfCures(emptied, emptied),
+      `Afterwards, continue with: ${advice`trib resume ${seedsOf(topology)}`}`,
+    ],
   });
 }
 

@@ -114,7 +114,7 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
 function refuseNonCluster(error: unknown): never {
   if (!(error instanceof NotClustered || error instanceof IsSentinel)) throw error;
   const hint = `trib saves only clusters. To save a single master: ${advice`redis-cli -h HOST -p PORT --rdb FILE`}`;
-  throw new TribError(error.code, error.message, { hint });
+  throw new TribError(error.code, error.message, { cause: error, hint });
 }
 
 /** Reasons why the files of all masters would not contain all data. */
@@ -134,6 +134,7 @@ function whyNotWhole(topology: Topology): string[] {
 
 function notWhole(reasons: readonly string[]): TribError {
   return new TribError('unsafe', `The cluster cannot be saved completely:\n  ${reasons.join('\n  ')}`, {
+    reason: 'cluster-unhealthy',
     hint: `Wait until no slots move, or repair the cluster with ${advice`trib fix`}. To save only the available data, add --partial.`,
   });
 }
@@ -142,6 +143,7 @@ function notWhole(reasons: readonly string[]): TribError {
 function lostData(losses: readonly Finding[]): TribError {
   const remedies = describeRemedies(losses.flatMap((loss) => loss.remedies ?? []));
   return new TribError('unsafe', [...losses.map(({ message }) => message), savesPoorerCopy].join(' '), {
+    reason: 'data-at-risk',
     hint: `Nothing was saved. ${remedies} To save only what the master has, add --partial.`,
   });
 }

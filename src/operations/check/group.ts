@@ -4,6 +4,7 @@ import { hasErrors } from '../../cluster/health.ts';
 import { type Context, stillWaiting } from '../../context/context.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
 import { poll } from '../../core/poll.ts';
+import { withoutFullStop } from '../../core/sentence.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { findGroupProblems, mayPass } from '../../sentinel/health.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
@@ -26,7 +27,7 @@ export async function* checkGroup(
     return {
       group,
       findings,
-      passing: findings.filter(mayPass).map(({ message }) => message.replace(/\.$/, '')),
+      passing: findings.filter(mayPass).map(({ message }) => withoutFullStop(message)),
     };
   };
   const { group, findings } = await poll(check, {

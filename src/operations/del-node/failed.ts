@@ -32,6 +32,7 @@ export function delFailedNodes(options: SeededOptions): AsyncGenerator<TribEvent
     await refuseBesideJobs(context, topology);
     if (leftEvidence(plan, topology, context).length > 0 || migrationsIn(topology)?.length)
       throw new TribError('unsafe', besideMove, {
+        reason: 'unfinished-run',
         unchanged: true,
         hint: `Let it end, or finish it: ${advice`trib resume ${seedsOf(topology)}`}`,
       });

@@ -25,6 +25,7 @@ export function planDelFailed(topology: Topology): PlainPlan {
   const reason = whyDeadNodesStay(topology);
   if (reason !== undefined)
     throw new TribError('unsafe', reason, {
+      reason: 'cluster-unhealthy',
       unchanged: true,
       hint: `See what to do first: ${advice`trib check ${seedsOf(topology)}`}`,
     });

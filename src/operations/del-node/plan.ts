@@ -3,7 +3,7 @@
  * all other nodes forget it, and it is reset. Pure. Source: redis-cli.c clusterManagerCommandDeleteNode.
  */
 
-import { explain } from '../../cluster/diagnosis.ts';
+import { explainInParts } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { describeState } from '../../cluster/node-state.ts';
 import { argumentFor, seedsOf } from '../../cluster/remedy.ts';
@@ -25,6 +25,7 @@ import {
 import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { asAlternative } from '../../core/hint.ts';
 import { type MoveSlots, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { Room } from '../../plan/room.ts';
 import { type Replicate, replicateStep } from '../../plan/steps/replicate.ts';
@@ -113,6 +114,7 @@ export function othersThatAnswer(topology: Topology, ...leaving: ClusterNode[]):
   throw new TribError(
     'unsafe',
     `No other node of the cluster answers, so ${namesOf(leaving)} cannot be removed from it.`,
+    { reason: 'unreachable' },
   );
 }
 
@@ -133,6 +135,7 @@ export function rehomingSteps(
       const master = homeFor(topology, request);
       if (master === undefined) {
         throw new TribError('unsafe', `No other master can take the replica ${nameOfNode(replica)}.`, {
+          reason: 'too-few-nodes',
           hint: 'Remove the replica first, or add a master.',
         });
       }
@@ -153,13 +156,17 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
       'unsafe',
       `[ERR] Node ${name} ${leaving.refusal === undefined ? 'does not answer' : describeState(topology, leaving)} and still owns ${counted(leaving.slotCount, 'slot')}.`,
       {
-        hint: explain(findProblems(topology)),
+        reason: 'masters-unreachable',
+        node: name,
+        hint: explainInParts(findProblems(topology)),
       },
     );
   }
   if (slotsAreMoved) return;
   if (leaving.slotCount > 0) {
     throw new TribError('unsafe', `[ERR] Node ${name} is not empty! Reshard data away and try again.`, {
+      reason: 'has-slots',
+      node: name,
       hint: `It has ${counted(leaving.slotCount, 'slot')}. To move them to the other masters first, add --drain.`,
     });
   }
@@ -171,7 +178,11 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
       'unsafe',
       `Slots are still moving between ${name} and another node, and either may have keys of them.`,
       {
-        hint: `Finish the move first: ${advice`trib resume ${seedsOf(topology)}`}, or ${advice`trib fix ${seedsOf(topology)}`}`,
+        reason: 'unfinished-run',
+        hint: [
+          `Finish the move first: ${advice`trib resume ${seedsOf(topology)}`}`,
+          asAlternative(`Or finish only its open slots: ${advice`trib fix ${seedsOf(topology)}`}`),
+        ],
       },
     );
   }
@@ -180,6 +191,7 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
   );
   if (outdated !== undefined)
     throw new TribError('unsafe', `${nameOfNode(outdated)} still lists slots for ${name}.`, {
+      reason: 'cluster-unsettled',
       hint: `Wait until the nodes agree, then try again: ${advice`trib wait ${seedsOf(topology)} --for converged`}`,
     });
   const keys = leaving.role === 'master' ? (leaving.view?.keyCount ?? 0) : 0;
@@ -188,6 +200,7 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
       'unsafe',
       `[ERR] Node ${name} is a master without slots that contains ${counted(keys, 'key')}.`,
       {
+        reason: 'data-at-risk',
         hint: `They may be the only copy. Move them to the owners of their slots: ${advice`trib fix ${seedsOf(topology)} --search-multiple-owners`}`,
       },
     );

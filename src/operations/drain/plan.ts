@@ -64,6 +64,7 @@ function takersBeside(topology: Topology, source: ClusterNode): ClusterNode[] {
   const serving = able.filter(({ slotCount }) => slotCount > 0);
   if (able.length === 0) {
     throw new TribError('unsafe', `No other master can take the slots of ${nameOfNode(source)}.`, {
+      reason: 'too-few-nodes',
       hint: 'Add a master first: trib add-node.',
     });
   }

@@ -12,6 +12,7 @@ import {
 import { type ClusterNode, inOrder, nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { asAlternative } from '../../core/hint.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import { type PlainPlan, plainPlan } from '../../plan/plan.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
@@ -45,8 +46,14 @@ export function planAwayFrom(topology: Topology, place: string, there: readonly 
     'unsafe',
     stuck.map((name) => `${name} has no replica outside ${place} that is in sync.`).join('\n'),
     {
+      reason: 'too-few-nodes',
       unchanged: true,
-      hint: `See ${advice`trib check ${seeds}`}, or add one: ${advice`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${stuck[0] ?? 'NODE'}`}.`,
+      hint: [
+        `See ${advice`trib check ${seeds}`}.`,
+        asAlternative(
+          `Or add one: ${advice`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${stuck[0] ?? 'NODE'}`}.`,
+        ),
+      ],
     },
   );
 }

@@ -1,11 +1,11 @@
 /** Plans the promotion of a replica. Pure. */
 
 import { hasSynced } from '../../cluster/copies.ts';
-import { explain } from '../../cluster/diagnosis.ts';
+import { explainInParts } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { describeState, isPutOff, isUp } from '../../cluster/node-state.ts';
 import { copiesUnderWay } from '../../cluster/readiness.ts';
-import { describeRemedies, seedsOf } from '../../cluster/remedy.ts';
+import { partsOfRemedies, seedsOf } from '../../cluster/remedy.ts';
 import { findSides, peersOf } from '../../cluster/sides.ts';
 import { syncRemedies } from '../../cluster/sync-failure.ts';
 import {
@@ -20,6 +20,7 @@ import {
 } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { asState } from '../../core/hint.ts';
 import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { FailoverWay } from '../../plan/steps/failover.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
@@ -38,10 +39,15 @@ export function planFailover(topology: Topology, { replicaId, way }: FailoverReq
   const [copying] = way === 'manual' ? copiesUnderWay(topology, [replica]) : [];
   if (copying !== undefined)
     throw new TribError('unsafe', `${copying}.`, {
+      reason: 'replica-not-ready',
+      node: nameOfNode(replica),
       hint: `Try again when it is in sync: ${advice`trib wait ${seedsOf(topology)} --for replicas`}`,
     });
   if (replica.view === undefined)
-    throw new TribError('unsafe', `${nameOfNode(replica)} does not answer, so it cannot be promoted.`);
+    throw new TribError('unsafe', `${nameOfNode(replica)} does not answer, so it cannot be promoted.`, {
+      reason: 'unreachable',
+      node: nameOfNode(replica),
+    });
   if (master.slotCount === 0) {
     throw new TribError('unsafe', `${nameOfNode(master)} has no slots, so its replica cannot be promoted.`);
   }
@@ -90,7 +96,9 @@ function masterOf(topology: Topology, replica: ClusterNode): ClusterNode {
   }
   const master = nodeById(topology, replica.masterId ?? '');
   if (master !== undefined) return master;
-  throw new TribError('unsafe', `The cluster does not know the master of ${name}.`);
+  throw new TribError('unsafe', `The cluster does not know the master of ${name}.`, {
+    reason: 'cluster-unhealthy',
+  });
 }
 
 /** In a manual failover both nodes cooperate, so that no write is lost. */
@@ -102,24 +110,32 @@ function refuseWithoutMaster(topology: Topology, replica: ClusterNode, master: C
       'unsafe',
       `${nameOfNode(master)} ${describeState(topology, master)}, so it cannot hand over its slots now.`,
       {
-        hint: explain(findProblems(topology)),
+        reason: 'node-not-ready',
+        node: nameOfNode(master),
+        hint: explainInParts(findProblems(topology)),
       },
     );
   if (master.view === undefined)
     throw new TribError(
       'unsafe',
       `${nameOfNode(master)} does not answer, so it cannot hand over its slots.`,
-      { hint: `${hint}\n${explain(findProblems(topology))}` },
+      {
+        reason: 'masters-unreachable',
+        node: nameOfNode(master),
+        hint: [hint, ...explainInParts(findProblems(topology))],
+      },
     );
   if (replica.view?.masterLinkUp === false) {
     throw new TribError(
       'unsafe',
       `${nameOfNode(replica)} is not connected to its master ${nameOfNode(master)}.`,
       {
+        reason: 'replica-not-ready',
+        node: nameOfNode(replica),
         hint:
           hasSynced(replica) || replica.view.keyCount > 0
             ? hint
-            : `It has no copy yet. ${describeRemedies(syncRemedies(topology, replica))}`,
+            : [asState('It has no copy yet.'), ...partsOfRemedies(syncRemedies(topology, replica))],
       },
     );
   }

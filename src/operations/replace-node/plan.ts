@@ -104,6 +104,7 @@ function followingSteps(topology: Topology, old: ClusterNode, node: NodeRef): St
     throw new TribError(
       'unsafe',
       `The master of ${nameOfNode(old)} does not answer, so a new replica cannot synchronize with it.`,
+      { reason: 'masters-unreachable' },
     );
   }
   return [

@@ -9,6 +9,7 @@ import type { TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { asAlternative } from '../../core/hint.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -58,10 +59,10 @@ function withLostAddresses(error: unknown, topology: Topology, newNode: Address)
     .map(({ id }) => advice`trib replace-node ${seedsOf(topology)} ${id} ${formatAddress(newNode)}`);
   if (!(error instanceof TribError) || error.code !== 'usage' || commands.length === 0) return error;
   const hint = [
-    'A dead node loses its address when a new server answers there. Name it by its ID:',
-    ...commands,
+    `A dead node loses its address when a new server answers there. Name it by its ID:\n  ${commands[0]}`,
+    ...commands.slice(1).map((command) => asAlternative(`  ${command}`)),
   ];
-  return new TribError('usage', error.message, { hint: hint.join('\n  '), cause: error });
+  return new TribError('usage', error.message, { hint, cause: error });
 }
 
 /** A server that was reset keeps its statistics, by which a resumed plan judges the hand-over. */

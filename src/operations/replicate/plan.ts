@@ -21,6 +21,8 @@ export function planReplicate(topology: Topology, node: ClusterNode, master: Clu
   const silent = [node, master].find((one) => !isUp(one));
   if (silent !== undefined)
     throw new TribError('unsafe', `${nameOfNode(silent)} ${describeState(topology, silent)}.`, {
+      reason: 'unreachable',
+      node: nameOfNode(silent),
       unchanged: true,
       hint: `See ${advice`trib check ${seedsOf(topology)}`}`,
     });

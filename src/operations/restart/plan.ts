@@ -3,6 +3,8 @@
  * has to load the snapshot of the same or an older version, and each candidate has forgotten its earlier elections. Pure.
  */
 
+import { partsOfCures } from '../../cluster/diagnosis.ts';
+import { findProblems } from '../../cluster/health.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import {
   type AcceptedRisks,
@@ -15,6 +17,7 @@ import {
 import { type ClusterNode, inOrder, nameOfNode, replicasOf, type Topology } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { asState } from '../../core/hint.ts';
 import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 
 /** Throws a TribError ("unsafe") if the cluster has a problem, or the restart has a risk that was not accepted. */
@@ -50,9 +53,14 @@ export function planRestart(topology: Topology, accepted: AcceptedRisks): PlainP
 function refuseUnsteady(topology: Topology): void {
   const reason = whyUnsteady(topology);
   if (reason === undefined) return;
-  const cure = blockingFindings(topology)[0]?.cure ?? `See ${advice`trib check ${seedsOf(topology)}`}.`;
+  const blocking = blockingFindings(topology).slice(0, 1);
+  const cures = partsOfCures(blocking, findProblems(topology));
   throw new TribError('unsafe', '*** Please fix your cluster problems before restarting nodes', {
-    hint: `${reason}.\n${cure}`,
+    reason: blocking.length > 0 ? 'cluster-unhealthy' : 'cluster-unsettled',
+    hint: [
+      asState(`${reason}.`),
+      ...(cures.length > 0 ? cures : [`See ${advice`trib check ${seedsOf(topology)}`}.`]),
+    ],
   });
 }
 

@@ -65,7 +65,7 @@ export class Restore extends TribCommand {
     const cluster = await clusterOf(nodes).catch((cause: unknown) => {
       if (!(cause instanceof TribError)) throw cause;
       throw new TribError(cause.code, cause.message, {
-        hint: [cause.hint ?? [], usage].flat().join('\n'),
+        hint: [...cause.parts, usage],
         cause,
       });
     });

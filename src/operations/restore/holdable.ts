@@ -11,6 +11,7 @@ import { getOrAdd } from '../../core/collections.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
+import { nothingChanged } from '../../core/hint.ts';
 import { limitsOfUnknown, moduleOfType } from '../../protocol/modules/known.ts';
 import { readModuleName } from '../../protocol/rdb/modules.ts';
 import { MODULE_VALUE } from '../../protocol/rdb/objects.ts';
@@ -92,6 +93,7 @@ export class Holdable {
       'unsafe',
       `The backup has function libraries, which ${older.name} does not support.`,
       {
+        reason: 'incompatible',
         hint: 'To restore without them, add --no-functions.',
       },
     );
@@ -108,8 +110,8 @@ export class Holdable {
     const hints = [...new Set(Array.from(this.#found.values(), ({ hint }) => hint))];
     throw new TribError(
       'unsafe',
-      [`This cluster cannot hold ${keys} of the keys. Nothing was changed.`, ...lines].join('\n'),
-      { hint: hints.join('\n') },
+      [`This cluster cannot hold ${keys} of the keys. ${nothingChanged}`, ...lines].join('\n'),
+      { reason: 'incompatible', hint: hints.join('\n') },
     );
   }
 

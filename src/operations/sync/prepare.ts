@@ -106,7 +106,7 @@ async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<bo
       throw new TribError(
         'unsafe',
         `trib cannot follow the changes of ${name}: that needs Redis 4.0, and it runs ${major}.${minor}.`,
-        { hint },
+        { reason: 'incompatible', hint },
       );
     const reason = await whyNoStream(source.pool.at(shard, 'probe'), info);
     if (reason !== undefined && until === 'caught-up') return false;
@@ -121,6 +121,7 @@ async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<bo
         'unsafe',
         `${name} cannot pause its writes for a cutover: that needs Redis 6.2.6.`,
         {
+          reason: 'incompatible',
           hint,
         },
       );
@@ -138,6 +139,7 @@ async function refuseDatabases({ source, target, scope }: Ends): Promise<void> {
       'unsafe',
       `The source has keys in database ${lacking.join(', ')}, which ${formatAddress(shard.address)} does not have.`,
       {
+        reason: 'incompatible',
         hint: 'To sync only database 0, add --only-db0; to sync another one into database 0, add --from-db N. Otherwise use a Valkey 9 cluster with enough databases (cluster-databases).',
       },
     );

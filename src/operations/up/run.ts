@@ -8,6 +8,7 @@ import { type Finished, note, type TribEvent } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { asAlternative } from '../../core/hint.ts';
 import { systemRandom } from '../../core/random.ts';
 import { savedDirectives } from '../../local/directives.ts';
 import { removeCluster } from '../../local/down.ts';
@@ -182,7 +183,14 @@ function endedCluster(dir: string): LocalCluster | undefined {
       ? `A cluster is already running from ${dir}${first === undefined ? '' : `, at ${formatAddress(addressOf(first))}`}.`
       : `${join(dir, 'cluster.json')} describes a cluster that is no longer running.`,
     {
-      hint: `Remove it with: ${advice`trib down --dir ${dir}`}${running ? '; or use another --dir.' : ''}\nTo go on with that cluster, add --if-not-exists.`,
+      hint: [
+        {
+          text: `Remove it with: ${advice`trib down --dir ${dir}`}${running ? '; or use another --dir.' : ''}`,
+          role: 'step',
+          givesUpData: true,
+        },
+        asAlternative('To go on with that cluster, add --if-not-exists.'),
+      ],
     },
   );
 }

@@ -99,6 +99,7 @@ function bystanderOf(
     'unsafe',
     'On Valkey, a move can be rolled back only in a cluster with a third master.',
     {
+      reason: 'too-few-nodes',
       unchanged: true,
       hint: `Finish the move instead: remove what stopped it, then run ${advice`trib fix`} without --roll-back.`,
     },

@@ -76,6 +76,8 @@ export class NotAnAddress extends TribError {
 
   constructor(word: string) {
     super('usage', `"${word}" is not an address of a node.`, {
+      reason: 'invalid-address',
+      node: word,
       hint: 'Write host:port, for instance 127.0.0.1:7000 or [::1]:7000.',
     });
     this.word = word;

@@ -22,8 +22,6 @@ export const lacksPermission = matching(/\bNOPERM\b/);
 /** NOPERM for a key or channel, not for the command. */
 export const lacksKeyPermission = matching(/permissions to access/);
 
-export const lacksLogin = matching(/\bNOAUTH\b/);
-
 export const isWrongPassword = matching(/\bWRONGPASS\b|invalid password/);
 
 /** Why a node executes hardly any command: it loads its data, runs a script, or is a replica that has lost its master. */

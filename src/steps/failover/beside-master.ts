@@ -10,6 +10,7 @@ import type { StepContext } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
+import { asAlternative } from '../../core/hint.ts';
 import { poll } from '../../core/poll.ts';
 import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
@@ -50,7 +51,11 @@ export async function refuseStalledReplica(step: Failover, context: StepContext)
     'unsafe',
     `${replica} has not confirmed the latest writes of ${master} within ${followsWithinMs / 1000} s. Its promotion would undo all that it lacks.`,
     {
-      hint: `${master} is still the master. Try again when the replica follows it: ${advice`trib wait ${master} --for replicas`}\nTo discard these writes, add --allow-data-loss.`,
+      reason: 'replica-not-ready',
+      hint: [
+        `${master} is still the master. Try again when the replica follows it: ${advice`trib wait ${master} --for replicas`}`,
+        asAlternative('To discard these writes, add --allow-data-loss.'),
+      ],
     },
   );
 }

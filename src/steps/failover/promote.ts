@@ -116,6 +116,7 @@ async function sendFailover(step: Failover, context: StepContext): Promise<numbe
       'unsafe',
       `${formatAddress(node.address)} is not connected to its master, which therefore cannot hand over.`,
       {
+        reason: 'replica-not-ready',
         hint: 'To promote it anyway, use trib failover with --force. Writes that it has not received are lost.',
       },
     );

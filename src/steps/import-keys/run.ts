@@ -10,6 +10,7 @@ import { keyProgress } from '../../context/events.ts';
 import { allOrStop } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
+import { asState, type HintPart } from '../../core/hint.ts';
 import { untilReplicated } from '../../move/target-waits.ts';
 import { databasesOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
@@ -103,7 +104,8 @@ async function listKeys(
     for (const key of Array.isArray(found) ? found.filter(Buffer.isBuffer) : []) {
       const slot = keySlot(key.latin1Slice());
       const target = router.of(slot);
-      if (target === undefined) throw new TribError('unsafe', `Slot ${slot} has no master.`);
+      if (target === undefined)
+        throw new TribError('unsafe', `Slot ${slot} has no master.`, { reason: 'cluster-unhealthy' });
       queue.add(target, database, key);
     }
     queue.wake();
@@ -148,13 +150,18 @@ const reasons: Readonly<Record<LeftKey['why'], { readonly text: string; readonly
 function refuseLeftovers({ left }: KeysMigrated, { source }: ImportKeys): void {
   if (Object.values(left).every(({ count }) => count === 0)) return;
   const lines: string[] = [];
-  const hints = [`All other keys were imported. These are unchanged on ${formatAddress(source)}.`];
+  const hints: (string | HintPart)[] = [
+    asState(`All other keys were imported. These are unchanged on ${formatAddress(source)}.`),
+  ];
   for (const why of ['differs', 'rejected', 'too large', 'skipped'] as const) {
     if (left[why].count === 0) continue;
     lines.push(...left[why].lines(reasons[why].text));
     hints.push(reasons[why].hint);
   }
-  throw new TribError('unsafe', lines.join('\n'), { hint: hints.join('\n') });
+  throw new TribError('unsafe', lines.join('\n'), {
+    reason: left.differs.count > 0 ? 'keys-exist' : 'refused',
+    hint: hints,
+  });
 }
 
 /** SCAN may miss keys that clients add meanwhile. `keys`: the number that the source has now. */

@@ -20,6 +20,7 @@ import { defaultRestartTimeoutMs } from '../../context/restart-options.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, defaultPauseMs } from '../../core/poll.ts';
+import { withoutFullStop } from '../../core/sentence.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { allowanceIn } from '../../protocol/text/data-work.ts';
@@ -142,7 +143,7 @@ export class Observer {
       if (node?.view !== undefined) this.#address = node.address;
       return undefined;
     } catch (error) {
-      return asFailure(error).message.replace(/\.$/, '');
+      return withoutFullStop(asFailure(error).message);
     }
   }
 }

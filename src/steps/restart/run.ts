@@ -215,6 +215,8 @@ function refuseLoss(keysBefore: number, observer: Observer): void {
   const message = `${observer.name} had ${counted(keysBefore, 'key')} without a time to live before its restart, and has ${keys} now.`;
   if (keys <= keysBefore / 2 && observer.context.allowDataLoss !== true)
     throw new TribError('failed', message, {
+      reason: 'keys-lost',
+      node: observer.name,
       hint: 'No further node was restarted. Check that it starts with its own files, and copy them before it saves again. To continue without the keys, add --allow-data-loss.',
     });
   observer.warn(message);

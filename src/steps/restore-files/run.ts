@@ -162,5 +162,8 @@ function notRestored(differing: LeftKeys, uncompared: LeftKeys, rejected: LeftKe
     hints.push(
       'A rejected value is malformed, or needs a module or a newer server. To get it, load the file into a server of the version that wrote it.',
     );
-  return new TribError(hasExisting ? 'unsafe' : 'failed', lines.join('\n'), { hint: hints.join(' ') });
+  return new TribError(hasExisting ? 'unsafe' : 'failed', lines.join('\n'), {
+    reason: hasExisting ? 'keys-exist' : 'failed',
+    hint: hints.join(' '),
+  });
 }

@@ -71,7 +71,7 @@ export class KeptData {
     throw new TribError(
       'failed',
       `${nameOf(successor)} was promoted, but its data was replaced before that: it had ${counted(keysOf(before), 'key')}, and has ${keysOf(successor)} now.`,
-      { hint: lookForFiles },
+      { reason: 'keys-lost', hint: lookForFiles },
     );
   }
 

@@ -9,6 +9,7 @@ import { warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
+import { withoutFullStop } from '../../core/sentence.ts';
 import { sameAddress } from '../../protocol/text/addresses.ts';
 import { instanceAddress, instanceFlags, parseInstances } from '../../protocol/text/sentinel.ts';
 import { hasNoGoodReplica } from '../../protocol/text/server-replies.ts';
@@ -180,7 +181,7 @@ export class FailoverOrder {
     if (error === undefined) return;
     const { leader } = this.#sentinels;
     const { host, port } = leader.address;
-    const message = `failover-timeout of ${nameOf(leader)} was not restored: ${error.message.replace(/\.?$/, '.')} To restore it, run: ${advice`redis-cli -h ${host} -p ${port} sentinel set ${this.#watched.name} failover-timeout ${this.#timeoutBefore}`}`;
+    const message = `failover-timeout of ${nameOf(leader)} was not restored: ${withoutFullStop(error.message)}. To restore it, run: ${advice`redis-cli -h ${host} -p ${port} sentinel set ${this.#watched.name} failover-timeout ${this.#timeoutBefore}`}`;
     this.#context.emit(warning(message));
   }
 

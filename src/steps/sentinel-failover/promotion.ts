@@ -78,6 +78,7 @@ export async function promote(
     throw new TribError(
       'failed',
       `${nameOf(successor)} was promoted. ${doubt}: their pause ended before the failover did.`,
+      { reason: 'keys-in-doubt' },
     );
   if (lastOffset !== undefined && !contenders.includes(successor))
     await refuseGap(successor, lastOffset, context);
@@ -113,6 +114,7 @@ async function refuseGap(successor: Server, lastOffset: number, { pool }: Contex
     throw new TribError(
       'failed',
       `The Sentinels promoted ${nameOf(successor)}, which lacked the last ${lacking} bytes of writes. These are lost.`,
+      { reason: 'keys-lost' },
     );
 }
 
@@ -140,6 +142,7 @@ async function untilCaughtUp(
       giveUp: (behind) => {
         const state = behind === undefined ? 'has not synchronized with' : `is ${behind} bytes behind`;
         return new TribError('unsafe', `${nameOf(replica)} ${state} its master.`, {
+          reason: 'replica-not-ready',
           hint: `Nothing was promoted. See ${advice`trib check`} for the reason, or name another replica.`,
         });
       },

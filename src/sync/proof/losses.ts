@@ -2,6 +2,7 @@
 import { getOrAdd } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import type { Hint } from '../../core/hint.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
@@ -24,8 +25,8 @@ export type Loss = keyof typeof texts;
 export const othersWrote = 'Another client has written to the target.';
 
 export class OthersWrote extends TribError {
-  constructor(message: string, hint: string) {
-    super('unsafe', message, { hint });
+  constructor(message: string, hint: Hint, unchanged = false) {
+    super('unsafe', message, { reason: 'data-at-risk', hint, unchanged });
   }
 }
 
@@ -60,9 +61,9 @@ export class Losses {
     return `trib cannot show that nobody else has written to the target.${why}`;
   }
 
-  refusal(heading: string, hint: string): TribError {
+  refusal(heading: string, hint: Hint, { unchanged = false } = {}): TribError {
     const lines = this.#lines((loss, keys) => `The sync would ${texts[loss][0](keys)}:`);
-    return new OthersWrote([heading, ...lines].join('\n'), hint);
+    return new OthersWrote([heading, ...lines].join('\n'), hint, unchanged);
   }
 
   get warning(): string {

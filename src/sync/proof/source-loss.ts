@@ -81,7 +81,8 @@ export async function refuseSourceLoss(
     for (const mark of await movedMarks(states.map(markOfFeed), search, states.map(restartOf)))
       found.push(await findSourceLoss(mark, { ...search, isExplained: () => false }));
   const messages = found.flatMap((lost) => lost?.losses.refusal(lost.cause, '').message ?? []);
-  if (messages.length > 0) throw new TribError('unsafe', messages.join('\n'), { hint: sourceLossHint });
+  if (messages.length > 0)
+    throw new TribError('unsafe', messages.join('\n'), { reason: 'data-at-risk', hint: sourceLossHint });
 }
 
 /** Most keys are gone, and they have not merely expired. */

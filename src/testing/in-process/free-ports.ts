@@ -2,13 +2,10 @@
 import { allEnded } from '../../core/all-ended.ts';
 import { freePorts } from '../../core/ports.ts';
 import { systemRandom } from '../../core/random.ts';
-import { NodeStartError } from '../../node/node.ts';
+import { ListenError } from '../../node/node.ts';
 
 /** Test runners start many clusters side by side. */
 const maxTries = 5;
-
-const isTaken = (error: unknown): boolean =>
-  error instanceof NodeStartError && error.message.startsWith('Failed listening on port');
 
 interface Startable {
   start(): Promise<void>;
@@ -27,7 +24,7 @@ export async function startOnFreePorts<T extends Startable>(
       return made;
     } catch (error) {
       await made.stop();
-      if (tries === maxTries || !isTaken(error)) throw error;
+      if (tries === maxTries || !(error instanceof ListenError)) throw error;
     }
   }
 }

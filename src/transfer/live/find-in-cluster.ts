@@ -13,6 +13,7 @@ import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { isMaster, ownLineOf } from '../../protocol/text/nodes.ts';
 import { surveySeed } from '../../survey/survey.ts';
 import { askMaster, type View } from './ask-master.ts';
+import { NeedsRoute } from './needs-route.ts';
 import { type Layout, positionIn, type Shard } from './shard.ts';
 
 /** Throws a temporary error while a slot has no master that answers. */
@@ -90,7 +91,9 @@ export async function findInCluster(
     (line) => line.id === node.id && line.linkState === 'connected' && !isFailing(line),
   );
   if (!runs || !(error instanceof ConnectionLost)) throw error;
-  throw new ConnectionLost(error.message, {
+  throw new NeedsRoute(error.message, {
+    reason: error.reason,
+    node: error.node,
     hint: 'Other nodes are connected to it. Add --proxy, or list a forwarded port for each node.',
   });
 }

@@ -15,6 +15,7 @@ import { findMasterNamed } from '../../sentinel/find.ts';
 import { type FoundServer, findServer, notTogether } from '../../survey/addresses.ts';
 import { findListedServer, refuseOtherGroups, surveySentinel } from '../../survey/sentinels.ts';
 import { askMaster, surveyOptions, type View } from './ask-master.ts';
+import { NeedsRoute } from './needs-route.ts';
 import { allSlots, type Finder, type Layout, positionIn } from './shard.ts';
 
 const maxReplicaChain = 8;
@@ -134,9 +135,11 @@ async function masterOf(pool: ClientPool, start: FoundServer, given: readonly Fo
 function aboutMasterOf(replica: Address): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof ConnectionLost)) throw error;
-    throw new ConnectionLost(
+    throw new NeedsRoute(
       `${formatAddress(replica)} is a replica, and trib needs its master. ${error.message}`,
       {
+        reason: error.reason,
+        node: error.node,
         hint: 'If the master runs, add --proxy, or list a forwarded port for it too.',
       },
     );

@@ -27,7 +27,13 @@ export async function retryUnavailable<T>(
     timeoutMs: () => (pool.options.waiting?.isLoadAdvancing ? Number.POSITIVE_INFINITY : joinTimeoutMs),
     isTemporary,
     giveUp: (error) =>
-      error instanceof NotNow ? new TribError('connect', error.message, { hint: error.hint }) : error,
+      error instanceof NotNow
+        ? new TribError('connect', error.message, {
+            hint: error.hint,
+            reason: error.reason,
+            node: error.node,
+          })
+        : error,
     onWait: async ({ message }, { elapsedMs }) => {
       await crashes.afterFailure();
       if (elapsedMs > reportAfterMs) emit({ type: 'retrying', node, reason: message });

@@ -32,6 +32,7 @@ export async function refuseOversized(
   const size = largest.bytes > 0 ? ` (${byteCount(largest.bytes)})` : ' or another of its batch';
   const verb = settings === undefined && !isBulkTooLong(failure) ? 'probably exceeds' : 'exceeds';
   throw new TribError('unsafe', `The key "${escapeKey(largest.key)}"${size} ${verb} ${limit} of ${name}.`, {
+    reason: 'incompatible',
     hint: `Raise ${limit} on ${name} and its replicas before you continue.`,
   });
 }

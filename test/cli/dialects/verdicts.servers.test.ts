@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { refusalOfRedisCli } from '../../../src/cli/dialects/redis-cli-refusals.ts';
 import { type Ran, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startAlone, startCluster } from '../../helpers/servers/clusters.ts';
 
@@ -99,12 +98,6 @@ describe('--cluster decides like redis-cli', () => {
     expect([unasked.code, one.code, two.code]).toEqual([2, 0, 0]);
     expect(unasked.stdout).toContain('*** Redis Cluster requires at least 3 master nodes.\n');
   });
-});
-
-it('names an unreachable node on standard output only if it is the one to add', () => {
-  const streamFor = (node: string): string | undefined =>
-    refusalOfRedisCli('add-node', ['n:2', 'a:1'], `Cannot connect to ${node}: connection refused.`)?.stream;
-  expect([streamFor('n:2'), streamFor('a:1')]).toEqual(['stdout', 'stderr']);
 });
 
 it('prints the refusal of a login in the words of redis-cli', async () => {

@@ -74,32 +74,36 @@ export function groupWith(changes: GroupChanges = {}): Group {
       ...changes.sentinels?.[port],
     }),
   );
-  const answers = [masterPort, ...replicas].map((port): [string, Pick<Server, 'view' | 'silence'>] => {
-    const isMaster = port === masterPort;
-    const view: ServerView = {
-      runId: `run of ${port}`,
-      role: isMaster ? 'master' : 'replica',
-      master: isMaster ? undefined : { host, port: masterPort },
-      linkUp: isMaster ? undefined : true,
-      linkDownSeconds: undefined,
-      syncing: false,
-      loading: false,
-      offset: 1000,
-      replicationId: 'history',
-      priority: 100,
-      keyCount: 3,
-      version: '7.0.15',
-      brand: 'redis',
-      settings: new Map(),
-      ...changes.servers?.[port],
-    };
-    const name = formatAddress(place(port));
-    const reason = `Cannot connect to ${name}: connection refused.`;
-    return [
-      name,
-      silent.includes(port) ? { view: undefined, silence: reason } : { view, silence: undefined },
-    ];
-  });
+  const answers = [masterPort, ...replicas].map(
+    (port): [string, Pick<Server, 'view' | 'silence' | 'isRefused'>] => {
+      const isMaster = port === masterPort;
+      const view: ServerView = {
+        runId: `run of ${port}`,
+        role: isMaster ? 'master' : 'replica',
+        master: isMaster ? undefined : { host, port: masterPort },
+        linkUp: isMaster ? undefined : true,
+        linkDownSeconds: undefined,
+        syncing: false,
+        loading: false,
+        offset: 1000,
+        replicationId: 'history',
+        priority: 100,
+        keyCount: 3,
+        version: '7.0.15',
+        brand: 'redis',
+        settings: new Map(),
+        ...changes.servers?.[port],
+      };
+      const name = formatAddress(place(port));
+      const reason = `Cannot connect to ${name}: connection refused.`;
+      return [
+        name,
+        silent.includes(port)
+          ? { view: undefined, silence: reason, isRefused: true }
+          : { view, silence: undefined },
+      ];
+    },
+  );
   return groupOf(place(ports[0] ?? 0), sentinels, new Map(answers));
 }
 

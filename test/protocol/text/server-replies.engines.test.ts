@@ -100,7 +100,7 @@ describeOn(['bundled', ...serversAnd('redis-6', 'redis-8', 'valkey-8')], (engine
     await client.text('CONFIG', 'SET', 'requirepass', 'password');
     using unauthenticated = await RawConnection.open(port);
     const anonymous = await errorOf(unauthenticated, 'GET', 'key');
-    expect([replies.isAccessDenied(anonymous), replies.lacksLogin(anonymous)]).toEqual([true, true]);
+    expect(replies.isAccessDenied(anonymous)).toBe(true);
     await client.text('AUTH', 'password');
     await client.text('ACL', 'SETUSER', 'reader', 'on', '>password', '+get');
     await client.text('AUTH', 'reader', 'password');

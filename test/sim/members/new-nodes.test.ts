@@ -225,7 +225,7 @@ describe('A plan that adds a node', () => {
     world.scheduler.after(500, () => spare.cutPower());
     await run('replace-node', replica.address, spare.address, '--yes');
     expect(world.scheduler.timeMs - beginMs).toBeLessThan(12_000);
-    expect((await run('resume', '--yes')).text).toMatch(/can be started again.*--forget/);
+    expect((await run('resume', '--yes')).text).toMatch(/can be started again.*--forget/s);
   });
 
   /** Replaces the first shard by two new nodes, or by a new master for its replica. */

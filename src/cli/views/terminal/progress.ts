@@ -175,11 +175,8 @@ export class Progress {
 export function waitingLine(event: EventOf<'waiting' | 'retrying'>): string {
   if (event.waitsFor !== undefined) return `Waiting for ${event.waitsFor}`;
   if (event.type === 'waiting') return `Waiting: ${event.example}`;
-  const node = formatAddress(event.node);
   // The reason knows best which node is the cause.
-  return /\S:\d+\b/.test(event.reason)
-    ? `${event.reason} (trying again)`
-    : `Waiting for ${node}: ${event.reason}`;
+  return `${event.reason} (trying again)`;
 }
 
 function hasAdvanced(before: SyncProgress | undefined, { written, deleted, lagMs }: SyncProgress): boolean {

@@ -7,6 +7,7 @@ import ora, { type Ora } from 'ora';
 import type { Topology } from '../../../cluster/topology.ts';
 import type { Finished, TribEvent } from '../../../context/events.ts';
 import { systemClock } from '../../../core/clock.ts';
+import { nothingChanged } from '../../../core/hint.ts';
 import type { Timer } from '../../../core/real-time.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { Session } from '../../session.ts';
@@ -135,7 +136,7 @@ export class TerminalView implements View {
       if (this.#checked !== undefined) this.#print(checkLines(this.#checked, this.#session));
       return;
     }
-    if (event.outcome === 'declined') this.#print(['Nothing was changed.']);
+    if (event.outcome === 'declined') this.#print([nothingChanged]);
     if (event.outcome === 'planned') this.#print(['This was a dry run: nothing was changed.']);
     if (event.outcome === 'interrupted')
       this.#print([`${paint('yellow', signs.stopped)} Stopped after ${duration(event.tookMs)}`]);

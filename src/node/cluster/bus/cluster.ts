@@ -32,6 +32,9 @@ import { listeningBusPort, settingsOf } from './settings.ts';
 import { TcpLinks } from './tcp-links.ts';
 import { adoptSlotsWithKeys } from './verify-data.ts';
 
+/** The port of the cluster bus cannot be opened. */
+export class BusPortError extends ConfFileError {}
+
 const MAX_PORT = 65_535;
 
 export interface ClusterDeps {
@@ -118,7 +121,7 @@ export class Cluster {
     if (addresses.length === 0)
       throw new ConfFileError('No bind address is configured, but it is required for the Cluster bus.');
     await this.#links.listen(addresses, busPort).catch((error: unknown) => {
-      throw new ConfFileError(`Failed listening on port ${busPort} (cluster), aborting. ${messageOf(error)}`);
+      throw new BusPortError(`Failed listening on port ${busPort} (cluster), aborting. ${messageOf(error)}`);
     });
     this.machine.refreshMyself();
     // At once: the nodes of a new cluster wait for each other.
