@@ -62,6 +62,9 @@ function hasKeptAll(attempt: MoveAttempt, info: InfoFields | undefined, evidence
  */
 export async function recordTransfers(evidence: Evidence, pool: ClientPool): Promise<void> {
   for (const attempt of evidence.attempts.filter((one) => evidence.isOwn(one))) {
+    const { unclaimed, position } = evidence.stateOf(attempt);
+    // A new record would erase these, and the next run judges by them.
+    if (unclaimed.size > 0 || position > 0) continue;
     const info = await askInfo(pool.at(attempt.target));
     if (info !== undefined && isIntact(attempt.target, info))
       evidence.renewAttempt({ ...attempt, target: { ...attempt.target, transfers: transfersOf(info) } });
@@ -128,6 +131,8 @@ export function oldCopiesLeft(steps: readonly DeleteOldCopies[], isRefusal = fal
     ? 'Nothing was changed, because this plan would show these copies to clients again.'
     : 'Clients do not see these copies.';
   return new TribError(isRefusal ? 'unsafe' : 'failed', lines.join('\n'), {
+    reason: 'unfinished-run',
+    node: steps[0] && nameOfRef(steps[0].node),
     hint: `${effect} To delete them: ${advice`trib resume ${seeds} --yes`}`,
   });
 }
