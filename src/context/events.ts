@@ -17,6 +17,7 @@ import type {
   Account,
   Comparison,
   Cost,
+  Doubt,
   Preflight,
   SourceUsage,
   SyncProgress,
@@ -164,6 +165,8 @@ export type TribEvent =
       readonly type: 'note';
       readonly severity: 'warning' | 'note';
       readonly message: string;
+      /** Set if keys or writes may be lost, although no account says so. */
+      readonly doubt?: Doubt;
       /** Set if keys that clients have deleted can be back in these slots. */
       readonly revivedSlots?: readonly SlotRange[];
       /** Set if a master of the plan has restarted without a loss that trib could find. */
@@ -337,12 +340,16 @@ export function warning(message: string): TribEvent {
   return { type: 'note', severity: 'warning', message };
 }
 
+export function doubtWarning(doubt: Doubt, message: string): TribEvent {
+  return { type: 'note', severity: 'warning', message, doubt };
+}
+
 /** `cause`: a sentence that names the slots. `keyLines`: the keys in question, if they are known. */
 export function deletedKeysWarning(
   slots: Iterable<number>,
   cause: string,
   keyLines: readonly string[] = [],
-): TribEvent {
+): Extract<TribEvent, { type: 'note' }> {
   const effect = `If a client has deleted such a key, it can be back${keyLines.length > 0 ? ':' : '.'}`;
   const message = [`${cause} ${effect}`, ...keyLines].join('\n');
   return { type: 'note', severity: 'warning', message, revivedSlots: new SlotSet(slots).ranges() };

@@ -76,9 +76,20 @@ export interface Account {
   readonly earlierFailures?: readonly FailureReport[];
   /** Present if the plan has stopped, and the keys of these masters could not be checked. */
   readonly unchecked?: readonly string[];
+  /** Present if the move of these slots had begun without a journal on this machine. Keys that had moved are not checked. */
+  readonly unjournaledSlots?: readonly SlotRange[];
   /** Present if the operation has not failed and trib has found no loss: says so, and why the counts differ. */
   readonly verdict?: string;
 }
+
+/** Why a warning leaves the state of the data unknown. */
+export type Doubt =
+  | 'no-journal'
+  | 'unchecked-target'
+  | 'shard-given-up'
+  | 'hidden-keys'
+  | 'late-keys'
+  | 'two-masters';
 
 export const failureCauses = [
   'target-failed',

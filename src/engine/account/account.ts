@@ -9,7 +9,7 @@ import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { TribEvent } from '../../context/events.ts';
 import { warning } from '../../context/events.ts';
 import type { Guards } from '../../context/guards/guards.ts';
-import { KeysDropped, KeysEvicted } from '../../context/guards/stops.ts';
+import { KeysEvicted } from '../../context/guards/stops.ts';
 import type { KeyBatch, TargetGuard } from '../../context/guards/target-guard.ts';
 import { advice } from '../../core/advice.ts';
 import { sumOf } from '../../core/collections.ts';
@@ -24,6 +24,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
 import { areContinuous, callsBetween } from '../../survey/removals.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
+import { FailoverUndone } from '../failovers/undone-failovers.ts';
 import type { Tally } from '../tally.ts';
 import { countSourceEvictions, findEvictions } from './evictions.ts';
 import { batchesAtRisk, doubtAbout, doubtAfterStop, findMissing } from './in-flight.ts';
@@ -31,6 +32,8 @@ import { doubtsAboutUnsaved, findUnchecked, warnOfRestartedSources } from './lat
 import { examineKeys } from './observe.ts';
 import { type Counts, Recount } from './recount.ts';
 import type { StayingKeys } from './staying-keys.ts';
+import { findUnjournaled } from './unjournaled.ts';
+import type { Harm } from './with-losses.ts';
 
 /** What a plan has recorded while it ran. */
 export interface Records {
@@ -46,7 +49,7 @@ export async function* accountForKeys(
   facts: Facts,
   records: Records,
   pool: ClientPool,
-): AsyncGenerator<TribEvent, TribError[]> {
+): AsyncGenerator<TribEvent, Harm> {
   const { tally, guards, evidence } = records;
   const { reported } = evidence;
   for (const message of new Set(reported.map((one) => one.message)))
@@ -62,7 +65,7 @@ export async function* accountForKeys(
     const { losses, ...found } = lossesIn(evidence.damage);
     if (evidence.damage.length > 0 || earlier)
       yield { type: 'accounted', sent: 0, found: null, evicted: 0, leftOnSource: null, ...found, ...earlier };
-    return [...losses];
+    return { errors: losses, reason: reasonOf(found.failures) };
   }
   const recount = new Recount(facts, pool.withoutRetries());
   try {
@@ -76,7 +79,7 @@ export async function* accountForKeys(
       ...(tally.isComplete ? await doubtsAboutUnsaved(evidence, recount) : []),
     ];
     // A sync copies again what a target has lost, and compares both sides itself.
-    const { losses, ...found } =
+    const { losses, ...found }: Losses =
       facts.plan.operation === 'sync'
         ? { losses: [], missing: [] }
         : await findLosses({ ...records, damage, facts, flows, counts, evicted, recount });
@@ -85,20 +88,39 @@ export async function* accountForKeys(
       tally.failure === undefined && losses.length + evicted + reported.length === 0 && !('doubt' in found);
     const unchecked = tally.isComplete ? [] : await findUnchecked(flows, evidence, recount);
     const evictedOnSource = await countSourceEvictions(flows, recount);
+    const unjournaledSlots = findUnjournaled(facts, evidence, tally);
+    const failures = [...(found.failures ?? []), ...doubtsOfStop(tally.failure)];
     yield {
       type: 'accounted',
       ...numbers,
       evicted,
       ...found,
+      ...(failures.length > 0 && { failures }),
+      ...(unjournaledSlots.length > 0 && { unjournaledSlots }),
       ...earlier,
       ...(evictedOnSource > 0 && { evictedOnSource }),
       ...(unchecked.length > 0 && { unchecked }),
       ...(isSound && { verdict: verdictOn(counts, evictedOnSource, facts) }),
     };
-    return [...evictions.flatMap(({ loss }) => loss ?? []), ...losses];
+    const unaccepted = evictions.flatMap(({ loss }) => loss ?? []);
+    return {
+      errors: [...unaccepted, ...losses],
+      reason: unaccepted.length > 0 ? 'keys-lost' : reasonOf(failures),
+    };
   } finally {
     recount.pool.close();
   }
+}
+
+function reasonOf(failures: readonly FailureReport[] = []): Harm['reason'] {
+  if (failures.length === 0) return undefined;
+  return failures.some(({ is }) => is === 'lost') ? 'keys-lost' : 'keys-in-doubt';
+}
+
+function doubtsOfStop(failure: unknown): FailureReport[] {
+  return isCausedBy(failure, [FailoverUndone])
+    ? [{ is: 'unknown', cause: 'undone-election', slots: [], keys: 0, checked: ['roles'] }]
+    : [];
 }
 
 function reportOf({ is, cause, slots, keys, checked }: Damage): FailureReport {
@@ -233,7 +255,7 @@ async function findOtherLosses(
     ...(verdict.is === 'lost' ? [`*** ${verdict.why}`] : []),
   ];
   const names = missing.length === 0 ? [] : ['The sample lacks these keys:', ...keyLines(missing)];
-  const hint = dropped[0]?.hint ?? remedyFor(flows);
+  const hint = dropped[0]?.parts ?? remedyFor(flows);
   return {
     losses: [new TribError('failed', [...messages, ...names].join('\n'), { hint, cause: dropped[0] })],
     missing,
@@ -364,21 +386,4 @@ function unverified(failed: string, { plan }: Facts): TribError {
       hint: `See ${advice`trib check ${seedsOf(plan)}`}`,
     },
   );
-}
-
-/** The error with which a plan ends: the one that stopped it, if any, followed by the losses. */
-export function withLosses(failure: unknown, losses: readonly TribError[]): unknown {
-  if (losses.length === 0) return failure;
-  // A guard that stopped the plan has reported the same loss, with an older count.
-  const isRepeated = [KeysDropped, KeysEvicted].some(
-    (kind) => isCausedBy(failure, [kind]) && losses.some((loss) => isCausedBy(loss, [kind])),
-  );
-  const stops = failure instanceof TribError ? [failure] : [];
-  const messages = [...(isRepeated ? [] : stops), ...losses].map(({ message }) => message);
-  // The hint of that stop begins with the one of its loss.
-  const hints = [...stops, ...losses].map(({ hint = '' }) => hint);
-  const distinct = hints.filter(
-    (hint, at) => hint !== '' && hints.findIndex((other) => other.startsWith(hint)) === at,
-  );
-  return new TribError('failed', messages.join('\n'), { hint: distinct.join('\n'), cause: failure });
 }

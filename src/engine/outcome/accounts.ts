@@ -10,6 +10,9 @@ export function addAccounts(earlier: Account | undefined, later: Account): Accou
   const doubt = earlier?.doubt ?? later.doubt;
   const failures = [...(earlier?.failures ?? []), ...(later.failures ?? [])];
   const lostSlots = SlotSet.fromRanges([earlier, later].flatMap((one) => one?.lostSlots ?? [])).ranges();
+  const both = earlier === undefined ? [later] : [earlier, later];
+  const unchecked = [...new Set(both.flatMap((one) => one.unchecked ?? []))];
+  const unjournaledSlots = SlotSet.fromRanges(both.flatMap((one) => one.unjournaledSlots ?? [])).ranges();
   return {
     sent: sent + later.sent,
     found: found === null || later.found === null ? null : found + later.found,
@@ -22,6 +25,7 @@ export function addAccounts(earlier: Account | undefined, later: Account): Accou
     ...(failures.length > 0 && { failures }),
     ...(earlierFailures && { earlierFailures }),
     ...(evictedOnSource > 0 && { evictedOnSource }),
-    ...(later.unchecked && { unchecked: later.unchecked }),
+    ...(unchecked.length > 0 && { unchecked }),
+    ...(unjournaledSlots.length > 0 && { unjournaledSlots }),
   };
 }

@@ -5,16 +5,21 @@ import { counted } from '../../core/counted.ts';
 import type { DataState } from '../../core/data-state.ts';
 import { nothingChanged } from '../../core/hint.ts';
 import type { Plan } from '../../plan/plan.ts';
-import type { Account, FailureReport } from '../../plan/reports.ts';
+import type { Account, Doubt, FailureReport } from '../../plan/reports.ts';
 import type { Step } from '../../plan/steps/kinds.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
 import { wipesKeys } from '../../plan/steps/wipe.ts';
-import { nameSlots, type SlotSet } from '../../protocol/slots/slot-set.ts';
+import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
 
 export interface DataFacts {
   readonly plan: Plan | undefined;
   readonly steps: readonly { readonly step: Step; readonly isFinished: boolean }[];
   readonly account: Account | undefined;
+  /** How many of the steps had begun before the last account. */
+  readonly accountedSteps: number;
+  readonly doubts: readonly Doubt[];
+  /** The masters that have restarted without a loss that trib could find. */
+  readonly restarted: readonly string[];
   /** Of an earlier move that this run was to finish, or has found unfinished. */
   readonly earlierMove: 'checked' | 'unchecked' | undefined;
   /** The last check has found keys that are not served, or may soon be overwritten. */
@@ -31,30 +36,45 @@ const checks: Record<FailureReport['checked'][number], string> = {
   roles: 'the roles of the nodes',
 };
 
+const doubtTexts: Record<Doubt, string> = {
+  'no-journal': 'A master may have failed during a move of which this machine has no journal.',
+  'unchecked-target': 'A target may have restarted without the moved keys.',
+  'shard-given-up': 'No node that answers has the keys of a failed master.',
+  'hidden-keys': 'A master has keys that clients do not see.',
+  'late-keys': 'A late MIGRATE can bring old values back.',
+  'two-masters': 'Two masters may accept writes to the same slots, of which one loses them.',
+};
+
+const outage = 'The cluster has a problem that can cost keys.';
+const uncounted = 'trib has not counted the keys since its last change.';
+
 export function judgeData(facts: DataFacts): DataState {
-  const { account, revivedSlots } = facts;
-  const { failures = [], earlierFailures } = account ?? {};
+  const { account, revivedSlots, restarted } = facts;
+  const { failures = [], earlierFailures, evicted = 0, evictedOnSource = 0 } = account ?? {};
   const earlier = earlierFailures && ofEarlierRuns(earlierFailures);
   const evictions = account && describeEvictions(account);
-  const revived =
-    revivedSlots.size === 0 ? undefined : `Deleted keys can be back in ${nameSlots(revivedSlots)}.`;
+  const doubts = facts.doubts.map((doubt) => doubtTexts[doubt]);
+  const caveats = [
+    ...(revivedSlots.size === 0 ? [] : [`Deleted keys can be back in ${nameSlots(revivedSlots)}.`]),
+    ...(restarted.length === 0
+      ? []
+      : [`trib cannot check the last writes before the restart of ${restarted.join(' and ')}.`]),
+  ];
   const losses = failures.filter(({ is }) => is === 'lost');
-  const lostKeys =
-    sumOf(losses, ({ keys }) => keys) + (account?.evicted ?? 0) + (account?.evictedOnSource ?? 0);
   const stated = (state: DataState['state'], ...parts: (string | undefined)[]): DataState => ({
     state,
-    summary: sentences(...parts, revived),
-    ...(state === 'lost' && { lostKeys }),
+    summary: sentences(...parts, ...doubts, ...caveats),
+    ...(state === 'lost' && { lostKeys: sumOf(losses, ({ keys }) => keys) + evicted + evictedOnSource }),
   });
   if (failures.length > 0)
     return stated(losses.length > 0 ? 'lost' : 'unknown', ofFailures(failures), earlier, evictions);
   if (earlier !== undefined)
     return stated('unknown', 'Unknown.', earlier, 'It has found no new loss.', evictions);
   const [state, reason] = account === undefined ? ofSteps(facts) : ofAccount(account, facts);
-  if (state === 'unknown') return stated(state, 'Unknown.', reason, evictions);
+  if (state === 'unknown' || doubts.length > 0) return stated('unknown', 'Unknown.', reason, evictions);
   if (state === 'not-moved') return stated(state, reason, evictions);
   if (evictions !== undefined) return stated('lost', evictions, 'There is no sign of another loss.');
-  return stated(state, revived === undefined ? 'Safe.' : 'No key lost.', reason);
+  return stated(state, revivedSlots.size === 0 ? 'Safe.' : 'No key lost.', reason);
 }
 
 function sentences(...parts: readonly (string | undefined)[]): string {
@@ -100,13 +120,32 @@ function describeEvictions({ evicted, evictedOnSource = 0 }: Account): string | 
 
 type Words = readonly [state: Exclude<DataState['state'], 'lost'>, reason: string];
 
-function ofAccount(
-  { sent, found, leftOnSource, unchecked }: Account,
-  { plan, steps, earlierMove }: DataFacts,
-): Words {
+function ofAccount(account: Account, facts: DataFacts): Words {
+  const { unchecked, unjournaledSlots } = account;
+  const { plan, steps, accountedSteps, earlierMove, hasOutage } = facts;
   if (plan?.operation === 'sync') return ['not-moved', afterSync];
   if (unchecked !== undefined)
     return ['unknown', `trib could not check the keys on ${unchecked.join(' and ')}.`];
+  if (earlierMove !== 'checked' && steps.slice(accountedSteps).some(canCostKeys))
+    return ['unknown', uncounted];
+  const kinds = new Set(steps.map(({ step }) => step.kind));
+  const [state, reason] =
+    kinds.has('take-over') && !kinds.has('move-slots') ? ofTakeOver(account) : ofSentKeys(account, facts);
+  if (unjournaledSlots !== undefined) {
+    const slots = nameSlots(SlotSet.fromRanges(unjournaledSlots));
+    return ['unknown', `${reason} trib cannot check the keys of ${slots} that had moved before this run.`];
+  }
+  return hasOutage ? ['unknown', `${reason} ${outage}`] : [state, reason];
+}
+
+/** The keys have come by replication, and the failover has waited for all of them. */
+function ofTakeOver({ sent, found }: Account): Words {
+  return found === null
+    ? ['unknown', 'trib could not count the keys on the new master.']
+    : ['safe', `The new master has ${counted(found, 'key')}; the former one had ${sent} when the run began.`];
+}
+
+function ofSentKeys({ sent, found, leftOnSource }: Account, { steps, earlierMove }: DataFacts): Words {
   if (found === null && sent > 0 && !steps.every(({ isFinished }) => isFinished))
     return ['unknown', `trib has sent ${counted(sent, 'key')}, but could not count them on the target.`];
   const earlier = earlierMove === 'checked' ? ' Those of the earlier run are there too.' : '';
@@ -116,6 +155,7 @@ function ofAccount(
   if (sent === 0 && earlierMove === 'checked') return afterEarlierMove;
   if (sent === 0) return ['safe', `This run has sent no key.${left}`];
   const keys = counted(sent, 'key');
+  // Without a count, a sample or the journal has decided. Otherwise the account has a failure.
   if (found === null) return ['safe', `The target has accepted ${keys}.${left}`];
   return [
     'safe',
@@ -136,7 +176,7 @@ function ofSteps({ plan, steps, earlierMove, hasOutage, deletedKeys }: DataFacts
       `The reset ${wipe.isFinished ? 'has' : 'may have'} deleted the keys that the nodes had.`,
     ];
   const unchanged = steps.length === 0 ? nothingChanged : undefined;
-  if (hasOutage) return ['unknown', sentences(unchanged, 'The cluster has a problem that can cost keys.')];
+  if (hasOutage) return ['unknown', sentences(unchanged, outage)];
   if (earlierMove === 'unchecked')
     return [
       unchanged === undefined ? 'unknown' : 'not-moved',
@@ -150,12 +190,12 @@ function ofSteps({ plan, steps, earlierMove, hasOutage, deletedKeys }: DataFacts
 
   if (plan?.operation === 'create' || !steps.some(canCostKeys))
     return ['not-moved', 'This run has moved and deleted no key.'];
-  return ['unknown', 'trib has not counted the keys since its last change.'];
+  return ['unknown', uncounted];
 }
 
 function canCostKeys({ step, isFinished }: DataFacts['steps'][number]): boolean {
   const kind = kindOf(step);
-  if (kind.pacing !== 'none') return true;
+  if (kind.pacing !== 'none' || step.kind === 'delete-old-copies') return true;
   if (step.kind === 'restart' || step.kind === 'sentinel-failover') return !isFinished;
   return kind
     .discards(step)

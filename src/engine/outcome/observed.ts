@@ -4,7 +4,7 @@ import type { Finding } from '../../cluster/finding.ts';
 import type { TribEvent } from '../../context/events.ts';
 import type { DataState } from '../../core/data-state.ts';
 import type { Plan } from '../../plan/plan.ts';
-import type { Account } from '../../plan/reports.ts';
+import type { Account, Doubt } from '../../plan/reports.ts';
 import type { Step } from '../../plan/steps/kinds.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -17,6 +17,8 @@ export class Observed {
   readonly failovers = new Set<string>();
   /** The masters that have failed or restarted. */
   readonly troubled = new Set<string>();
+  /** Those of warnings. */
+  readonly doubts = new Set<Doubt>();
   readonly keyNames = new Set<string>();
   /** Of the last check, and the warnings after it. */
   findings: readonly Finding[] = [];
@@ -25,6 +27,8 @@ export class Observed {
   account: Account | undefined;
   readonly #steps: { readonly index: number; readonly step: Step; isFinished: boolean }[] = [];
   readonly #revivedSlots = new SlotSet();
+  readonly #restarted = new Set<string>();
+  #accountedSteps = 0;
   #deletedKeys = 0;
   #hasWaited = false;
 
@@ -51,6 +55,7 @@ export class Observed {
         break;
       case 'accounted':
         this.account = addAccounts(this.account, event);
+        this.#accountedSteps = this.#steps.length;
         for (const name of event.unchecked ?? []) this.troubled.add(name);
         break;
       case 'note':
@@ -62,7 +67,7 @@ export class Observed {
   /** True if a success needs a word on the data. */
   get isEventful(): boolean {
     const { account } = this;
-    if (this.#revivedSlots.size > 0) return true;
+    if (this.#revivedSlots.size + this.doubts.size > 0) return true;
     if (account === undefined) return false;
     const evicted = account.evicted + (account.evictedOnSource ?? 0);
     return (
@@ -91,6 +96,9 @@ export class Observed {
       account: this.account,
       hasOutage: problems.some(({ severity, copies }) => severity === 'error' && copies !== undefined),
       steps: this.#steps,
+      accountedSteps: this.#accountedSteps,
+      doubts: [...this.doubts],
+      restarted: [...this.#restarted],
       revivedSlots: this.#revivedSlots,
       deletedKeys: this.#deletedKeys,
     });
@@ -99,13 +107,16 @@ export class Observed {
   #noted({
     severity,
     message,
+    doubt,
     revivedSlots = [],
     failover,
     restarted,
   }: Extract<TribEvent, { type: 'note' }>): void {
     if (severity === 'warning') this.warnings.push(message);
     this.#revivedSlots.addAll(SlotSet.fromRanges(revivedSlots));
-    if (restarted !== undefined) this.troubled.add(formatAddress(restarted));
+    if (doubt !== undefined) this.doubts.add(doubt);
+    if (restarted !== undefined)
+      for (const names of [this.troubled, this.#restarted]) names.add(formatAddress(restarted));
     if (failover === undefined) return;
     const former = formatAddress(failover.former);
     this.troubled.add(former);

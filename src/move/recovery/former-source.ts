@@ -1,6 +1,6 @@
 /** Guards against the last MIGRATE of a source that a replica has replaced: the target would still restore its keys. */
 
-import { warning } from '../../context/events.ts';
+import { doubtWarning } from '../../context/events.ts';
 import { within } from '../../core/clock.ts';
 import { nodesOfShard, shardsIn } from '../../plan/shards.ts';
 import { type NodeRef, nameOfRef } from '../../plan/steps/step-kind.ts';
@@ -43,7 +43,8 @@ export async function warnOfHungSources(
     const presence = await within(context.clock, answerMs, presenceOf(former, context, { waitMs: 0 }));
     if (presence === 'there' || presence === 'gone') continue;
     context.emit(
-      warning(
+      doubtWarning(
+        'late-keys',
         `The former source ${nameOfRef(former)} does not answer. If it is only paused, kill that server instead of letting it continue. Its last MIGRATE would still run, and then old values of keys in ${nameSlots(new SlotSet(open))} can be back.`,
       ),
     );

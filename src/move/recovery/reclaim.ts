@@ -67,6 +67,8 @@ export async function refuseBesideOnlyCopy(
       'unsafe',
       `${name} was replaced by ${promoted}, but has taken ${nameSlots(claimed)}, and has the only copy of their ${counted(keys, 'key')}.`,
       {
+        reason: 'data-at-risk',
+        node: name,
         hint: `Do not stop that server. Once it reaches the other nodes, this moves the keys to ${promoted}: ${advice`trib resume ${promoted}`}`,
       },
     );

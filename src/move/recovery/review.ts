@@ -6,7 +6,7 @@
 
 import { ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/topology.ts';
-import { warning } from '../../context/events.ts';
+import { doubtWarning, warning } from '../../context/events.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasRestarted, keepsAllWrites, readingOf, runIdOf } from '../../protocol/text/history.ts';
@@ -84,7 +84,8 @@ export async function reviewTargets(
 export async function warnOfUnjudged(context: MoveContext): Promise<void> {
   for (const [{ source, target }] of byShards(await failedAttempts(context.evidence.attempts, context)))
     context.emit(
-      warning(
+      doubtWarning(
+        'unchecked-target',
         `trib cannot check the keys that ${nameOfRef(target)} has received. If it has restarted, some may be lost: copy the RDB or append only file of ${nameOfRef(source)} now. trib resume checks them.`,
       ),
     );

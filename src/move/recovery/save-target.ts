@@ -43,6 +43,7 @@ export class NotSaved extends TribError {
       'failed',
       `${formatAddress(address)} ${kind === 'unsynced' ? 'may not have' : 'has not'} saved the moved keys: ${reason}.`,
       {
+        node: formatAddress(address),
         hint: hints[kind],
       },
     );
@@ -57,6 +58,7 @@ class WritesStopped extends TribError {
       'failed',
       `The keys have moved, but ${formatAddress(address)} refuses all writes now (MISCONF), because the BGSAVE that trib ran there has failed.`,
       {
+        node: formatAddress(address),
         hint: `See its log and the free space of its disk. The next BGSAVE that succeeds ends this. To accept writes without a snapshot: ${inMessage(redisCli({ address }, 'config', 'set', 'stop-writes-on-bgsave-error', 'no'))}`,
       },
     );

@@ -196,6 +196,8 @@ function notCounted({ source, target }: MoveAttempt): TribError {
     'failed',
     `${nameOfRef(target)} has failed, and the keys that it received cannot be counted yet.`,
     {
+      reason: 'keys-in-doubt',
+      node: nameOfRef(target),
       hint: `Start it again if it is down. Then this counts them: ${advice`trib resume ${nameOfRef(source)} --yes`}`,
     },
   );
@@ -227,6 +229,8 @@ async function settle(
       'failed',
       `${nameOfRef(node)} has been replaced by its replica, which may lack moved keys.`,
       {
+        reason: 'keys-in-doubt',
+        node: nameOfRef(node),
         hint: `It deletes its keys when it rejoins. Save them now: ${inMessage(redisCli(node, '--rdb', 'FILE'))}\nWhen it has become a replica or is down, this counts them: ${advice`trib resume ${nameOfRef(attempts[0]?.source ?? node)} --yes`}`,
       },
     );

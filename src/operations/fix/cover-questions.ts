@@ -10,6 +10,7 @@ import { ifFailed } from '../../client/command.ts';
 import { ownersIn, type SlotReport } from '../../cluster/slot-report.ts';
 import { slotOwners } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { nothingChanged } from '../../core/hint.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
 import { check } from '../check/run.ts';
 
@@ -33,7 +34,7 @@ export async function confirmCovering(session: Session, withUnreachable: boolean
     session.write(`The following uncovered slots have ${state}:\n${formatRanges(rangesOf(slots), ',')}\n`);
     const question = `Fix these slots by ${repair}?`;
     if (!(await new Asker(session).confirm(question, `${question} (type 'yes' to accept): `)))
-      throw new TribError('failed', 'Nothing was changed.');
+      throw new TribError('failed', nothingChanged);
   }
 }
 

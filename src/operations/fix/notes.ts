@@ -17,7 +17,7 @@ import {
   type Topology,
 } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import { deletedKeysWarning, type TribEvent, warning } from '../../context/events.ts';
+import { deletedKeysWarning, doubtWarning, type TribEvent, warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { leftEvidence } from '../../move/journal/open.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -31,7 +31,7 @@ export function lossNotes(topology: Topology): TribEvent[] {
   return planRecovery(topology).outages.flatMap(({ decision, slots }): TribEvent[] => {
     if (decision.action !== 'give-up') return [];
     const message = `No node that answers has the data of ${nameOfNode(decision.master)}. This repair gives up the keys of slots ${formatRanges(slots.ranges(), ',')}.`;
-    return [warning(message)];
+    return [doubtWarning('shard-given-up', message)];
   });
 }
 
@@ -98,10 +98,6 @@ export function unknownLossNotes(plan: Plan, topology: Topology, context: Contex
     return ends === 'source' ? slots.filter((slot) => !taken.has(slot)) : [];
   });
   if (slots.length === 0 || leftEvidence(plan, topology, context).length > 0) return [];
-  return [
-    deletedKeysWarning(
-      slots,
-      `trib cannot tell whether keys were lost in ${nameSlots(slots)}, or in slots that moved before them: a master may have failed during the move, and this machine has no journal of it.`,
-    ),
-  ];
+  const cause = `trib cannot tell whether keys were lost in ${nameSlots(slots)}, or in slots that moved before them: a master may have failed during the move, and this machine has no journal of it.`;
+  return [{ ...deletedKeysWarning(slots, cause), doubt: 'no-journal' }];
 }

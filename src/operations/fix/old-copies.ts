@@ -6,7 +6,7 @@ import { type HiddenKeys, oldCopiesInDoubt, slotsOfKeys } from '../../cluster/ol
 import { answeringMasters, claimantsBySlot, type SlotFacts } from '../../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../../cluster/topology.ts';
 import { nodeById } from '../../cluster/topology.ts';
-import { type TribEvent, warning } from '../../context/events.ts';
+import { doubtWarning, type TribEvent } from '../../context/events.ts';
 import { groupBy, sumOf } from '../../core/collections.ts';
 import type { LeftEvidence } from '../../move/journal/folder.ts';
 import { slotsOf } from '../../move/journal/left.ts';
@@ -100,7 +100,7 @@ export function deletionOf({ node, owner, hidden }: OldCopies): DeleteOldCopies 
 
 export function oldCopiesNote({ node, owner, hidden }: OldCopies): TribEvent {
   const { message, hint } = oldCopiesInDoubt(node.address, owner.address, hidden);
-  return warning(`${message}\n${hint}`);
+  return doubtWarning('hidden-keys', `${message}\n${hint}`);
 }
 
 export function gatheringNote({ node, hidden }: OldCopies): TribEvent {

@@ -10,19 +10,23 @@ import { isCutOff, mayHaveMoved } from '../../cluster/separation.ts';
 import { type ClusterNode, lineIn, nameOfNode, namesOf, type Topology } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { asAlternative } from '../../core/hint.ts';
 import { promotionStep } from '../../move/recovery/plan-shards.ts';
 import { type NodeRef, refTo, type Step } from '../../plan/plan.ts';
 import { replicateStep } from '../../plan/steps/replicate.ts';
 
 /** Throws a TribError ("unsafe") if the operator has to act first. Its hint is the advice of `trib check`. */
 export function refuseRecovery(topology: Topology, recovery: Recovery, withUnreachable: boolean): void {
-  const reason = whyNotRecover(topology, recovery, withUnreachable);
-  if (reason === undefined) return;
+  const message = whyNotRecover(topology, recovery, withUnreachable);
+  if (message === undefined) return;
   const hint =
     mayHaveMoved(topology) && !withUnreachable
-      ? `If the nodes have new addresses, list them all: ${advice`trib fix HOST:PORT HOST:PORT HOST:PORT...`}\nOtherwise see: ${advice`trib check ${seedsOf(topology)}`}`
+      ? [
+          `If the nodes have new addresses, list them all: ${advice`trib fix HOST:PORT HOST:PORT HOST:PORT...`}`,
+          asAlternative(`Otherwise see: ${advice`trib check ${seedsOf(topology)}`}`),
+        ]
       : explain(findProblems(topology));
-  throw new TribError('unsafe', reason, { hint });
+  throw new TribError('unsafe', message, { hint, reason: 'masters-unreachable' });
 }
 
 function whyNotRecover(topology: Topology, recovery: Recovery, withUnreachable: boolean): string | undefined {

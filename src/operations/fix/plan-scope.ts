@@ -33,6 +33,7 @@ export function refuseEscalation(plan: Plan, approved: Topology, now: Topology):
     'unsafe',
     `The cluster changed during the repair. The next step was not approved: ${describeStep(step)}.`,
     {
+      reason: 'plan-outdated',
       hint: `See what has happened: ${advice`trib check ${seedsOf(now)}`}`,
     },
   );

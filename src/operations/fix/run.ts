@@ -10,7 +10,7 @@ import type { Judge } from '../../cluster/judge-findings.ts';
 import { addressFault, addressMismatches, listedAtLoopback } from '../../cluster/listed-addresses.ts';
 import { isUp } from '../../cluster/node-state.ts';
 import { thoseInDoubt } from '../../cluster/old-copies.ts';
-import { describeRemedies, describeRemedy, type Remedy, seedsOf } from '../../cluster/remedy.ts';
+import { describeRemedies, type Remedy, seedsOf } from '../../cluster/remedy.ts';
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';
@@ -18,7 +18,7 @@ import type { Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { type Finished, note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { advice } from '../../core/advice.ts';
+import { advice, commandLine } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
 import { runPlan } from '../../engine/run-plan.ts';
@@ -234,9 +234,9 @@ class Repair {
     const hasOldCopies = slotsOfCopies(this.#oldCopies).within(finding.slots).size > 0;
     if (this.#approved === undefined && !isMoving && !hasOldCopies) return finding;
     const flags = this.#context.withUnreachable ? ['--fix-with-unreachable-masters'] : [];
-    const same = [[], flags].map((words) => advice`trib fix ${seedsOf(topology)} ${words}`);
-    const isSame = (cure = ''): boolean => same.some((command) => cure.includes(command));
-    if (!isSame(finding.cure)) return finding;
+    const same = [[], flags].map((words) => commandLine`trib fix ${seedsOf(topology)} ${words}`);
+    const isSame = ({ command = '' }: Remedy): boolean => same.includes(command);
+    if (!finding.remedies?.some(isSame)) return finding;
     const otherwise = this.#left.size > 0 ? 'Resolve the keys that differ' : 'See the logs of these nodes';
     const text = hasOldCopies
       ? 'Decide on the old copies, with one of the commands in the warning'
@@ -244,8 +244,8 @@ class Repair {
     const remedy: Remedy = isMoving
       ? { action: 'wait', text: 'Let the move end' }
       : { action: 'inspect', text };
-    const remedies = finding.remedies?.map((one) => (isSame(describeRemedy(one)) ? remedy : one));
-    return { ...finding, cure: describeRemedies(remedies ?? [remedy]), ...(remedies && { remedies }) };
+    const remedies = finding.remedies.map((one) => (isSame(one) ? remedy : one));
+    return { ...finding, cure: describeRemedies(remedies), remedies };
   }
 
   #request({ moving }: Diagnosis, ofOldCopies: SlotSet): FixRequest {

@@ -1,0 +1,27 @@
+/** Finds the slots whose move another tool or machine has begun. No count shows whether its keys have all arrived. Pure. */
+
+import { openSlotsOf } from '../../cluster/replica-slots.ts';
+import { mastersOf } from '../../cluster/topology.ts';
+import type { Evidence } from '../../move/journal/evidence.ts';
+import type { Facts } from '../../preflight/facts.ts';
+import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { Tally } from '../tally.ts';
+
+export function findUnjournaled(
+  { plan, flows, topology }: Facts,
+  evidence: Evidence,
+  tally: Tally,
+): SlotRange[] {
+  const isRepair = plan.operation === 'fix';
+  const planned = flows.flatMap(({ step }) => ('slots' in step ? step.slots : []));
+  const begun = isRepair
+    ? SlotSet.fromRanges(planned)
+    : new SlotSet(mastersOf(topology).flatMap(openSlotsOf)).within(planned);
+  const inherited = evidence.allAttempts.filter((attempt) => !evidence.isOwn(attempt));
+  if (isRepair && inherited.length === 0) return begun.ranges();
+  // A journal need not have the empty slots of its move.
+  const isForeign = (slot: number): boolean =>
+    (tally.sentBySlot.get(slot) ?? 0) > 0 &&
+    !inherited.some((attempt) => evidence.stateOf(attempt).slots.has(slot));
+  return new SlotSet([...begun].filter(isForeign)).ranges();
+}

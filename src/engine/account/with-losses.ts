@@ -1,0 +1,42 @@
+/** Joins the error that has stopped a plan with the losses and doubts of its account. Pure. */
+
+import { KeysDropped, KeysEvicted } from '../../context/guards/stops.ts';
+import { isCausedBy, TribError } from '../../core/errors.ts';
+import type { HintPart } from '../../core/hint.ts';
+import { KeysDiffer } from '../../transfer/keys-differ.ts';
+
+export interface Harm {
+  /** The losses and doubts that fail the plan. */
+  readonly errors: readonly TribError[];
+  /** Also set for a doubt that alone is only a warning. */
+  readonly reason: 'keys-lost' | 'keys-in-doubt' | undefined;
+}
+
+/** The error with which a plan ends: the one that stopped it, if any, followed by the losses. Their reason wins. */
+export function withLosses(failure: unknown, { errors, reason }: Harm): unknown {
+  if (errors.length === 0) {
+    // A repair goes on after keys that differ, and knows them by the class of the error.
+    if (reason === undefined || !(failure instanceof TribError) || failure instanceof KeysDiffer)
+      return failure;
+    return new TribError(failure.code, failure.message, { ...failure.asCause, reason });
+  }
+  // A guard that stopped the plan has reported the same loss, with an older count.
+  const isRepeated = [KeysDropped, KeysEvicted].some(
+    (kind) => isCausedBy(failure, [kind]) && errors.some((loss) => isCausedBy(loss, [kind])),
+  );
+  const stops = failure instanceof TribError ? [failure] : [];
+  const message = [...(isRepeated ? [] : stops), ...errors].map((one) => one.message).join('\n');
+  const all = [...stops, ...errors];
+  const node = all.find((one) => one.node !== undefined)?.node;
+  return new TribError('failed', message, { hint: joinHints(all), reason, node, cause: failure });
+}
+
+/** Leaves out a hint that has no new part. */
+function joinHints(errors: readonly TribError[]): HintPart[] {
+  const joined: HintPart[] = [];
+  for (const { parts } of errors) {
+    const known = new Set(joined.map(({ text }) => text));
+    if (!parts.every(({ text }) => known.has(text))) joined.push(...parts);
+  }
+  return joined;
+}
