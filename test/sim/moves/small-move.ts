@@ -7,6 +7,7 @@ import { Cluster } from '../servers/cluster.ts';
 import { Failure, type Stage } from '../servers/failure.ts';
 import { followCheck, repair } from '../servers/operator.ts';
 import type { Server } from '../servers/server.ts';
+import { type Bounds, faultOfSlots } from '../servers/true-endings.ts';
 import { judge } from '../servers/verdict.ts';
 import { startTrib } from '../world/trib.ts';
 import { type Child, type Exit, simulate, type WorldOptions } from '../world/world.ts';
@@ -16,6 +17,7 @@ import { type Case, nameOf, type Variant } from './cases.ts';
 const [first, last] = [10_923, 10_927];
 /** One of the moving slots is empty, unless the target is new: then even its first slot has keys. */
 const fullSlots = [first, first + 1, first + 2, last];
+const plannedSlots = Array.from({ length: last - first + 1 }, (_, at) => first + at);
 const stayingSlots = [0, 5461, 16_383];
 const nodeTimeoutMs = 2000;
 const lagMs = 150;
@@ -63,17 +65,19 @@ class SmallMove {
   readonly #source: Server;
   readonly #target: Server;
   readonly #replica: Server;
+  readonly #targetIds: readonly string[];
   #failure: Failure | undefined;
   #isTargetDownAtExit = false;
 
   constructor(stage: Stage, given: Case) {
     const { all } = stage.cluster;
-    this.#stage = stage;
+    this.#stage = { ...stage, watch: (exited) => this.#judgeSlots(exited) };
     this.#case = given;
     this.#seed = (all[0] as Server).address;
     this.#source = all[2] as Server;
     this.#target = all[this.#has('new target') ? 3 : 1] as Server;
     this.#replica = stage.cluster.replicasOf(this.#target)[0] as Server;
+    this.#targetIds = [this.#target.id, this.#replica.id];
   }
 
   async run(): Promise<string[] | undefined> {
@@ -167,7 +171,7 @@ class SmallMove {
       if (!hasBegun || !new RegExp(word ? `\n(?:${word})\r` : '').test(text) || --left !== 0) return;
       striking = this.#strike(trib);
     });
-    const exit = await trib.exited.finally(unwatch);
+    const exit = await this.#judgeSlots(trib.exited).finally(unwatch);
     const tookMs = world.scheduler.timeMs - (this.#failure?.overMs ?? world.scheduler.timeMs);
     if (tookMs > longestWaitMs)
       application.failures.push(`stall: it ended ${Math.round(tookMs / 1000)} s after the failure`);
@@ -176,6 +180,26 @@ class SmallMove {
     if (open !== undefined) application.failures.push(`false success: ${open}`);
     await striking;
     return striking && exit;
+  }
+
+  async #judgeSlots(exited: Promise<Exit>): Promise<Exit> {
+    const before = this.#slotsAtTarget();
+    const exit = await exited;
+    const fault = faultOfSlots(exit, { planned: plannedSlots.length, before, after: this.#slotsAtTarget() });
+    if (fault !== undefined) this.#stage.application.failures.push(`wrong ending: ${fault}`);
+    return exit;
+  }
+
+  /** At least those on which all nodes agree and that none has open; at most those that any node sees there. */
+  #slotsAtTarget(): Bounds {
+    const views = this.#stage.cluster.members.map(({ core }) => core.state);
+    const ids = this.#targetIds;
+    const isSeenThere = (slot: number) =>
+      views.some((view) => ids.some((id) => view.node(id)?.slots.has(slot)));
+    const isSettled = (slot: number) =>
+      ids.some((id) => views.every((view) => view.node(id)?.slots.has(slot))) &&
+      !views.some(({ importing, migrating }) => importing.has(slot) || migrating.has(slot));
+    return { least: plannedSlots.filter(isSettled).length, most: plannedSlots.filter(isSeenThere).length };
   }
 
   async #strike(trib: Child): Promise<void> {

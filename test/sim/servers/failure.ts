@@ -1,5 +1,5 @@
 /** The ways in which a machine fails and returns, and what the nodes themselves show of the cost. */
-import type { World } from '../world/world.ts';
+import type { Exit, World } from '../world/world.ts';
 import type { Application, Harm, Write } from './application.ts';
 import type { Cluster } from './cluster.ts';
 import type { Promotion, Server } from './server.ts';
@@ -8,6 +8,8 @@ export interface Stage {
   readonly world: World;
   readonly cluster: Cluster;
   readonly application: Application;
+  /** Gets each repair when it starts. */
+  readonly watch?: (exited: Promise<Exit>) => Promise<Exit>;
 }
 
 /** A supervisor starts a server again within this time. */

@@ -12,8 +12,8 @@ const maxAdvice = 3;
 
 /** Merges the copies of a key or decides on old ones if trib asks for that, and then runs the command again. */
 export async function repair(stage: Stage, args: readonly string[]): Promise<Exit[]> {
-  const { world, application } = stage;
-  const run = (): Promise<Exit> => startTrib(world, [...args, '--yes']).exited;
+  const { world, application, watch = (exited) => exited } = stage;
+  const run = (): Promise<Exit> => watch(startTrib(world, [...args, '--yes']).exited);
   const exit = await run();
   if (/restore its network, or stop it, and continue/.test(exit.stdout + exit.stderr)) {
     await stage.cluster.untilWell();

@@ -5,6 +5,7 @@ import type { Account, FailureReport } from '../../../src/plan/reports.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
 import type { Exit } from '../world/world.ts';
 import type { Harm } from './application.ts';
+import { faultOfData } from './true-endings.ts';
 
 export interface Circumstances {
   /** No client has written, so trib can know exactly. */
@@ -70,7 +71,12 @@ export function judge(
   const isMiscounted = isIdle && missing > 0 && missing !== lost.length;
   const named = accountsOf(exits).flatMap((account) => (account.lost === undefined ? [] : account.missing));
   const hasLoss = lost.length > 0 || (named.length > 0 && named.every((key) => isLostAndReplaced?.(key)));
+  // Clients can delete or replace a lost key, so only an idle cluster shows the number.
+  const lostKeys = isIdle
+    ? { least: lost.length, most: lost.length }
+    : { least: Math.min(1, lost.length), most: hasLoss ? Infinity : 0 };
   const problems = {
+    'wrong ending': exits.map((exit) => faultOfData(exit, lostKeys)).find(Boolean),
     'wrong data': harms.find(({ kind }) => kind === 'wrong')?.text,
     'avoidable loss': lost.find(({ key }) => !isUnavoidable(key))?.text,
     'hidden loss': hasJournal && lost.find((harm) => !isTold(harm))?.text,

@@ -5,6 +5,8 @@ import { Config } from '@oclif/core/config';
 import { commandOptions } from '../../../src/cli/oclif-config.ts';
 import { RunRecord } from '../../../src/cli/run-record.ts';
 import type { TribEvent } from '../../../src/context/events.ts';
+import type { DataState } from '../../../src/core/data-state.ts';
+import { Observed } from '../../../src/engine/outcome/observed.ts';
 import { main } from '../../../src/main.ts';
 import { verifyEnding } from './endings.ts';
 import type { Child, SpawnOptions, World } from './world.ts';
@@ -23,8 +25,18 @@ const eventsByProcess = new WeakMap<object, TribEvent[]>();
 const { saw } = RunRecord.prototype;
 // The simulated operator reads the text of a run, and the judge its events, as `--events` would print them.
 RunRecord.prototype.saw = function (event) {
-  if (event.type === 'accounted' || event.type === 'note') eventsByProcess.get(process)?.push(event);
+  if (['accounted', 'note', 'finished'].includes(event.type)) eventsByProcess.get(process)?.push(event);
   saw.call(this, event);
+  // In a pipe, a success has no ending.
+  if (event.type === 'finished' && this.topology !== undefined) void this.state;
+};
+
+const dataByProcess = new WeakMap<object, DataState>();
+const { dataState } = Observed.prototype;
+Observed.prototype.dataState = function (...args) {
+  const data = dataState.apply(this, args);
+  dataByProcess.set(process, data);
+  return data;
 };
 
 export function startTrib(world: World, args: readonly string[], options?: SpawnOptions): Child {
@@ -39,7 +51,7 @@ export function startTrib(world: World, args: readonly string[], options?: Spawn
   eventsByProcess.set(child.owner.process, events);
   const exited = child.exited.then((exit) => {
     verifyEnding(child.owner.process, exit, events);
-    return { ...exit, events };
+    return { ...exit, events, data: dataByProcess.get(child.owner.process) };
   });
   return { ...child, exited };
 }

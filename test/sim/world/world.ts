@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { TribEvent } from '../../../src/context/events.ts';
+import type { DataState } from '../../../src/core/data-state.ts';
 import { type Random, seededRandom } from '../../../src/core/random.ts';
 import { InProcessNode } from '../../../src/testing/in-process/node.ts';
 import { SimNetwork } from './network.ts';
@@ -20,8 +21,10 @@ export interface Exit {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
-  /** Of trib: its accounts and notes, as data. */
+  /** Of trib: its accounts, notes and last event, as data. */
   readonly events?: readonly TribEvent[];
+  /** Of trib: what its ending says of the data, also if only a terminal or a document would show it. */
+  readonly data?: DataState | undefined;
 }
 
 export interface Child {

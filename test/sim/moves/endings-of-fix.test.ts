@@ -1,0 +1,23 @@
+import { rmSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { startTrib } from '../world/trib.ts';
+import { simulated } from '../world/vitest.ts';
+import { world } from './faults.ts';
+import { start } from './four-slots.ts';
+
+simulated();
+
+it.each([
+  ['fix', 'safe', 'its journal'],
+  ['resume', 'safe', 'its journal'],
+  ['fix', 'unknown', 'no journal'],
+])('%s calls the keys of a killed move %s with %s', async (command, state, has) => {
+  const { third, move, journal } = await start();
+  await move([], 3, async (trib) => trib.kill('SIGKILL'));
+  if (has === 'no journal') rmSync(journal, { recursive: true });
+  const { code, data, stdout, stderr } = await startTrib(world(), [command, third.address, '--yes'], {
+    columns: 80,
+  }).exited;
+  expect([code, data?.state]).toEqual([0, state]);
+  expect(stdout + stderr).not.toContain('Unknown');
+});
