@@ -86,7 +86,7 @@ export async function* accountForKeys(
     const { shortfall: _, ...numbers } = counts;
     const isSound =
       tally.failure === undefined && losses.length + evicted + reported.length === 0 && !('doubt' in found);
-    const unchecked = tally.isComplete ? [] : await findUnchecked(flows, evidence, recount);
+    const unchecked = tally.isComplete ? [] : await findUnchecked(flows, evidence, recount, tally.failure);
     const evictedOnSource = await countSourceEvictions(flows, recount);
     const unjournaledSlots = findUnjournaled(facts, evidence, tally);
     const failures = [...(found.failures ?? []), ...doubtsOfStop(tally.failure)];

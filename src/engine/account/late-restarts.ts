@@ -7,6 +7,7 @@ import { restartNote, type TribEvent, warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { filterAsync, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
 import type { Evidence } from '../../move/journal/evidence.ts';
 import type { Damage } from '../../move/journal/records.ts';
 import { assess } from '../../move/verdict/assess.ts';
@@ -92,6 +93,7 @@ export async function findUnchecked(
   flows: readonly Flow[],
   evidence: Evidence,
   recount: Recount,
+  failure: unknown,
 ): Promise<string[]> {
   const ends = flows.flatMap(({ source, target }) => (source?.id ? [source, target] : target));
   const silent = await filterAsync(ends, async (end) => (await recount.masterOf(end)) === undefined);
@@ -106,5 +108,9 @@ export async function findUnchecked(
     evidence.holdings,
     async (one) => one.keys > 0 && hasRestarted(one, await recount.infoAt(one)),
   );
-  return [...new Set([...silent, ...failed, ...restarted].map(nameOfRef))];
+  const names = new Set([...silent, ...failed, ...restarted].map(nameOfRef));
+  // A master that is cut off still answers, and counts keys that its successor lacks.
+  if (failure instanceof TribError && failure.reason === 'keys-in-doubt' && failure.node !== undefined)
+    names.add(failure.node);
+  return [...names];
 }

@@ -148,7 +148,7 @@ function ofTakeOver({ sent, found }: Account): Words {
 function ofSentKeys({ sent, found, leftOnSource }: Account, { steps, earlierMove }: DataFacts): Words {
   if (found === null && sent > 0 && !steps.every(({ isFinished }) => isFinished))
     return ['unknown', `trib has sent ${counted(sent, 'key')}, but could not count them on the target.`];
-  const earlier = earlierMove === 'checked' ? ' Those of the earlier run are there too.' : '';
+  const earlier = earlierMove === 'checked' ? ' No failure has cost keys of the earlier run.' : '';
   const left = leftOnSource
     ? ` ${counted(leftOnSource, 'key is', 'keys are')} still on the source.`
     : earlier;
@@ -165,7 +165,8 @@ function ofSentKeys({ sent, found, leftOnSource }: Account, { steps, earlierMove
   ];
 }
 
-const afterEarlierMove: Words = ['safe', 'The target has the keys that the earlier run sent.'];
+/** Its journal shows no more than that: clients or a roll-back may have taken the keys from the target since. */
+const afterEarlierMove: Words = ['safe', 'No failure has cost keys of the earlier run.'];
 const afterSync = 'A sync deletes nothing on its source. The target can lack keys and writes.';
 
 function ofSteps({ plan, steps, earlierMove, hasOutage, deletedKeys }: DataFacts): Words {

@@ -40,6 +40,7 @@ slowIt.each([
     'keys are lost at an atomic hand-over',
     'valkey-9.1, atomic, trib and target, stays dead, MIGRATESLOTS 1, lag',
   ],
+  ['the target is cut off with the only copy', 'valkey-9.1, atomic, target, is cut off, MIGRATESLOTS 1, lag'],
   ['the target freezes', 'redis-7.0, migrate, target, freezes, MIGRATE 2, early, writes'],
   [
     'the target restarts before it has announced its epoch',
