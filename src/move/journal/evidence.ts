@@ -39,6 +39,8 @@ export class Evidence extends JournalState {
   readonly folder: EvidenceFolder | undefined;
   readonly #storage: Storage | undefined;
   #file: RecordFile<EvidenceRecord> | undefined;
+  /** The same file after a failed write, if it has to stay. */
+  #brokenFile: RecordFile<EvidenceRecord> | undefined;
   readonly #ownIds = new Set<string>();
   readonly #stores = new Map<string, RecordStore<BatchRecord>>();
   readonly #seen = new Map<string, LeftEvidence['seen']>();
@@ -372,7 +374,8 @@ export class Evidence extends JournalState {
     );
     this.#file = undefined;
     // Delete the incomplete file, which would mislead a later run, unless that needs it to find copies of --durable.
-    if (this.attempts.every(({ engine }) => engine !== 'durable')) unlessSystemError(() => file.remove());
+    if (this.attempts.some(({ engine }) => engine === 'durable')) this.#brokenFile = file;
+    else unlessSystemError(() => file.remove());
   }
 
   /** For `catch`: turns an error of the system into a TribError. */
@@ -386,9 +389,9 @@ export class Evidence extends JournalState {
 
   /** Deletes the files, unless a later run needs them. `isReported`: the operator is told of the damage. */
   close(isReported: boolean, isPlanDone: boolean): void {
-    const [file, folder] = [this.#file, this.folder];
+    const [file, folder] = [this.#file ?? this.#brokenFile, this.folder];
     if (this.attemptCount === 0 || folder === undefined) return;
-    if (isReported) unlessSystemError(() => file?.append({ type: 'reported' }));
+    if (isReported) unlessSystemError(() => this.#file?.append({ type: 'reported' }));
     for (const store of [file, ...this.#stores.values()]) store?.close();
     // Keep verdicts until they are reported and the plan is done: the run that finishes the move must repeat them.
     const hasNews = this.reported.length + this.recordedDamage.length > 0 && !(isReported && isPlanDone);
