@@ -1,10 +1,11 @@
-/** Warns of unfinished plans that a run would overlook, or that its success would hide. */
+/** Warns of unfinished plans that a run would overlook, or that its success would hide, and leaves its own failure to later runs. */
 
 import { describeSplit } from '../cluster/broken-moves.ts';
 import { alternative, describeRemedies, type Remedy, seedsOf } from '../cluster/remedy.ts';
 import { countSlots, nodeById, slotHolders, type Topology } from '../cluster/topology.ts';
-import { type TribEvent, warning } from '../context/events.ts';
+import { note, type TribEvent, warning } from '../context/events.ts';
 import { advice, commandLine } from '../core/advice.ts';
+import type { ReportedLoss } from '../move/journal/losses.ts';
 import { unfinishedMove } from '../move/journal/open.ts';
 import { splitShardsOf } from '../move/recovery/plan-shards.ts';
 import { describeBarred } from '../plan/hold-followers.ts';
@@ -12,15 +13,31 @@ import { type NodeRef, nameOfRef, type Plan } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { describeRun } from './describe-run.ts';
 import type { Journal } from './journal.ts';
+import { unfinishedIn } from './meaning-of-run.ts';
 
 export class EarlierRuns {
   readonly #journal: Journal;
   readonly #seen: Partial<Record<'planned' | 'checked' | 'surveyed', Topology>> = {};
   #hasAdvisedResume = false;
+  #losses: readonly ReportedLoss[] = [];
+  #isComplete = false;
 
   constructor(journal: Journal) {
     this.#journal = journal;
+  }
+
+  /** For the options of the operation. */
+  readonly onLosses = (losses: readonly ReportedLoss[], completed: Plan | undefined): void => {
+    this.#losses = losses;
+    // A repair can come before the rest of a saved plan.
+    this.#isComplete = completed !== undefined && completed.operation !== 'fix';
+  };
+
+  /** Call this after an error. Returns true for a `reshard --slots` whose repetition will move no further slots. */
+  async noteFailure(ownFile: string | undefined): Promise<boolean> {
+    return ownFile !== undefined && this.#journal.noteFailure(ownFile, this.#losses, this.#isComplete);
   }
 
   /** Call this for every event. `ownFile`: the plan of this run. */
@@ -33,7 +50,9 @@ export class EarlierRuns {
     if (event.type !== 'finished') return [];
     const ofDeletion = event.operation === 'delete-keys' ? this.#ofDeletion() : [];
     const ofMoves = event.operation === 'check' ? this.#ofMoves() : [];
-    return [...this.#ofRules(ownFile), ...this.#ofBars(ownFile), ...ofDeletion, ...ofMoves];
+    const warnings = [...this.#ofRules(ownFile), ...this.#ofBars(ownFile), ...ofDeletion, ...ofMoves];
+    const isMentioned = warnings.length > 0 || this.#hasAdvisedResume;
+    return event.operation === 'check' && !isMentioned ? this.#ofPlans() : warnings;
   }
 
   /** `trib fix` would finish only the open slots of a move whose plan is on this machine. */
@@ -60,12 +79,22 @@ export class EarlierRuns {
   }
 
   #movesOf(topology: Topology): Plan[] {
-    return this.#journal
-      .unfinished()
+    return unfinishedIn(topology, this.#journal)
       .map(({ plan }) => plan)
       .filter(({ steps }) =>
         stepsOf(steps, 'move-slots').some(({ source }) => nodeById(topology, source.id)),
       );
+  }
+
+  /** One line, however many there are. */
+  #ofPlans(): TribEvent[] {
+    const topology = this.#seen.checked;
+    if (topology === undefined) return [];
+    const [latest, ...older] = unfinishedIn(topology, this.#journal);
+    if (latest === undefined) return [];
+    const what =
+      older.length === 0 ? `an unfinished ${describeRun(latest)}` : `${older.length + 1} unfinished plans`;
+    return [note(`This machine has ${what}. See ${advice`trib resume ${seedsOf(topology)} --dry-run`}`)];
   }
 
   /** A cluster can look healthy although a move has lost keys, or has split a shard. */

@@ -7,25 +7,26 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as v from 'valibot';
-import type { ClusterNode } from '../cluster/topology.ts';
 import { nodeById, type Topology } from '../cluster/topology.ts';
 import { systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import { expectSystemError, unlessSystemError } from '../core/expected-errors.ts';
+import { expectSystemError, ifSystemError, unlessSystemError } from '../core/expected-errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
 import { folderOfTrib } from '../core/home-folders.ts';
 import { makeFolder } from '../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../core/platform/processes.ts';
 import { tryParseJson } from '../core/schema.ts';
-import { EvidenceFolder } from '../move/journal/folder.ts';
+import { EvidenceFolder, type LeftEvidence } from '../move/journal/folder.ts';
+import { isOfPlan } from '../move/journal/left.ts';
+import { lossOfDamage, lossSchema, type ReportedLoss } from '../move/journal/losses.ts';
 import { leavesEvidence } from '../move/journal/open.ts';
-import { attemptsIn, membersOf } from '../move/journal/records.ts';
+import { attemptsIn, damageIn, membersOf } from '../move/journal/records.ts';
 import { UnsavedFolder } from '../move/journal/unsaved.ts';
 import { nodesInPlan } from '../plan/assess.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import type { Plan } from '../plan/plan.ts';
 import { plainPlan, type Step } from '../plan/plan.ts';
-import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
+import { parsePlan, planData, serialisePlan } from '../plan/plan-file.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { databasesOfStep } from '../plan/steps/import-keys.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
@@ -43,6 +44,15 @@ export interface Unfinished {
   readonly begunMs?: number | undefined;
   /** Distribution of the other slots when the plan started (see `unmovedSlots`); older versions did not save it. */
   readonly otherSlots?: readonly string[] | undefined;
+  readonly failed?: Failed | undefined;
+}
+
+/** The last error of a plan whose request would do its work twice. */
+interface Failed {
+  readonly atMs: number;
+  readonly losses: readonly ReportedLoss[];
+  /** All steps are done and all keys judged: the file stays only for its losses. */
+  readonly isOver: boolean;
 }
 
 export class Journal {
@@ -72,8 +82,7 @@ export class Journal {
     try {
       makeFolder(this.dir);
       removeParts(this.dir);
-      const kept = { ...JSON.parse(serialisePlan(plan)), otherSlots };
-      await writeWhole(file, `${JSON.stringify(kept, undefined, 2)}\n`);
+      await write({ file, plan, otherSlots });
     } catch (error) {
       return { reason: reasonOf(error) };
     }
@@ -81,9 +90,37 @@ export class Journal {
     return { file };
   }
 
+  /**
+   * Notes that the run of a `reshard --slots` has ended with an error. Returns true if it has: the same request then gets no
+   * new plan for a day. `isComplete`: all steps are done.
+   */
+  async noteFailure(file: string, reported: readonly ReportedLoss[], isComplete: boolean): Promise<boolean> {
+    const entry = this.holds(file) ? readable(file) : undefined;
+    if (entry?.plan.operation !== 'reshard' || entry.plan.ranges !== undefined) return false;
+    const losses = reported.length > 0 ? reported : (entry.failed?.losses ?? []);
+    const isOver = reported.length > 0 && isComplete && !this.hasEvidenceOf(nodesInPlan(entry.plan));
+    const failed = { atMs: systemClock.nowMs(), losses, isOver };
+    return write({ ...entry, failed }).then(() => true, ifSystemError(false));
+  }
+
+  /** What has been reported of a plan. A repair and older versions leave that only in the evidence. */
+  lossesOf({ plan, failed }: Unfinished): readonly ReportedLoss[] {
+    if (failed?.losses.length) return failed.losses;
+    return this.#evidenceOf(nodesInPlan(plan))
+      .filter((left) => isOfPlan(left, plan))
+      .flatMap(({ records }) =>
+        damageIn(records.slice(0, records.findLastIndex(({ type }) => type === 'reported') + 1)),
+      )
+      .map(lossOfDamage);
+  }
+
+  #evidenceOf(nodes: readonly { readonly id: string }[]): LeftEvidence[] {
+    return this.dir === undefined ? [] : new EvidenceFolder(this.dir).leftFor(nodes);
+  }
+
   /** True if a move among these nodes has ended before its keys were accounted for. */
   hasEvidenceOf(nodes: readonly { readonly id: string }[]): boolean {
-    return this.dir !== undefined && new EvidenceFolder(this.dir).leftFor(nodes).length > 0;
+    return this.#evidenceOf(nodes).length > 0;
   }
 
   /** True if a master of the plan had not saved when its run stopped, and has restarted since. */
@@ -96,13 +133,12 @@ export class Journal {
     });
   }
 
-  /** True if an unfinished move has seen another process of this node. */
-  hasOtherRunOf(node: ClusterNode): boolean {
-    const left = this.dir === undefined ? [] : new EvidenceFolder(this.dir).leftFor([node]);
-    return left
+  /** The IDs of the nodes of which an unfinished move has seen another process. */
+  restartedIn(topology: Topology): string[] {
+    return this.#evidenceOf(topology.nodes)
       .flatMap(({ records }) => attemptsIn(records))
       .flatMap(({ source, target }) => [source, target])
-      .some((end) => end.id === node.id && hasRestarted(end, node.view));
+      .flatMap((end) => (hasRestarted(end, nodeById(topology, end.id)?.view) ? end.id : []));
   }
 
   /** Returns true if that has deleted copies of --durable. */
@@ -172,11 +208,16 @@ export class Journal {
   }
 
   /** Plans without a running process, latest first. */
-  unfinished(): Unfinished[] {
+  ended(): Unfinished[] {
     return this.#files()
       .sort()
       .reverse()
       .flatMap((file) => (isUnderWay(file) ? [] : (readable(file) ?? [])));
+  }
+
+  /** The same, without those that stay only for their losses. */
+  unfinished(): Unfinished[] {
+    return this.ended().filter(({ failed }) => !failed?.isOver);
   }
 
   hasRunningPlan(): boolean {
@@ -189,9 +230,9 @@ export class Journal {
   }
 
   /** Other unfinished plans for the same cluster. */
-  others(file: string, plan: Plan): Unfinished[] {
+  others(file: string, plan: Plan, among = this.unfinished()): Unfinished[] {
     const ids = new Set(nodesInPlan(plan).map(({ id }) => id));
-    return this.unfinished().filter(
+    return among.filter(
       (other) => other.file !== file && nodesInPlan(other.plan).some(({ id }) => ids.has(id)),
     );
   }
@@ -201,7 +242,7 @@ export class Journal {
     // A repair that finishes the open slots of a plan leaves its other slots to `trib resume`.
     const isFinishing = plan.operation === 'fix' && stepsOf(plan.steps, 'roll-back').length === 0;
     const slots = slotsOfPlan(plan);
-    for (const other of this.others(file, plan)) {
+    for (const other of this.others(file, plan, this.ended())) {
       // Keep it: it restores settings that it changed on replicas.
       if (other.plan.steps.some(({ kind }) => kind === 'replica-failover')) continue;
       const isRepeated =
@@ -275,15 +316,22 @@ function isUnderWay(file: string): boolean {
   return stillRuns(Number(pid), startId);
 }
 
+/** Throws the errors of the system. */
+function write({ file, plan, otherSlots, failed }: Unfinished): Promise<void> {
+  return writeWhole(file, `${JSON.stringify({ ...planData(plan), otherSlots, failed }, undefined, 2)}\n`);
+}
+
 /** Returns undefined for a plan that another version wrote or that was deleted meanwhile. */
 function readable(file: string): Unfinished | undefined {
   try {
     const text = readFileSync(file, 'utf8');
+    const failed = v.object({ atMs: v.number(), losses: v.array(lossSchema()), isOver: v.boolean() });
     return {
       file,
       plan: parsePlan(text),
       begunMs: begunMsOf(basename(file)),
       otherSlots: tryParseJson(text, v.object({ otherSlots: v.array(v.string()) }))?.otherSlots,
+      failed: tryParseJson(text, v.object({ failed }))?.failed,
     };
   } catch (error) {
     if (!(error instanceof TribError)) expectSystemError(error);

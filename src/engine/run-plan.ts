@@ -13,6 +13,7 @@ import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-besid
 import { RulesInTransit } from '../context/rules-in-transit.ts';
 import { sumOf } from '../core/collections.ts';
 import { holdingsOf } from '../move/journal/holdings.ts';
+import { type LossListener, reportedLosses } from '../move/journal/losses.ts';
 import { beginEvidence } from '../move/journal/open.ts';
 import { leftoverWarnings } from '../move/migrate/leftovers.ts';
 import { type EarlierRuns, inheritEvidence, refuseBesideUnfinished } from '../move/recovery/earlier-runs.ts';
@@ -49,7 +50,7 @@ import { Stalls } from './stalls/stalls.ts';
 import { surveyAgain } from './survey-again.ts';
 import { Tally } from './tally.ts';
 
-interface RunContext extends Context, EarlierRuns {
+interface RunContext extends Context, EarlierRuns, LossListener {
   /** The operator wants slots repaired although another process moves them. */
   readonly includeMoving?: boolean;
   /** Another plan follows, which reports what earlier runs have lost. */
@@ -216,6 +217,7 @@ async function* runApproved(
     const failure = withLosses(tally.failure, losses);
 
     isReported = true;
+    context.onLosses?.(reportedLosses(reported, losses, failure), tally.isComplete ? plan : undefined);
     if (failure !== undefined) throw failure;
     for (const message of await askIndexesLeft(present, context.pool)) yield warning(message);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');

@@ -87,7 +87,13 @@ function planSchema(): v.GenericSchema<unknown, Plan> {
       replicas: integer(),
       antiAffinity: v.picklist(['perfect', 'replicas-together', 'replica-with-master']),
     }),
-    v.object({ ...common, operation: v.literal('reshard'), slots: integer() }),
+    v.object({
+      ...common,
+      operation: v.literal('reshard'),
+      slots: integer(),
+      from: v.exactOptional(v.union([v.literal('all'), nodes])),
+      ranges: v.exactOptional(fields.slots),
+    }),
     v.object({
       ...common,
       operation: v.literal('rebalance'),

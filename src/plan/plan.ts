@@ -2,7 +2,9 @@
  * Defines a plan: versioned, plain data, made of steps that an operator recognises. Contains no password. steps/
  * defines the steps, plan-file.ts reads and writes plans, and the executor executes them.
  */
+
 import type { AntiAffinity } from '../cluster/placement.ts';
+import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import type { Step } from './steps/kinds.ts';
 import type { NodeRef } from './steps/step-kind.ts';
@@ -162,6 +164,9 @@ export interface ReshardPlan extends AnyPlan {
   readonly operation: 'reshard';
   /** Requested slots. The steps may contain fewer, since shares are rounded. */
   readonly slots: number;
+  /** The requested sources, or else the requested slots. Plans of older versions have neither. */
+  readonly from?: readonly NodeRef[] | 'all';
+  readonly ranges?: readonly SlotRange[];
 }
 
 /** Units by which masters can be balanced. */

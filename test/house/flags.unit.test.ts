@@ -158,7 +158,7 @@ beforeAll(async () => {
   intercept(planStore, 'writePlan');
   intercept(Journal.prototype, 'keep', () => ({ file: '' }));
   intercept(Journal.prototype, 'forget');
-  vi.spyOn(candidates, 'ofCluster').mockResolvedValue([{ file: '', plan } as candidates.Candidate]);
+  vi.spyOn(candidates, 'ofCluster').mockResolvedValue([{ file: '', plan }]);
   vi.spyOn(askPassword, 'askPassword').mockResolvedValue('asked');
   vi.spyOn(authorities, 'systemAuthorities').mockResolvedValue([]);
   vi.spyOn(tls, 'holdsCertificate').mockReturnValue(true);

@@ -54,6 +54,7 @@ export const slow: readonly string[] = [
     'ordinary/',
     'rare-cases',
     'recovery',
+    'repeated',
     'restarts',
     'returning-masters',
     'roll-back',

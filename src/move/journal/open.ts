@@ -7,6 +7,7 @@ import { type TribEvent, warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { asAlternative, type HintPart } from '../../core/hint.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -62,11 +63,17 @@ export function blockedByUnfinished(missingKeys: number, topology: Topology): Tr
     'unsafe',
     `A shard of an unfinished move has restarted or failed over, and lacks ${lacks}.`,
     {
+      reason: 'unfinished-run',
       unchanged: true,
       hint: [
         `Copy the RDB or append only file of its source first. Then this says whether they are lost, and finishes the move: ${advice`trib resume ${seedsOf(topology)}`}`,
-        `If you have given up that move, and miss no keys: ${advice`trib resume ${seedsOf(topology)} --forget`}`,
-      ].join('\n'),
+        toForget('If you have given up that move, and miss no keys', seedsOf(topology)),
+      ],
     },
   );
+}
+
+/** The last part of a hint. */
+export function toForget(aim: string, seeds: string): HintPart {
+  return asAlternative(`${aim}: ${advice`trib resume ${seeds} --forget`}`);
 }

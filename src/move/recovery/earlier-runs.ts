@@ -9,6 +9,7 @@ import { filterAsync, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { ifSystemError } from '../../core/expected-errors.ts';
+import { asAlternative } from '../../core/hint.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -185,7 +186,11 @@ export async function refuseRollBackBeforePutBack(
     `The target has failed since the move, and may lack ${counted(keys, 'key')} that --durable has copied. After a roll-back, trib could not put all of them back.`,
     {
       unchanged: true,
-      hint: `This puts them back and finishes the move, which you can undo afterwards: ${advice`trib resume ${seedsOf(topology)}`}\nTo roll back anyway, add --allow-data-loss.`,
+      reason: 'data-at-risk',
+      hint: [
+        `This puts them back and finishes the move, which you can undo afterwards: ${advice`trib resume ${seedsOf(topology)}`}`,
+        asAlternative('To roll back anyway, add --allow-data-loss.'),
+      ],
     },
   );
 }

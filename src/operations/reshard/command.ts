@@ -79,17 +79,19 @@ export class Reshard extends TribCommand {
     warnOfStray(stray, session);
     const asker = new Asker(session);
     const question = 'Do you want to proceed with the proposed reshard plan?';
-    const request: ReshardOptions['request'] = async (topology, idOf) => {
+    const request: ReshardOptions['request'] = async (topology, idOf, anyIdOf) => {
       const wanted =
         ranges === undefined
           ? await complete(topology, flags, asker, idOf)
           : { ranges, targetId: flags.to ?? (await askForTarget(topology, asker, idOf)) };
-      const asked = await withIds({ ...wanted, options: moveOptionsOf(flags, given) }, idOf);
-      const doubt = checkRepetition(asked, topology, flags.plan !== undefined);
+      // A master of an earlier run may be a replica by now.
+      const named = await withIds({ ...wanted, options: moveOptionsOf(flags, given) }, anyIdOf);
+      const doubt = checkRepetition(named, topology, flags.plan !== undefined);
       if (doubt !== undefined)
         session.writeError(
           `${notice('warning', messageWithAccess(doubt, session.sides), session).join('\n')}\n`,
         );
+      const asked = await withIds(named, idOf);
       return 'ranges' in asked || session.dialect === undefined ? asked : withoutIdleSources(asked, topology);
     };
     try {
@@ -117,10 +119,10 @@ async function complete(
   idOf: MasterIdOf,
 ): Promise<Omit<ReshardRequest, 'options'>> {
   const slots = flags.slots ?? (await askForSlots(asker));
-  const targetId = await idOf(flags.to ?? (await askForTarget(topology, asker, idOf)));
-  const sourceIds =
-    flags.from === undefined ? await askForSources(topology, targetId, asker, idOf) : sourcesOf(flags.from);
-  return { slots, targetId, sourceIds };
+  const target = flags.to ?? (await askForTarget(topology, asker, idOf));
+  if (flags.from !== undefined) return { slots, targetId: target, sourceIds: sourcesOf(flags.from) };
+  const targetId = await idOf(target);
+  return { slots, targetId, sourceIds: await askForSources(topology, targetId, asker, idOf) };
 }
 
 /** redis-cli skips the target among the sources, and succeeds if the others have no slots. */

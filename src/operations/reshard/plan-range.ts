@@ -22,5 +22,5 @@ export function planRange(topology: Topology, { ranges, targetId, options }: Ran
     .map((source) => ({ source, target, slots: moving.filter((slot) => owners[slot] === source) }))
     .filter(({ slots }) => slots.length > 0);
   refuseTransfers(topology, transfers, [target], 'resharding');
-  return reshardPlan(topology, { slots: moving.length, options }, transfers);
+  return { ...reshardPlan(topology, { slots: moving.length, options }, transfers), ranges: wanted.ranges() };
 }

@@ -3,10 +3,10 @@
  * gives in proportion to its slots, the lowest first. Source: redis-cli.c clusterManagerComputeReshardTable.
  */
 import { openBetween } from '../../cluster/open-slots.ts';
-import { type ClusterNode, mastersOf, nodeById, type Topology } from '../../cluster/topology.ts';
+import { type ClusterNode, mastersOf, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseMoves } from '../../plan/obstacles.ts';
-import { type MoveOptions, PLAN_VERSION, type ReshardPlan, type Step } from '../../plan/plan.ts';
+import { type MoveOptions, PLAN_VERSION, type ReshardPlan, refTo, type Step } from '../../plan/plan.ts';
 import { moveStep, type Transfer } from '../../plan/steps/move-slots.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
@@ -41,7 +41,11 @@ export function planReshard(topology: Topology, request: ReshardRequest): Reshar
       },
     );
   }
-  return reshardPlan(topology, request, transfers);
+  const from =
+    request.sourceIds === 'all'
+      ? 'all'
+      : [...new Set(request.sourceIds)].map((id) => refTo(masterWith(topology, id)));
+  return { ...reshardPlan(topology, request, transfers), from };
 }
 
 export function reshardPlan(
@@ -68,7 +72,10 @@ function endsOf(
       ? mastersOf(topology).filter(({ id }) => id !== target.id)
       : [...new Set(request.sourceIds)].map((id) => masterWith(topology, id));
   if (sources.some(({ id }) => id === target.id)) {
-    throw new TribError('usage', '*** It is not possible to use the target node as source node.');
+    throw new TribError('usage', '*** It is not possible to use the target node as source node.', {
+      reason: 'source-is-target',
+      node: nameOfNode(target),
+    });
   }
   const giving = sources.filter(({ slotCount }) => slotCount > 0);
   if (giving.length === 0)
@@ -82,6 +89,7 @@ export function masterWith(topology: Topology, id: string): ClusterNode {
     throw new TribError(
       'usage',
       `*** The specified node (${id}) is not known or not a master, please retry.`,
+      { reason: node === undefined ? 'unknown-node' : 'not-a-master', node: id },
     );
   }
   return node;

@@ -7,7 +7,7 @@ import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
-import { masterNamed } from '../../survey/named-node.ts';
+import { masterNamed, nodeNamed } from '../../survey/named-node.ts';
 import { planReshard, type ReshardRequest } from './plan.ts';
 import { planRange, type RangeRequest } from './plan-range.ts';
 
@@ -17,8 +17,12 @@ export type MasterIdOf = (word: string) => Promise<string>;
 export type Request = ReshardRequest | RangeRequest;
 
 export interface ReshardOptions extends SeededOptions {
-  /** Returns the request for the surveyed cluster, with nodes named by ID or address. */
-  readonly request: (topology: Topology, idOf: MasterIdOf) => Request | Promise<Request>;
+  /** Returns the request for the surveyed cluster, with nodes named by ID or address. `anyIdOf` accepts replicas too. */
+  readonly request: (
+    topology: Topology,
+    idOf: MasterIdOf,
+    anyIdOf: (word: string) => Promise<string>,
+  ) => Request | Promise<Request>;
 }
 
 /** Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, and others. */
@@ -27,7 +31,8 @@ export function reshard(options: ReshardOptions): AsyncGenerator<TribEvent, void
     const topology = await surveySettled(context, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
     const idOf: MasterIdOf = async (word) => (await masterNamed(context.pool, topology, word)).id;
-    const asked = await options.request(topology, idOf);
+    const anyIdOf = async (word: string) => (await nodeNamed(context.pool, topology, word)).id;
+    const asked = await options.request(topology, idOf, anyIdOf);
     const request = await withIds(asked, idOf);
     const plan = 'ranges' in request ? planRange(topology, request) : planReshard(topology, request);
     yield yield* runPlan(plan, topology, context);

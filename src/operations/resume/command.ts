@@ -4,6 +4,7 @@ import { boolean } from '@oclif/core/flags';
 import { Asker } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { type Access, accessOf } from '../../cli/connection.ts';
+import { describeRun, nameOfRun } from '../../cli/describe-run.ts';
 import { approvesAll } from '../../cli/environment.ts';
 import {
   type ChangeFlags,
@@ -15,6 +16,7 @@ import {
   redirectFlags,
 } from '../../cli/flags.ts';
 import { Journal, type Unfinished } from '../../cli/journal.ts';
+import { type EarlierRun, meaningOf } from '../../cli/meaning-of-run.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 import { profileWord } from '../../cli/profiles/word.ts';
 import { restartFlags } from '../../cli/restart-flags.ts';
@@ -23,24 +25,17 @@ import type { Session } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import { writeResult } from '../../cli/views/result.ts';
-import { capital } from '../../cli/views/terminal/text.ts';
+import { capital, paragraph } from '../../cli/views/terminal/text.ts';
 import type { RunningJob } from '../../context/jobs/messages.ts';
 import { advice, commandLine } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { asAlternative, asState } from '../../core/hint.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
+import { describeBarred } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { applyPlan, clustersOfPlan, refuseOtherDatabase } from '../apply/command.ts';
-import {
-  besideTheirClusters,
-  type Candidate,
-  isDone,
-  isExpected,
-  jobsBeside,
-  needsResume,
-  ofCluster,
-} from './candidates.ts';
-import { describeCandidate, headingOf, nameOfCandidate } from './lines.ts';
+import { besideTheirClusters, jobsBeside, ofCluster } from './candidates.ts';
 
 export class Resume extends TribCommand {
   static override group = { name: 'repair', position: 2 } as const;
@@ -97,13 +92,13 @@ export class Resume extends TribCommand {
       const jobs = await jobsBeside(found, seeds.length === 0 ? accessFor : async () => session);
       return forget(found, jobs, journal, session);
     }
-    const done = found.filter((candidate) => !needsResume(candidate, journal));
-    for (const { file } of done) journal.remove(file);
+    const done = found.filter((candidate) => meaningOf(candidate, journal).is === 'finished');
+    for (const { file } of done.filter((run) => !hasLoss(run))) journal.remove(file);
     const left = found.filter((candidate) => !done.includes(candidate));
     const chosen = await choose(left, done, flags, session, seeds.length > 0);
     refuseOtherDatabase(chosen.plan, words);
     const isAsked = !(flags.yes || approvesAll(process.env));
-    if (!isAsked && !flags['dry-run']) refuseSurprise(chosen);
+    if (!isAsked && !flags['dry-run']) refuseAbandoned(chosen, journal);
     if (session.mode === 'human') session.write(headingOf(chosen, session));
     const own = hasOwnAccess(chosen.plan)
       ? await this.session(flags, ...(await clustersOf(chosen.plan)))
@@ -112,16 +107,26 @@ export class Resume extends TribCommand {
   }
 }
 
+/** Such a plan stays although it is done, so that a retry of its request does not pass for a success. */
+function hasLoss({ failed }: Unfinished): boolean {
+  return failed !== undefined && failed.losses.length > 0;
+}
+
+function headingOf(run: EarlierRun, session: Session): string {
+  const text = `Unfinished: ${describeRun(run)}`;
+  return `${session.isTerminal ? paragraph(text, session).join('\n') : text}\n`;
+}
+
 function plansIn(journal: Journal, forgets: boolean): Unfinished[] {
   return [
-    ...journal.unfinished(),
+    ...journal.ended(),
     ...journal.movesWithoutPlan(),
     ...(forgets ? journal.unsavedWithoutPlan() : []),
   ];
 }
 
 function forget(
-  found: readonly Candidate[],
+  found: readonly EarlierRun[],
   jobs: readonly RunningJob[],
   journal: Journal,
   session: Session,
@@ -135,7 +140,10 @@ function forget(
     );
   else if (session.mode === 'events') writeResult(session, 'resume', { deleted });
   else session.write(`${JSON.stringify({ ok: true, deleted })}\n`);
-  for (const { barred } of found) if (barred !== undefined) writeWarning(barred, session);
+  for (const { plan, topology } of found) {
+    const barred = topology && describeBarred(plan, topology);
+    if (barred !== undefined) writeWarning(barred, session);
+  }
   for (const { operation, host, pid } of jobs) {
     if (!deleted.some((name) => name === operation)) continue;
     const text = `Process ${pid} on ${host} is still running trib ${operation}. Deleting a plan does not stop it: end that process.`;
@@ -145,12 +153,12 @@ function forget(
 
 /** The plan to finish. Scripts that name a cluster get the latest plan for it; `left` begins with that. */
 async function choose(
-  left: readonly Candidate[],
-  done: readonly Candidate[],
+  left: readonly EarlierRun[],
+  done: readonly EarlierRun[],
   flags: ChangeFlags,
   session: Session,
   isNamed: boolean,
-): Promise<Candidate> {
+): Promise<EarlierRun> {
   const [first, ...others] = left;
   if (first === undefined) throw nothingToResume(done, isNamed);
   if (others.length === 0) return first;
@@ -159,17 +167,21 @@ async function choose(
   const hasDeletion = left.some(({ plan }) => plan.operation === 'delete-keys');
   if (isNamed && !hasDeletion && (flags.yes || approvesAll(process.env))) return first;
   if (!asker.hasPrompts || flags.yes) throw severalPlans(left);
-  const choices = left.map((candidate) => ({ name: describeCandidate(candidate), value: candidate.file }));
+  const choices = left.map((candidate) => ({ name: describeRun(candidate), value: candidate.file }));
   const file = await asker.one('Which plan do you want to finish?', choices);
   return left.find((candidate) => candidate.file === file) ?? first;
 }
 
-function nothingToResume(done: readonly Candidate[], isNamed: boolean): TribError {
-  const finished = done.map(
-    (candidate) => `Removed a plan that is already done: ${nameOfCandidate(candidate)}.`,
+function nothingToResume(done: readonly EarlierRun[], isNamed: boolean): TribError {
+  const finished = done.map((run) =>
+    asState(
+      hasLoss(run)
+        ? `The ${nameOfRun(run)}, is done, but has reported a loss or doubt. The same request is refused until --forget deletes that report.`
+        : `Removed a plan that is already done: ${nameOfRun(run)}.`,
+    ),
   );
   const what = `${isNamed ? 'No unfinished plan on this machine is for that cluster' : 'All plans saved on this machine are done'}. To finish slots that another tool or machine left half moved: ${advice`trib fix HOST:PORT`}`;
-  return new TribError('usage', 'There is nothing to resume.', { hint: [...finished, what].join('\n') });
+  return new TribError('usage', 'There is nothing to resume.', { hint: [...finished, what] });
 }
 
 function onlyRunning(): TribError {
@@ -178,29 +190,35 @@ function onlyRunning(): TribError {
   });
 }
 
-function severalPlans(found: readonly Candidate[]): TribError {
+function severalPlans(found: readonly EarlierRun[]): TribError {
   const list = found.map(
-    (candidate) => `  ${advice`trib apply ${candidate.file}`}\n    # ${describeCandidate(candidate)}`,
+    (candidate) => `  ${advice`trib apply ${candidate.file}`}\n    # ${describeRun(candidate)}`,
   );
   return new TribError('usage', `${found.length} plans are unfinished. Choose one.`, {
-    hint: `${list.join('\n')}\nThese commands run the plans. To drop one plan, delete its file.\nTo delete the plans of a cluster: ${advice`trib resume HOST:PORT --forget`}`,
+    hint: [
+      ...list.map((text, at) => (at === 0 ? text : asAlternative(text))),
+      asState('These commands run the plans. To drop one plan, delete its file.'),
+      asAlternative(`To delete the plans of a cluster: ${advice`trib resume HOST:PORT --forget`}`),
+    ],
   });
 }
 
 /** Throws a TribError ("unsafe") for a plan that needs a new confirmation: it is old, or the cluster has changed. */
-function refuseSurprise(candidate: Candidate): void {
-  const { file, plan, hasChanged } = candidate;
-  if (isDone(candidate) || isExpected(candidate)) return;
-  const why = hasChanged
-    ? 'other slots have changed owners since'
-    : 'that is too long ago to run it without confirmation';
-  throw new TribError('unsafe', `${capital(describeCandidate(candidate))}, and ${why}.`, {
+function refuseAbandoned(candidate: EarlierRun, journal: Journal): void {
+  const { file, plan } = candidate;
+  const meaning = meaningOf(candidate, journal);
+  if (meaning.is !== 'abandoned') return;
+  const cluster = plan.profile === undefined ? formatAddress(plan.seed) : profileWord(plan.profile);
+  const why =
+    meaning.why === 'other-slots-moved'
+      ? 'other slots have changed owners since'
+      : 'that is too long ago to run it without confirmation';
+  throw new TribError('unsafe', `${capital(describeRun(candidate))}, and ${why}.`, {
     unchanged: true,
+    reason: 'plan-outdated',
     hint: [
-      'To run it anyway:',
-      `  ${advice`trib apply ${file} --yes`}`,
-      'To delete it:',
-      `  ${advice`trib resume ${plan.profile === undefined ? formatAddress(plan.seed) : profileWord(plan.profile)} --forget`}`,
-    ].join('\n'),
+      `To run it anyway:\n  ${advice`trib apply ${file} --yes`}`,
+      asAlternative(`To delete it:\n  ${advice`trib resume ${cluster} --forget`}`),
+    ],
   });
 }

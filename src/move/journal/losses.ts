@@ -1,0 +1,43 @@
+/** Defines a loss or doubt as a run has reported it, so that a retry of its request can say it again. */
+
+import * as v from 'valibot';
+import { TribError } from '../../core/errors.ts';
+import { type HintPart, partsOf } from '../../core/hint.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { Damage } from './records.ts';
+
+export interface ReportedLoss {
+  /** False if its run had only doubts. */
+  readonly isLost: boolean;
+  readonly message: string;
+  readonly parts: readonly HintPart[];
+}
+
+export interface LossListener {
+  /** Gets what the run of a plan reports at its end. `completed`: that plan, if all its steps are done. */
+  readonly onLosses?: (losses: readonly ReportedLoss[], completed: Plan | undefined) => void;
+}
+
+/** What a run that ends with `failure` reports in `errors`, after the `earlier` damage. Empty if it has found nothing new. */
+export function reportedLosses(
+  earlier: readonly Damage[],
+  errors: readonly TribError[],
+  failure: unknown,
+): ReportedLoss[] {
+  if (errors.length === 0) return [];
+  const isLost = failure instanceof TribError && failure.reason === 'keys-lost';
+  return [...earlier.map(lossOfDamage), ...errors.map(({ message, parts }) => ({ isLost, message, parts }))];
+}
+
+export function lossOfDamage({ is, message, hint }: Damage): ReportedLoss {
+  return { isLost: is === 'lost', message, parts: partsOf(hint) };
+}
+
+export function lossSchema(): v.GenericSchema<unknown, ReportedLoss> {
+  const part = v.object({
+    text: v.string(),
+    role: v.picklist(['step', 'alternative', 'state']),
+    givesUpData: v.exactOptional(v.boolean()),
+  });
+  return v.object({ isLost: v.boolean(), message: v.string(), parts: v.array(part) });
+}

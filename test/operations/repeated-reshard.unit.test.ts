@@ -1,0 +1,89 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { Journal } from '../../src/cli/journal.ts';
+import { unmovedSlots } from '../../src/cli/left-of-plan.ts';
+import { unfinishedIn } from '../../src/cli/meaning-of-run.ts';
+import { TribError } from '../../src/core/errors.ts';
+import { planReshard } from '../../src/operations/reshard/plan.ts';
+import { planRange } from '../../src/operations/reshard/plan-range.ts';
+import { checkRepetition, Repeated } from '../../src/operations/reshard/repeated.ts';
+import { isSameRequest } from '../../src/operations/reshard/same-request.ts';
+import { defaultMoveOptions as options } from '../../src/plan/plan.ts';
+import { parsePlan, planData, serialisePlan } from '../../src/plan/plan-file.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
+import { clusterOf, idOf, mastersWith, threeMasters } from '../helpers/fakes/views.ts';
+
+const before = clusterOf(threeMasters);
+const targetId = idOf(3);
+const count = (from: number[] | 'all', slots = 100) => ({
+  slots,
+  targetId,
+  options,
+  sourceIds: from === 'all' ? from : from.map(idOf),
+});
+const range = (last: number) => ({ ranges: [{ first: 0, last }], targetId, options });
+
+describe('The same request', () => {
+  it.each([
+    ['the same source', count([1]), count([1]), true, true],
+    ['another order', count([1, 2]), count([2, 1]), true, true],
+    ['all, by name', count('all'), count([1, 2]), true, true],
+    ['a source without a share', count([1, 2], 1), count([1, 2], 1), true, true],
+    ['one more source', count([1]), count([1, 2]), false, false],
+    ['all in place of one', count([1]), count('all'), false, false],
+    ['one in place of all', count('all'), count([1]), false, false],
+    ['another count', count([1]), count([1], 99), false, false],
+    ['another target', count([1]), { ...count([1]), targetId: idOf(2) }, false, false],
+    ['the same range', range(99), range(99), true, true],
+    ['a longer range', range(99), range(100), false, false],
+    ['a count after a range', range(99), count([1]), false, true],
+  ])('%s', (_, first, second, isSame, isSameBySteps) => {
+    const plan = 'ranges' in first ? planRange(before, first) : planReshard(before, first);
+    const { from: _from, ranges: _ranges, ...older } = plan;
+    const found = [plan, older].map((one) => isSameRequest(second, parsePlan(serialisePlan(one)), before));
+    expect(found).toEqual([isSame, isSameBySteps]);
+  });
+});
+
+describe('An earlier reshard', () => {
+  const plan = planReshard(before, count([1]));
+  const clusters = {
+    'half done': mastersWith('50-5460', '5461-10922', '0-49 10923-16383'),
+    done: mastersWith('100-5460', '5461-10922', '0-99 10923-16383'),
+    'beside another move': mastersWith('50-5461', '5462-10922', '0-49 10923-16383'),
+    'moved elsewhere': mastersWith('100-5460', '0-99 5461-10922', '10923-16383'),
+  };
+
+  it.each([
+    ['half done', 0, 'a kill', 'continues', 1],
+    ['half done', 30, 'a kill', 'new plan', 1],
+    ['half done', 30, 'an error', 'continues', 1],
+    ['beside another move', 0, 'a kill', 'new plan', 1],
+    ['beside another move', 0, 'an error', 'continues', 1],
+    ['moved elsewhere', 0, 'an error', 'unfinished-run', 1],
+    ['done', 0, 'a kill', 'continues', 0],
+    ['done', 30, 'a kill', 'new plan', 0],
+    ['done', 30, 'an error', 'continues', 0],
+    ['done', 30, 'a loss', 'keys-lost', 0],
+    ['done', 0, 'a doubt', 'keys-in-doubt', 0],
+    ['moved elsewhere', 30, 'a loss', 'keys-lost', 0],
+  ] as const)('%s, begun %i days ago, after %s: %s', async (state, days, end, expected, mentions) => {
+    const journal = new Journal({ XDG_STATE_HOME: tempDir() });
+    const time = new Date(Date.now() - days * 86_400_000).toISOString().replaceAll(/[:.]/g, '-');
+    const file = join(`${journal.dir}`, `${time}.99999999..reshard.json`);
+    mkdirSync(`${journal.dir}`);
+    writeFileSync(file, JSON.stringify({ ...planData(plan), otherSlots: unmovedSlots(plan, before) }));
+    const losses = end === 'an error' ? [] : [{ isLost: end === 'a loss', message: 'Gone.', parts: [] }];
+    if (end !== 'a kill') expect(await journal.noteFailure(file, losses, losses.length > 0)).toBe(true);
+    const now = clusterOf(clusters[state]);
+    let answer: unknown = 'new plan';
+    try {
+      checkRepetition(count([1]), now, false, journal);
+    } catch (error) {
+      answer = error instanceof TribError ? error.reason : error;
+      if (error instanceof Repeated) answer = 'continues';
+    }
+    expect([answer, unfinishedIn(now, journal).length]).toEqual([expected, mentions]);
+  });
+});
