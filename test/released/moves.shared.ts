@@ -47,9 +47,10 @@ export async function startStoppedMove(name: string) {
   // The record and the plan count for 24 hours.
   if (existsSync(join(state, 'unsaved')))
     replaceIn(join(state, 'unsaved'), /"atMs":\d+/g, `"atMs":${Date.now()}`);
+  await startNodes(clusterIn(copy));
+  // A node that is younger than the plan counts as restarted.
   const now = new Date().toISOString().replaceAll(/[:.]/g, '-');
   renameSync(join(state, plan), join(state, plan.replace(/^[^.]+/, now)));
-  await startNodes(clusterIn(copy));
   return { copy, state, moves, env };
 }
 
