@@ -16,7 +16,7 @@ import { anySignal } from '../core/any-signal.ts';
 import { systemClock } from '../core/clock.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { systemRandom } from '../core/random.ts';
-import type { Address } from '../protocol/text/addresses.ts';
+import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { Pace } from '../throttle/pace.ts';
 import { Channel } from './channel.ts';
 import { Effects } from './outcome/effects.ts';
@@ -134,7 +134,8 @@ function openContext<Options extends OperationOptions>(
   // The ID is no secret, and `random.hex` would load the crypto module for every command.
   const jobId = Array.from({ length: 16 }, () => random.below(16).toString(16)).join('');
   const signal = anySignal(left, options.signal);
-  const onWait = (node: Address, reason: string): void => emit({ type: 'retrying', node, reason });
+  const onWait = (node: Address, reason: string): void =>
+    emit({ type: 'retrying', node, reason, waitsFor: `${formatAddress(node)}: ${reason}` });
   // An operation can pass its context to another as the options.
   const isJoinTimeoutGiven =
     (options as Partial<Context>).isJoinTimeoutGiven ?? options.joinTimeoutMs !== undefined;

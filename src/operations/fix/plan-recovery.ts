@@ -1,8 +1,9 @@
 /** Plans the first part of a repair, which gives each shard a master with its data and reconnects the nodes. Pure. */
 
 import { orphanedTargets } from '../../cluster/broken-moves.ts';
-import { explain } from '../../cluster/diagnosis.ts';
+import { explainInParts } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
+import { MastersUnreachable } from '../../cluster/masters-unreachable.ts';
 import { describeState, isUp, peerConnectedTo, stateOf } from '../../cluster/node-state.ts';
 import { type Outage, type Recovery, replacesUnreachable } from '../../cluster/recovery.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
@@ -17,19 +18,26 @@ import { replicateStep } from '../../plan/steps/replicate.ts';
 
 /** Throws a TribError ("unsafe") if the operator has to act first. Its hint is the advice of `trib check`. */
 export function refuseRecovery(topology: Topology, recovery: Recovery, withUnreachable: boolean): void {
-  const message = whyNotRecover(topology, recovery, withUnreachable);
-  if (message === undefined) return;
+  const obstacle = whyNotRecover(topology, recovery, withUnreachable);
+  if (obstacle === undefined) return;
   const hint =
     mayHaveMoved(topology) && !withUnreachable
       ? [
           `If the nodes have new addresses, list them all: ${advice`trib fix HOST:PORT HOST:PORT HOST:PORT...`}`,
           asAlternative(`Otherwise see: ${advice`trib check ${seedsOf(topology)}`}`),
         ]
-      : explain(findProblems(topology));
-  throw new TribError('unsafe', message, { hint, reason: 'masters-unreachable' });
+      : explainInParts(findProblems(topology));
+  if (typeof obstacle === 'string') throw new TribError('unsafe', obstacle, { reason: 'cluster-unhealthy', hint });
+  const message = `These masters are unreachable and may hold the only copy of some keys: ${namesOf(obstacle)}.`;
+  throw new MastersUnreachable(message, obstacle.length, hint);
 }
 
-function whyNotRecover(topology: Topology, recovery: Recovery, withUnreachable: boolean): string | undefined {
+/** A sentence, or the unreachable masters that the repair would replace. */
+function whyNotRecover(
+  topology: Topology,
+  recovery: Recovery,
+  withUnreachable: boolean,
+): string | ClusterNode[] | undefined {
   const { outages, isPartitioned } = recovery;
   const running = outages.flatMap(({ decision }) => (decision.action === 'wait' ? [decision.node] : []));
   const refusing = running.find(({ refusal, view }) => (refusal ?? view?.countFailure) !== undefined);
@@ -42,7 +50,7 @@ function whyNotRecover(topology: Topology, recovery: Recovery, withUnreachable: 
     const others = topology.nodes.filter(({ view }) => view === undefined);
     return isCutOff(topology)
       ? `${nameOfNode({ address: topology.seed })} cannot reach any of the ${others.length} other nodes (${namesOf(others)}).`
-      : `These masters are unreachable and may hold the only copy of some keys: ${namesOf(silent)}.`;
+      : silent;
   }
   for (const node of running) {
     const peer = peerConnectedTo(topology, node);
