@@ -5,11 +5,10 @@
 
 import type { Command } from '@oclif/core/command';
 import { BareCommand } from './cli/base-command.ts';
-import { givenPasswords, valuedConnectionFlags } from './cli/connection.ts';
+import { secretsOfRun, valuedConnectionFlags } from './cli/connection.ts';
 import type { Dialect } from './cli/dialects/dialect.ts';
 import { isRedisCli, type Translation, translateRedisCli } from './cli/dialects/redis-cli.ts';
 import { translateRedisTrib } from './cli/dialects/redis-trib.ts';
-import { secretsOf } from './cli/environment.ts';
 import { commandFirst, meantCommands, phraseHint } from './cli/habits.ts';
 import { surviveHangup } from './cli/interrupts.ts';
 import { commandOptions } from './cli/oclif-config.ts';
@@ -19,6 +18,7 @@ import { exitAfterOutput, guardStreams } from './cli/standard-streams.ts';
 import { advice } from './core/advice.ts';
 import { exitCodes, TribError } from './core/errors.ts';
 import { asAlternative } from './core/hint.ts';
+import { hideSecrets, quotedInput } from './core/secrets.ts';
 import { commands } from './operations/index.ts';
 
 export { commands };
@@ -30,6 +30,7 @@ export async function main(root: string): Promise<void> {
   if (ordered[0] === 'sync') surviveHangup();
   guardStreams();
   reportCrashes(words);
+  const forgetSecrets = hideSecrets(() => secretsOfRun(words));
   try {
     const { argv, dialect }: Translation = isRedisCli(words)
       ? await ofRedisCli(words)
@@ -40,11 +41,12 @@ export async function main(root: string): Promise<void> {
   } catch (error) {
     await report(error, words);
   }
+  forgetSecrets();
   exitAfterOutput();
 }
 
 async function report(error: unknown, words: readonly string[]): Promise<void> {
-  await reportFailure(failureOf(error, [...givenPasswords, ...secretsOf(process.env)]), modeOfWords(words));
+  await reportFailure(failureOf(error, secretsOfRun(words)), modeOfWords(words));
 }
 
 /** Reports errors of timers and listeners like any other, and exits at once: the operation must not go on. */
@@ -114,7 +116,7 @@ function unknownCommand(name: string, next?: string): TribError {
     (meant.length === 0 ? undefined : `Did you mean ${meant.join(' or ')}?`);
   const seeHelp = `See: ${advice`trib --help`}`;
   // The value of a flag may be a password.
-  const message = name.startsWith('-') ? 'Missing COMMAND.' : `Unknown command "${name}".`;
+  const message = name.startsWith('-') ? 'Missing COMMAND.' : `Unknown command ${quotedInput(name)}.`;
   return new TribError('usage', message, {
     hint: question === undefined ? seeHelp : [asAlternative(question), asAlternative(seeHelp)],
   });

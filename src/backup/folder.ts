@@ -12,6 +12,7 @@ import { ifSystemError } from '../core/expected-errors.ts';
 import { codeOf, reasonOf } from '../core/file-errors.ts';
 import { makeFolder } from '../core/make-folder.ts';
 import { renameFile, syncFolder } from '../core/platform/files.ts';
+import { foreign } from '../core/secrets.ts';
 import { MANIFEST_FILE, PART_SUFFIX } from '../plan/backup-manifest.ts';
 import { RdbError } from '../protocol/rdb/errors.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
@@ -42,7 +43,7 @@ export class BackupFolder {
     try {
       made = makeFolder(dir);
     } catch (error) {
-      throw new TribError('failed', `Cannot create the folder ${dir}: ${reasonOf(error)}.`);
+      throw new TribError('failed', `Cannot create the folder ${foreign(dir)}: ${reasonOf(error)}.`);
     }
     const found = await readdir(dir).catch((error: unknown) => {
       throw new TribError('failed', `Cannot read the folder ${dir}: ${reasonOf(error)}.`);

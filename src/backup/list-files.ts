@@ -3,6 +3,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { TribError } from '../core/errors.ts';
 import { codeOf, reasonOf } from '../core/file-errors.ts';
+import { foreign } from '../core/secrets.ts';
 import { MANIFEST_FILE, masterIdOfFile, NODES_FILE, PART_SUFFIX } from '../plan/backup-manifest.ts';
 import { type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
 import {
@@ -53,7 +54,7 @@ export async function listFiles(given: string, partial: boolean, wanted?: SlotSe
 async function listAll(dir: string, partial: boolean, wanted: SlotSet | undefined): Promise<Listing> {
   if (await isFileAt(dir)) return listNamed(dir);
   const names = await readdir(dir).catch((error: unknown) => {
-    throw new TribError('usage', `Cannot read the folder ${dir}: ${reasonOf(error)}.`);
+    throw new TribError('usage', `Cannot read the folder ${foreign(dir)}: ${reasonOf(error)}.`);
   });
   const part = names.find((name) => name.endsWith(PART_SUFFIX));
   if (part !== undefined) {
@@ -93,7 +94,7 @@ async function isFileAt(path: string): Promise<boolean> {
     return (await stat(path)).isFile();
   } catch (error) {
     if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return false;
-    throw new TribError('usage', `Cannot read ${path}: ${reasonOf(error)}.`);
+    throw new TribError('usage', `Cannot read ${foreign(path)}: ${reasonOf(error)}.`);
   }
 }
 

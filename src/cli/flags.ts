@@ -4,6 +4,7 @@ import { boolean, custom, string } from '@oclif/core/flags';
 import type { InferredFlags } from '@oclif/core/interfaces';
 import { formatDuration, parseDuration } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
+import { quotedInput } from '../core/secrets.ts';
 import { defaultMaxLoadPercent, defaultRedirectTimeMs } from '../plan/plan.ts';
 import { withoutSeparators } from './habits.ts';
 
@@ -22,9 +23,13 @@ export function parseWholeNumber(
   const value = Number(input);
   if (/^\s*\d+\s*$/.test(input) && value >= min && value <= max) return value;
   const plain = Number(withoutSeparators(input));
-  throw new TribError('usage', `--${name} takes a whole number from ${min} to ${max}, not "${input}".`, {
-    hint: plain >= min && plain <= max ? `Write the number without separators: ${plain}` : undefined,
-  });
+  throw new TribError(
+    'usage',
+    `--${name} takes a whole number from ${min} to ${max}, not ${quotedInput(input)}.`,
+    {
+      hint: plain >= min && plain <= max ? `Write the number without separators: ${plain}` : undefined,
+    },
+  );
 }
 
 /** A number within bounds, with decimals or without. Throws a TribError ("usage"). */
@@ -32,7 +37,10 @@ export const decimalNumber = custom<number, { min: number; max: number }>({
   parse: async (input, _, { min, max, name }) => {
     const value = Number(input);
     if (!/^\s*\d*\.?\d+\s*$/.test(input) || value < min || value > max) {
-      throw new TribError('usage', `--${name} takes a number from ${min} to ${max}, not "${input}".`);
+      throw new TribError(
+        'usage',
+        `--${name} takes a number from ${min} to ${max}, not ${quotedInput(input)}.`,
+      );
     }
     return value;
   },
@@ -44,7 +52,10 @@ export const percent = custom<number>({
   parse: async (input, _, { name }) => {
     const value = Number(/^\s*(\d+)\s*%?\s*$/.exec(input)?.[1]);
     if (value >= 1 && value <= 100) return value;
-    throw new TribError('usage', `--${name} takes a whole percentage from 1 to 100, not "${input}".`);
+    throw new TribError(
+      'usage',
+      `--${name} takes a whole percentage from 1 to 100, not ${quotedInput(input)}.`,
+    );
   },
 });
 
@@ -66,12 +77,12 @@ function durationMs(flag: string, input: string, bareUnit: 'ms' | 's', minMs: nu
     const bare = bareUnit === 'ms' ? 'a whole number of milliseconds' : 'a number of seconds';
     throw new TribError(
       'usage',
-      `--${flag} takes ${bare} or a duration such as 500ms, 5s or 2m, not "${input}".`,
+      `--${flag} takes ${bare} or a duration such as 500ms, 5s or 2m, not ${quotedInput(input)}.`,
     );
   }
   if (ms >= minMs && ms <= maxMs) return ms;
   const bounds = `from ${formatDuration(minMs)} to ${formatDuration(maxMs)}`;
-  throw new TribError('usage', `--${flag} takes a duration ${bounds}, not "${input}".`);
+  throw new TribError('usage', `--${flag} takes a duration ${bounds}, not ${quotedInput(input)}.`);
 }
 
 /** Lists the flags under one heading of the help. */

@@ -2,6 +2,7 @@
 import { createReadStream } from 'node:fs';
 import { TribError } from '../core/errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
+import { foreign } from '../core/secrets.ts';
 import { beginsAsPlan } from '../plan/plan-file.ts';
 
 /** Enough for 1000 nodes with long names. The YAML parser needs hundreds of times as much memory. */
@@ -14,7 +15,7 @@ export function isStandardInput(file: string): boolean {
 }
 
 export function nameOfFile(file: string): string {
-  return isStandardInput(file) ? 'standard input' : file;
+  return isStandardInput(file) ? 'standard input' : foreign(file);
 }
 
 /** Invalid bytes become U+FFFD. Throws a TribError ("usage"). */

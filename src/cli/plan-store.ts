@@ -8,6 +8,7 @@ import { messageOf, TribError } from '../core/errors.ts';
 import { ifSystemError, unlessSystemError } from '../core/expected-errors.ts';
 import { renameFile } from '../core/platform/files.ts';
 import { startIdOf } from '../core/platform/processes.ts';
+import { foreign } from '../core/secrets.ts';
 import type { Plan } from '../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
 import { readNamedFile } from './named-file.ts';
@@ -18,7 +19,7 @@ export async function writePlan(file: string, plan: Plan): Promise<string> {
   try {
     await writeWhole(file, serialisePlan(plan));
   } catch (error) {
-    throw new TribError('failed', `Cannot write the plan to ${file}: ${messageOf(error)}`, {
+    throw new TribError('failed', `Cannot write the plan to ${foreign(file)}: ${foreign(messageOf(error))}`, {
       unchanged: true,
     });
   }

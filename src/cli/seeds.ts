@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { ifFailed } from '../client/command.ts';
 import { TribError } from '../core/errors.ts';
+import { foreign } from '../core/secrets.ts';
 import {
   type Address,
   chosenDatabase,
@@ -84,7 +85,8 @@ export async function parseCluster(words: readonly string[]): Promise<NamedClust
     await refuseBareName(parts);
     return { seeds: parseEndpoints(words) };
   }
-  if (other !== undefined) throw new TribError('usage', `${name} and ${other} are two clusters; give one.`);
+  if (other !== undefined)
+    throw new TribError('usage', `${foreign(name)} and ${foreign(other)} are two clusters; give one.`);
   const profile = await findProfile(name.slice(1));
   const further = parseEndpoints(parts.filter((part) => part !== name));
   return {

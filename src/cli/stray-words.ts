@@ -1,6 +1,7 @@
 /** Warns of arguments that are valid, but were probably meant as something else. */
 
 import { TribError } from '../core/errors.ts';
+import { foreign } from '../core/secrets.ts';
 import { formatAddress, parseEndpoint, sameAddress } from '../protocol/text/addresses.ts';
 import { isProfileName } from './profiles/word.ts';
 import { databaseNamedBy } from './seeds.ts';
@@ -56,7 +57,7 @@ const severalValues = 'To give several, separate them with commas: --from A,B';
 export function warnOfStray(word: string | undefined, session: Session): void {
   // A profile is no slip, and a URL may hold a password.
   if (word === undefined || word.includes('@') || isProfileName(word)) return;
-  const text = `${word} is taken as an address of the cluster, not as a value of --from. ${severalValues}`;
+  const text = `${foreign(word)} is taken as an address of the cluster, not as a value of --from. ${severalValues}`;
   writeWarning(text, session);
 }
 

@@ -6,6 +6,7 @@ import { boolean, string } from '@oclif/core/flags';
 import type { TlsSettings } from '../client/tls.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { ifSystemError } from '../core/expected-errors.ts';
+import { foreign } from '../core/secrets.ts';
 import { inGroup } from './flags.ts';
 import type { Settings } from './settings.ts';
 
@@ -76,7 +77,7 @@ async function authoritiesOf({ cacert, cacertdir, insecure }: TlsFlags, prefix: 
   }
   if (cacertdir !== undefined) {
     const names = await readdir(cacertdir).catch((error: unknown) => {
-      throw new TribError('usage', `Cannot read the folder of --cacertdir: ${messageOf(error)}`);
+      throw new TribError('usage', `Cannot read the folder of --cacertdir: ${foreign(messageOf(error))}`);
     });
     const texts = await Promise.all(
       names.map((name) => readFile(join(cacertdir, name)).catch(ifSystemError(undefined))),
@@ -90,6 +91,6 @@ async function authoritiesOf({ cacert, cacertdir, insecure }: TlsFlags, prefix: 
 
 function read(file: string, flag: string): Promise<Buffer> {
   return readFile(file).catch((error: unknown) => {
-    throw new TribError('usage', `Cannot read the file of ${flag}: ${messageOf(error)}`);
+    throw new TribError('usage', `Cannot read the file of ${flag}: ${foreign(messageOf(error))}`);
   });
 }

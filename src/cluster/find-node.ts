@@ -1,5 +1,6 @@
 /** Finds a node by ID, unique ID prefix, host:port or port. survey/named-node.ts adds names that must be resolved. */
 import { TribError } from '../core/errors.ts';
+import { quotedInput } from '../core/secrets.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { announcedBy, type ClusterNode, hasAddress, nameOfNode, type Topology } from './topology.ts';
 
@@ -21,18 +22,22 @@ export function onlyMatch(topology: Topology, given: string, found: readonly Clu
   const word = given.trim();
   const [node] = found;
   if (node === undefined) {
-    throw new TribError('usage', `No node of the cluster matches "${word}".`, {
+    throw new TribError('usage', `No node of the cluster matches ${quotedInput(word)}.`, {
       reason: 'unknown-node',
       node: word,
       hint: `Give a node ID, a unique prefix of one, or host:port. Nodes: ${topology.nodes.map(short).join(', ')}.`,
     });
   }
   if (found.length > 1) {
-    throw new TribError('usage', `"${word}" matches ${found.length} nodes: ${found.map(short).join(', ')}.`, {
-      hint: node.id.startsWith(word.toLowerCase())
-        ? 'Give more characters of the ID.'
-        : 'Give the ID of one of them.',
-    });
+    throw new TribError(
+      'usage',
+      `${quotedInput(word)} matches ${found.length} nodes: ${found.map(short).join(', ')}.`,
+      {
+        hint: node.id.startsWith(word.toLowerCase())
+          ? 'Give more characters of the ID.'
+          : 'Give the ID of one of them.',
+      },
+    );
   }
   return node;
 }

@@ -3,6 +3,7 @@
  * An error message tells the operator what happened, on which node, and what to do. It never contains a password.
  */
 
+import { foreign } from './secrets.ts';
 import type { DataState } from './data-state.ts';
 import { type Hint, type HintPart, hintText, nothingChanged, partsOf } from './hint.ts';
 import { type NextCommand, nextCommands } from './next.ts';
@@ -85,7 +86,7 @@ export class TribError extends Error {
     const inner = cause instanceof TribError ? cause : undefined;
     this.code = code;
     this.reason = options.reason ?? (inner?.code === code ? inner.reason : usualReasons[code]);
-    this.node = options.node ?? inner?.node;
+    this.node = options.node === undefined ? inner?.node : foreign(options.node);
     this.#hint = hint;
     this.#unchanged = unchanged;
     const text = hint === undefined ? undefined : hintText(hint);

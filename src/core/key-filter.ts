@@ -1,5 +1,6 @@
 /** Which keys of a cluster the user means, as plain data. Pure. */
 import { TribError } from './errors.ts';
+import { quotedInput } from './secrets.ts';
 import { describeSelection, normalSelection, type Selection } from './selection.ts';
 
 export interface KeyFilter extends Pick<Selection, 'match' | 'exclude'> {
@@ -21,7 +22,7 @@ export function checkedFilter({ match, exclude, database, type, noTtl }: KeyFilt
   if (type !== undefined && !coreTypes.includes(type.toLowerCase()) && !moduleType.test(type))
     throw new TribError(
       'usage',
-      `--type takes ${coreTypes.join(', ')} or the type of a module, not "${type}".`,
+      `--type takes ${coreTypes.join(', ')} or the type of a module, not ${quotedInput(type)}.`,
     );
   refuseEmptyPatterns({ match, exclude });
   // Servers accept it, and take the rest of the pattern for one character.

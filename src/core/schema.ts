@@ -4,6 +4,7 @@
  */
 import * as v from 'valibot';
 import { messageOf, type TribError } from './errors.ts';
+import { foreign } from './secrets.ts';
 
 export function integer(min = 0, max = Number.MAX_SAFE_INTEGER): v.GenericSchema<number> {
   const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
@@ -36,7 +37,7 @@ export function parseFile<T>(
     throw invalid(`its "format" is not "${format}"`);
   if (value['version'] !== version)
     throw invalid(
-      `its version is ${JSON.stringify(value['version'])}, but this trib reads only version ${version}`,
+      `its version is ${foreign(String(JSON.stringify(value['version'])))}, but this trib reads only version ${version}`,
     );
   const result = v.safeParse(schema, value, { abortEarly: true, message: defaultMessage });
   if (result.success) return result.output;

@@ -23,6 +23,7 @@ import {
   stillRuns,
 } from '../core/platform/processes.ts';
 import { type Attempt, poll } from '../core/poll.ts';
+import { foreign } from '../core/secrets.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
 import { childEnvironment } from './child-environment.ts';
@@ -230,7 +231,7 @@ function lastLogLines(dir: string): string {
   if (log === undefined) return 'it has no log';
   // A server repeats a line that it refuses, and secrets are the values that are escaped.
   return (
-    log
+    foreign(log)
       .replace(/"(?:\\x[\da-f]{2})+"/g, '***')
       // The line numbers are not those of the user's file, and a misspelled name can have a password.
       .replace(/(configuration file), at line \d+/, '$1')

@@ -4,6 +4,7 @@ import { findProblems, hasErrors } from '../cluster/health.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { withPool } from '../context/open-pool.ts';
 import { TribError } from '../core/errors.ts';
+import { foreign } from '../core/secrets.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
 import type { GroupFinding } from '../sentinel/finding.ts';
 import type { Group } from '../sentinel/group.ts';
@@ -35,7 +36,9 @@ export interface Status {
 export async function status(dir: string, given: Credentials | undefined): Promise<Status> {
   const cluster = readState(dir);
   if (cluster === undefined) {
-    throw new TribError('failed', `No cluster was started from ${dir}.`, { hint: 'Start one with trib up.' });
+    throw new TribError('failed', `No cluster was started from ${foreign(dir)}.`, {
+      hint: 'Start one with trib up.',
+    });
   }
   const running = cluster.nodes.filter(isRunning);
   const ended = cluster.nodes.filter((node) => !running.includes(node));

@@ -1,5 +1,6 @@
 /** Finds a master by its name among the Sentinels, and a replica by its address. */
 import { TribError } from '../core/errors.ts';
+import { foreign, quotedInput } from '../core/secrets.ts';
 import { parseAddress, sameAddress } from '../protocol/text/addresses.ts';
 import { type Group, nameOf, namesOf, type Server, type WatchedMaster } from './group.ts';
 
@@ -18,7 +19,7 @@ export function findMasterNamed(
     throw new TribError('usage', `The Sentinels watch ${masters.length} masters: ${names}.`, {
       hint: `Choose one with ${flag} NAME.`,
     });
-  throw new TribError('usage', `The Sentinels watch no master named "${name}".`, {
+  throw new TribError('usage', `The Sentinels watch no master named ${quotedInput(name)}.`, {
     hint: `They watch ${names}.`,
   });
 }
@@ -35,7 +36,7 @@ export function findReplica({ name, master, replicas }: WatchedMaster, word: str
     'usage',
     sameAddress(master.address, address)
       ? `${text} is the master of ${name}; name the replica to promote.`
-      : `${text} is not a replica of ${name}.`,
+      : `${foreign(text)} is not a replica of ${name}.`,
     { hint: replicas.length === 0 ? 'It has no replicas.' : `Its replicas: ${namesOf(replicas)}.` },
   );
 }

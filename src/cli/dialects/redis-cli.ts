@@ -5,6 +5,7 @@
  */
 import { judgeBySlots } from '../../cluster/judge-findings.ts';
 import { TribError } from '../../core/errors.ts';
+import { foreign, quotedInput } from '../../core/secrets.ts';
 import { type Endpoint, formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
 import type { Dialect } from './dialect.ts';
 import { refusalOfRedisCli } from './redis-cli-refusals.ts';
@@ -82,7 +83,7 @@ class Reader {
     const name = this.#name ?? '';
     const command = Object.hasOwn(clusterCommands, name) ? clusterCommands[name] : undefined;
     if (command === undefined)
-      throw new TribError('usage', `Unknown --cluster subcommand "${name}".`, { hint });
+      throw new TribError('usage', `Unknown --cluster subcommand ${quotedInput(name)}.`, { hint });
     const args = this.#withInput(this.#withAddress(command));
     if (args.words.length < command.least || args.words.length > command.most) {
       throw new TribError('usage', '[ERR] Wrong number of arguments for specified --cluster sub command', {
@@ -141,7 +142,7 @@ class Reader {
   #unexpected(word: string): TribError {
     if (word.startsWith('-')) {
       const name = word.replace(/=.*$/s, '');
-      return new TribError('usage', `Unrecognized option or bad number of args for: '${name}'`, {
+      return new TribError('usage', `Unrecognized option or bad number of args for: '${foreign(name)}'`, {
         hint: `${hint}\nFor trib's own flags, such as --drain, use the command without --cluster.`,
       });
     }

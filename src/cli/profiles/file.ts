@@ -9,6 +9,7 @@ import { reasonOf } from '../../core/file-errors.ts';
 import { folderOfTrib } from '../../core/home-folders.ts';
 import { makeFolder } from '../../core/make-folder.ts';
 import { replaceFile } from '../../core/replace-file.ts';
+import { foreign, quotedInput } from '../../core/secrets.ts';
 import { suggestionFor } from '../../core/suggest.ts';
 import { withLock } from '../../local/lock.ts';
 import { readNamedFile } from '../named-file.ts';
@@ -59,11 +60,11 @@ export function readProfile(name: string): Promise<Profile> {
 
 export function noSuchProfile(name: string, names: readonly string[]): TribError {
   const meant = suggestionFor(name, [...names, 'local']);
-  return new TribError('usage', `There is no profile "${name}" in ${profileFile()}.`, {
+  return new TribError('usage', `There is no profile ${quotedInput(name)} in ${profileFile()}.`, {
     hint: [
       ...(meant === undefined ? [] : [`Did you mean ${profileWord(meant)}?`]),
       names.length === 0
-        ? `To add it: ${advice`trib profile add ${name} HOST:PORT`}`
+        ? `To add it: ${advice`trib profile add ${foreign(name) === name ? name : 'NAME'} HOST:PORT`}`
         : `Profiles: ${names.map(profileWord).join(', ')}.`,
     ].join('\n'),
   });

@@ -2,6 +2,7 @@
 
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { foreign } from '../../core/secrets.ts';
 import { isRunning } from '../../local/process.ts';
 import {
   addressOf,
@@ -43,10 +44,10 @@ export function localProfile(givenDir?: string): Profile {
   const dir = givenDir ?? defaultDir();
   const found = findLocalProfile(dir);
   if (found !== undefined) return found;
-  throw new TribError('connect', `No local cluster is running in ${dir}.`, {
+  throw new TribError('connect', `No local cluster is running in ${foreign(dir)}.`, {
     hint:
       givenDir !== undefined
-        ? `To start one: ${advice`trib up --detach --dir ${dir}`}`
+        ? `To start one: ${advice`trib up --detach --dir ${foreign(dir) === dir ? dir : 'DIR'}`}`
         : `If it has another folder, set TRIB_DIR to that. To start one: ${advice`trib up --detach`}`,
   });
 }

@@ -11,6 +11,7 @@ import type { SeededOptions } from '../../context/options.ts';
 import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
+import { quotedInput } from '../../core/secrets.ts';
 import { withContext, withoutWaiting } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
@@ -91,7 +92,7 @@ async function nodesToCall(
   { seeds, only = 'all', command, master, timeoutMs }: CallOptions,
 ): Promise<Callee[]> {
   if (!groups.includes(only))
-    throw new TribError('usage', `only takes one of ${groups.join(', ')}, not "${only}".`);
+    throw new TribError('usage', `only takes one of ${groups.join(', ')}, not ${quotedInput(only)}.`);
   const isWanted = ({ role }: { readonly role: string }): boolean => only === 'all' || only === `${role}s`;
   const topology = await unlessSentinel(surveySeed(pool, seeds));
   if (topology !== undefined) {

@@ -7,6 +7,7 @@ import { seedsOf } from '../../cluster/remedy.ts';
 import { hasAddress, type NodeView, nodeById, type Topology } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
+import { quotedInput } from '../../core/secrets.ts';
 import { parseAddress } from '../../protocol/text/addresses.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 
@@ -21,7 +22,7 @@ export async function findForgotten(
   word: string,
 ): Promise<NodeView | undefined> {
   if (topology.nodes.some(({ address }) => String(address.port) === word))
-    throw new TribError('usage', `"${word}" is only a port. Give a node ID or host:port.`);
+    throw new TribError('usage', `${quotedInput(word)} is only a port. Give a node ID or host:port.`);
   if (/^[0-9a-f]{1,40}$/i.test(word)) return undefined;
   const address = /^[\w.-]+$/.test(word) ? undefined : parseAddress(word);
   const view = address && (await findNodeAt(pool, address).catch(ifExpected(isTemporary, undefined)));
@@ -32,11 +33,15 @@ export async function findForgotten(
     .filter((node) => !hasAddress(node) || (isName && (address ?? node.address).port === node.address.port));
   if (candidates.length === 0) return undefined;
   const seed = seedsOf(topology);
-  throw new TribError('unsafe', `"${word}" matches no node, but may be a member that does not answer.`, {
-    unchanged: true,
-    hint: [
-      'If it is, name it by its ID:',
-      ...candidates.map(({ id }) => advice`trib del-node ${seed} ${id} --if-exists`),
-    ].join('\n  '),
-  });
+  throw new TribError(
+    'unsafe',
+    `${quotedInput(word)} matches no node, but may be a member that does not answer.`,
+    {
+      unchanged: true,
+      hint: [
+        'If it is, name it by its ID:',
+        ...candidates.map(({ id }) => advice`trib del-node ${seed} ${id} --if-exists`),
+      ].join('\n  '),
+    },
+  );
 }

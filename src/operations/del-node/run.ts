@@ -15,6 +15,7 @@ import { type TribEvent, unchanged, warning } from '../../context/events.ts';
 import { inTurn } from '../../context/jobs/take-turns.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
+import { quotedInput } from '../../core/secrets.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -82,7 +83,7 @@ async function* removeIfPresent(
     const state = `${formatAddress(topology.seed)} is not part of a cluster.`;
     if (isFound) return state;
     throw new TribError('unsafe', state, {
-      hint: `To find out whether "${word}" has left, give a node that stays in the cluster as HOST:PORT.`,
+      hint: `To find out whether ${quotedInput(word)} has left, give a node that stays in the cluster as HOST:PORT.`,
     });
   }
   if (isFound) {
@@ -90,7 +91,7 @@ async function* removeIfPresent(
     return undefined;
   }
   const forgotten = await findForgotten(context.pool, topology, word);
-  if (forgotten === undefined) return `No node of the cluster matches "${word}".`;
+  if (forgotten === undefined) return `No node of the cluster matches ${quotedInput(word)}.`;
   // Slots that it still claims are not its to give.
   const rest = { ...request, nodeId: forgotten.id, drain: false };
   yield* remove(withViews(topology, [...viewsOf(topology), forgotten]), rest, context);

@@ -6,6 +6,7 @@ import type { SeededOptions } from '../../context/options.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { checkedFilter, describeFilter } from '../../core/key-filter.ts';
+import { foreign } from '../../core/secrets.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -55,7 +56,7 @@ export function deleteKeys(options: DeleteKeysOptions): AsyncGenerator<TribEvent
 function keptBy(pattern: string, keys: number): TribEvent {
   if (keys > 0) return note(`--exclude ${pattern} keeps ${counted(keys, 'key')}.`);
   const backslash = pattern.includes('\\') ? ' For a backslash in a name, write two.' : '';
-  return warning(`--exclude ${pattern} keeps no key. Check its spelling.${backslash}`);
+  return warning(`--exclude ${foreign(pattern)} keeps no key. Check its spelling.${backslash}`);
 }
 
 async function measure(

@@ -6,6 +6,7 @@ import { BareCommand } from '../../cli/base-command.ts';
 import { outputFlags } from '../../cli/flags.ts';
 import { writeResult } from '../../cli/views/result.ts';
 import { TribError } from '../../core/errors.ts';
+import { foreign } from '../../core/secrets.ts';
 import { down } from '../../local/down.ts';
 import { defaultDir } from '../../local/state.ts';
 import { downText } from '../up/lines.ts';
@@ -32,7 +33,7 @@ export class Down extends BareCommand {
     const dir = flags.dir === undefined ? defaultDir() : resolve(flags.dir);
     const ended = await down(dir, flags.purge);
     if (ended === undefined && !flags['if-exists']) {
-      throw new TribError('failed', `No cluster was started from ${dir}.`, {
+      throw new TribError('failed', `No cluster was started from ${foreign(dir)}.`, {
         hint: 'Give the folder of trib up with --dir DIR.',
       });
     }

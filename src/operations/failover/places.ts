@@ -5,6 +5,7 @@ import { type PlaceKind, placeOf } from '../../cluster/spread.ts';
 import type { ClusterNode, Topology } from '../../cluster/topology.ts';
 import { note, type TribEvent } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
+import { quotedInput } from '../../core/secrets.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { onHost } from '../../survey/named-node.ts';
 import { type PlacementRequest, planAwayFrom, planSpread } from './plan-places.ts';
@@ -37,7 +38,7 @@ async function nodesIn(pool: ClientPool, { nodes }: Topology, place: string): Pr
   if (hosts.size > 0) return nodes.filter((node) => hosts.has(placeOf(node, 'host')));
   const list = (kind: PlaceKind): string =>
     [...new Set(nodes.map((node) => placeOf(node, kind)))].filter(Boolean).sort().join(', ');
-  throw new TribError('usage', `"${place}" is neither a host nor a zone of this cluster.`, {
+  throw new TribError('usage', `${quotedInput(place)} is neither a host nor a zone of this cluster.`, {
     hint: `Hosts: ${list('host')}. Zones (availability-zone): ${list('zone') || 'none'}.`,
   });
 }

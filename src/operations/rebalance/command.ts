@@ -8,6 +8,7 @@ import { clusterOf } from '../../cli/seeds.ts';
 import { nodesMatching } from '../../cluster/find-node.ts';
 import { mastersOf, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { foreign, quotedInput } from '../../core/secrets.ts';
 import { balanceUnits, isLoadUnit } from '../../plan/plan.ts';
 import { output } from './lines.ts';
 import { defaultThresholdPercent } from './plan.ts';
@@ -105,7 +106,8 @@ function weightsIn(words: readonly string[]): Map<string, number> {
   const weights = new Map<string, number>();
   for (const word of words) {
     const [name, weight] = weightOf(word);
-    if (weights.has(name)) throw new TribError('usage', `The node of "${word}" has more than one weight.`);
+    if (weights.has(name))
+      throw new TribError('usage', `The node of ${quotedInput(word)} has more than one weight.`);
     weights.set(name, weight);
   }
   return weights;
@@ -116,7 +118,7 @@ function weightOf(word: string): [string, number] {
   const at = word.indexOf('=');
   const [name, value] = [word.slice(0, at), word.slice(at + 1)];
   if (at < 1 || !/^\d+(\.\d+)?$|^\.\d+$/.test(value)) {
-    throw new TribError('usage', `*** invalid input ${word}`, {
+    throw new TribError('usage', `*** invalid input ${foreign(word)}`, {
       hint: 'Write a weight as NODE=NUMBER, for example 5b2c=1.5. The number must be 0 or more.',
     });
   }

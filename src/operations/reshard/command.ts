@@ -15,6 +15,7 @@ import { unlessWrong } from '../../cli/usage-error.ts';
 import { notice } from '../../cli/views/terminal/text.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { quotedInput } from '../../core/secrets.ts';
 import { refuseMoves } from '../../plan/obstacles.ts';
 import { parseRanges } from '../../plan/slot-ranges.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
@@ -31,7 +32,7 @@ const slotCount = custom<number>({
     const isList = /[-,]/.test(input) && unlessWrong(() => parseRanges(input)) !== undefined;
     if (!isList || Number(withoutSeparators(input)) <= SLOT_COUNT)
       return parseWholeNumber(input, { name: 'slots', min: 1, max: SLOT_COUNT });
-    throw new TribError('usage', `--slots takes a number of slots, not "${input}".`, {
+    throw new TribError('usage', `--slots takes a number of slots, not ${quotedInput(input)}.`, {
       hint: `To move the slots with these numbers, use --range ${input} in place of --slots and --from.`,
     });
   },
@@ -151,7 +152,10 @@ async function askForSlots(asker: Asker): Promise<number> {
   if (asker.hasPrompts) return Number(await asker.text(question.trim(), problemWith));
   return asker.parsedLine(question, '--slots', (line) => {
     if (problemWith(line) === undefined) return Number(line);
-    throw new TribError('usage', `The number of slots must be from 1 to ${SLOT_COUNT}, not "${line}".`);
+    throw new TribError(
+      'usage',
+      `The number of slots must be from 1 to ${SLOT_COUNT}, not ${quotedInput(line)}.`,
+    );
   });
 }
 

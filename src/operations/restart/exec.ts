@@ -11,6 +11,7 @@ import type { NodeToRestart, RestartMeans } from '../../context/restart-options.
 import { TribError } from '../../core/errors.ts';
 import { passwordVariables } from '../../core/password-variables.ts';
 import { terminateGroup } from '../../core/platform/processes.ts';
+import { foreign } from '../../core/secrets.ts';
 import { OutputTail } from './output-tail.ts';
 import { PendingFiles } from './pending-files.ts';
 
@@ -56,7 +57,7 @@ async function exec(
     signal.addEventListener('abort', () => terminate(child));
     const [code, killedBy] = await once(child, 'exit', { signal });
     if (code === 0) return;
-    const lines = output.lastLines().map((line) => `\n  ${line}`);
+    const lines = output.lastLines().map((line) => `\n  ${foreign(line)}`);
     throw new Error(
       `${code === null ? `it was ended by ${killedBy}` : `exit code ${code}`}.${lines.join('')}`,
     );

@@ -6,6 +6,7 @@ import { takeCluster } from '../../cli/seeds.ts';
 import { onlyWord } from '../../cli/words.ts';
 import { parseDuration } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
+import { quotedInput } from '../../core/secrets.ts';
 import { output } from './lines.ts';
 import { refuseShortTimeout } from './plan.ts';
 import { setTimeoutOfNodes } from './run.ts';
@@ -41,7 +42,7 @@ function timeoutOf(word: string): number {
   if (timeoutMs === undefined || !Number.isInteger(timeoutMs) || timeoutMs > longestMs) {
     throw new TribError(
       'usage',
-      `The timeout must be a whole number of milliseconds or a duration such as 15s, not "${word}".`,
+      `The timeout must be a whole number of milliseconds or a duration such as 15s, not ${quotedInput(word)}.`,
     );
   }
   refuseShortTimeout(timeoutMs);

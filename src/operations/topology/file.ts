@@ -5,6 +5,7 @@ import { isStandardInput, nameOfFile, readNamedFile } from '../../cli/named-file
 import { type Fields, readYaml, type YamlFile } from '../../cli/yaml-file.ts';
 import { countMasters, isAt, type Layout, type LayoutNode } from '../../cluster/layout.ts';
 import { TribError } from '../../core/errors.ts';
+import { foreign, quotedInput } from '../../core/secrets.ts';
 import { type Address, formatAddress, parseAddress } from '../../protocol/text/addresses.ts';
 
 /** For a longer text of another kind, the parser can take a minute to find out what is wrong. */
@@ -112,7 +113,7 @@ function roleIn(file: YamlFile, fields: Fields): 'master' | 'replica' | undefine
   if (field === undefined) return undefined;
   const word = file.text(field);
   if (word === 'master' || word === 'replica') return word;
-  throw file.wrong(field.at, `"role" must be master or replica, not "${word}"`);
+  throw file.wrong(field.at, `"role" must be master or replica, not ${quotedInput(word)}`);
 }
 
 const numberKinds = { number: Number.isFinite, 'whole number': Number.isSafeInteger };
@@ -122,7 +123,10 @@ function numberIn(file: YamlFile, fields: Fields, name: string, kind: keyof type
   if (field === undefined) return undefined;
   const value = file.number(field);
   if (typeof value === 'number' && numberKinds[kind](value) && value >= least) return value;
-  throw file.wrong(field.at, `"${name}" must be a ${kind}, ${least} or more, not ${JSON.stringify(value)}`);
+  throw file.wrong(
+    field.at,
+    `"${name}" must be a ${kind}, ${least} or more, not ${foreign(JSON.stringify(value))}`,
+  );
 }
 
 function addressAt(file: YamlFile, value: unknown, at: number): Address {

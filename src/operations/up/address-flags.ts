@@ -4,6 +4,7 @@ import { string } from '@oclif/core/flags';
 import type { FlagsOf } from '../../cli/flags.ts';
 import { TribError } from '../../core/errors.ts';
 import { isPortFree } from '../../core/ports.ts';
+import { quotedInput } from '../../core/secrets.ts';
 import type { Directives } from '../../local/directives.ts';
 import { lastValue } from '../../local/directives.ts';
 import type { Listening } from '../../local/listening.ts';
@@ -32,7 +33,10 @@ export function listeningOf(flags: FlagsOf<typeof addressFlags>): Listening {
     .map((word) => (word === 'localhost' ? LOOPBACK : asServersPrint(word)));
   const wrong = bind?.find((word) => isIP(boundIp(word)) === 0);
   if (wrong !== undefined)
-    throw new TribError('usage', `--bind takes an IP address such as 0.0.0.0 or ::1, not "${wrong}".`);
+    throw new TribError(
+      'usage',
+      `--bind takes an IP address such as 0.0.0.0 or ::1, not ${quotedInput(wrong)}.`,
+    );
   const announce = flags.announce && asServersPrint(flags.announce);
   if (
     announce !== undefined &&
@@ -40,7 +44,7 @@ export function listeningOf(flags: FlagsOf<typeof addressFlags>): Listening {
   )
     throw new TribError(
       'usage',
-      `--announce takes the IP address or the name that clients connect to, without a port, not "${announce}".`,
+      `--announce takes the IP address or the name that clients connect to, without a port, not ${quotedInput(announce)}.`,
     );
   return { bind, announce };
 }

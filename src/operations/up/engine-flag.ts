@@ -4,6 +4,7 @@ import { accessSync, constants, statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { TribError } from '../../core/errors.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
+import { quotedInput } from '../../core/secrets.ts';
 import type { UpRequest } from './run.ts';
 
 /** Throws a TribError ("usage"). */
@@ -13,7 +14,7 @@ export function engineOf(word: string): Pick<UpRequest, 'engine' | 'program'> {
   if (basename(word) === word)
     throw new TribError(
       'usage',
-      `--engine takes bundled, redis-server, valkey-server or a path such as ./redis-server, not "${word}".`,
+      `--engine takes bundled, redis-server, valkey-server or a path such as ./redis-server, not ${quotedInput(word)}.`,
     );
   // Each node runs in a folder of its own.
   const program = resolve(word);

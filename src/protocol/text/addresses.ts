@@ -6,6 +6,7 @@
  */
 import { compareTexts } from '../../core/compare-texts.ts';
 import { TribError } from '../../core/errors.ts';
+import { foreign } from '../../core/secrets.ts';
 
 /** The client address of a node. IPv6 hosts have no brackets. */
 export interface Address {
@@ -191,7 +192,7 @@ function decode(text: string): string {
 
 /** Removes a possible password, which is the text before an @, from an argument for an error message. */
 function withoutSecrets(word: string): string {
-  return word.replace(/^([a-z][a-z0-9+.-]*:\/\/)?.*@(?!\d+$)/is, '$1***@');
+  return foreign(word).replace(/^([a-z][a-z0-9+.-]*:\/\/)?.*@(?!\d+$)/is, '$1***@');
 }
 
 /** Clients take it from the path or from the parameter db. */
