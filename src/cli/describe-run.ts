@@ -65,8 +65,11 @@ export function refusalBeside(
       const { losses } = obstacle;
       const first = `The same ${nameOfRun(run)}, has ${hasRest ? 'stopped' : 'moved all its slots'}, and trib has reported this:`;
       const parts = new Map(losses.flatMap((loss) => loss.parts).map((part) => [part.text, part]));
+      const isLost = losses.some((loss) => loss.isLost);
+      const summary = `Unknown. The earlier run has reported ${isLost ? 'a loss' : 'a possible loss'}. This run has changed and checked nothing.`;
       return new TribError('unsafe', [first, ...new Set(losses.map(({ message }) => message))].join('\n'), {
-        reason: losses.some(({ isLost }) => isLost) ? 'keys-lost' : 'keys-in-doubt',
+        data: { state: 'unknown', summary },
+        reason: isLost ? 'keys-lost' : 'keys-in-doubt',
         unchanged: true,
         hint: [...parts.values(), ...(hasRest ? [resume] : []), forget],
       });

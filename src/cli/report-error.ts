@@ -6,6 +6,7 @@
 import { messageOf, type RunEnd, TribError } from '../core/errors.ts';
 import { escapeJsonControls } from '../core/escape.ts';
 import { nothingChanged } from '../core/hint.ts';
+import { shortestSecret } from '../core/secrets.ts';
 import { hintWithAccess, messageWithAccess, plainMessage, type Sides } from './advised-access.ts';
 import type { Dialect } from './dialects/dialect.ts';
 import { seeCluster } from './endings/completed.ts';
@@ -94,17 +95,14 @@ export function writeFailureData(failure: Failure, mode: 'json' | 'events', exit
 }
 
 /** Prints the dialect's words for the failure, unless trib's message would repeat them in the same place. */
-function writeRefusal({ message }: TribError, dialect: Dialect): void {
-  const refusal = dialect.refusalFor(message);
-  if (refusal === undefined || (message.startsWith(refusal.text) && areStreamsJoined())) return;
+function writeRefusal(error: TribError, dialect: Dialect): void {
+  const refusal = dialect.refusalFor(error);
+  if (refusal === undefined || (refusal.isOwn && areStreamsJoined())) return;
   if (refusal.stream === 'stdout') process.stdout.write(printable(`${refusal.text}\n`));
   else writeError(`${refusal.text}\n`);
 }
 
-/** Shorter secrets would match ordinary text. */
-const shortestSecret = 3;
-
-export function redact(text: string, secrets: readonly string[]): string {
+function redact(text: string, secrets: readonly string[]): string {
   return secrets
     .filter(({ length }) => length >= shortestSecret)
     .reduce((clean, secret) => clean.replaceAll(secret, '***'), text);

@@ -10,9 +10,11 @@ import { JobProgress } from '../context/jobs/job-progress.ts';
 import type { SeededOptions } from '../context/options.ts';
 import { systemClock } from '../core/clock.ts';
 import { roughly } from '../core/duration.ts';
-import { exitCodes, TribError } from '../core/errors.ts';
+import { exitCodes, messageOf, TribError } from '../core/errors.ts';
+import { paragraphsOf } from '../core/hint.ts';
 import { outsiderWarnings } from '../engine/listed-outsiders.ts';
 import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';
+import type { LossListener } from '../move/journal/losses.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { Pace } from '../throttle/pace.ts';
@@ -69,7 +71,7 @@ export class NothingToDo extends Error {
 
 export class Runner {
   /** The command adds its own options to these, and passes the events of its operation to `run`. */
-  readonly options: SeededOptions & WaitForNodesOptions;
+  readonly options: SeededOptions & WaitForNodesOptions & LossListener;
   /** The cluster as the operation last checked it. */
   checked: Topology | undefined;
   readonly #session: Session;
@@ -123,6 +125,7 @@ export class Runner {
       signal: this.#interrupts.signal,
       pace: this.#pace,
       journalDir: this.#journal.dir,
+      onLosses: this.#earlierRuns.onLosses,
       savePlan: (plan) => this.#save(this.#withProfiles(plan)),
       approve: asks ? async (plan) => asksOnlyFor?.(plan) === false || this.#confirm(question) : undefined,
     };
@@ -164,10 +167,12 @@ export class Runner {
           view.show(shown);
       }
     } catch (error) {
-      if (repeatsDoubts(error)) this.#doubts = [];
+      // The error repeats most doubts.
+      const repeated = new Set(paragraphsOf(messageOf(error)));
+      this.#doubts = this.#doubts.filter((doubt) => !repeated.has(doubt));
       // `trib resume` would take a repair that has only reported a loss for the latest plan.
       if (record.isRepairDone) this.#removePlan();
-      throw this.#explained(error);
+      throw await this.#explained(error);
     } finally {
       for (const doubt of this.#doubts) view.show(warning(doubt));
       view.pause();
@@ -192,12 +197,13 @@ export class Runner {
     return this.#setup.flags !== undefined && this.#setup.onlyReads !== true;
   }
 
-  #explained(error: unknown): unknown {
+  async #explained(error: unknown): Promise<unknown> {
     const record = this.#record;
     const fields = this.#view.reports;
-    const end = record.endBy(error);
-    if (!this.#changesCluster) return withDetails(error, { fields, end });
+    if (!this.#changesCluster) return withDetails(error, { fields });
+    const isRetryKnown = !this.options.dryRun && (await this.#earlierRuns.noteFailure(record.planFile));
     const explained = error instanceof TribError ? explain(error, this.#run) : error;
+    const end = { ...record.endBy(explained), ...(isRetryKnown && { mayBeRepeated: true }) };
     const isBadInput = error instanceof TribError && error.code === 'usage' && !record.hasBegun;
     return withDetails(explained, { fields, end, state: isBadInput ? undefined : record.state });
   }
@@ -260,7 +266,7 @@ export class Runner {
       return [event.type === 'finished' ? this.#record.complete(event) : event];
     if (event.type === 'preflight') return preflightNotes(event, this.options.dryRun === true);
     if (event.type === 'accounted') {
-      if (event.doubt !== undefined) this.#doubts.push(...event.doubt.split('\n'));
+      if (event.doubt !== undefined) this.#doubts.push(...paragraphsOf(event.doubt));
       return this.#session.isTerminal ? [] : accountNotes(event);
     }
     if (this.#hasGivenWay || this.#pace.throttle.slowedOn.length === 0) return [event];
@@ -324,10 +330,6 @@ async function* unlessNothingToDo(events: AsyncIterable<TribEvent>): AsyncGenera
     if (!(error instanceof NothingToDo)) throw error;
     yield* unchanged(error.operation, error.message, 0);
   }
-}
-
-function repeatsDoubts(error: unknown): boolean {
-  return error instanceof TribError && (error.reason === 'keys-lost' || error.reason === 'keys-in-doubt');
 }
 
 function givingWay({ throttle, limits }: Pace, { leftMs }: JobProgress): string {

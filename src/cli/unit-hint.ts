@@ -1,6 +1,8 @@
 /** Explains a failure that a bare number of milliseconds may have caused, as in `--timeout 30`. Pure. */
+
 import type { Command } from '@oclif/core';
 import { counted } from '../core/counted.ts';
+import { TribError } from '../core/errors.ts';
 import type { Failure } from './report-error.ts';
 
 /** From 1 to 999: less than a second. */
@@ -13,17 +15,20 @@ export function withUnitHint(
   flags: Readonly<Record<string, Command.Flag.Any>> = {},
   refusedFlag?: string,
 ): Failure {
+  const { error } = failure;
   const hints = argv.flatMap((word, at) => {
     const [, name = '', value = argv[at + 1] ?? ''] = /^--([\w-]+)(?:=(.*))?$/.exec(word) ?? [];
     const flag = flags[name];
     const isShort = flag?.type === 'option' && flag.helpValue === 'MS' && shortNumber.test(value);
-    if (!isShort || !(name === refusedFlag || mayHaveCaused(failure, name))) return [];
+    if (!isShort || !(name === refusedFlag || mayHaveCaused(error, name))) return [];
     return `--${name} ${value} means ${counted(Number(value), 'millisecond')}. For seconds, write --${name} ${value}s.`;
   });
-  return hints.length === 0 ? failure : { ...failure, hint: hints.concat(failure.hint ?? []).join('\n') };
+  if (hints.length === 0) return failure;
+  const hint = [...hints, ...error.parts];
+  return { ...failure, error: new TribError(error.code, error.message, { ...error.asCause, hint }) };
 }
 
 /** A step that has run out of time can also end as a plain failure. */
-function mayHaveCaused({ code }: Failure, flag: string): boolean {
+function mayHaveCaused({ code }: TribError, flag: string): boolean {
   return flag.endsWith('timeout') && (code === 'timeout' || code === 'failed');
 }

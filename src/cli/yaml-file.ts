@@ -1,7 +1,9 @@
 /** Reads YAML as people save it. Errors name the line. */
+
 import type { Document, LineCounter, Node } from 'yaml';
 import { TribError } from '../core/errors.ts';
 import { quotedInput } from '../core/secrets.ts';
+import { withoutFullStop } from '../core/sentence.ts';
 import { reasonOfYaml } from './yaml-errors.ts';
 
 type Yaml = typeof import('yaml');
@@ -118,7 +120,7 @@ export class YamlFile {
       return parse();
     } catch (error) {
       if (!(error instanceof TribError)) throw error;
-      throw this.wrong(at, error.message.replace(/\.$/, ''), hint ?? error.hint);
+      throw this.wrong(at, withoutFullStop(error.message), hint ?? error.hint);
     }
   }
 

@@ -9,6 +9,7 @@
 import { inMessage } from '../core/advice.ts';
 import { TribError, type TribErrorOptions } from '../core/errors.ts';
 import { foreign, withoutEchoedSecrets } from '../core/secrets.ts';
+import { withoutFullStop } from '../core/sentence.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { inProtectedMode, protectedModeRemedy } from '../protocol/text/protected-mode.ts';
 import {
@@ -248,7 +249,7 @@ export function asFailure(error: unknown): TribError {
 /** For `catch` in a wait: a clause that says why this attempt has failed. Throws errors that do not pass. */
 export function reasonToWait(error: unknown): string {
   if (!isTemporary(error)) throw error;
-  return error.message.replace(/\.$/, '');
+  return withoutFullStop(error.message);
 }
 
 /** The server denies the command, or does not have it. */

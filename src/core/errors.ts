@@ -3,11 +3,11 @@
  * An error message tells the operator what happened, on which node, and what to do. It never contains a password.
  */
 
-import { foreign } from './secrets.ts';
 import type { DataState } from './data-state.ts';
 import { type Hint, type HintPart, hintText, nothingChanged, partsOf } from './hint.ts';
 import { type NextCommand, nextCommands } from './next.ts';
 import { type Reason, reasons } from './reasons.ts';
+import { foreign } from './secrets.ts';
 
 /** Process exit codes by kind of failure. 130 and 143 are the shell's codes for SIGINT and SIGTERM. */
 export const exitCodes = {
@@ -93,7 +93,7 @@ export class TribError extends Error {
     this.hint = unchanged ? `${nothingChanged} ${text ?? ''}`.trim() : text;
     this.changed = options.changed ?? inner?.changed ?? false;
     this.data = options.data ?? inner?.data;
-    this.retryable = this.#mayPass && !this.changed;
+    this.retryable = this.#mayPass && (!this.changed || inner?.retryable === true);
   }
 
   get #mayPass(): boolean {

@@ -53,7 +53,8 @@ export interface Ordered {
 
 /** A refusal without a hint lists the findings of a check in its `message`, each with its remedy. */
 export function inOrder(message: string, hint: readonly HintPart[]): Ordered {
-  const parts = hint.length > 0 ? hint : partsOf(message).slice(1).filter(hasCommand);
+  const [, ...details] = partsOf(message);
+  const parts = hint.length > 0 ? hint : details.filter(hasCommand);
   const isUsual = (part: HintPart): boolean => !adviceIn(part.text).every(undoesWork);
   const isAside = (part: HintPart, at: number): boolean =>
     part.role === 'state' || (hasCommand(part) && !isUsual(part) && parts.slice(at).some(isUsual));

@@ -217,7 +217,7 @@ async function* runApproved(
     const failure = withLosses(tally.failure, losses);
 
     isReported = true;
-    context.onLosses?.(reportedLosses(reported, losses, failure), tally.isComplete ? plan : undefined);
+    context.onLosses?.(reportedLosses(reported, losses.errors, failure), tally.isComplete ? plan : undefined);
     if (failure !== undefined) throw failure;
     for (const message of await askIndexesLeft(present, context.pool)) yield warning(message);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');

@@ -27,6 +27,8 @@ export interface RuleResult {
   readonly message: string;
   /** What the operator can do about it. */
   readonly remedy?: string;
+  /** What is unknown, without the node. People see one warning for each such fact of a rule. */
+  readonly fact?: string;
   /** Only if a fact is unknown because a node denies a command. */
   readonly denied?: DeniedCheck;
 }

@@ -6,8 +6,6 @@ import type { DeniedCheck, RuleResult } from '../plan/reports.ts';
 import type { Facts } from './facts.ts';
 
 export interface Objection extends Omit<RuleResult, 'rule'> {
-  /** What is unknown, without the node. People see one warning for each such fact of a rule. */
-  readonly fact?: string;
   /** For the error after a refusal, in the place of the rule's reason and of the remedy as one step. */
   readonly error?: { readonly reason?: Reason; readonly hint?: Hint };
 }

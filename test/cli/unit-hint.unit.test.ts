@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { milliseconds, seconds } from '../../src/cli/flags.ts';
 import { withUnitHint } from '../../src/cli/unit-hint.ts';
+import { TribError } from '../../src/core/errors.ts';
 
 const bounds = { min: 1, max: 9999 };
 const flags = {
@@ -20,7 +21,7 @@ it.each([
   ['--max-pause 30 --connect-timeout 30', 'timeout', 'Not ready.', undefined],
 ] as const)('%s, after the error %s', (line, code, message, expected) => {
   const refusedFlag = code === 'usage' ? 'timeout' : undefined;
-  expect(withUnitHint({ code, message, hint: undefined }, line.split(' '), flags, refusedFlag).hint).toBe(
-    expected,
-  );
+  expect(
+    withUnitHint({ error: new TribError(code, message) }, line.split(' '), flags, refusedFlag).error.hint,
+  ).toBe(expected);
 });

@@ -21,5 +21,7 @@ export interface Dialect {
 
 export interface Refusal {
   readonly text: string;
+  /** trib's own message begins with these words. */
+  readonly isOwn: boolean;
   readonly stream: 'stdout' | 'stderr';
 }

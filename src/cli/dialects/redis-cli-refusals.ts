@@ -118,7 +118,8 @@ export function refusalOfRedisCli(
   for (const row of rows) {
     if (row.commands?.includes(command) === false || !row.reasons.includes(error.reason)) continue;
     const text = row.text === undefined ? firstLine(error.message) : row.text(error, args);
-    if (text !== undefined) return { text, stream: row.stream ?? 'stdout' };
+    const isOwn = [firstLine(error.message), error.message].some((own) => own === text);
+    if (text !== undefined) return { text, isOwn, stream: row.stream ?? 'stdout' };
   }
   return undefined;
 }

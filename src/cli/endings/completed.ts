@@ -13,7 +13,7 @@ export interface Words {
 }
 
 /** `seeds`: for advised commands. */
-export function wordsOfSuccess({ failovers, account, troubled }: Observed, seeds: string): Words {
+export function wordsOfSuccess({ failovers, account, troubled, doubts }: Observed, seeds: string): Words {
   const message = [...failovers, account?.doubt ?? []].flat().join('\n');
   const lost = SlotSet.fromRanges(account?.earlierFailures?.flatMap(({ slots }) => slots) ?? []);
   if (lost.size > 0) {
@@ -28,6 +28,14 @@ export function wordsOfSuccess({ failovers, account, troubled }: Observed, seeds
     return {
       message,
       hint: `Nothing, if your clients delete such keys. Otherwise compare the cluster with a backup: ${advice`trib verify ${seeds} --from BACKUP`}`,
+    };
+  if (doubts.size > 0 || account?.unjournaledSlots !== undefined)
+    return {
+      message,
+      hint: [
+        seeCluster(seeds),
+        `To find missing keys, compare it with a backup: ${advice`trib verify ${seeds} --from BACKUP`}`,
+      ],
     };
   if (troubled.size > 0)
     return {

@@ -1,5 +1,6 @@
 /** Adds what is left and how to continue to an error that has ended a run. */
 
+import { doubtsAddress } from '../../client/dial.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { nameOfNode, replicasOf } from '../../cluster/topology.ts';
 import { Conflict } from '../../context/jobs/conflict.ts';
@@ -25,8 +26,7 @@ export function explain(error: TribError, run: Run): TribError {
   const { hasBegun, plan } = record;
   if (error instanceof KeysDiffer)
     for (const name of keysOfSlots(error.found)) record.observed.keyNames.add(name);
-  // The hint of a refused connection is for a wrong address.
-  const own = hasBegun && error.reason === 'connection-refused' ? [] : error.parts;
+  const own = error.parts.filter((part) => !(hasBegun && doubtsAddress(part)));
   const parts = [...own, ...partsOf(hasBegun ? afterStop(error, run) : afterRefusal(error, run))];
   const seeds = record.seeds(hasBegun ? error.node : undefined);
   if (hasBegun && parts.every(({ role }) => role === 'state')) parts.push(seeCluster(seeds));

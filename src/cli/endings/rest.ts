@@ -10,6 +10,7 @@ import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { commandWithAccess } from '../advised-access.ts';
 import { commandToContinue, howLines } from '../continuation.ts';
 import { isWorthResuming } from '../left-of-plan.ts';
+import { unfinishedIn } from '../meaning-of-run.ts';
 import type { RunRecord } from '../run-record.ts';
 import type { Session } from '../session.ts';
 import type { StopTexts } from '../views/output.ts';
@@ -28,7 +29,7 @@ export function wordsOfStop(run: Run, left: readonly Step[], message = whatIsLef
 
 /** The ending of a run without an error; undefined for a plain success. */
 export function wordsOfEnd({ record }: Run): Words | undefined {
-  const { observed, finished, plan, planFile = '' } = record;
+  const { observed, finished, cluster, planFile } = record;
   if (finished?.outcome !== 'done') return undefined;
   if (!finished.ok) return wordsOfShortfall(observed, record.seeds());
   const isEventful = observed.isEventful || record.earlierMove === 'checked';
@@ -37,8 +38,10 @@ export function wordsOfEnd({ record }: Run): Words | undefined {
   // A repair finishes only the open slots of a move.
   const hasRest =
     finished.operation === 'fix' &&
-    plan !== undefined &&
-    record.journal.others(planFile, plan).some((other) => countMovedSlots(other.plan) > 0);
+    cluster !== undefined &&
+    unfinishedIn(cluster, record.journal).some(
+      ({ file, plan }) => file !== planFile && countMovedSlots(plan) > 0,
+    );
   return hasRest ? { ...words, hint: howToResume(record) } : words;
 }
 

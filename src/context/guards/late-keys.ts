@@ -16,7 +16,7 @@ import { growing, poll } from '../../core/poll.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { hostOfClient, type ListedClient, parseClients } from '../../protocol/text/client-list.ts';
 import { hasNotConnected } from '../../protocol/text/server-replies.ts';
-import { type TribEvent, warning } from '../events.ts';
+import { doubtWarning, type TribEvent } from '../events.ts';
 
 const limitMs = 30_000;
 /** A server keeps the connection of a MIGRATE for ten seconds. */
@@ -163,7 +163,8 @@ function canArrive(
 ): TribEvent {
   const why = isDenied ? 'denies CLIENT LIST' : 'may still have its connection';
   const names = [...keys.slice(0, maxNames).map(escapeKey), ...(keys.length > maxNames ? ['...'] : [])];
-  return warning(
+  return doubtWarning(
+    'late-keys',
     `A MIGRATE from ${source} has broken off, and ${formatAddress(target.address)} ${why}. If it arrives late, it can bring back the old values of ${counted(keys.length, 'key')}: ${names.join(', ')}`,
   );
 }

@@ -14,6 +14,7 @@ export class Effects {
   #changingSteps = 0;
   #runningSteps = 0;
   #hasOtherSign = false;
+  #hasRefusal = false;
 
   saw(event: TribEvent): void {
     switch (event.type) {
@@ -28,7 +29,11 @@ export class Effects {
       case 'step-finished':
         if (kindOf(event.step).isWait) break;
         this.#runningSteps--;
-        if (event.outcome === 'already' || isTemporary(event.step)) this.#changingSteps--;
+        if (event.outcome === 'already' || isTemporary(event.step) || this.#isUndone(event.step))
+          this.#changingSteps--;
+        break;
+      case 'replied':
+        this.#hasRefusal ||= !event.ok;
         break;
       case 'keys-moved':
       case 'keys-written':
@@ -41,6 +46,11 @@ export class Effects {
         this.#hasOtherSign ||= event.nodes > 0;
         break;
     }
+  }
+
+  /** These change all nodes or none, and throw if a change remains. */
+  #isUndone({ kind }: Step): boolean {
+    return this.#hasRefusal && (kind === 'set-config' || kind === 'copy-users');
   }
 
   /** Operations that only read get no further field. */

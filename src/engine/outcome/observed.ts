@@ -77,14 +77,6 @@ export class Observed {
     );
   }
 
-  describeData(
-    plan: Plan | undefined,
-    earlierMove: DataFacts['earlierMove'],
-    problems: readonly Finding[] = [],
-  ): string {
-    return this.dataState(plan, earlierMove, problems).summary;
-  }
-
   dataState(
     plan: Plan | undefined,
     earlierMove: DataFacts['earlierMove'],

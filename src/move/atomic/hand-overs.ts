@@ -1,6 +1,6 @@
 /** Updates the records of atomic migrations whose end this run will not see. */
 
-import { warning } from '../../context/events.ts';
+import { doubtWarning } from '../../context/events.ts';
 import type { MoveSlots } from '../../plan/steps/move-slots.ts';
 import type { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { MoveContext } from '../context.ts';
@@ -11,7 +11,7 @@ export function leaveHandOvers({ evidence, pool, emit }: MoveContext): void {
   for (const handOver of evidence.handOvers) {
     if (pool.directory.replaced.has(handOver.target.id)) continue;
     evidence.setHandOver({ ...handOver, isInDoubt: true });
-    emit(warning(describeUnseenEnd(handOver, evidence.allAttempts.length > 0)));
+    emit(doubtWarning('two-masters', describeUnseenEnd(handOver, evidence.allAttempts.length > 0)));
   }
 }
 

@@ -9,7 +9,7 @@ const ofServer =
 /** Servers give these no readonly flag, because they read no keys. */
 const reports = new RegExp(
   `^(?:${[
-    'command|echo|info|lastsave|ping|pubsub|role|time',
+    'command|dbsize|echo|info|lastsave|ping|pubsub|role|time',
     'acl (?:cat|dryrun|getuser|list|users|whoami)',
     'client (?:getname|id|info|list)',
     'cluster (?:count\\S+|getkeysinslot|info|keyslot|links|myid|myshardid|nodes|replicas|shards|slaves|slot-stats|slots)',
@@ -28,10 +28,15 @@ export function ignoresDatabase(command: Command): boolean {
   return ofServer.test(namesOf(command).join(' '));
 }
 
+/** True for a command that is known to change nothing, without asking a server. */
+export function isReport(command: Command): boolean {
+  return reports.test(namesOf(command).join(' '));
+}
+
 /** False if the server does not say so. */
 export async function onlyReads(client: NodeClient, command: Command): Promise<boolean> {
   const names = namesOf(command);
-  if (reports.test(names.join(' '))) return true;
+  if (isReport(command)) return true;
   const [rows] = await client.pipeline([['COMMAND', 'INFO', names[0] ?? '', names.join('|')]]);
   const flags = (Array.isArray(rows) ? rows : []).flatMap((row) => (Array.isArray(row) ? row[2] : []));
   return flags.map(String).includes('readonly');

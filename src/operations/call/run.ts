@@ -23,7 +23,7 @@ import {
   surveySentinel,
 } from '../../survey/sentinels.ts';
 import { surveySeed, unlessSentinel } from '../../survey/survey.ts';
-import { ignoresDatabase, onlyReads } from './kinds.ts';
+import { ignoresDatabase, isReport, onlyReads } from './kinds.ts';
 import { shutDown } from './shutdown.ts';
 
 const groups = ['all', 'masters', 'replicas', 'sentinels'] as const;
@@ -53,9 +53,13 @@ export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
   return withContext(withoutWaiting(options), async function* ({ pool, clock, emit, signal, elapsedMs }) {
     const wanted = await nodesToCall(pool, options);
     if (options.dryRun && !(await isHarmless(pool, wanted, options.command)))
-      return yield { ...finishedWithoutMoves('call', true, elapsedMs()), outcome: 'planned' };
+      return yield { ...finishedWithoutMoves('call', true, elapsedMs()), outcome: 'planned', changed: false };
     if (signal.aborted)
-      return yield { ...finishedWithoutMoves('call', false, elapsedMs()), outcome: 'interrupted' };
+      return yield {
+        ...finishedWithoutMoves('call', false, elapsedMs()),
+        outcome: 'interrupted',
+        changed: false,
+      };
     const replies = new Map<number, Replied>();
     let shown = 0;
     let inOrder = true;
@@ -77,7 +81,8 @@ export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
     await within(clock, orderedMs, all);
     inOrder = false;
     show();
-    yield finishedWithoutMoves('call', (await all).every(Boolean), elapsedMs());
+    const changed = !options.dryRun && wanted.length > 0 && !isReport(options.command);
+    yield { ...finishedWithoutMoves('call', (await all).every(Boolean), elapsedMs()), changed };
   });
 }
 

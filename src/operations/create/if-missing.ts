@@ -3,7 +3,7 @@
 import { NotNow } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
-import { explain } from '../../cluster/diagnosis.ts';
+import { explainInParts } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { loads, missingFor } from '../../cluster/readiness.ts';
 import { mastersOf, type Topology } from '../../cluster/topology.ts';
@@ -15,6 +15,7 @@ import { delay } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
+import { withoutFullStop } from '../../core/sentence.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { misledMasters } from '../../survey/misled-masters.ts';
@@ -57,7 +58,7 @@ export async function* createIfMissing(wanted: Missing, context: Context): Async
     if (obstacles === undefined) return;
     if (obstacles.hasChanged === true && ++repairs <= maxRepairs) continue;
     const [example = ''] = obstacles.reasons;
-    if (wait === undefined) yield note(`Waiting for the cluster: ${example.replace(/\.$/, '')}.`);
+    if (wait === undefined) yield note(`Waiting for the cluster: ${withoutFullStop(example)}.`);
     wait ??= new DataWait(context, joinLimit(context), () => nodes.map((node) => ({ node })));
     if (await wait.isOverdue()) throw inUse(obstacles, joinTimeoutMs, repairs > 0);
     if (!wait.showProgress()) yield { type: 'waiting', missing: obstacles.reasons.length, example };
@@ -154,8 +155,8 @@ async function refuseSuccessors(pool: ClientPool, nodes: readonly Peer[]): Promi
 function inUse({ reasons, cluster }: Obstacles, waitedMs: number, hasRepaired: boolean): TribError {
   const subject = cluster === undefined ? 'The nodes are' : 'The nodes are in use, but their cluster is';
   const heading = `${subject} not ready after ${formatDuration(waitedMs)}:`;
-  const advice = cluster === undefined ? '' : explain(findProblems(cluster));
-  const next = advice === '' ? 'To wait longer, raise --join-timeout.' : advice;
+  const advice = cluster === undefined ? [] : explainInParts(findProblems(cluster));
+  const next = advice.length === 0 ? 'To wait longer, raise --join-timeout.' : advice;
   const { code, message } = notReady(heading, [...new Set(reasons)]);
   return new TribError(code, message, { unchanged: !hasRepaired, hint: next });
 }

@@ -1,6 +1,6 @@
 /** Judges whether nodes that are in use form the cluster that `trib create --if-not-exists` asks for. Pure. */
 
-import { explain } from '../../cluster/diagnosis.ts';
+import { explainInParts } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { describeLink, missingLinks } from '../../cluster/links.ts';
 import { isAlone } from '../../cluster/node-state.ts';
@@ -21,6 +21,7 @@ import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Reason } from '../../core/reasons.ts';
+import { withoutFullStop } from '../../core/sentence.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { CreateRequest } from './plan.ts';
@@ -39,7 +40,7 @@ export function refuseBroken(given: readonly ClusterNode[], cluster: Topology, h
     new TribError('unsafe', message, {
       reason,
       unchanged: !hasRepaired,
-      hint: [explain(findings), ...advice].flat().filter((line) => line !== ''),
+      hint: [...explainInParts(findings), ...advice],
     });
   const outside = given.filter(
     (node) => nodeById(cluster, node.id) === undefined || (isAlone(node) && cluster.nodes.length > 1),
@@ -78,7 +79,7 @@ export function whyNotReady(
     }),
     ...findProblems(cluster)
       .filter(({ kind }) => kind === 'split-brain' || kind === 'two-clusters')
-      .map(({ message }) => message.replace(/\.$/, '')),
+      .map(({ message }) => withoutFullStop(message)),
     ...loads(slotHolders(cluster)),
   ];
 }

@@ -12,7 +12,7 @@ import { usesFormerAddress } from '../../cluster/listed-addresses.ts';
 import { isAlone, isGone, isUp } from '../../cluster/node-state.ts';
 import { missingFor } from '../../cluster/readiness.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
-import { describeRemedies, seedsOf } from '../../cluster/remedy.ts';
+import { partsOfRemedies, seedsOf } from '../../cluster/remedy.ts';
 import { homeFor } from '../../cluster/replica-homes.ts';
 import { findSides, rivalry } from '../../cluster/sides.ts';
 import {
@@ -79,7 +79,7 @@ function refuseOverwriting(cluster: Topology): void {
   if (ahead.length > 0)
     throw new TribError('unsafe', ahead.map(({ message }) => message).join(' '), {
       reason: 'data-at-risk',
-      hint: describeRemedies(choicesBeside(cluster, planRecovery(cluster), ahead)),
+      hint: partsOfRemedies(choicesBeside(cluster, planRecovery(cluster), ahead)),
     });
 }
 

@@ -138,8 +138,9 @@ function forget(
     session.write(
       `Deleted plans: ${deleted.join(', ')}${hadCopies ? ', with the copies of --durable' : ''}. The cluster was not changed.\n`,
     );
-  else if (session.mode === 'events') writeResult(session, 'resume', { deleted });
-  else session.write(`${JSON.stringify({ ok: true, deleted })}\n`);
+  else if (session.mode === 'events')
+    writeResult(session, 'resume', { changed: deleted.length > 0, deleted });
+  else session.write(`${JSON.stringify({ ok: true, changed: deleted.length > 0, deleted })}\n`);
   for (const { plan, topology } of found) {
     const barred = topology && describeBarred(plan, topology);
     if (barred !== undefined) writeWarning(barred, session);

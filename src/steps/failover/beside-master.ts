@@ -7,7 +7,7 @@ import { ifFailed } from '../../client/command.ts';
 import { isUp } from '../../cluster/node-state.ts';
 import { nodeById } from '../../cluster/topology.ts';
 import type { StepContext } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
+import { doubtWarning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { asAlternative } from '../../core/hint.ts';
@@ -73,7 +73,8 @@ export async function warnUnlessHeard(
   if (hasHeard && (tookMs <= hearsWithinMs || !(await hasWrittenSince(step, context)))) return;
   const [replica, master] = [nameOfRef(step.replica), nameOfRef(step.master)];
   emit(
-    warning(
+    doubtWarning(
+      'two-masters',
       hasHeard
         ? `${master} has heard only after ${(tookMs / 1000).toFixed(1)} s that ${replica} has replaced it. Writes that it has accepted meanwhile may be lost.`
         : `${master} has not heard that ${replica} has replaced it. The writes that it accepts until then will be lost. To keep clients from it, stop that server.`,

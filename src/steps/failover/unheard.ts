@@ -7,7 +7,7 @@
 import { ifFailed } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
-import { TribError } from '../../core/errors.ts';
+import { type ErrorCode, TribError, type TribErrorOptions } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
@@ -19,7 +19,11 @@ import { answering, askOpinions, linesOf } from './opinions.ts';
 const pauseMs = 5000;
 
 /** The replica may take itself for the master, so no step may follow it there. */
-export class Unheard extends TribError {}
+export class Unheard extends TribError {
+  constructor(code: ErrorCode, message: string, options?: TribErrorOptions) {
+    super(code, message, { ...options, reason: 'keys-in-doubt' });
+  }
+}
 
 /** Runs `promote`, and waits until the master has stepped down. Throws a TribError. */
 export async function untilHeard(

@@ -1,9 +1,12 @@
 /** Checks the shape and the length of the ending of each simulated run, as a terminal of 80 by 24 would show it. */
 
+import type { Words } from '../../../src/cli/endings/completed.ts';
 import { arrange, mapEnding } from '../../../src/cli/endings/ending.ts';
+import { wordsOfEnd, wordsOfStop } from '../../../src/cli/endings/rest.ts';
 import { countRows, endingLines } from '../../../src/cli/endings/terminal.ts';
 import { shortenLists } from '../../../src/cli/long-lists.ts';
 import { RunRecord } from '../../../src/cli/run-record.ts';
+import type { Session } from '../../../src/cli/session.ts';
 import { paintFor } from '../../../src/cli/style.ts';
 import type { TribEvent } from '../../../src/context/events.ts';
 import { TribError } from '../../../src/core/errors.ts';
@@ -13,33 +16,34 @@ const screen = { width: 80, paint: paintFor(false, false, {}) };
 
 const screens = new WeakMap<object, string[]>();
 
-function keep(
-  record: RunRecord,
-  { message, hint = '' }: { message: string; hint: string | undefined },
-): void {
-  const ending = mapEnding(arrange(message, hint, record.state), (text) => shortenLists(text, screen.width));
+/** No step is cut, so the ending of these processes may be longer. */
+const withManySteps = new WeakSet<object>();
+const session = { isTerminal: true, sides: { cluster: {} } } as Session;
+
+function keep(record: RunRecord, words: Words | undefined, data = record.state.data): void {
+  if (words === undefined) return;
+  const ending = mapEnding(arrange(words.message, words.hint, data), (text) =>
+    shortenLists(text, screen.width),
+  );
   const saveWhole = () => 'Full text: /home/operator/.local/state/trib/lists/01234567.txt';
   screens.set(process, endingLines(ending, screen, { sign: 'x', isShortened: false, saveWhole }));
+  if (ending.next.length + ending.later.length > 1) withManySteps.add(process);
 }
 
-const { explain, stopped, saw } = RunRecord.prototype;
+const { endBy, saw } = RunRecord.prototype;
 
-RunRecord.prototype.explain = function (error) {
-  const explained = explain.call(this, error);
-  if (explained instanceof TribError && explained.code !== 'usage') keep(this, explained);
-  return explained;
-};
-
-RunRecord.prototype.stopped = function (...args) {
-  const words = stopped.apply(this, args);
-  keep(this, words);
-  return words;
+RunRecord.prototype.endBy = function (error) {
+  const end = endBy.call(this, error);
+  if (error instanceof TribError && error.code !== 'usage')
+    keep(this, { message: error.message, hint: error.parts }, (end.data ?? error.data)?.summary);
+  return end;
 };
 
 RunRecord.prototype.saw = function (event) {
   saw.call(this, event);
-  const words = event.type === 'finished' && this.hasBegun ? this.completed() : undefined;
-  if (words !== undefined) keep(this, words);
+  if (event.type !== 'finished' || !this.hasBegun) return;
+  const run = { record: this, session };
+  keep(this, event.outcome === 'interrupted' ? wordsOfStop(run, this.left) : wordsOfEnd(run));
 };
 
 /** Throws if the ending of this process is malformed, or contradicts its events. */
@@ -52,7 +56,7 @@ export function verifyEnding(owner: object, { stderr }: Exit, events: readonly T
     event.type === 'accounted' ? [...(event.failures ?? []), ...(event.earlierFailures ?? [])] : [],
   );
   const faults = {
-    'does not fit the screen': countRows(lines, screen.width) > 22,
+    'does not fit the screen': countRows(lines, screen.width) > 22 && !withManySteps.has(owner),
     'lacks the data or the next step': !/\nData: .+(?:\n {6}.+)*\nNext: .+(?:\n(?: {6}|Then: ).+)*$/.test(
       text,
     ),
