@@ -16,7 +16,7 @@ export class FailoverUndone extends TribError {
     super(
       'failed',
       `${nameOfRef(successor)} had replaced ${nameOfRef(winner)}, but has followed it again. The writes that it had accepted meanwhile may be lost.`,
-      { hint: 'Its log shows from when to when it was the master.' },
+      { reason: 'keys-in-doubt', hint: 'Its log shows from when to when it was the master.' },
     );
     this.winner = winner;
   }
