@@ -44,6 +44,7 @@ export const slow: readonly string[] = [
     'after-a-kill',
     'broken-batch',
     'endings',
+    'for-scripts',
     'going-on',
     'later-changes',
     'leaving',

@@ -29,7 +29,7 @@ export class Effects {
       case 'step-finished':
         if (kindOf(event.step).isWait) break;
         this.#runningSteps--;
-        if (event.outcome === 'already' || isTemporary(event.step) || this.#isUndone(event.step))
+        if (event.outcome === 'already' || isSetBack(event.step) || this.#isUndone(event.step))
           this.#changingSteps--;
         break;
       case 'replied':
@@ -74,6 +74,6 @@ export class Effects {
 }
 
 /** A plan that is applied twice sets and restores these again. */
-function isTemporary({ kind }: Step): boolean {
+function isSetBack({ kind }: Step): boolean {
   return kind === 'replica-failover' || kind === 'replica-migration';
 }

@@ -27,7 +27,8 @@ export function refuseRecovery(topology: Topology, recovery: Recovery, withUnrea
           asAlternative(`Otherwise see: ${advice`trib check ${seedsOf(topology)}`}`),
         ]
       : explainInParts(findProblems(topology));
-  if (typeof obstacle === 'string') throw new TribError('unsafe', obstacle, { reason: 'cluster-unhealthy', hint });
+  if (typeof obstacle === 'string')
+    throw new TribError('unsafe', obstacle, { reason: 'cluster-unhealthy', hint });
   const message = `These masters are unreachable and may hold the only copy of some keys: ${namesOf(obstacle)}.`;
   throw new MastersUnreachable(message, obstacle.length, hint);
 }

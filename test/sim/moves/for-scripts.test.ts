@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { drain } from '../../../src/library.ts';
 import { defaultMoveOptions } from '../../../src/plan/plan.ts';
-import { slowIt } from '../../tiers/slow.ts';
 import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
@@ -18,7 +17,7 @@ async function documentOf(...words: string[]) {
 describe('A script', () => {
   simulated();
 
-  slowIt('sees a change in the first run of a command, and none in a dry run or the second', async () => {
+  it('sees a change in the first run of a command, and none in a dry run or the second', async () => {
     const {
       cluster,
       source,
@@ -69,7 +68,7 @@ describe('A script', () => {
     });
   });
 
-  slowIt('gets the state of the data and the next commands after a loss', async () => {
+  it('gets the state of the data and the next commands after a loss', async () => {
     const { target, move, barReplica } = await start();
     await barReplica();
     const { text } = await move(['--json'], 4, () => target.crash().then(() => target.boot()));
@@ -84,7 +83,7 @@ describe('A script', () => {
     });
   });
 
-  slowIt('gets the same from the library', async () => {
+  it('gets the same from the library', async () => {
     const { source, third } = await start();
     const events = drain({
       seeds: third.address,
