@@ -4,7 +4,7 @@
  */
 import { conditions } from './cluster/readiness.ts';
 import { TribError } from './core/errors.ts';
-import { balanceUnits } from './plan/plan.ts';
+import { balanceUnits, engines } from './plan/plan.ts';
 
 interface Kind {
   /** Completes "... must be". */
@@ -57,6 +57,10 @@ const word = kind(
   'a string',
   (value) => text.fits(value) || number.fits(value) || value instanceof Uint8Array,
 );
+const count = kind('a whole number from 1', (value) => Number.isInteger(value) && Number(value) >= 1);
+const positive = kind('a number above 0', (value) => number.fits(value) && Number(value) > 0);
+/** For the switches whose misreading costs keys, as with "true" or "false" from the environment. */
+const flag = kind('true or false', (value) => value === true || !value);
 const callback = kind('a function', (value) => typeof value === 'function');
 const object = record('an object', {});
 const list = kind('an array', Array.isArray);
@@ -100,8 +104,17 @@ export const commonShape: Shape = {
     'keysPerSecond',
   ),
   ...allOptional(text, 'journalDir', 'stateDir'),
+  ...allOptional(flag, 'dryRun', 'copy', 'durable', 'replace', 'replaceTarget', 'reset', 'prune'),
+  ...allOptional(flag, 'allowDataLoss', 'allowEviction', 'deleteOldCopies'),
+  tls: optional(kind('an object, or left out for no TLS', Boolean)),
   moveOptions: optional(object),
   signal: optional(record('an AbortSignal', { addEventListener: callback })),
+};
+
+export const moveShape: Shape = {
+  pipeline: optional(positive),
+  engine: optional(oneOf(...engines)),
+  ...allOptional(flag, 'replace', 'durable'),
 };
 
 const filter = allOptional(patterns, 'match', 'exclude');
@@ -127,7 +140,7 @@ export const shapes = {
     ...allOptional(number, 'database', 'timeoutMs'),
   },
   configDiff: { seeds, only },
-  configSet: { seeds, name: text, value: word, only },
+  configSet: { seeds, name: text, value: text, only },
   create: { nodes: addresses, replicas: optional(number), rejoin: optional(address) },
   deleteKeys: { seeds, ...chosenKeys, match: patterns },
   // A failover by Sentinels needs no request.
@@ -189,6 +202,6 @@ export const requestShapes = {
   }),
   reshard: (given): Shape => {
     const sourceIds = either(listOf('IDs or addresses', node), kind('"all"', oneOf('all').fits));
-    return { targetId: node, ...('ranges' in given ? { ranges } : { slots: number, sourceIds }), options };
+    return { targetId: node, ...('ranges' in given ? { ranges } : { slots: count, sourceIds }), options };
   },
 } satisfies Record<string, RequestShape>;

@@ -2,7 +2,14 @@
 import type { Topology } from './cluster/topology.ts';
 import { TribError } from './core/errors.ts';
 import { membersOf } from './engine/with-context.ts';
-import { isRecord, pairsOf, type RequestShape, refuseWrong, requestShapes } from './library-options.ts';
+import {
+  isRecord,
+  moveShape,
+  pairsOf,
+  type RequestShape,
+  refuseWrong,
+  requestShapes,
+} from './library-options.ts';
 import type { AddNodeRequest } from './operations/add-node/plan.ts';
 import { defaultThresholdPercent, type RebalanceRequest } from './operations/rebalance/plan.ts';
 import { defaultMoveOptions, type MoveOptions } from './plan/plan.ts';
@@ -26,6 +33,7 @@ export function checkedRequest<Request>(
   if (!isRecord(given)) throw new TribError('usage', '"request" in the options must return an object.');
   refuseWrong(given, shapeOf(given), 'request');
   const options: object = given['options'] ?? {};
+  refuseWrong(options, moveShape, 'options');
   return { ...membersOf(given), options: { ...defaultMoveOptions, ...membersOf(options) } };
 }
 

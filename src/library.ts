@@ -7,6 +7,7 @@ import { hideSecrets } from './core/secrets.ts';
 import { membersOf } from './engine/with-context.ts';
 import {
   commonShape,
+  moveShape,
   type RequestShape,
   refuseWrong,
   requestShapes,
@@ -97,6 +98,7 @@ function checked<Options extends OperationOptions>(
 ): Operation<Options> {
   return async function* (options) {
     refuseWrong(options, { ...shape, ...commonShape }, 'options');
+    refuseWrong(Reflect.get(options, 'moveOptions') ?? {}, moveShape, 'options');
     const { credentials, sourceCredentials, client, secretValue } = options;
     const logins = [credentials, sourceCredentials, client?.credentials, client?.proxy, client?.sourceProxy];
     yield* hiding([...logins, { password: secretValue }], operation, options);

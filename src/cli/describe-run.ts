@@ -59,7 +59,7 @@ export function refusalBeside(
   const { operation } = run.plan;
   const unfinished = `There is an unfinished ${describeRun(run)}.`;
   const resume = `This checks the keys, and finishes that ${operation}: ${advice`trib resume ${seeds}`}`;
-  const forget = toForget(`To allow a new ${operation} like it, delete ${forgets}`, seeds);
+  const forget = toForget(`Only if you want a new ${operation} like it, delete ${forgets}`, seeds);
   switch (obstacle.why) {
     case 'loss': {
       const { losses } = obstacle;

@@ -14,6 +14,7 @@ import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { inProtectedMode, protectedModeRemedy } from '../protocol/text/protected-mode.ts';
 import {
   echoedArguments,
+  echoedPassword,
   isAccessDenied,
   isRefusedForNow,
   isUnknownCommand,

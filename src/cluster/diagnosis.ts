@@ -115,11 +115,6 @@ export function explainInParts(findings: readonly Finding[]): HintPart[] {
   return [...parts.values()].flat();
 }
 
-/** The same as text, a line each. */
-export function explain(findings: readonly Finding[]): string {
-  return hintText(explainInParts(findings));
-}
-
 /** The remedies of some findings, each once. A symptom has those of its cause, which is among `all`. */
 export function partsOfCures(some: readonly Finding[], all: readonly Finding[]): HintPart[] {
   const ofCures = new Map(all.flatMap(({ cure, remedies }) => (remedies ? [[cure, remedies] as const] : [])));

@@ -37,6 +37,7 @@ export function partsOfRemedies(remedies: readonly Remedy[]): HintPart[] {
     text: describeRemedy(remedy),
     role: remedy.alternative ? 'alternative' : 'step',
     givesUpData: remedy.discards !== undefined,
+    isPlain: remedy.action === 'run' && remedy.discards === undefined,
   }));
 }
 

@@ -44,6 +44,11 @@ export function tribCommandsIn({ text }: HintPart): string[] {
   });
 }
 
+/** Its command lines. Any check or resume stands for another. */
+function aimsOf(part: HintPart): string[] {
+  return [...tribCommandsIn(part).filter((name) => name === 'check' || name === 'resume'), ...adviceIn(part.text)];
+}
+
 export interface Ordered {
   /** In the order in which to take them, each followed by its alternatives. */
   readonly steps: readonly HintPart[];
@@ -60,10 +65,10 @@ export function inOrder(message: string, hint: readonly HintPart[]): Ordered {
     part.role === 'state' || (hasCommand(part) && !isUsual(part) && parts.slice(at).some(isUsual));
   const steps = parts.filter((part, at) => !isAside(part, at));
   const isRepeated = (part: HintPart, at: number): boolean => {
-    const [name = ''] = part.isPlain ? tribCommandsIn(part) : [];
+    const [aim = ''] = part.isPlain ? aimsOf(part) : [];
     return steps
       .slice(0, at)
-      .some((other) => other.text === part.text || tribCommandsIn(other).includes(name));
+      .some((other) => other.text === part.text || aimsOf(other).includes(aim));
   };
   return { steps: steps.filter((part, at) => !isRepeated(part, at)), asides: parts.filter(isAside) };
 }

@@ -18,7 +18,7 @@ import { fetchViews } from './ends.ts';
 import { commandsOf, isHalfMoved, readStates, setStable, type Views } from './protocol.ts';
 import { SetSlotNotReplicated, sendAll } from './slot-commands.ts';
 
-export const noOpenSlot = 'No slot of this move is open.';
+const noOpenSlot = 'No slot of this move is open.';
 
 /** Its hint says which slots are open. */
 export class MoveStopped extends TribError {}

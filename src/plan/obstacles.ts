@@ -136,7 +136,9 @@ function refuse(doing: string, topology: Topology, findings: readonly Finding[])
   const isSettling =
     findings.every(({ kind }) => kind === 'disagreement' || kind === 'unknown-node') &&
     stillPassing(topology).length > 0;
-  throw refusal(doing, isSettling ? 'cluster-unsettled' : 'cluster-unhealthy', [
+  const isMasterDown = findings.some(({ kind }) => kind === 'master-unavailable');
+  const otherwise = isMasterDown ? 'masters-unreachable' : 'cluster-unhealthy';
+  throw refusal(doing, isSettling ? 'cluster-unsettled' : otherwise, [
     ...findings.map(({ message }) => asState(message)),
     ...partsOfCures(findings, findProblems(topology)),
   ]);

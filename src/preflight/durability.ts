@@ -21,12 +21,19 @@ export const durabilityRule: Rule = {
       keys > 0 && !hasAppendOnlyFile(target.info) ? target : [],
     );
     const protectedTargets = facts.plan.options.durable === true ? moves.map(({ target }) => target) : [];
+    const importing = facts.flows.flatMap(({ step, target, keys }) =>
+      step.kind === 'import-keys' && !step.copy && keys > 0 ? target : [],
+    );
     const about = (some: readonly Server[], text: (names: string) => string): Objection[] =>
       some.length === 0 ? [] : [note(text([...new Set(some.map(({ name }) => name))].join(', ')))];
     return [
       ...about(
         skipsSave(facts.plan.options) ? [] : targets.filter(savesSnapshots),
         (names) => `At the end, trib runs BGSAVE on ${names}.`,
+      ),
+      ...about(
+        importing.filter(savesSnapshots),
+        (names) => `The source deletes its keys, and a crash of ${names} can lose them until the next save. Run BGSAVE there afterwards, or use --copy.`,
       ),
       ...about(
         protectedTargets.filter(needsRewrite),

@@ -1,3 +1,4 @@
+import { TribError } from '../../src/core/errors.ts';
 import { expect, it } from 'vitest';
 import { ConnectionBroke } from '../../src/client/command.ts';
 import { defaultClientOptions } from '../../src/client/node-client.ts';
@@ -20,6 +21,8 @@ it('call SHUTDOWN succeeds only for nodes that have stopped', async () => {
     throw new ConnectionBroke('It broke.');
   };
   await expect(shutDown(client, breakConnection, systemClock, 1000)).rejects.toThrow('Nothing shows');
+  const timeOut = () => Promise.reject(new TribError('timeout', 'No reply.'));
+  await expect(shutDown(client, timeOut, systemClock, 1000)).rejects.toThrow('may still be saving');
   client.close();
   expect((await trib(['call', address, 'shutdown', 'nonsense'])).code).toBe(1);
   const { code, stdout } = await trib(['call', address, 'shutdown', 'nosave']);

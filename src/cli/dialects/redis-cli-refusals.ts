@@ -70,7 +70,7 @@ const rows: readonly Row[] = [
   },
   {
     commands: ['rebalance'],
-    reasons: ['cluster-unhealthy', 'cluster-unsettled'],
+    reasons: ['cluster-unhealthy', 'cluster-unsettled', 'masters-unreachable'],
     text: () => '*** Please fix your cluster problems before rebalancing',
   },
   {

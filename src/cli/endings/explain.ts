@@ -39,12 +39,12 @@ export function explain(error: TribError, run: Run): TribError {
 }
 
 /** An unfinished move is the likely cause, and `trib fix` would finish only its open slots. */
-function afterRefusal({ code, message, hint = '' }: TribError, run: Run): Hint {
+function afterRefusal({ code, reason, message, hint = '' }: TribError, run: Run): Hint {
   const { record } = run;
   const advised = [message, hint].flatMap(adviceIn).map(wordsOfLine);
   const isMasterDown = record.problems.some(({ kind }) => kind === 'master-unavailable');
   if (isMasterDown && code !== 'usage' && advised.length === 0) return [seeCluster(record.seeds())];
-  if (advised.some(([, name]) => name === 'resume') || !record.hasEvidence) return [];
+  if (reason === 'unfinished-run' || advised.some(([, name]) => name === 'resume') || !record.hasEvidence) return [];
   if (record.isOwnPlan) return howToResume(record);
   return advised.flat().includes('--roll-back') ? howToContinue(run, record.left) : [];
 }

@@ -14,9 +14,6 @@ type Screen = Pick<Session, 'width' | 'paint'>;
 /** A screen of 24 rows also has the result line above and the prompt below. */
 const maxRows = 22;
 
-/** So many lines of what has happened are always shown. */
-const minLines = 2;
-
 const labelWidth = 'Data: '.length;
 
 /** A message and its hint, or what has happened. `sign`: painted, for the first line. */
@@ -49,24 +46,25 @@ export function endingLines(
   const whole = layOut(ending, sign, screen);
   const reference = isShortened || !fits(whole) ? saveWhole() : undefined;
   if (reference === undefined) return whole;
-  for (let shown = ending; ; ) {
-    const lines = layOut({ ...shown, happened: [...shown.happened, reference] }, sign, screen);
-    const less = fits(lines) ? undefined : withoutLeast(shown);
-    if (less === undefined) return lines;
-    shown = less;
+  const withReference = (one: Ending) => layOut({ ...one, happened: [...one.happened, reference] }, sign, screen);
+  for (let shown: Ending | undefined = ending; shown !== undefined; shown = withoutLeast(shown)) {
+    const lines = withReference(shown);
+    if (fits(lines)) return lines;
   }
+  // The screen scrolls anyway.
+  return isShortened ? withReference(ending) : whole;
 }
 
 export function countRows(lines: readonly string[], width: number): number {
   return sumOf(lines, (line) => Math.ceil(stripVTControlCharacters(line).length / width) || 1);
 }
 
-/** Undefined if only the first lines and those with a command are left. */
+/** Undefined if only the first line and those with a command are left. */
 function withoutLeast(ending: Ending): Ending | undefined {
   const hasAdvice = (text: string): boolean => adviceIn(text).length > 0;
   const lines = ending.happened.flatMap((text) => (hasAdvice(text) ? text : text.split('\n')));
   const last = lines.findLastIndex((text) => !hasAdvice(text));
-  return last < minLines ? undefined : { ...ending, happened: lines.toSpliced(last, 1) };
+  return last < 1 ? undefined : { ...ending, happened: lines.toSpliced(last, 1) };
 }
 
 function layOut(ending: Ending, sign: string, screen: Screen): string[] {

@@ -222,6 +222,7 @@ async function refuseLeftOpen(
     'failed',
     `The move of ${nameSlots(open)} is not finished, and the journal does not have its plan, which trib resume needs.`,
     {
+      reason: 'unfinished-run',
       hint: `If you have saved it with --plan, apply that file. This finishes only the open slots: ${advice`trib fix ${seedsOf(topology)}`}`,
     },
   );

@@ -27,6 +27,8 @@ export async function shutDown(
   try {
     return await send();
   } catch (error) {
+    if (error instanceof TribError && error.code === 'timeout')
+      throw new TribError('timeout', `${error.message} It may still be saving its data, so do not kill it. See its log.`, error.asCause);
     if (!(error instanceof ConnectionBroke)) throw error;
     if (await poll(hasStopped, { clock, timeoutMs: evidenceMs })) return Buffer.from('Stopped.');
     throw new TribError(

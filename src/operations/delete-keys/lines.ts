@@ -1,4 +1,6 @@
 /** Output of `trib delete-keys`. */
+import { commandLine } from '../../core/advice.ts';
+import { commandWithAccess } from '../../cli/advised-access.ts';
 import type { Session } from '../../cli/session.ts';
 import { marked } from '../../cli/views/marks.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
@@ -42,6 +44,6 @@ function endLines({ deleted, isExact, isComplete }: EventOf<'deletion-ended'>, s
     marked(isComplete ? 'done' : 'note', text + doubt, session),
     ...(isComplete
       ? []
-      : [marked('note', 'If the rest must stay, drop this plan with trib resume --forget.', session)]),
+      : [marked('note', `If the rest must stay, drop the plans of this cluster: ${commandWithAccess(commandLine`trib resume --forget`, session.sides)}`, session)]),
   ];
 }

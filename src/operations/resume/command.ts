@@ -88,7 +88,7 @@ export class Resume extends TribCommand {
     if (found.length === 0 && journal.hasRunningPlan()) throw onlyRunning();
     if (flags.forget) {
       if (found.length === 0) throw nothingToResume([], seeds.length > 0);
-      if (seeds.length === 0 && found.length > 1) throw severalPlans(found);
+      if (seeds.length === 0 && found.length > 1) throw severalToForget(found);
       const jobs = await jobsBeside(found, seeds.length === 0 ? accessFor : async () => session);
       return forget(found, jobs, journal, session);
     }
@@ -188,6 +188,13 @@ function nothingToResume(done: readonly EarlierRun[], isNamed: boolean): TribErr
 function onlyRunning(): TribError {
   return new TribError('usage', 'There is nothing to resume.', {
     hint: `A trib on this machine is still running a plan. To see or pause the jobs of a cluster: ${advice`trib pace HOST:PORT`}`,
+  });
+}
+
+function severalToForget(found: readonly EarlierRun[]): TribError {
+  const list = found.map((run) => `  ${run.file}\n    # ${describeRun(run)}`);
+  return new TribError('usage', [`${found.length} plans are unfinished:`, ...list].join('\n'), {
+    hint: `To drop one plan, delete its file. To delete the plans of a cluster: ${advice`trib resume HOST:PORT --forget`}`,
   });
 }
 

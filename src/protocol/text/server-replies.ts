@@ -324,3 +324,6 @@ export function safePartOfError(text: string): string {
 export function blessedKeysIn(info: InfoFields): number {
   return Number(info.get('blessed_keys') ?? 0);
 }
+
+/** The password in a rule that ACL SETUSER has refused. */
+export const echoedPassword = /(?<=^ERR Error in ACL SETUSER modifier '[^<>]*[<>]).*(?=': )/;

@@ -66,7 +66,8 @@ describe('A refused create names the command that leads to the cluster', () => {
     await world().sleep(3000);
     await succeed('fix', first.address);
     await first.call('SET', 'b', 'old');
-    expect(await nextAfter('create', file)).toEqual(['create', file, ...reset]);
+    expect(await nextAfter('create', file)).toEqual(['apply', file]);
+ await succeed('apply', file, '--dry-run');
     await succeed('create', file, ...reset);
     expect(await first.call('GET', 'b')).toBeNull();
   });

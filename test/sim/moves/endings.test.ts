@@ -113,7 +113,7 @@ it('A repeated reshard names resume after a master has restarted', async () => {
   await world().sleep(3000);
   expect(await disturb(line)).toEqual({
     code: 5,
-    text: expect.stringMatching(/\nNext: .*trib resume \S+\n$/),
+    text: expect.stringMatching(/\nNext: .*trib resume \S+\nOnly if .* --forget\n$/),
   });
 });
 

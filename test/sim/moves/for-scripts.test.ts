@@ -83,6 +83,28 @@ describe('A script', () => {
     });
   });
 
+  it('may retry while a master is down', async () => {
+    const { source, target, third } = await start();
+    await source.crash();
+    expect(await documentOf('drain', third.address, target.address, '--yes')).toMatchObject({
+      error: { reason: 'masters-unreachable', retryable: true },
+    });
+  });
+
+  it('is not told to run a plan that it wants to forget', async () => {
+    const { target, disturb } = await start();
+    for (const range of ['0-1,9', '2-3,10'])
+      await disturb(['reshard', '--range', range, '--to', target.id], 1, async (trib) => trib.kill('SIGINT'));
+    const { error } = await documentOf('resume', '--forget');
+    expect(error.next).toMatchObject([{ command: ['trib', 'resume', 'HOST:PORT', '--forget'] }]);
+  });
+
+  it('does not get the password of a refused ACL rule back', async () => {
+    const { third } = await start();
+    const { replies } = await documentOf('call', third.address, 'acl', 'setuser', 'bob', 'on >S3cret');
+    expect(replies[0].reply).toContain("'on >***'");
+  });
+
   it('gets the same from the library', async () => {
     const { source, third } = await start();
     const events = drain({

@@ -144,7 +144,7 @@ it('After a restart of both masters, the move and resume advise the fix that bri
   const restart = () => Promise.all([source, target].map((node) => node.crash().then(() => node.boot())));
   expect(await move([], 7, restart)).toEqual(advised);
   expect(await run('resume', '--yes')).toEqual(advised);
-  expect((await run('check')).text).not.toContain('trib resume');
+  expect((await run('check')).text).not.toMatch(/What to do.*trib resume/s);
   expect(await run('fix', '--yes')).toEqual({
     code: 1,
     text: expect.stringMatching(/only copies.*old copies/s),
