@@ -33,7 +33,8 @@ export const durabilityRule: Rule = {
       ),
       ...about(
         importing.filter(savesSnapshots),
-        (names) => `The source deletes its keys, and a crash of ${names} can lose them until the next save. Run BGSAVE there afterwards, or use --copy.`,
+        (names) =>
+          `The source deletes its keys, and a crash of ${names} can lose them until the next save. Run BGSAVE there afterwards, or use --copy.`,
       ),
       ...about(
         protectedTargets.filter(needsRewrite),
