@@ -170,7 +170,12 @@ export function withoutSecrets(commands: readonly Command[], replies: readonly R
     if (!(reply instanceof ReplyError)) return reply;
     // A value can be very large, and is no keyword.
     const carriesSecret = commands[index]?.some((arg) => isShort(arg) && beforeSecret.test(String(arg)));
-    return carriesSecret ? new ReplyError(withoutArguments(reply).replace(/(['"`]).*?\1/g, foreign)) : reply;
+    if (!carriesSecret) return reply;
+    return new ReplyError(
+      withoutArguments(reply)
+        .replace(echoedPassword, '***')
+        .replace(/(['"`]).*?\1/g, foreign),
+    );
   });
 }
 

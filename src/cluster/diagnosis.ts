@@ -1,6 +1,6 @@
 /** Puts causes before their symptoms, and gives each finding its remedies. Pure. */
 
-import { asState, type HintPart, hintText } from '../core/hint.ts';
+import { asState, type HintPart } from '../core/hint.ts';
 import { severities } from '../core/severity.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { findCauses } from './causes.ts';

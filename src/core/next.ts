@@ -46,7 +46,10 @@ export function tribCommandsIn({ text }: HintPart): string[] {
 
 /** Its command lines. Any check or resume stands for another. */
 function aimsOf(part: HintPart): string[] {
-  return [...tribCommandsIn(part).filter((name) => name === 'check' || name === 'resume'), ...adviceIn(part.text)];
+  return [
+    ...tribCommandsIn(part).filter((name) => name === 'check' || name === 'resume'),
+    ...adviceIn(part.text),
+  ];
 }
 
 export interface Ordered {
@@ -66,9 +69,7 @@ export function inOrder(message: string, hint: readonly HintPart[]): Ordered {
   const steps = parts.filter((part, at) => !isAside(part, at));
   const isRepeated = (part: HintPart, at: number): boolean => {
     const [aim = ''] = part.isPlain ? aimsOf(part) : [];
-    return steps
-      .slice(0, at)
-      .some((other) => other.text === part.text || aimsOf(other).includes(aim));
+    return steps.slice(0, at).some((other) => other.text === part.text || aimsOf(other).includes(aim));
   };
   return { steps: steps.filter((part, at) => !isRepeated(part, at)), asides: parts.filter(isAside) };
 }

@@ -73,14 +73,18 @@ describe('an ending', () => {
       ...Array.from({ length: 15 }, (_, at) => `trib restore FILE a:1 --range ${at}`),
       'trib resume a:1',
     ];
-    const ending = arrange('It failed.\nOne.\nTwo.', commands.map((line) => `Run: \`${line}\``).join('\n'), state);
+    const ending = arrange(
+      'It failed.\nOne.\nTwo.',
+      commands.map((line) => `Run: \`${line}\``).join('\n'),
+      state,
+    );
     const lines = endingLines(ending, screen, {
       sign: 'x',
       isShortened: false,
       saveWhole: () => 'Full text: f',
     });
     expect(lines.map((line) => line.trim()).filter((line) => line.startsWith('trib'))).toEqual(commands);
- expect(lines).toContain('  Two.');
+    expect(lines).toContain('  Two.');
   });
 
   it('leaves nothing out if it cannot be saved', () => {

@@ -120,7 +120,9 @@ describe.each(['--json', '--events'])('%s', (flag) => {
           exitCode: code,
           message: expect.any(String),
           hint: expect.any(String),
-reason: 'invalid-input', retryable: false, next: expect.any(Array),
+          reason: 'invalid-input',
+          retryable: false,
+          next: expect.any(Array),
         };
         if (flag === '--json') expect(JSON.parse(stdout)).toEqual({ ok: false, changed: false, error });
         else expect(eventsIn(stdout)).toMatchObject([{ type: 'failed', ...error }]);

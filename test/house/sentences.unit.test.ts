@@ -8,7 +8,7 @@ import { files, nameOf } from './folders.ts';
 const exceptions: readonly (readonly [file: string, code: string, why: string])[] = [
   ['protocol/text/server-replies.ts', '', 'replies of servers'],
   ['client/command.ts', "this.message.split(' ', 1)", 'the code of an error reply'],
-  ['client/command.ts', 'echoed', 'the arguments that an error reply repeats'],
+  ['client/command.ts', 'echoedArguments', 'the arguments that an error reply repeats'],
   ['client/tls.ts', '', 'errors of OpenSSL'],
   ['client/proxy.ts', '', 'errors of the library socks'],
   ['cli/yaml-errors.ts', "message.split('\\n')", 'errors of the library yaml'],

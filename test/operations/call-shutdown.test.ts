@@ -1,9 +1,9 @@
-import { TribError } from '../../src/core/errors.ts';
 import { expect, it } from 'vitest';
 import { ConnectionBroke } from '../../src/client/command.ts';
 import { defaultClientOptions } from '../../src/client/node-client.ts';
 import { ClientPool } from '../../src/client/pool.ts';
 import { systemClock } from '../../src/core/clock.ts';
+import { TribError } from '../../src/core/errors.ts';
 import { shutDown } from '../../src/operations/call/shutdown.ts';
 import { parseAddress } from '../../src/protocol/text/addresses.ts';
 import { startCluster } from '../../src/testing/index.ts';

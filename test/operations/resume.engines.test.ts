@@ -49,7 +49,10 @@ describeOnRedis7('trib resume', (redis7) => {
       const abandoned = join(dir, 'trib', `2026-01-01T10-00-00-000Z.${nobody}.1.reshard.json`);
       expect((await run(...reshardWords(0, 1, 20), '--dry-run', '--plan', abandoned)).code).toBe(0);
       const forgotten = await run('resume', seed, '--forget', '--json');
-      expect([forgotten.code, JSON.parse(forgotten.stdout)]).toEqual([0, { ok: true, changed: true, deleted: ['reshard'] }]);
+      expect([forgotten.code, JSON.parse(forgotten.stdout)]).toEqual([
+        0,
+        { ok: true, changed: true, deleted: ['reshard'] },
+      ]);
       expect(plans()).toEqual([]);
     });
 

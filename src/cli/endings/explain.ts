@@ -44,7 +44,8 @@ function afterRefusal({ code, reason, message, hint = '' }: TribError, run: Run)
   const advised = [message, hint].flatMap(adviceIn).map(wordsOfLine);
   const isMasterDown = record.problems.some(({ kind }) => kind === 'master-unavailable');
   if (isMasterDown && code !== 'usage' && advised.length === 0) return [seeCluster(record.seeds())];
-  if (reason === 'unfinished-run' || advised.some(([, name]) => name === 'resume') || !record.hasEvidence) return [];
+  if (reason === 'unfinished-run' || advised.some(([, name]) => name === 'resume') || !record.hasEvidence)
+    return [];
   if (record.isOwnPlan) return howToResume(record);
   return advised.flat().includes('--roll-back') ? howToContinue(run, record.left) : [];
 }

@@ -46,7 +46,8 @@ export function endingLines(
   const whole = layOut(ending, sign, screen);
   const reference = isShortened || !fits(whole) ? saveWhole() : undefined;
   if (reference === undefined) return whole;
-  const withReference = (one: Ending) => layOut({ ...one, happened: [...one.happened, reference] }, sign, screen);
+  const withReference = (one: Ending) =>
+    layOut({ ...one, happened: [...one.happened, reference] }, sign, screen);
   for (let shown: Ending | undefined = ending; shown !== undefined; shown = withoutLeast(shown)) {
     const lines = withReference(shown);
     if (fits(lines)) return lines;

@@ -28,7 +28,11 @@ export async function shutDown(
     return await send();
   } catch (error) {
     if (error instanceof TribError && error.code === 'timeout')
-      throw new TribError('timeout', `${error.message} It may still be saving its data, so do not kill it. See its log.`, error.asCause);
+      throw new TribError(
+        'timeout',
+        `${error.message} It may still be saving its data, so do not kill it. See its log.`,
+        error.asCause,
+      );
     if (!(error instanceof ConnectionBroke)) throw error;
     if (await poll(hasStopped, { clock, timeoutMs: evidenceMs })) return Buffer.from('Stopped.');
     throw new TribError(

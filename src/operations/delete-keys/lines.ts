@@ -1,10 +1,11 @@
 /** Output of `trib delete-keys`. */
-import { commandLine } from '../../core/advice.ts';
+
 import { commandWithAccess } from '../../cli/advised-access.ts';
 import type { Session } from '../../cli/session.ts';
 import { marked } from '../../cli/views/marks.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
 import { capital } from '../../cli/views/terminal/text.ts';
+import { commandLine } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { describeStep, type Plan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -44,6 +45,12 @@ function endLines({ deleted, isExact, isComplete }: EventOf<'deletion-ended'>, s
     marked(isComplete ? 'done' : 'note', text + doubt, session),
     ...(isComplete
       ? []
-      : [marked('note', `If the rest must stay, drop the plans of this cluster: ${commandWithAccess(commandLine`trib resume --forget`, session.sides)}`, session)]),
+      : [
+          marked(
+            'note',
+            `If the rest must stay, drop the plans of this cluster: ${commandWithAccess(commandLine`trib resume --forget`, session.sides)}`,
+            session,
+          ),
+        ]),
   ];
 }

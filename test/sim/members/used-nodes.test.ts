@@ -67,7 +67,7 @@ describe('A refused create names the command that leads to the cluster', () => {
     await succeed('fix', first.address);
     await first.call('SET', 'b', 'old');
     expect(await nextAfter('create', file)).toEqual(['apply', file]);
- await succeed('apply', file, '--dry-run');
+    await succeed('apply', file, '--dry-run');
     await succeed('create', file, ...reset);
     expect(await first.call('GET', 'b')).toBeNull();
   });
