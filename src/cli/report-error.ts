@@ -79,7 +79,12 @@ export async function reportFailure(failure: Failure, mode: OutputMode, dialect?
   const { writeEnding, writeMessage } = await import('./endings/write.ts');
   const mark = code === 'interrupted' ? undefined : 'error';
   if (state === undefined) writeMessage(hint ? `${message}\n${hint}` : message, mark);
-  else writeEnding(arrange(message, parts, error.data?.summary ?? state.data), state.keyNames, mark);
+  else
+    writeEnding(
+      arrange(message, parts, error.data?.summary ?? state.data, error.reason),
+      state.keyNames,
+      mark,
+    );
 }
 
 /** Ends the output of --json or --events. */

@@ -87,6 +87,13 @@ describe('an ending', () => {
     expect(lines).toContain('  Two.');
   });
 
+  it('keeps every line of a loss', () => {
+    const ending = arrange(`Lost.${'\nMore.'.repeat(40)}`, 'Wait.', state, 'keys-lost');
+    expect(endingLines(ending, screen, { sign: '', isShortened: false, saveWhole: () => 'f' })).toHaveLength(
+      44,
+    );
+  });
+
   it('leaves nothing out if it cannot be saved', () => {
     const ending = arrange(`It failed.${'\nMore.'.repeat(40)}`, 'Wait.', state);
     expect(

@@ -4,6 +4,7 @@
 
 import { type Hint, type HintPart, paragraphsOf, partsOf } from '../../core/hint.ts';
 import { hasCommand, inOrder, tribCommandsIn } from '../../core/next.ts';
+import type { Reason } from '../../core/reasons.ts';
 import { plainMessage } from '../advised-access.ts';
 
 /** Each text is a sentence or more, and may be followed by indented lines with a list or a command. */
@@ -14,6 +15,8 @@ export interface Ending {
   readonly next: readonly string[];
   /** How to continue the plan, if something else comes first. */
   readonly later: readonly string[];
+  /** What has happened is a loss or a doubt, of which no line may be left out. */
+  readonly reportsLoss?: boolean;
 }
 
 /** What a run knows beside the message and the hint of its error. */
@@ -23,7 +26,7 @@ export interface RunState {
   readonly keyNames: readonly string[];
 }
 
-export function arrange(message: string, hint: Hint, data: string): Ending {
+export function arrange(message: string, hint: Hint, data: string, reason?: Reason): Ending {
   const { steps, asides } = inOrder(message, partsOf(hint));
   const textsOf = (parts: readonly HintPart[]): string[] => parts.map(({ text }) => text);
   const [last, placed] = [steps.at(-1), textsOf([...steps, ...asides])];
@@ -38,11 +41,16 @@ export function arrange(message: string, hint: Hint, data: string): Ending {
     data,
     next: end === 0 ? ['Remove the cause, and run the same command again.'] : textsOf(steps.slice(0, end)),
     later: textsOf(steps.slice(end)),
+    reportsLoss: reason === 'keys-lost' || reason === 'keys-in-doubt',
   };
 }
 
-export function mapEnding({ happened, data, next, later }: Ending, change: (text: string) => string): Ending {
+export function mapEnding(
+  { happened, data, next, later, ...rest }: Ending,
+  change: (text: string) => string,
+): Ending {
   return {
+    ...rest,
     happened: happened.map(change),
     data: change(data),
     next: next.map(change),

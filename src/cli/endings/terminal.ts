@@ -34,7 +34,7 @@ export function messageLines(texts: readonly string[], sign: string, screen: Scr
 }
 
 /**
- * Leaves out details of what has happened to fit the screen, but no step. `saveWhole` returns the line that says where the whole text
+ * Leaves out details of what has happened to fit the screen, but no step and no loss. `saveWhole` returns the line that says where the whole text
  * is, or undefined if it cannot be saved. `isShortened`: lists were left out already.
  */
 export function endingLines(
@@ -60,12 +60,12 @@ export function countRows(lines: readonly string[], width: number): number {
   return sumOf(lines, (line) => Math.ceil(stripVTControlCharacters(line).length / width) || 1);
 }
 
-/** Undefined if only the first line and those with a command are left. */
+/** Undefined if nothing more may be left out. */
 function withoutLeast(ending: Ending): Ending | undefined {
   const hasAdvice = (text: string): boolean => adviceIn(text).length > 0;
   const lines = ending.happened.flatMap((text) => (hasAdvice(text) ? text : text.split('\n')));
   const last = lines.findLastIndex((text) => !hasAdvice(text));
-  return last < 1 ? undefined : { ...ending, happened: lines.toSpliced(last, 1) };
+  return last < 1 || ending.reportsLoss ? undefined : { ...ending, happened: lines.toSpliced(last, 1) };
 }
 
 function layOut(ending: Ending, sign: string, screen: Screen): string[] {

@@ -88,7 +88,8 @@ export async function* accountForKeys(
       tally.failure === undefined && losses.length + evicted + reported.length === 0 && !('doubt' in found);
     const unchecked = tally.isComplete ? [] : await findUnchecked(flows, evidence, recount, tally.failure);
     const evictedOnSource = await countSourceEvictions(flows, recount);
-    const unjournaledSlots = findUnjournaled(facts, evidence, tally);
+    evidence.addUnjournaled(findUnjournaled(facts, evidence, tally));
+    const unjournaledSlots = evidence.unjournaled.ranges();
     const failures = [...(found.failures ?? []), ...doubtsOfStop(tally.failure)];
     yield {
       type: 'accounted',

@@ -154,6 +154,10 @@ export class Evidence extends JournalState {
     this.setHoldings(begun);
   }
 
+  addUnjournaled(slots: Holding['slots']): void {
+    if (slots.length > 0) this.#addBesideAttempts({ type: 'unjournaled', slots });
+  }
+
   setHoldings(holdings: readonly Holding[]): void {
     this.#addBesideAttempts({ type: 'holdings', holdings });
   }

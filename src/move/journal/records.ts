@@ -160,6 +160,8 @@ export type EvidenceRecord =
   /** The same for slots. Only trib 0.4 wrote this. */
   | { readonly type: 'settled'; readonly slots: readonly SlotRange[] }
   | { readonly type: 'damage'; readonly damage: Damage }
+  /** Keys of these slots had moved before any run of this journal. */
+  | { readonly type: 'unjournaled'; readonly slots: readonly SlotRange[] }
   /** The operator has been told of all damage so far. */
   | { readonly type: 'reported' };
 
@@ -248,6 +250,7 @@ export function recordSchema(begunMs: number): v.GenericSchema<unknown, Evidence
     v.object({ type: v.literal('put-back'), legId: text, position: count }),
     v.object({ type: v.literal('ended'), legId: text }),
     v.object({ type: v.literal('settled'), slots }),
+    v.object({ type: v.literal('unjournaled'), slots }),
     v.object({ type: v.literal('damage'), damage: damageSchema() }),
     v.object({ type: v.literal('reported') }),
   ]);

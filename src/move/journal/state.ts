@@ -29,6 +29,8 @@ interface AttemptState<Slots = SlotSet> {
 }
 
 export class JournalState {
+  /** See the record "unjournaled". */
+  readonly unjournaled = new SlotSet();
   readonly #attempts = new Map<string, AttemptState>();
   readonly #entries = new Map<number, Entry>();
   readonly #holdings = new Map<string, Holding>();
@@ -154,6 +156,9 @@ export class JournalState {
         break;
       case 'damage':
         this.#damage.push(record.damage);
+        break;
+      case 'unjournaled':
+        this.unjournaled.addAll(SlotSet.fromRanges(record.slots));
         break;
       case 'reported':
         this.#reported.push(...this.#damage.splice(0));

@@ -81,7 +81,8 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
     refuseLeftovers(migrator.result, step);
     const keysNow = sumOf(await inspect(), (counted) => counted.keys);
     refuseNewKeys(keysNow, imported(), step);
-    return imported() > 0 ? 'done' : 'already';
+    const { written, unconfirmed = 0 } = migrator.result;
+    return (step.copy ? written + unconfirmed : imported()) > 0 ? 'done' : 'already';
   } finally {
     sources.close();
   }

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { world } from './faults.ts';
-import { start } from './four-slots.ts';
+import { keyOf, start } from './four-slots.ts';
 
 simulated();
 
@@ -20,4 +20,15 @@ it.each([
   }).exited;
   expect([code, data?.state]).toEqual([0, state]);
   expect(stdout + stderr).not.toContain('Unknown');
+});
+
+it('The move of another tool stays unknown when its repair takes two runs', async () => {
+  const { source, target, run } = await start();
+  await target.call('CLUSTER', 'SETSLOT', 0, 'IMPORTING', source.id);
+  await source.call('CLUSTER', 'SETSLOT', 0, 'MIGRATING', target.id);
+  await source.call('MIGRATE', target.host, target.port, keyOf(0, 0), 0, 1000, 'COPY');
+  await source.call('SET', keyOf(0, 0), 'new');
+  expect((await run('fix', '--yes')).code).toBe(1);
+  const { text } = await run('fix', '--yes', '--replace', '--json');
+  expect(JSON.parse(text)).toMatchObject({ ok: true, data: { state: 'unknown' } });
 });

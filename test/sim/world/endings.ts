@@ -10,24 +10,25 @@ import type { Session } from '../../../src/cli/session.ts';
 import { paintFor } from '../../../src/cli/style.ts';
 import type { TribEvent } from '../../../src/context/events.ts';
 import { TribError } from '../../../src/core/errors.ts';
+import type { Reason } from '../../../src/core/reasons.ts';
 import type { Exit } from './world.ts';
 
 const screen = { width: 80, paint: paintFor(false, false, {}) };
 
 const screens = new WeakMap<object, string[]>();
 
-/** No step is cut, so the ending of these processes may be longer. */
-const withManySteps = new WeakSet<object>();
+/** No step and no loss is cut, so the ending of these processes may be longer. */
+const mayBeLonger = new WeakSet<object>();
 const session = { isTerminal: true, sides: { cluster: {} } } as Session;
 
-function keep(record: RunRecord, words: Words | undefined, data = record.state.data): void {
+function keep(record: RunRecord, words: Words | undefined, data = record.state.data, reason?: Reason): void {
   if (words === undefined) return;
-  const ending = mapEnding(arrange(words.message, words.hint, data), (text) =>
+  const ending = mapEnding(arrange(words.message, words.hint, data, reason), (text) =>
     shortenLists(text, screen.width),
   );
   const saveWhole = () => 'Full text: /home/operator/.local/state/trib/lists/01234567.txt';
   screens.set(process, endingLines(ending, screen, { sign: 'x', isShortened: false, saveWhole }));
-  if (ending.next.length + ending.later.length > 1) withManySteps.add(process);
+  if (ending.reportsLoss || ending.next.length + ending.later.length > 1) mayBeLonger.add(process);
 }
 
 const { endBy, saw } = RunRecord.prototype;
@@ -35,7 +36,12 @@ const { endBy, saw } = RunRecord.prototype;
 RunRecord.prototype.endBy = function (error) {
   const end = endBy.call(this, error);
   if (error instanceof TribError && error.code !== 'usage')
-    keep(this, { message: error.message, hint: error.parts }, (end.data ?? error.data)?.summary);
+    keep(
+      this,
+      { message: error.message, hint: error.parts },
+      (end.data ?? error.data)?.summary,
+      error.reason,
+    );
   return end;
 };
 
@@ -56,7 +62,7 @@ export function verifyEnding(owner: object, { stderr }: Exit, events: readonly T
     event.type === 'accounted' ? [...(event.failures ?? []), ...(event.earlierFailures ?? [])] : [],
   );
   const faults = {
-    'does not fit the screen': countRows(lines, screen.width) > 22 && !withManySteps.has(owner),
+    'does not fit the screen': countRows(lines, screen.width) > 22 && !mayBeLonger.has(owner),
     'lacks the data or the next step': !/\nData: .+(?:\n {6}.+)*\nNext: .+(?:\n(?: {6}|Then: ).+)*$/.test(
       text,
     ),
