@@ -72,6 +72,8 @@ type PreparedNode = LocalNode & WaitingNode;
 
 /** A cluster that serves clients. */
 export interface Up {
+  /** False if all its processes were running already. */
+  readonly changed: boolean;
   readonly cluster: LocalCluster;
   readonly processes: readonly RunningNode[];
 }

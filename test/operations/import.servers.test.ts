@@ -56,10 +56,14 @@ describeOnRedis7('trib import', (redis7) => {
       expect(compareCopies(expected, await copiesOn([source.port]))).toEqual([]);
       expect(compareCopies(expected, await copiesOn(live.ports), driftMs)).toEqual([]);
       const again = JSON.parse((await trib(['import', first, ...from, '--copy', '--yes', '--json'])).stdout);
-      expect(again).toMatchObject({ ok: true, keys: { written: 0, already: keyCount, differing: [] } });
+      expect(again).toMatchObject({
+        ok: true,
+        changed: false,
+        keys: { written: 0, already: keyCount, differing: [] },
+      });
       // Without --copy, identical keys are only deleted on the source.
       const moved = JSON.parse((await trib(['import', first, ...from, '--yes', '--json'])).stdout);
-      expect(moved).toMatchObject({ ok: true, keys: { written: 0, already: keyCount } });
+      expect(moved).toMatchObject({ ok: true, changed: true, keys: { written: 0, already: keyCount } });
       expect(await source.client.text('DBSIZE')).toBe('0');
       expect(compareCopies(expected, await copiesOn(live.ports), driftMs)).toEqual([]);
     });

@@ -72,7 +72,7 @@ export async function startAndShow(session: Session, flags: UpSettings): Promise
     else
       writeResult(session, 'up', {
         ok: true,
-        changed: made.processes.length > 0,
+        changed: made.changed,
         ...localClusterData(dir, made.cluster),
       });
     if (made.detach) for (const node of made.processes) node.release();

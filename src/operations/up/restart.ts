@@ -129,7 +129,7 @@ export async function* restartCluster(
     for await (const event of complete(cluster, replicas, access)) if (event.type !== 'finished') yield event;
     cluster = { ...cluster, starting: undefined };
     writeState(dir, cluster);
-    return { cluster, processes: [...running.map(fromEarlierRun), ...started] };
+    return { cluster, processes: [...running.map(fromEarlierRun), ...started], changed: started.length > 0 };
   } catch (error) {
     await stopProcesses(started, systemClock);
     throw error;

@@ -81,7 +81,7 @@ export async function* up(request: UpRequest, signal: AbortSignal): AsyncGenerat
   try {
     const processes = yield* startNew(request, signal, save);
     save({ starting: undefined });
-    return { cluster: saved, processes };
+    return { cluster: saved, processes, changed: true };
   } catch (error) {
     const cluster = readState(dir);
     if (cluster !== undefined) await removeCluster(dir, cluster);

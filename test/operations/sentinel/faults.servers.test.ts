@@ -140,7 +140,7 @@ it('deals with a replica that is stalled, and then broken', async () => {
 
   await breakLink(replica);
   expect(await failover(group, { replica })).toMatch(
-    new RegExp(`^unsafe: .* is not connected to its master.* \`trib failover \\S+ ${other.address}`),
+    new RegExp(`^unsafe: .* is not connected to its master.*\n.* \`trib failover \\S+ ${other.address}`),
   );
   expect(await failover(group, { replica: other })).toMatch(
     /waits up to.*\n.* is the master of mymaster now/,

@@ -11,7 +11,8 @@ useSetUp();
 it('simultaneous runs start one cluster, and remove it', async () => {
   const words = upWords('--if-not-exists', '--replicas', '0', '--json');
   const [one, other] = await Promise.all([succeed(...words), succeed(...words)]);
-  expect(other).toBe(one);
+  const first = JSON.parse(one);
+  expect(JSON.parse(other)).toEqual({ ...first, changed: !first.changed });
   const started = nodes();
   expectFailure(await trib(upWords('--if-not-exists', '--replicas', '1')), 2, '--replicas differs');
   await Promise.all([1, 2].map(() => succeed('down', '--dir', dir, '--if-exists')));
