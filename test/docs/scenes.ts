@@ -147,11 +147,11 @@ export const scenes: Readonly<Record<string, Scene>> = {
   'docs/output.md': {
     steps: {
       'js 1': {
-        files: { 'grow.mjs': 'js 1' },
+        files: { 'example.mjs': 'js 1' },
         before: [createCluster(local)],
         run: [
           ...['changed', 'unchanged'].map(
-            (word) => `said=$(node grow.mjs 127.0.0.1:7000 127.0.0.1:7003) && test "$said" = ${word}`,
+            (word) => `said=$(node example.mjs 127.0.0.1:7000 127.0.0.1:7003) && test "$said" = ${word}`,
           ),
           `test "$(trib nodes 127.0.0.1:7000 --json | grep -c '"slotCount": 4096')" = 4`,
         ],

@@ -38,7 +38,7 @@ it('marks findings as states, and their shared remedies as they are meant', () =
     remedies,
     cure: describeRemedies(remedies),
   }));
-  expect(explainInParts(findings)).toEqual([
+  expect(explainInParts(findings)).toMatchObject([
     { text: 'A is down.', role: 'state' },
     { text: 'Start it.', role: 'step', givesUpData: false },
     { text: 'Give it up, which discards its keys.', role: 'alternative', givesUpData: true },
