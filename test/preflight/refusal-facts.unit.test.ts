@@ -38,10 +38,10 @@ it('marks findings as states, and their shared remedies as they are meant', () =
     remedies,
     cure: describeRemedies(remedies),
   }));
-  expect(explainInParts(findings)).toMatchObject([
+  expect(explainInParts(findings)).toEqual([
     { text: 'A is down.', role: 'state' },
-    { text: 'Start it.', role: 'step', givesUpData: false },
-    { text: 'Give it up, which discards its keys.', role: 'alternative', givesUpData: true },
+    { text: 'Start it.', role: 'step', givesUpData: false, isPlain: false },
+    { text: 'Give it up, which discards its keys.', role: 'alternative', givesUpData: true, isPlain: false },
     { text: 'B is down.', role: 'state' },
   ]);
 });

@@ -10,9 +10,9 @@ it('names an unreachable node on standard output only if it is the one to add', 
       ['n:2', 'a:1'],
       new TribError('connect', 'Any words.', { reason: 'connection-refused', node }),
     );
-  expect([refusalFor('n:2'), refusalFor('a:1')]).toMatchObject([
-    { text: "[ERR] Sorry, can't connect to node n:2", stream: 'stdout' },
-    { text: 'Could not connect to Redis at a:1: Connection refused', stream: 'stderr' },
+  expect([refusalFor('n:2'), refusalFor('a:1')]).toEqual([
+    { text: "[ERR] Sorry, can't connect to node n:2", stream: 'stdout', isOwn: false },
+    { text: 'Could not connect to Redis at a:1: Connection refused', stream: 'stderr', isOwn: false },
   ]);
 });
 
