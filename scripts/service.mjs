@@ -55,6 +55,7 @@ function translate(words) {
       refuse(
         `The image takes no --${name}. It takes directives of redis.conf, and the flags of trib up that describe the cluster.`,
       );
+    if (name === 'include') announceIp = announcedIn(value) ?? announceIp;
     if (name === 'cluster-announce-ip') announceIp = announced(value ?? '');
     else if (name === 'config' && value) files.push(`include ${JSON.stringify(value)}`);
     else if (name === 'pass' && value) lines.push(`requirepass ${JSON.stringify(value)}`);
@@ -73,6 +74,18 @@ function announced(host) {
   if (!host.includes('_')) return host;
   console.error('[WARNING] A hostname cannot have "_", so the nodes announce their IP address.');
   return undefined;
+}
+
+/** The cluster-announce-ip of a file, which counts like the argument. trib reports a file that it cannot read. */
+function announcedIn(file) {
+  let text;
+  try {
+    text = readFileSync(file, 'utf8');
+  } catch {
+    return undefined;
+  }
+  const host = [...text.matchAll(/^\s*cluster-announce-ip[ \t]+["']?([^\s"']*)/gim)].at(-1)?.[1];
+  return host === undefined ? undefined : announced(host);
 }
 
 function defaultsBeside(flags, announceIp) {

@@ -9,13 +9,20 @@ import { announcedName, hostOfNodes, isExposed, type Listening, LOOPBACK, listen
 export async function findNameIp({ bind, announce }: Listening): Promise<string | undefined> {
   const name = announcedName({ announce });
   if (name === undefined || !isExposed({ bind }) || !isLoopback(hostOfNodes({ bind }))) return undefined;
-  const records = await lookup(name, { all: true }).catch(ifSystemError([]));
   const own = Object.values(networkInterfaces())
     .flatMap((addresses) => addresses ?? [])
     .filter(({ address, scopeid }) => !isLoopback(address) && !scopeid)
     .sort((a, b) => Number(a.internal) - Number(b.internal));
-  const ipsOf = (all: readonly { address: string }[]): string[] => all.map(({ address }) => address);
-  return chooseNameIp({ bind }, ipsOf(records), ipsOf(own));
+  return chooseNameIp({ bind }, await ipsOfName(name), ipsOf(own));
+}
+
+/** Empty if the name does not resolve. */
+export async function ipsOfName(name: string): Promise<string[]> {
+  return ipsOf(await lookup(name, { all: true }).catch(ifSystemError([])));
+}
+
+function ipsOf(all: readonly { address: string }[]): string[] {
+  return all.map(({ address }) => address);
 }
 
 /** The nodes reach each other there, so it is one of `own`, even if the name resolves elsewhere or only at the clients. */

@@ -33,15 +33,18 @@ export function refuseUserName(name: string): void {
 
 /**
  * Returns lines of redis.conf that set the password for the default user; or for another user with all permissions,
- * and disable the default user. Replicas use the same credentials. `hasAclFile`: servers then take users only from that file.
- *
- * The disabled user keeps its rights: Redis 7.0 to 8.0 and Valkey 8 skip the transactions of an append only file that it may not run.
+ * and disable the default user, which keeps its rights (default-user.ts). Replicas use the same credentials.
+ * `isDefined` is true for a user that gets its rules elsewhere.
  */
-export function passwordDirectives({ username, password }: Credentials, hasAclFile = false): string {
-  const name = escaped(username ?? '');
-  const users = hasAclFile
-    ? []
-    : [`user default off ${ALL_RIGHTS}`, `user ${name} on ${escaped(`>${password}`)} ${ALL_RIGHTS}`];
+export function passwordDirectives(
+  { username = 'default', password }: Credentials,
+  isDefined: (user: string) => boolean = () => false,
+): string {
+  const name = escaped(username);
+  const users = [
+    ...(isDefined('default') ? [] : [`user default off ${ALL_RIGHTS}`]),
+    ...(isDefined(username) ? [] : [`user ${name} on ${escaped(`>${password}`)} ${ALL_RIGHTS}`]),
+  ];
   const lines = isDefault(username) ? [`requirepass ${escaped(password)}`] : [...users, `masteruser ${name}`];
   return `${[...lines, `masterauth ${escaped(password)}`].join('\n')}\n`;
 }

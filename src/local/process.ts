@@ -4,7 +4,7 @@
  */
 
 import { spawn } from 'node:child_process';
-import { closeSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { asFailure, ifFailed, ReplyError } from '../client/command.ts';
 import { Connection } from '../client/connection.ts';
@@ -13,7 +13,6 @@ import type { TlsSettings } from '../client/tls.ts';
 import { commandLine } from '../core/advice.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import { unlessSystemError } from '../core/expected-errors.ts';
 import {
   isSameProcess,
   newMark,
@@ -23,11 +22,11 @@ import {
   stillRuns,
 } from '../core/platform/processes.ts';
 import { type Attempt, poll } from '../core/poll.ts';
-import { foreign } from '../core/secrets.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
 import { childEnvironment } from './child-environment.ts';
 import { LOOPBACK } from './listening.ts';
+import { failedStart, LOG_FILE, lastLogLines } from './node-log.ts';
 
 export interface NodeProcess {
   readonly pid: number;
@@ -47,8 +46,6 @@ export interface StartedNode extends NodeProcess {
 }
 
 type NodePort = Pick<StartedNode, 'host'> & { readonly port: number };
-
-export const LOG_FILE = 'node.log';
 
 export interface NodeAccess {
   readonly credentials?: Credentials | undefined;
@@ -169,7 +166,7 @@ export async function provenByPort<Node extends NodeProcess & NodePort>(
 /**
  * Resolves when the node serves clients on `port`. Throws a TribError with the last lines of the log if the
  * process ends, or does not reply for `timeoutMs`. There is no limit for the time to load its data.
- * Throws at once if the user may not run INFO.
+ * Throws at once if the user may not run INFO, or if the node has skipped a part of its data.
  */
 export async function waitUntilReady(
   node: StartedNode,
@@ -181,12 +178,7 @@ export async function waitUntilReady(
 ): Promise<void> {
   const isServing = async ({ renew }: Attempt): Promise<boolean> => {
     const end = node.ended();
-    if (end !== undefined) {
-      const log = lastLogLines(dir);
-      throw new TribError('failed', `The node on port ${port} ended at its start (${end}): ${log}`, {
-        reason: /listening|in use/i.test(log) ? 'port-taken' : 'failed',
-      });
-    }
+    if (end !== undefined) throw failedStart(port, dir, end);
     const state = await stateOf({ host: node.host, port }, node.pid, clock, access).catch(ifFailed('silent'));
     if (state === 'denies') {
       const user = access.credentials?.username ?? 'default';
@@ -199,6 +191,14 @@ export async function waitUntilReady(
         },
       );
     }
+    if (state === 'incomplete')
+      throw new TribError(
+        'unsafe',
+        `The node on port ${port} has loaded only a part of its data: it skips transactions that the user default may not run.`,
+        {
+          hint: `Its files are complete. Add "~* +@all" to the rules of that user: with --set, or in the ACL file of each node, as in ${dir}.`,
+        },
+      );
     if (state === 'loads') renew();
     return state === 'serves';
   };
@@ -216,11 +216,13 @@ async function stateOf(
   pid: number,
   clock: Clock,
   access: NodeAccess,
-): Promise<'serves' | 'loads' | 'denies' | 'silent'> {
+): Promise<'serves' | 'loads' | 'incomplete' | 'denies' | 'silent'> {
   const info = await askInfo(at, clock, access);
   if (info instanceof ReplyError && info.code === 'NOPERM') return 'denies';
   if (info instanceof ReplyError) return info.code === 'NOAUTH' ? 'serves' : 'silent';
   if (infoNumber(info, 'process_id') !== pid) return 'silent';
+  // These errors were replies to the commands of an append only file; see default-user.ts.
+  if (infoNumber(info, 'unexpected_error_replies') && info.has('errorstat_NOPERM')) return 'incomplete';
   return info.get('loading') === '1' ? 'loads' : 'serves';
 }
 
@@ -237,21 +239,4 @@ async function askInfo(
   });
   const replies = await connection.send([...auth, ['INFO']], 1000).finally(() => connection.close());
   return replies.find((reply) => reply instanceof ReplyError) ?? parseInfo(String(replies.at(-1)));
-}
-
-function lastLogLines(dir: string): string {
-  const log = unlessSystemError(() => readFileSync(join(dir, LOG_FILE), 'utf8'));
-  if (log === undefined) return 'it has no log';
-  // A server repeats a line that it refuses, and secrets are the values that are escaped.
-  return (
-    foreign(log)
-      .replace(/"(?:\\x[\da-f]{2})+"/g, '***')
-      // The line numbers are not those of the user's file, and a misspelled name can have a password.
-      .replace(/(configuration file), at line \d+/, '$1')
-      .replace(/^(>>> '\S+) .*'(\r?\nBad directive)/m, "$1 ...'$2")
-      .trim()
-      .split('\n')
-      .slice(-3)
-      .join(' | ') || 'it logged nothing'
-  );
 }

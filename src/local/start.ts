@@ -78,7 +78,7 @@ export interface Up {
   readonly processes: readonly RunningNode[];
 }
 
-function configFileOf(isSentinel: boolean): string {
+export function configFileOf(isSentinel: boolean): string {
   return isSentinel ? 'sentinel.conf' : 'redis.conf';
 }
 
@@ -240,7 +240,11 @@ function prepareNode(
 
 /** The lines of redis.conf for the password of the nodes. */
 export function loginText({ credentials, directives }: NodeRequest): string {
-  return credentials ? passwordDirectives(credentials, Boolean(lastValue(directives, 'aclfile'))) : '';
+  // Servers with an ACL file take users only from there.
+  const isDefined = (user: string): boolean =>
+    Boolean(lastValue(directives, 'aclfile')) ||
+    directives.some(([name, first]) => name === 'user' && first === user);
+  return credentials ? passwordDirectives(credentials, isDefined) : '';
 }
 
 /** Unless a directive enables persistence, the node only writes nodes.conf. */

@@ -1,4 +1,5 @@
 /** Reads and checks the flags --bind and --announce of `trib up`. */
+
 import { isIP, SocketAddress } from 'node:net';
 import { string } from '@oclif/core/flags';
 import type { FlagsOf } from '../../cli/flags.ts';
@@ -18,6 +19,7 @@ import {
   listensOn,
   wildcardFor,
 } from '../../local/listening.ts';
+import { ipsOfName } from '../../local/name-ip.ts';
 import { isLoopback } from '../../protocol/text/addresses.ts';
 
 export const addressFlags = {
@@ -63,10 +65,19 @@ function asServersPrint(host: string): string {
   return isIP(address) === 6 ? new SocketAddress({ address, family: 'ipv6' }).address : host;
 }
 
+interface Guards {
+  readonly hasPassword: boolean;
+  readonly hasSentinels: boolean;
+  /** Protected mode is in effect. */
+  readonly isProtected?: boolean;
+}
+
+const endProtection = 'Set REDISCLI_AUTH, or add --set protected-mode=no.';
+
 /** Returns warnings. Throws a TribError ("usage") if the nodes could not listen, or could not reach each other. */
 export async function checkListening(
   listening: Listening,
-  { hasPassword, hasSentinels }: { hasPassword: boolean; hasSentinels: boolean },
+  { hasPassword, hasSentinels, isProtected = false }: Guards,
 ): Promise<string[]> {
   const ips = boundIps(listening);
   const host = hostOfNodes(listening);
@@ -83,10 +94,13 @@ export async function checkListening(
     );
   if (hasSentinels && announcedName(listening) !== undefined)
     throw new TribError('usage', 'With --sentinel, --announce takes an IP address.');
-  if (!isExposed(listening)) return [];
+  if (!isExposed(listening)) return nameWarnings(listening);
   const where = ips.filter((ip) => !isLoopback(ip)).join(' and ');
   return [
+    isProtected &&
+      `With protected-mode yes and no password, the nodes accept only clients on loopback. ${endProtection}`,
     !hasPassword &&
+      (hasSentinels || !isProtected) &&
       `The nodes listen on ${where} without a password: anyone who reaches them controls them. Set REDISCLI_AUTH.`,
     hasPassword &&
       hasSentinels &&
@@ -97,6 +111,15 @@ export async function checkListening(
     !(await isOwnAddress(host)) &&
       `${host} is not an address of this machine. The nodes must reach their ports and bus ports there.`,
   ].filter((text) => text !== false);
+}
+
+/** For nodes on loopback. It is no error, because a proxy may forward the name. */
+async function nameWarnings(listening: Listening): Promise<string[]> {
+  const name = announcedName(listening);
+  if (name === undefined || (await ipsOfName(name)).some((ip) => listensOn(listening, ip))) return [];
+  return [
+    `Clients are redirected to ${name}, but the nodes listen only on ${boundIps(listening).join(' and ')}. If clients cannot connect, start the cluster with --bind 0.0.0.0.`,
+  ];
 }
 
 function isOwnAddress(ip: string): Promise<boolean> {
@@ -113,6 +136,6 @@ export function refuseProtected(listening: Listening, directives: Directives): v
   if (!isLoopback(host) && hasProtectedMode(directives))
     throw new TribError(
       'usage',
-      `With protected-mode yes and no password, the nodes refuse clients at ${host}. Set REDISCLI_AUTH, or add --set protected-mode=no.`,
+      `With protected-mode yes and no password, the nodes refuse clients at ${host}. ${endProtection}`,
     );
 }

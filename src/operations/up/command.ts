@@ -6,6 +6,7 @@ import { passwordFlags } from '../../cli/connection.ts';
 import { milliseconds, outputFlags, wholeNumber } from '../../cli/flags.ts';
 import { marked, writeWarning } from '../../cli/views/marks.ts';
 import { TribError } from '../../core/errors.ts';
+import { credentialsFor } from '../../local/password.ts';
 import { adaptDirectives, passwordIn } from './adapt-directives.ts';
 import { addressFlags, listeningOf, refuseProtected } from './address-flags.ts';
 import { directiveFlags, readDirectives } from './directive-flags.ts';
@@ -118,12 +119,14 @@ export class Up extends BareCommand {
     const server = engineOf(flags.engine);
     const directives = await readDirectives(flags);
     const session = await this.session({ ...others, pass: flags.pass ?? passwordIn(directives) });
-    const { credentials } = session.connection;
     // The flags of an existing cluster need not be given again.
     const former =
       directives.length === 0
         ? undefined
         : clusterToContinue({ dir: folderOf(flags), ifNotExists: flags['if-not-exists'] });
+    const login = session.connection.credentials;
+    const credentials =
+      former?.password === undefined ? login : credentialsFor(folderOf(flags), former.password, login);
     const { bind = former?.bind, announce = former?.announce } = listeningOf(flags);
     const adapted = adaptDirectives(directives, {
       engine: (former ?? server).engine,
@@ -131,11 +134,10 @@ export class Up extends BareCommand {
       sentinel: flags.sentinel || former?.masterName !== undefined,
       tls: tls || former?.tls !== undefined,
       announce,
-      password: credentials?.password,
+      ...credentials,
       insisted: given,
     });
-    if ((credentials ?? former?.password) === undefined)
-      refuseProtected({ bind, announce }, adapted.directives);
+    if (credentials === undefined) refuseProtected({ bind, announce }, adapted.directives);
     if (adapted.note !== undefined && !session.isQuiet)
       session.writeError(`${marked('note', adapted.note, session)}\n`);
     for (const text of adapted.warnings) writeWarning(text, session);

@@ -60,11 +60,11 @@ export async function startAndShow(session: Session, flags: UpSettings): Promise
       const listening = { bind: flags.bind ?? former?.bind, announce: flags.announce ?? former?.announce };
       const hasSentinels = (former?.masterName ?? flags.sentinels) !== undefined;
       const hasPassword = (former?.password ?? credentials) !== undefined;
-      for (const text of await checkListening(listening, { hasSentinels, hasPassword }))
-        writeWarning(text, session);
-      const onlyLoopback =
+      const isProtected =
         !hasPassword && hasProtectedMode([...(former?.directives ?? []), ...flags.directives]);
-      const nameIp = onlyLoopback ? undefined : await findNameIp(listening);
+      for (const text of await checkListening(listening, { hasSentinels, hasPassword, isProtected }))
+        writeWarning(text, session);
+      const nameIp = isProtected ? undefined : await findNameIp(listening);
       const detach = flags.detach || belongsToOtherRun(former);
       const { nodeTimeoutMs } = flags.insisted.has('node-timeout') ? flags : (former?.kept ?? flags);
       const request = { ...flags, dir, ownsDir, credentials, nodeTimeoutMs, nameIp };

@@ -42,6 +42,16 @@ export function mergeDirectives(dir: string, former: LocalCluster, given: Direct
   );
 }
 
+export function evictionWarnings(before: Directives | undefined, after: Directives): string[] {
+  const limitsOf = (all: Directives = []) => ({
+    limit: lastValue(all, 'maxmemory') ?? '0',
+    policy: lastValue(all, 'maxmemory-policy')?.toLowerCase() ?? 'noeviction',
+  });
+  const now = limitsOf(after);
+  if (now.limit === '0' || now.policy === 'noeviction' || isDeepStrictEqual(limitsOf(before), now)) return [];
+  return [`With maxmemory ${now.limit} and ${now.policy}, the nodes evict the kept keys that do not fit.`];
+}
+
 function valuesLike(directive: Directive, all: Directives): string[][] {
   const subject = subjectOf(directive);
   return all.filter((other) => subjectOf(other) === subject).map(([, ...values]) => values);

@@ -1,5 +1,7 @@
 /** Decides which lines of a configuration file give way to the flags of `trib up`, and to its ports, addresses and folders. */
+
 import type { Directive, Directives } from '../../local/directives.ts';
+import { lastValue } from '../../local/directives.ts';
 import type { Listening } from '../../local/listening.ts';
 import { announcedName } from '../../local/listening.ts';
 import { canonicalName } from '../../protocol/text/directives.ts';
@@ -10,6 +12,8 @@ export interface Overruling extends Listening {
   readonly tls?: boolean | undefined;
   /** The password of the nodes. */
   readonly password?: string | undefined;
+  /** Its user. Undefined: the default user. */
+  readonly username?: string | undefined;
   /** Names of the flags that were given, as opposed to defaults. */
   readonly insisted?: ReadonlySet<string>;
 }
@@ -17,7 +21,7 @@ export interface Overruling extends Listening {
 const places = /^(?:port|cluster-port|.*-announce-(?:ip|.*port)|bind|replicaof)$/;
 
 /** `all` has the directives of all files and flags. */
-export function isOverruled([given, value]: Directive, all: Directives, by: Overruling): boolean {
+export function isOverruled([given, value, ...more]: Directive, all: Directives, by: Overruling): boolean {
   const name = canonicalName(given);
   const has = (wanted: string): boolean => all.some(([other]) => canonicalName(other) === wanted);
   const isOff = /^(?:no|0|)$/i.test(value);
@@ -35,8 +39,20 @@ export function isOverruled([given, value]: Directive, all: Directives, by: Over
     case 'cluster-node-timeout':
       return Boolean(by.insisted?.has('node-timeout'));
     case 'cluster-announce-hostname':
-    case 'cluster-preferred-endpoint-type':
       return announcedName(by) !== undefined;
+    // Without a name, nodes would redirect clients to "?".
+    case 'cluster-preferred-endpoint-type':
+      return (
+        announcedName(by) !== undefined ||
+        (/^hostname$/i.test(value) && !lastValue(all, 'cluster-announce-hostname'))
+      );
+    // CONFIG REWRITE adds a line for the default user to every file.
+    case 'user':
+      return (
+        value === 'default' &&
+        by.password !== undefined &&
+        ((by.username ?? value) !== value || more.includes('nopass'))
+      );
     case 'requirepass':
       return value !== (by.password ?? '');
     case 'masterauth':

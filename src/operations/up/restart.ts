@@ -12,6 +12,7 @@ import { TribError } from '../../core/errors.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { renameFile } from '../../core/platform/files.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { withRightsToLoad } from '../../local/default-user.ts';
 import type { Directives } from '../../local/directives.ts';
 import { lastValue, savedDirectives } from '../../local/directives.ts';
 import type { Listening } from '../../local/listening.ts';
@@ -19,7 +20,7 @@ import { hostOfNodes } from '../../local/listening.ts';
 import { credentialsFor, requireSamePassword } from '../../local/password.ts';
 import { isRunning, type NodeAccess, stopProcesses, waitUntilReady } from '../../local/process.ts';
 import type { StartRequest } from '../../local/start.ts';
-import { ACL_FILE, type RunningNode, restartNodes, type Up } from '../../local/start.ts';
+import { ACL_FILE, configFileOf, type RunningNode, restartNodes, type Up } from '../../local/start.ts';
 import {
   addressOf,
   type LocalCluster,
@@ -37,7 +38,7 @@ import { checkedParts, checkTopology } from '../check/run.ts';
 import { create } from '../create/run.ts';
 import { singleAttempt, untilReady } from '../wait/run.ts';
 import { readiness, untilGroupReady } from './group.ts';
-import { mergeDirectives } from './kept-directives.ts';
+import { evictionWarnings, mergeDirectives } from './kept-directives.ts';
 import { replaceEndedMasters } from './successors.ts';
 
 /** What `trib up` is told also about a cluster that exists. */
@@ -93,6 +94,7 @@ export async function* restartCluster(
   const { nodeTimeoutMs, replicas = given.replicas } = kept ?? former.inMemory ?? given;
   const merged = mergeDirectives(dir, former, given.directives);
   const directives = [...(kept === undefined ? [] : persistenceDirectives), ...merged];
+  yield* evictionWarnings(former.directives, merged).map((text) => warning(text));
   let cluster = mayChangeAddress(former) ? changeAddress(dir, former, given) : former;
   const { bind, announce, nameIp } = cluster;
   if (given.aclText !== undefined) yield* offerAclFile(dir, former, given.aclText);
@@ -123,6 +125,7 @@ export async function* restartCluster(
     started.push(...processes);
   };
   const servers = serversIn(ended);
+  grantRightsToLoad(dir, servers);
   try {
     // Sentinels that start before a master with data serves would replace it by a replica with older data.
     if (kept !== undefined) await restart(servers);
@@ -206,7 +209,7 @@ function requireSameCredentials(
       'usage',
       `The cluster in ${dir} was made without a password, which cannot be added now.`,
       {
-        hint: 'Leave out --pass and --askpass, and unset REDISCLI_AUTH and VALKEYCLI_AUTH.',
+        hint: 'Leave out --pass, --askpass and the directive requirepass, and unset REDISCLI_AUTH and VALKEYCLI_AUTH.',
       },
     );
   }
@@ -225,7 +228,7 @@ function* offerAclFile(
   const [first = ''] = copies;
   if (!lastValue(directives, 'aclfile'))
     for (const copy of copies) writeFileSync(copy, text, { mode: 0o600 });
-  else if (text !== unlessSystemError(() => readFileSync(first, 'utf8')))
+  else if (withRightsToLoad(text) !== unlessSystemError(() => withRightsToLoad(readFileSync(first, 'utf8'))))
     yield warning(
       `The aclfile differs from the copies that the nodes keep, such as ${first}, and is not used. To change a user, send ACL SETUSER and ACL SAVE with trib call.`,
     );
@@ -245,14 +248,23 @@ function changeAddress(
   const cluster = { ...former, announce, nameIp };
   const [from, to] = [hostOfNodes(former), hostOfNodes(cluster)];
   if (from === to) return cluster;
-  for (const node of former.nodes) {
-    const path = join(dir, node.dir, 'nodes.conf');
-    if (!existsSync(path)) continue;
-    const text = readFileSync(path, 'utf8').replaceAll(` ${from}:`, ` ${to}:`);
-    writeFileSync(`${path}.new`, text, { mode: 0o600, flush: true });
-    renameFile(`${path}.new`, path);
-  }
+  for (const node of former.nodes)
+    editFile(join(dir, node.dir, 'nodes.conf'), (text) => text.replaceAll(` ${from}:`, ` ${to}:`));
   return cluster;
+}
+
+function grantRightsToLoad(dir: string, servers: readonly LocalNode[]): void {
+  for (const node of servers)
+    for (const file of [ACL_FILE, configFileOf(false)]) editFile(join(dir, node.dir, file), withRightsToLoad);
+}
+
+function editFile(path: string, edit: (text: string) => string): void {
+  if (!existsSync(path)) return;
+  const before = readFileSync(path, 'latin1');
+  const after = edit(before);
+  if (after === before) return;
+  writeFileSync(`${path}.new`, after, { encoding: 'latin1', mode: 0o600, flush: true });
+  renameFile(`${path}.new`, path);
 }
 
 function requireSameTls(dir: string, { tls }: LocalCluster, given: TlsChoice | undefined): void {

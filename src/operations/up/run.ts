@@ -14,6 +14,7 @@ import { savedDirectives } from '../../local/directives.ts';
 import { removeCluster } from '../../local/down.ts';
 import { formedCluster } from '../../local/formed.ts';
 import { announcedName, boundIps, hostOfNodes, LOOPBACK } from '../../local/listening.ts';
+import { denialInLog } from '../../local/node-log.ts';
 import { passwordNote } from '../../local/password.ts';
 import { isRunning } from '../../local/process.ts';
 import { type RunningNode, type StartRequest, startNodes, type Up } from '../../local/start.ts';
@@ -84,9 +85,19 @@ export async function* up(request: UpRequest, signal: AbortSignal): AsyncGenerat
     return { cluster: saved, processes, changed: true };
   } catch (error) {
     const cluster = readState(dir);
+    const denial = cluster?.nodes.map((node) => denialInLog(join(dir, node.dir))).find(Boolean);
     if (cluster !== undefined) await removeCluster(dir, cluster);
-    throw error;
+    throw error instanceof TribError && error.code === 'timeout' ? afterRemoval(error, denial) : error;
   }
+}
+
+/** Replaces the advice to wait longer. */
+function afterRemoval(cause: TribError, denial: string | undefined): TribError {
+  const why =
+    denial === undefined
+      ? ''
+      : ` A master has refused its replica: ${denial}\nThe user of the replicas needs its password, and +psync +replconf +ping.`;
+  return new TribError('timeout', cause.message, { hint: `The nodes were removed.${why}`, cause });
 }
 
 function firstState(request: UpRequest): LocalCluster {

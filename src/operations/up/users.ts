@@ -15,11 +15,16 @@ export async function withUsers(
   given: Directives,
   credentials: Credentials | undefined,
 ): Promise<Pick<StartRequest, 'directives' | 'aclText'>> {
+  const { username = 'default' } = credentials ?? {};
+  // With --user, trib turns the default user off in its own way.
+  const isRepeated = ([name, user, ...rules]: Directive): boolean =>
+    name === 'user' && user === 'default' && username !== 'default' && rules.includes('off');
   const directives = withoutMasterauth(given, credentials)
-    .filter(([name]) => name !== 'aclfile')
+    .filter((directive) => directive[0] !== 'aclfile' && !isRepeated(directive))
     .map(withHashes);
   const file = lastValue(given, 'aclfile');
   const inFile = file ? await readAclFile(file) : [];
+  requireEnabled([...directives, ...inFile], username);
   if (credentials !== undefined) requirePassword([...directives, ...inFile], credentials);
   if (!file) return { directives };
   // Servers with an ACL file ignore requirepass.
@@ -72,7 +77,16 @@ function usersFor(credentials: Credentials | undefined): Directives {
   if (credentials === undefined) return [];
   const { username = 'default', password } = credentials;
   const own: Directive = ['user', username, 'on', hashedRule(`>${password}`), ALL_RIGHTS];
-  return username === 'default' ? [own] : [['user', 'default', 'off', ALL_RIGHTS], own];
+  return username === 'default' ? [own] : [['user', 'default', 'off'], own];
+}
+
+function requireEnabled(directives: Directives, username: string): void {
+  for (const [keyword, name, ...rules] of directives)
+    if (keyword === 'user' && name === username && rules.lastIndexOf('off') > rules.lastIndexOf('on'))
+      throw new TribError(
+        'usage',
+        `The user ${name} is turned off, so trib cannot log in. Give another --user, and its password.`,
+      );
 }
 
 function requirePassword(directives: Directives, { username = 'default', password }: Credentials): void {

@@ -9,7 +9,8 @@ import { removeFolder } from '../../core/platform/files.ts';
 import { systemRandom } from '../../core/random.ts';
 import { childEnvironment } from '../../local/child-environment.ts';
 import { packageProgram } from '../../local/engine.ts';
-import { killProcesses, LOG_FILE } from '../../local/process.ts';
+import { LOG_FILE } from '../../local/node-log.ts';
+import { killProcesses } from '../../local/process.ts';
 import { type NodeRequest, type RunningNode, restartNodes, startNodes } from '../../local/start.ts';
 import { Access, type Secrets } from '../access.ts';
 

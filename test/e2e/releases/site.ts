@@ -1,7 +1,7 @@
 /** The servers of one release: a cluster with data and applications, empty nodes, and a server outside any cluster. */
 import { join } from 'node:path';
 import type { TestContext } from 'vitest';
-import { LOG_FILE } from '../../../src/local/process.ts';
+import { LOG_FILE } from '../../../src/local/node-log.ts';
 import { type Copy, copiesOn } from '../../helpers/data/copies.ts';
 import { type DatasetKey, loadDataset, makeDataset, ownerPorts } from '../../helpers/data/dataset.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';

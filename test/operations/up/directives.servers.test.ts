@@ -12,6 +12,8 @@ import { dir, parent, useSetUp } from './folder.shared.ts';
 
 useSetUp();
 
+const ask = async (input: string) => (await redisCli(['-p', String(nodes()[0]?.port)], { input })).stdout;
+
 describeOn(['bundled', 'valkey-9'], (server) => {
   it('a kept cluster remembers all but the passwords, and can move to another address', async () => {
     const acl = join(parent, 'users.acl');
@@ -45,7 +47,6 @@ describeOn(['bundled', 'valkey-9'], (server) => {
 
   it('a kept cluster takes a file, and forgets directives with which it does not start', async () => {
     const [file, acl] = [join(parent, 'redis.conf'), join(parent, 'users.acl')];
-    const ask = async (input: string) => (await redisCli(['-p', String(nodes()[0]?.port)], { input })).stdout;
     const engine = server === 'bundled' ? server : programOf(server);
     await succeed(...upWords('--engine', engine, '--keep', '--replicas=0', '--set', 'hz=17'));
     await ask('set b kept\n');
@@ -78,25 +79,46 @@ it('starts anew after a reboot, with other flags', async () => {
   expect(stdout).toMatch(/unknown command.*MOVED 15495 localhost:/s);
 });
 
+const admin = 'user adm on >sesame ~* &* +@all\n';
+
+/** Leaves a stopped cluster with two keys of a transaction, and returns the words that start it. */
+async function keepTransaction(engine: string, flag: string, text: string): Promise<string[]> {
+  const file = join(parent, 'users');
+  writeFileSync(file, text);
+  const flags = '--keep --masters=1 --replicas=0 --user=adm --pass=sesame'.split(' ');
+  const words = upWords('--engine', engine, ...flags, `${flag}=${file}`);
+  await succeed(...words);
+  await ask('auth adm sesame\nmulti\nset {a}1 x\nset {a}2 y\nexec\n');
+  await succeed('down', '--dir', dir);
+  return words;
+}
+
 describeOn(['bundled', 'redis-7.2'], (server) => {
-  it('a kept cluster with --user keeps the writes of transactions, and admits nobody else', async () => {
-    const ask = async (input: string) => (await redisCli(['-p', String(nodes()[0]?.port)], { input })).stdout;
-    const engine = server === 'bundled' ? server : programOf(server);
-    const words = upWords(
-      '--engine',
-      engine,
-      '--keep',
-      '--masters=1',
-      '--replicas=0',
-      '--user=adm',
-      '--pass=sesame',
-    );
+  it.each([
+    ['--config', 'hz 17\n'],
+    ['--config', `user default off\n${admin}`],
+    ['--set=aclfile', `user default off\n${admin}`],
+  ])(
+    'a kept cluster with --user keeps its transactions, and admits nobody else: %s %j',
+    async (flag, text) => {
+      const words = await keepTransaction(server === 'bundled' ? server : programOf(server), flag, text);
+      await succeed(...words);
+      expect(await ask('dbsize\nauth default sesame\nauth adm sesame\ndbsize\n')).toMatch(
+        /^NOAUTH.*WRONGPASS.*OK\n2\n$/s,
+      );
+      const { stdout, stderr } = await trib([...words, '--if-not-exists']);
+      expect(stdout + stderr).not.toContain('differs');
+    },
+  );
+});
+
+describeOn(['redis-7.2'], (server) => {
+  it('does not start without the transactions that a restricted default user may not run', async () => {
+    const reader = 'user default on >other +@read';
+    const words = await keepTransaction(programOf(server), '--set=aclfile', `${reader}\n${admin}`);
+    expectFailure(await trib(words), exitCodes.unsafe, 'only a part of its data');
+    writeFileSync(join(dir, String(nodes()[0]?.port), 'users.acl'), `${reader} ~* +@all\n${admin}`);
     await succeed(...words);
-    await ask('auth adm sesame\nmulti\nset {a}1 x\nset {a}2 y\nexec\n');
-    await succeed('down', '--dir', dir);
-    await succeed(...words);
-    expect(await ask('dbsize\nauth default sesame\nauth adm sesame\ndbsize\n')).toMatch(
-      /^NOAUTH.*WRONGPASS.*OK\n2\n$/s,
-    );
+    expect(await ask('auth adm sesame\ndbsize\n')).toBe('OK\n2\n');
   });
 });

@@ -7,7 +7,7 @@ import type { LocalCluster } from '../../../src/local/state.ts';
 import { adaptDirectives } from '../../../src/operations/up/adapt-directives.ts';
 import { checkListening, refuseProtected } from '../../../src/operations/up/address-flags.ts';
 import { readDirectives } from '../../../src/operations/up/directive-flags.ts';
-import { mergeDirectives } from '../../../src/operations/up/kept-directives.ts';
+import { evictionWarnings, mergeDirectives } from '../../../src/operations/up/kept-directives.ts';
 import { accessWords } from '../../../src/operations/up/summary.ts';
 import { withUsers } from '../../../src/operations/up/users.ts';
 import { useTempDir } from '../../helpers/data/temp-dirs.ts';
@@ -59,6 +59,7 @@ it.each([
   ['requirepass=', 'is empty'],
   ['requirepass=other', 'requirepass differs'],
   ['hz', 'NAME=VALUE'],
+  ['user=default off', 'another --user'],
   ['masterauth=other', 'masterauth differs'],
   ['user=default on nopass', 'would not require'],
   ['user=default on >other', 'lack the given password'],
@@ -79,6 +80,9 @@ it.each([
   ['cluster-announce-bus-port 1', {}],
   ['replicaof a 1', {}],
   ['appendonly no', {}],
+  ['cluster-preferred-endpoint-type hostname', {}],
+  ['user default on nopass ~* +@all', {}],
+  ['user default on >other', { username: 'adm' }],
   ['requirepass other', {}],
   ['masterauth other', { password: undefined }],
   ['cluster-enabled yes', { sentinel: true }],
@@ -188,4 +192,24 @@ it('lets --set replace the lines of a file, where a server would add to them', a
   const { directives, note } = adaptDirectives(given, purpose);
   expect(directives.map((words) => words.join(' '))).toEqual(['user a on', 'save 60 1', 'user b off']);
   expect(note).toContain('save, user');
+});
+
+it('warns of nodes that their clients cannot use', async () => {
+  const open = { hasPassword: false, hasSentinels: false };
+  expect(
+    await checkListening({ bind: ['0.0.0.0'], announce: 'box' }, { ...open, isProtected: true }),
+  ).toEqual([expect.stringContaining('only clients on loopback')]);
+  expect(await checkListening({ bind: ['-127.0.0.2'], announce: 'localhost' }, open)).toEqual([
+    expect.stringContaining('--bind 0.0.0.0'),
+  ]);
+  expect(await checkListening({ announce: 'localhost' }, open)).toEqual([]);
+});
+
+it('warns when a kept cluster gets a limit that evicts', () => {
+  const cache = [
+    ['maxmemory', '1mb'],
+    ['maxmemory-policy', 'allkeys-lru'],
+  ] as const;
+  expect(evictionWarnings([cache[1]], cache)).toEqual([expect.stringContaining('evict')]);
+  expect([...evictionWarnings(cache, cache), ...evictionWarnings([], [cache[0]])]).toEqual([]);
 });
