@@ -1,18 +1,14 @@
 /** Notes clients whose library, with its defaults, does not follow a change of the members. Only reads. */
 
-import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { isUp } from '../cluster/node-state.ts';
 import { nameOfNode, nodeById, slotHolders, type Topology } from '../cluster/topology.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { kindOf } from '../plan/steps/kinds.ts';
-import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
+import type { ListedClient } from '../protocol/text/client-list.ts';
 import type { OldLettuce } from './facts.ts';
 import { note, type Rule } from './rule.ts';
-
-/** CLIENT LIST is slow on a node with many clients, and most applications connect to every master. */
-const maxAsked = 3;
-const answering = { repeatable: true, timeoutMs: 2000 };
+import { findClient } from './sample-clients.ts';
 
 export class LettuceFinder {
   #found: Promise<OldLettuce | undefined> | undefined;
@@ -37,19 +33,11 @@ async function askMasters(
   pool: ClientPool,
 ): Promise<OldLettuce | undefined> {
   const changed = new Set(steps.flatMap((step) => kindOf(step).changes(step, topology)));
-  const asking = slotHolders(topology)
+  const masters = slotHolders(topology)
     .filter(isUp)
-    .sort((a, b) => Number(changed.has(b.id)) - Number(changed.has(a.id)))
-    .slice(0, maxAsked)
-    .map(async (master) => {
-      const list = await pool
-        .at(master)
-        .call(['CLIENT', 'LIST', 'TYPE', 'normal'], answering)
-        .catch(ifFailed(''));
-      const client = parseClients(String(list)).find(isOldLettuce);
-      return client && { node: nameOfNode(master), client: client.address };
-    });
-  return (await Promise.all(asking)).find(Boolean);
+    .sort((a, b) => Number(changed.has(b.id)) - Number(changed.has(a.id)));
+  const found = await findClient(masters, pool, isOldLettuce);
+  return found && { node: nameOfNode(found.node), client: found.client.address };
 }
 
 /** A framework can append its own name in parentheses. */

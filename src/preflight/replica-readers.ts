@@ -1,18 +1,13 @@
 /** Warns if clients read from a replica that leaves its shard. Its master keeps the slots, so it does not redirect them. Only reads. */
 
-import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
-import { filterAsync } from '../core/collections.ts';
 import { newFollowerSteps } from '../plan/hold-followers.ts';
 import type { Plan } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
-import { parseClients } from '../protocol/text/client-list.ts';
 import type { Facts } from './facts.ts';
 import { type Rule, warning } from './rule.ts';
-
-/** CLIENT LIST is slow on a node with many clients. */
-const maxAsked = 3;
+import { findClient } from './sample-clients.ts';
 
 /** One such replica. */
 export async function askReadReplica(
@@ -28,15 +23,12 @@ export async function askReadReplica(
   const removed = leaving.filter(
     ({ view, masterId }) => view && masterId && !leaving.some(({ id }) => id === masterId),
   );
-  const [read] = await filterAsync([...removed, ...replicas].slice(0, maxAsked), async (node) => {
-    const listing = pool
-      .at(node)
-      .call(['CLIENT', 'LIST', 'TYPE', 'normal'], { repeatable: true, timeoutMs: 2000 });
-    return parseClients(String(await listing.catch(ifFailed('')))).some(
-      ({ isReadOnly, name }) => isReadOnly && !name.startsWith('trib'),
-    );
-  });
-  return read && { name: nameOfNode(read), isRemoved: removed.includes(read) };
+  const read = await findClient(
+    [...removed, ...replicas],
+    pool,
+    ({ isReadOnly, name }) => isReadOnly && !name.startsWith('trib'),
+  );
+  return read && { name: nameOfNode(read.node), isRemoved: removed.includes(read.node) };
 }
 
 export const replicaReadersRule: Rule = {
