@@ -65,11 +65,10 @@ function asServersPrint(host: string): string {
   return isIP(address) === 6 ? new SocketAddress({ address, family: 'ipv6' }).address : host;
 }
 
-interface Guards {
+interface NodeSetup {
   readonly hasPassword: boolean;
   readonly hasSentinels: boolean;
-  /** Protected mode is in effect. */
-  readonly isProtected?: boolean;
+  readonly directives?: Directives;
 }
 
 const endProtection = 'Set REDISCLI_AUTH, or add --set protected-mode=no.';
@@ -77,7 +76,7 @@ const endProtection = 'Set REDISCLI_AUTH, or add --set protected-mode=no.';
 /** Returns warnings. Throws a TribError ("usage") if the nodes could not listen, or could not reach each other. */
 export async function checkListening(
   listening: Listening,
-  { hasPassword, hasSentinels, isProtected = false }: Guards,
+  { hasPassword, hasSentinels, directives = [] }: NodeSetup,
 ): Promise<string[]> {
   const ips = boundIps(listening);
   const host = hostOfNodes(listening);
@@ -94,7 +93,8 @@ export async function checkListening(
     );
   if (hasSentinels && announcedName(listening) !== undefined)
     throw new TribError('usage', 'With --sentinel, --announce takes an IP address.');
-  if (!isExposed(listening)) return nameWarnings(listening);
+  if (!isExposed(listening)) return nameWarnings(listening, directives);
+  const isProtected = !hasPassword && hasProtectedMode(directives);
   const where = ips.filter((ip) => !isLoopback(ip)).join(' and ');
   return [
     isProtected &&
@@ -114,11 +114,16 @@ export async function checkListening(
 }
 
 /** For nodes on loopback. It is no error, because a proxy may forward the name. */
-async function nameWarnings(listening: Listening): Promise<string[]> {
-  const name = announcedName(listening);
-  if (name === undefined || (await ipsOfName(name)).some((ip) => listensOn(listening, ip))) return [];
+async function nameWarnings(listening: Listening, directives: Directives): Promise<string[]> {
+  const prefersName = lastValue(directives, 'cluster-preferred-endpoint-type')?.toLowerCase() === 'hostname';
+  const inDirectives = prefersName ? lastValue(directives, 'cluster-announce-hostname') : undefined;
+  const name = inDirectives ?? announcedName(listening);
+  if (!name || (await ipsOfName(name)).some((ip) => listensOn(listening, ip))) return [];
+  const remedy = inDirectives
+    ? 'If that name is of another machine, start the cluster with --set cluster-preferred-endpoint-type=ip.'
+    : 'If clients cannot connect, start the cluster with --bind 0.0.0.0.';
   return [
-    `Clients are redirected to ${name}, but the nodes listen only on ${boundIps(listening).join(' and ')}. If clients cannot connect, start the cluster with --bind 0.0.0.0.`,
+    `Clients are redirected to ${name}, but the nodes listen only on ${boundIps(listening).join(' and ')}. ${remedy}`,
   ];
 }
 

@@ -110,7 +110,10 @@ function parseSet(word: string): GivenDirective {
   const name = given.toLowerCase();
   // An unset variable in a script must not start nodes without a password.
   if (name === 'requirepass' && value === '')
-    throw new TribError('usage', '--set requirepass is empty. Omit it to start nodes without a password.');
+    throw new TribError(
+      'usage',
+      '--set requirepass is empty. For nodes without a password, omit it, also from any file.',
+    );
   return takesWords.test(name) && value !== ''
     ? parseLine({ text: `${name} ${value}`, place })
     : { directive: [name, value], place };

@@ -60,11 +60,11 @@ export async function startAndShow(session: Session, flags: UpSettings): Promise
       const listening = { bind: flags.bind ?? former?.bind, announce: flags.announce ?? former?.announce };
       const hasSentinels = (former?.masterName ?? flags.sentinels) !== undefined;
       const hasPassword = (former?.password ?? credentials) !== undefined;
-      const isProtected =
-        !hasPassword && hasProtectedMode([...(former?.directives ?? []), ...flags.directives]);
-      for (const text of await checkListening(listening, { hasSentinels, hasPassword, isProtected }))
+      const directives = [...(former?.directives ?? []), ...flags.directives];
+      for (const text of await checkListening(listening, { hasSentinels, hasPassword, directives }))
         writeWarning(text, session);
-      const nameIp = isProtected ? undefined : await findNameIp(listening);
+      const onlyLoopback = !hasPassword && hasProtectedMode(directives);
+      const nameIp = onlyLoopback ? undefined : await findNameIp(listening);
       const detach = flags.detach || belongsToOtherRun(former);
       const { nodeTimeoutMs } = flags.insisted.has('node-timeout') ? flags : (former?.kept ?? flags);
       const request = { ...flags, dir, ownsDir, credentials, nodeTimeoutMs, nameIp };

@@ -21,6 +21,7 @@ import { addressOf, type LocalNode, sentinelsIn } from '../../local/state.ts';
 import { askLocalServer } from '../../survey/sentinels.ts';
 import { check } from '../check/run.ts';
 import { wait } from '../wait/run.ts';
+import { type Findings, failedCheck } from './failed-check.ts';
 
 /** The name that the documentation of Redis uses, and clients have in their examples. */
 export const MASTER_NAME = 'mymaster';
@@ -95,10 +96,14 @@ export async function* untilGroupReady(
   // Ctrl-C takes effect when the start is complete.
   const waiting = wait({ ...options, signal: undefined, seeds, ...readiness });
   for await (const event of waiting) if (event.type !== 'finished') yield event;
+  let findings: Findings = [];
   for await (const event of check({ ...options, seeds })) {
-    if (event.type === 'group-checked') yield event;
+    if (event.type === 'group-checked') {
+      findings = event.findings;
+      yield event;
+    }
     if (event.type === 'finished' && !event.ok)
-      throw new TribError('failed', 'The servers and Sentinels were started, but their check found errors.');
+      throw failedCheck('The servers and Sentinels were started, but their check found errors.', findings);
   }
 }
 

@@ -23,7 +23,11 @@ export function mergeDirectives(dir: string, former: LocalCluster, given: Direct
     (directive) => !isDeepStrictEqual(valuesLike(directive, comparable), valuesLike(directive, saved)),
   );
   if (changed.length > 0 && !takesDirectives(former)) throw cannotChange(dir, former, changed);
-  const merged = [...saved.filter((directive) => valuesLike(directive, comparable).length === 0), ...given];
+  // Servers refuse lines for users beside an ACL file.
+  const stays = (directive: Directive): boolean =>
+    valuesLike(directive, comparable).length === 0 &&
+    !(directive[0] === 'user' && lastValue(given, 'aclfile'));
+  const merged = [...saved.filter(stays), ...given];
   const hiding = namesThatHideData(saved, merged);
   if (hiding.length > 0)
     throw new TribError(

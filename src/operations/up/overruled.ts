@@ -5,6 +5,7 @@ import { lastValue } from '../../local/directives.ts';
 import type { Listening } from '../../local/listening.ts';
 import { announcedName } from '../../local/listening.ts';
 import { canonicalName } from '../../protocol/text/directives.ts';
+import { hasPassword } from './users.ts';
 
 export interface Overruling extends Listening {
   readonly keep: boolean;
@@ -51,7 +52,7 @@ export function isOverruled([given, value, ...more]: Directive, all: Directives,
       return (
         value === 'default' &&
         by.password !== undefined &&
-        ((by.username ?? value) !== value || more.includes('nopass'))
+        ((by.username ?? value) !== value || !hasPassword(more, by.password))
       );
     case 'requirepass':
       return value !== (by.password ?? '');

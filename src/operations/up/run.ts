@@ -29,6 +29,7 @@ import {
 import { makeTlsFiles, readTls, requireNoTlsFolder, testTls, tlsFilesOf } from '../../local/tls.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { create } from '../create/run.ts';
+import { type Findings, failedCheck } from './failed-check.ts';
 import { MASTER_NAME, startGroup, untilGroupReady } from './group.ts';
 import {
   type ClusterRequest,
@@ -168,18 +169,20 @@ async function* startNew(
     formed === undefined
       ? create({ ...access, nodes, replicas, waitServing: true, allowFewMasters: true })
       : untilServing(nodes, access);
+  let findings: Findings = [];
   for await (const event of events) {
+    if (event.type === 'checked') findings = event.findings;
     yield event.type === 'finished' ? { ...event, operation: 'create' } : event;
-    if (event.type === 'finished') requireSuccess(event);
+    if (event.type === 'finished') requireSuccess(event, findings);
   }
   return processes;
 }
 
-function requireSuccess({ outcome, ok }: Finished): void {
+function requireSuccess({ outcome, ok }: Finished, findings: Findings): void {
   if (outcome === 'interrupted')
     throw new TribError('interrupted', 'Interrupted: the new cluster was removed.');
   if (!ok)
-    throw new TribError('failed', 'The cluster was created, but its check found errors, so it was removed.');
+    throw failedCheck('The cluster was created, but its check found errors, so it was removed.', findings);
 }
 
 /** Returns a cluster of which only files without kept data are left, as after a reboot. Throws for any other. */

@@ -23,7 +23,9 @@ export async function withUsers(
     .filter((directive) => directive[0] !== 'aclfile' && !isRepeated(directive))
     .map(withHashes);
   const file = lastValue(given, 'aclfile');
-  const inFile = file ? await readAclFile(file) : [];
+  const inFile = (file ? await readAclFile(file) : []).filter(
+    (line) => username === 'default' || !admitsAnyone(line),
+  );
   requireEnabled([...directives, ...inFile], username);
   if (credentials !== undefined) requirePassword([...directives, ...inFile], credentials);
   if (!file) return { directives };
@@ -73,6 +75,14 @@ function hashedRule(rule: string): string {
   return mark === undefined ? rule : mark + createHash('sha256').update(rule.slice(1)).digest('hex');
 }
 
+export function hasPassword(rules: readonly string[], password: string): boolean {
+  return rules.map(hashedRule).includes(hashedRule(`>${password}`));
+}
+
+function admitsAnyone([keyword, name, ...rules]: Directive): boolean {
+  return keyword === 'user' && name === 'default' && rules.includes('nopass') && !rules.includes('off');
+}
+
 function usersFor(credentials: Credentials | undefined): Directives {
   if (credentials === undefined) return [];
   const { username = 'default', password } = credentials;
@@ -90,14 +100,15 @@ function requireEnabled(directives: Directives, username: string): void {
 }
 
 function requirePassword(directives: Directives, { username = 'default', password }: Credentials): void {
-  for (const [keyword, name, ...rules] of directives) {
+  for (const directive of directives) {
+    const [keyword, name, ...rules] = directive;
     if (keyword !== 'user') continue;
-    if (name === 'default' && rules.includes('nopass') && !rules.includes('off'))
+    if (admitsAnyone(directive))
       throw new TribError(
         'usage',
         'The user default has nopass, so the nodes would not require the password. Remove one of the two.',
       );
-    if (name === username && !rules.includes(hashedRule(`>${password}`)))
+    if (name === username && !hasPassword(rules, password))
       throw new TribError(
         'usage',
         `The rules of the user ${name} lack the given password. Give one of its passwords, or another --user.`,

@@ -122,3 +122,8 @@ describeOn(['redis-7.2'], (server) => {
     expect(await ask('auth adm sesame\ndbsize\n')).toBe('OK\n2\n');
   });
 });
+
+it('names the error for which it removes a new cluster', async () => {
+  const ran = await trib(upWords('--masters=1', '--replicas=0', '--set', 'min-replicas-to-write=1'));
+  expectFailure(ran, 1, 'min-replicas-to-write');
+});

@@ -80,6 +80,7 @@ it.each([
   ['cluster-announce-bus-port 1', {}],
   ['replicaof a 1', {}],
   ['appendonly no', {}],
+  [`user default on #${'0'.repeat(64)} ~* +@all`, {}],
   ['cluster-preferred-endpoint-type hostname', {}],
   ['user default on nopass ~* +@all', {}],
   ['user default on >other', { username: 'adm' }],
@@ -197,7 +198,10 @@ it('lets --set replace the lines of a file, where a server would add to them', a
 it('warns of nodes that their clients cannot use', async () => {
   const open = { hasPassword: false, hasSentinels: false };
   expect(
-    await checkListening({ bind: ['0.0.0.0'], announce: 'box' }, { ...open, isProtected: true }),
+    await checkListening(
+      { bind: ['0.0.0.0'], announce: 'box' },
+      { ...open, directives: [['protected-mode', 'yes']] },
+    ),
   ).toEqual([expect.stringContaining('only clients on loopback')]);
   expect(await checkListening({ bind: ['-127.0.0.2'], announce: 'localhost' }, open)).toEqual([
     expect.stringContaining('--bind 0.0.0.0'),
@@ -212,4 +216,26 @@ it('warns when a kept cluster gets a limit that evicts', () => {
   ] as const;
   expect(evictionWarnings([cache[1]], cache)).toEqual([expect.stringContaining('evict')]);
   expect([...evictionWarnings(cache, cache), ...evictionWarnings([], [cache[0]])]).toEqual([]);
+});
+
+it('turns off an open default user of an ACL file for --user', async () => {
+  writeFileSync(temp('users.acl'), 'user default on nopass ~* +@all\n');
+  const { aclText } = await withUsers([['aclfile', temp('users.acl')]], { ...login, username: 'adm' });
+  expect(aclText).toMatch(/^user default off\nuser adm on #/);
+});
+
+it('replaces the users of a kept cluster by an ACL file, since servers refuse both together', async () => {
+  expect(await merge(['user=a on', 'hz=17'], ['aclfile=a'])).toEqual(['hz 17', 'aclfile a']);
+});
+
+it('warns if directives redirect clients to another machine', async () => {
+  const directives = [
+    ['cluster-announce-hostname', 'localhost'],
+    ['cluster-preferred-endpoint-type', 'hostname'],
+  ] as const;
+  const nodes = { hasPassword: false, hasSentinels: false, directives };
+  expect(await checkListening({ bind: ['-127.0.0.2'] }, nodes)).toEqual([
+    expect.stringContaining('cluster-preferred-endpoint-type=ip'),
+  ]);
+  expect(await checkListening({}, nodes)).toEqual([]);
 });
