@@ -16,7 +16,7 @@ const remedies: readonly (readonly [RegExp, string])[] = [
   [/>>> '/, 'Correct that directive. --set NAME=VALUE overrides a line of a file.'],
   [
     /Unknown command .* reading the append only file/,
-    'The data needs that command, so leave out its rename-command, or load its module.',
+    'The data needs that command, so leave out the rename-command or --compatibility that removes it, or load its module.',
   ],
 ];
 

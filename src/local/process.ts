@@ -196,7 +196,7 @@ export async function waitUntilReady(
         'unsafe',
         `The node on port ${port} has loaded only a part of its data: it skips transactions that the user default may not run.`,
         {
-          hint: `Its files are complete. Add "~* +@all" to the rules of that user: with --set, or in the ACL file of each node, as in ${dir}.`,
+          hint: `Its files are complete. Add "~* +@all" to the rules of that user: in the ACL file of each node, as in ${dir}, or without such files by --set.`,
         },
       );
     if (state === 'loads') renew();

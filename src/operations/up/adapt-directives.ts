@@ -9,6 +9,7 @@ import { canonicalName } from '../../protocol/text/directives.ts';
 import type { GivenDirective } from './directive-flags.ts';
 import { subjectOf } from './kept-directives.ts';
 import { isCurrentFolder, isOverruled, type Overruling } from './overruled.ts';
+import { withDefaultPassword } from './users.ts';
 
 interface Purpose extends Overruling {
   readonly engine: Engine;
@@ -71,10 +72,13 @@ export function adaptDirectives(given: readonly GivenDirective[], purpose: Purpo
   if (refusals.length > 0) throw new TribError('usage', refusals.join('\n'));
   if ((passwordIn(used) ?? purpose.password) !== purpose.password)
     throw new TribError('usage', 'requirepass differs from the given password. Give only one of them.');
-  const all = directivesOf(used);
+  const all = used.map(({ directive, isInFile }) =>
+    isInFile ? withDefaultPassword(directive, purpose.password) : directive,
+  );
   if (purpose.keep && lastValue(all, 'appendonly')?.toLowerCase() === 'no')
     throw new TribError('usage', 'A cluster with --keep needs append only files. Remove "appendonly no".');
-  const names = [...new Set([...overruled, ...inFiles.filter(isSharedFile)].map(([name]) => name))];
+  const replaced = inFiles.filter((directive) => !all.includes(directive));
+  const names = [...new Set([...replaced, ...inFiles.filter(isSharedFile)].map(([name]) => name))];
   return {
     directives: all.filter(([name]) => !leftOut.test(name)).map(forNodeFolder),
     nodeTimeoutMs: Number(lastValue(all, 'cluster-node-timeout')) || undefined,

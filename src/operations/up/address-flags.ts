@@ -101,7 +101,7 @@ export async function checkListening(
       `With protected-mode yes and no password, the nodes accept only clients on loopback. ${endProtection}`,
     !hasPassword &&
       (hasSentinels || !isProtected) &&
-      `The nodes listen on ${where} without a password: anyone who reaches them controls them. Set REDISCLI_AUTH.`,
+      `The nodes listen on ${where} without a password: anyone who reaches them controls them. Set REDISCLI_AUTH when you create a cluster.`,
     hasPassword &&
       hasSentinels &&
       `The Sentinels listen on ${where} and have no password of their own. Use a trusted network.`,

@@ -5,7 +5,6 @@ import { lastValue } from '../../local/directives.ts';
 import type { Listening } from '../../local/listening.ts';
 import { announcedName } from '../../local/listening.ts';
 import { canonicalName } from '../../protocol/text/directives.ts';
-import { hasPassword } from './users.ts';
 
 export interface Overruling extends Listening {
   readonly keep: boolean;
@@ -22,7 +21,7 @@ export interface Overruling extends Listening {
 const places = /^(?:port|cluster-port|.*-announce-(?:ip|.*port)|bind|replicaof)$/;
 
 /** `all` has the directives of all files and flags. */
-export function isOverruled([given, value, ...more]: Directive, all: Directives, by: Overruling): boolean {
+export function isOverruled([given, value]: Directive, all: Directives, by: Overruling): boolean {
   const name = canonicalName(given);
   const has = (wanted: string): boolean => all.some(([other]) => canonicalName(other) === wanted);
   const isOff = /^(?:no|0|)$/i.test(value);
@@ -47,13 +46,8 @@ export function isOverruled([given, value, ...more]: Directive, all: Directives,
         announcedName(by) !== undefined ||
         (/^hostname$/i.test(value) && !lastValue(all, 'cluster-announce-hostname'))
       );
-    // CONFIG REWRITE adds a line for the default user to every file.
     case 'user':
-      return (
-        value === 'default' &&
-        by.password !== undefined &&
-        ((by.username ?? value) !== value || !hasPassword(more, by.password))
-      );
+      return value === 'default' && (by.username ?? value) !== value;
     case 'requirepass':
       return value !== (by.password ?? '');
     case 'masterauth':

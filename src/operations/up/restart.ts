@@ -156,7 +156,11 @@ async function* complete(
   const addresses = nodes.map(addressOf);
   if (starting !== undefined)
     yield* create({ ...options, nodes: addresses, replicas, ifNotExists: true, allowFewMasters: true });
-  yield* untilServing(addresses, options);
+  for await (const event of untilServing(addresses, options)) {
+    yield event;
+    if (event.type !== 'checked') continue;
+    for (const { kind, message } of event.findings) if (kind === 'refuses-writes') yield warning(message);
+  }
 }
 
 async function hasKeys({ nodes }: LocalCluster, options: OperationOptions): Promise<boolean> {

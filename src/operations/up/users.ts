@@ -75,7 +75,15 @@ function hashedRule(rule: string): string {
   return mark === undefined ? rule : mark + createHash('sha256').update(rule.slice(1)).digest('hex');
 }
 
-export function hasPassword(rules: readonly string[], password: string): boolean {
+/** Replaces only the passwords of the default user, which CONFIG REWRITE adds to every file. */
+export function withDefaultPassword(directive: Directive, password: string | undefined): Directive {
+  const [keyword, name, ...rules] = directive;
+  if (keyword !== 'user' || name !== 'default' || password === undefined || hasPassword(rules, password))
+    return directive;
+  return [keyword, name, ...rules.filter((rule) => !/^(?:nopass$|[><#!])/.test(rule)), `>${password}`];
+}
+
+function hasPassword(rules: readonly string[], password: string): boolean {
   return rules.map(hashedRule).includes(hashedRule(`>${password}`));
 }
 

@@ -127,3 +127,10 @@ it('names the error for which it removes a new cluster', async () => {
   const ran = await trib(upWords('--masters=1', '--replicas=0', '--set', 'min-replicas-to-write=1'));
   expectFailure(ran, 1, 'min-replicas-to-write');
 });
+
+it('warns if a kept cluster refuses writes with its new directives', async () => {
+  await succeed(...upWords('--keep', '--masters=1', '--replicas=0'));
+  await succeed('down', '--dir', dir);
+  const { code, stderr } = await trib(upWords('--json', '--set', 'min-replicas-to-write=1'));
+  expect([code, stderr]).toEqual([0, expect.stringContaining('min-replicas-to-write')]);
+});

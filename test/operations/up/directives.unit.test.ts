@@ -80,9 +80,7 @@ it.each([
   ['cluster-announce-bus-port 1', {}],
   ['replicaof a 1', {}],
   ['appendonly no', {}],
-  [`user default on #${'0'.repeat(64)} ~* +@all`, {}],
   ['cluster-preferred-endpoint-type hostname', {}],
-  ['user default on nopass ~* +@all', {}],
   ['user default on >other', { username: 'adm' }],
   ['requirepass other', {}],
   ['masterauth other', { password: undefined }],
@@ -239,3 +237,14 @@ it('warns if directives redirect clients to another machine', async () => {
   ]);
   expect(await checkListening({}, nodes)).toEqual([]);
 });
+
+it.each(['nopass', `#${'0'.repeat(64)}`])(
+  'gives the default user of a file the password for %s, and no more rights',
+  async (rule) => {
+    const { directives, note } = await adaptFile(`user default on ${rule} +@all -flushall`);
+    expect([directives, note]).toEqual([
+      [['user', 'default', 'on', '+@all', '-flushall', '>sesame']],
+      expect.stringContaining('user'),
+    ]);
+  },
+);
