@@ -38,7 +38,7 @@ function projectOf(tier: Tier, mode: string, setupFiles: string[] = []): TestPro
 export default defineConfig(({ mode }) => ({
   plugins: [selectEngines, announceImports],
   test: {
-    // The tiers; docs/test-suite.md explains them.
+    // The tiers; docs/contributing/test-suite.md explains them.
     projects: [
       projectOf('unit', mode, ['test/tiers/no-processes.ts']),
       projectOf('bundled', mode),

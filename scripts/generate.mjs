@@ -1,5 +1,5 @@
-// Generates oclif.manifest.json and docs/commands.md from the built commands, and docs/reasons.md, docs/node-commands.md,
-// docs/node-directives.md and the exit codes in docs/safety.md from tables of the source. With --check, writes nothing
+// Generates oclif.manifest.json and docs/reference/commands.md from the built commands, and docs/reference/reasons.md, docs/reference/node-commands.md,
+// docs/reference/node-directives.md and the exit codes in docs/safety.md from tables of the source. With --check, writes nothing
 // and exits with 1 if a file is outdated.
 import { readFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -121,9 +121,9 @@ const manifest = await loadManifest();
 const exitCodes = await exitCodeReference();
 const files = {
   'oclif.manifest.json': `${JSON.stringify(sorted(manifest), undefined, 2)}\n`,
-  'docs/commands.md': commandsPage(manifest, exitCodes),
+  'docs/reference/commands.md': commandsPage(manifest, exitCodes),
   'docs/safety.md': await safetyPage(exitCodes),
-  'docs/reasons.md': await reasonReference(root),
+  'docs/reference/reasons.md': await reasonReference(root),
   ...(await nodeReference(root)),
 };
 const check = process.argv.includes('--check');

@@ -110,13 +110,13 @@ export async function nodeReference(root) {
   const page = (...parts) => `${parts.join('\n\n')}\n`;
   const origin = '<!-- Generated from the tables of the node by scripts/generate.mjs. -->';
   return {
-    'docs/node-commands.md': page(
+    'docs/reference/node-commands.md': page(
       '# Commands of the bundled node',
       origin,
       'The node answers all commands of Redis 8.0 and Valkey 9.1, except for a few [differences](node-differences.md). The columns are those of COMMAND INFO: a negative arity is a minimum, and key positions count from the command name, which is position 0. The last column has the release that introduced a command; Valkey has all commands that Redis had before 7.4.',
       ...commandTables(tables),
     ),
-    'docs/node-directives.md': page(
+    'docs/reference/node-directives.md': page(
       '# Configuration of the bundled node',
       origin,
       ...directiveTables(tables),

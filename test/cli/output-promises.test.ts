@@ -1,4 +1,4 @@
-/** Holds every command to what docs/output.md promises for --json and --events. */
+/** Holds every command to what docs/reference/output.md promises for --json and --events. */
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { commands as all } from '../../src/operations/index.ts';

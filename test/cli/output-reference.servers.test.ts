@@ -4,7 +4,7 @@ import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { needs } from '../helpers/servers/engines.ts';
 import { codeWords, documented, documents, nodes } from './output-reference.shared.ts';
 
-describe('docs/output.md', () => {
+describe('docs/reference/output.md', () => {
   describe('compared with the output of commands', needs('redis-server'), () => {
     let live: LiveCluster;
     beforeAll(async () => {

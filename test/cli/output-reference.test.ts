@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { documented, root } from './output-reference.shared.ts';
 
-describe('docs/output.md', () => {
+describe('docs/reference/output.md', () => {
   it('lists every event type with all fields', () => {
     const source = readFileSync(join(root, 'src/context/events.ts'), 'utf8');
     const declared = [

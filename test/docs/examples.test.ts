@@ -1,16 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { pages } from './examples.shared.ts';
-import { isNotRun, notRun, scenes } from './scenes.ts';
+import { isNotRun, scenes } from './scenes.ts';
 
 describe('the tables of this test', () => {
   it('name only examples that are in the documentation', () => {
     const keys = new Set(pages.flatMap(({ page, examples }) => examples.map(({ key }) => `${page}: ${key}`)));
-    const named = [
-      ...notRun.map(([page, key]) => `${page}: ${key}`),
-      ...Object.entries(scenes).flatMap(([page, { steps }]) =>
-        Object.keys(steps).map((key) => `${page}: ${key}`),
-      ),
-    ];
+    const named = Object.entries(scenes).flatMap(([page, { steps, notRun }]) =>
+      Object.keys({ ...steps, ...notRun }).map((key) => `${page}: ${key}`),
+    );
     expect(named.filter((name) => !keys.has(name))).toEqual([]);
   });
 

@@ -39,7 +39,7 @@ export function readExamples(page: string): Example[] {
     } else if (line.startsWith('## trib ')) {
       section = { usage: false };
     } else if (line.startsWith('    ') && section !== undefined) {
-      // The first indented line of a section of docs/commands.md shows the arguments, the others are examples.
+      // The first indented line of a section of docs/reference/commands.md shows the arguments, the others are examples.
       if (section.usage) add(at, 'console', withoutComment(line.trim()), keyOf(line));
       section.usage = true;
     }

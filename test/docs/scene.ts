@@ -56,7 +56,12 @@ export interface Scene {
   readonly engine?: TestEngine;
   /** By the key of the example. An example without a step has to succeed as it stands. */
   readonly steps: Readonly<Record<string, Step>>;
+  /** The reasons why examples are not run, by their keys. */
+  readonly notRun?: Readonly<Record<string, string>>;
 }
+
+/** By the path of the page. A page whose examples all succeed as they stand needs none. */
+export type Scenes = Readonly<Record<string, Scene>>;
 
 /** Starts a local cluster as fast as possible. */
 export const localCluster = 'trib up --engine redis-server --replicas 0 --node-timeout 1000 --detach';
@@ -91,3 +96,29 @@ export function addresses(host: string, count: number, port: number): string[] {
     host.endsWith('.') ? `${host}${index + 1}:${port}` : `${host}:${port + index}`,
   );
 }
+
+/** The nodes that most pages name. */
+export const members = addresses('10.0.0.', 6, 6379);
+const cli = 'redis-cli -c -u redis://10.0.0.1:6379';
+
+/** Command lines for three masters with 1000 keys. */
+export const threeMasters = [
+  createCluster(members.slice(0, 3)),
+  `seq 1000 | sed 's/.*/set key:& v/' | ${cli}`,
+];
+
+/** The same with replicas. That of 10.0.0.N is 10.0.0.N+3. */
+export const threeShards = [
+  ...threeMasters,
+  ...[0, 1, 2].map(
+    (at) => `trib add-node ${members[at + 3]} ${members[0]} --replica --master-id ${members[at]}`,
+  ),
+  'trib wait 10.0.0.1:6379 --for converged,replicas',
+];
+
+export function untilSuspected(count: number): string {
+  return `until [ "$(${cli} cluster nodes | grep -c ,fail)" = ${count} ]; do sleep 0.1; done`;
+}
+
+/** The folder with the certificates of `trib up --tls`, as a shell word. */
+export const certificates = '"$(dirname "$(find "$XDG_STATE_HOME" -name ca.crt)")"';

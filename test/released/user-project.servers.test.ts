@@ -16,7 +16,7 @@ const run = (program: string, args: readonly string[], options: RunOptions): Pro
 /** Creates the file that users install, from the last build. */
 async function pack(dir: string): Promise<string> {
   await run('npm', ['pack', '--ignore-scripts', '--pack-destination', dir], { cwd: root });
-  return join(dir, 'trib-0.6.0.tgz');
+  return join(dir, 'trib-0.7.0.tgz');
 }
 
 /** Commits the files of the working tree to a new repository. */
@@ -112,7 +112,7 @@ for (const { title, create, skips } of sources)
 
     it('has the commands trib and trib-node', async () => {
       const bin = join(project, 'node_modules/.bin');
-      expect(await run(join(bin, 'trib'), ['--version'], { cwd: project })).toContain('trib/0.6.0');
+      expect(await run(join(bin, 'trib'), ['--version'], { cwd: project })).toContain('trib/0.7.0');
       expect(await run(join(bin, 'trib-node'), ['--version'], { cwd: project })).toContain('v=');
     });
   });

@@ -1,4 +1,4 @@
-/** Prints --json: collects the events into one document. docs/output.md lists its fields. */
+/** Prints --json: collects the events into one document. docs/reference/output.md lists its fields. */
 
 import { describeImpact } from '../../cluster/impact.ts';
 import { outlookOf } from '../../cluster/outlook.ts';

@@ -51,7 +51,7 @@ export class Apply extends TribCommand {
   static override group = { name: 'nodes', position: 8 } as const;
   static override summary = 'Run a saved plan, or change a cluster to match a topology file.';
   static override description =
-    'FILE is a plan that was saved with --plan, or a topology file (docs/topology-file.md).\n\nPlan: steps that are done are skipped, so applying a plan again finishes it. If the plan no longer fits the cluster, nothing is changed and the exit code is 5. HOST:PORT lists the present addresses of its nodes, such as other forwarded ports.\n\nTopology file: new nodes join, replicas take over, slots move and replicas are assigned to their masters where the cluster differs from the file. Nodes that are not in the file are reported; --prune removes them.';
+    'FILE is a plan that was saved with --plan, or a topology file (docs/reference/topology-file.md).\n\nPlan: steps that are done are skipped, so applying a plan again finishes it. If the plan no longer fits the cluster, nothing is changed and the exit code is 5. HOST:PORT lists the present addresses of its nodes, such as other forwarded ports.\n\nTopology file: new nodes join, replicas take over, slots move and replicas are assigned to their masters where the cluster differs from the file. Nodes that are not in the file are reported; --prune removes them.';
   static override usage = 'apply FILE [HOST:PORT|@NAME]';
   static override examples = [
     '<%= config.bin %> reshard 127.0.0.1:7000 --from all --to 8f30 --slots 100 --plan move.json --yes',

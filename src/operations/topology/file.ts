@@ -1,4 +1,4 @@
-/** Reads topology files (docs/topology-file.md) from YAML to a layout. Errors name the line. */
+/** Reads topology files (docs/reference/topology-file.md) from YAML to a layout. Errors name the line. */
 
 import { existsSync } from 'node:fs';
 import { isStandardInput, nameOfFile, readNamedFile } from '../../cli/named-file.ts';
@@ -30,7 +30,7 @@ export async function parseTopologyFile(text: string, name: string): Promise<Lay
   const format = {
     kind: 'a topology file',
     fields: [...topFields, ...nodeFields],
-    hint: 'docs/topology-file.md describes the format.',
+    hint: 'docs/reference/topology-file.md describes the format.',
   };
   return readYaml(text, name, format, parseLayout);
 }

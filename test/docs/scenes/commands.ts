@@ -1,4 +1,4 @@
-/** The scene of docs/commands.md. Its commands are in alphabetical order, so some begin with a new cluster. */
+/** The scene of docs/reference/commands.md. Its commands are in alphabetical order, so some begin with a new cluster. */
 import {
   addresses,
   createCluster,
@@ -9,7 +9,7 @@ import {
   reshardSlot5,
   type Scene,
   type Step,
-} from './scene.ts';
+} from '../scene.ts';
 
 const nodes = addresses('127.0.0.1', 6, 7000);
 const remote = addresses('10.0.0.', 6, 6379);
@@ -20,6 +20,8 @@ const withMasters: Step = { fresh: masters, before: [createCluster(masters)] };
 
 const topology = `{ replicas: 1, nodes: [${nodes.map((address) => `"${address}"`).join(', ')}] }`;
 
+const needsMachines = 'needs other machines; test/operations/restart.test.ts runs a local command';
+
 /** Starts a server outside any cluster. */
 function startServer(port: number, directives = ''): Job {
   return { line: `redis-server --port ${port} ${directives} --bind 127.0.0.1`, sight: /Ready to accept/ };
@@ -27,6 +29,14 @@ function startServer(port: number, directives = ''): Job {
 
 export const commandScene: Scene = {
   engine: 'valkey-9',
+  notRun: {
+    "trib profile add prod 10.0.0.1:6379,10.0.0.2:6379 --tls --cacert ca.crt --user ops --pass-command 'pass show redis'":
+      'needs certificates and a password store; test/cli/profiles/commands.servers.test.ts has them',
+    'trib restart 10.0.0.1:6379 --exec \'ssh "$TRIB_NODE_HOST" sudo systemctl restart redis\'': needsMachines,
+    'trib restart 10.0.0.1:6379 --exec ./upgrade-node.sh --restart-timeout 20m': needsMachines,
+    'trib failover 10.0.0.1:6379 --away-from 10.0.0.2':
+      'needs several hosts; test/operations/membership/placement.servers.test.ts has them',
+  },
   steps: {
     'trib acl diff 127.0.0.1:7000': withReplicas,
     'trib config diff 127.0.0.1:7000': withReplicas,
