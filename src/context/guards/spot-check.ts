@@ -13,7 +13,7 @@ import { addShares, chanceOf, noShare, type Share } from '../../core/shares.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { askPresence, type Presence, type SeenKey } from '../../survey/key-presence.ts';
 
-/** For each target. docs/journal.md states the loss that this finds. */
+/** For each target. docs/safety.md states the loss that this finds. */
 export const sampleSize = 2000;
 /** A difference with a lower chance is a loss. */
 export const lossChance = 1e-6;

@@ -1,4 +1,38 @@
 /** The scenes of the pages on outages and safety. */
-import type { Scenes } from '../scene.ts';
+import {
+  addresses,
+  createCluster,
+  members,
+  type Scenes,
+  threeMasters,
+  threeShards,
+  untilSuspected,
+} from '../scene.ts';
 
-export const failuresScenes: Scenes = {};
+const masters = members.slice(0, 3);
+const moved = addresses('10.0.1.', 3, 6379);
+
+export const failuresScenes: Scenes = {
+  'docs/outage.md': {
+    steps: {
+      'trib check 10.0.0.1:6379 10.0.0.4:6379 10.0.0.5:6379 10.0.0.6:6379': {
+        before: threeShards,
+        kills: masters.slice(1),
+        afterKills: [untilSuspected(2)],
+        code: 1,
+      },
+      [`trib fix ${moved.join(' ')}`]: {
+        fresh: members,
+        before: [createCluster(masters)],
+        moves: [masters, moved],
+      },
+    },
+  },
+  'docs/safety.md': {
+    steps: {
+      'trib reshard 10.0.0.1:6379 --from 10.0.0.1:6379 --to 10.0.0.2:6379 --slots 100 --dry-run': {
+        before: threeMasters,
+      },
+    },
+  },
+};
