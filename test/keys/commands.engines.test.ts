@@ -15,8 +15,8 @@ import { simulated } from '../sim/world/vitest.ts';
 import { clusterOn } from '../sync/scene.ts';
 import { bytesOf, callEach, numbered, plantLargeKeys } from './data.ts';
 
-const manual = readFileSync(join(import.meta.dirname, '../../docs/keys.md'), 'utf8');
-const rightsOfManual = />PASSWORD (.*)/.exec(manual)?.[1] ?? '';
+const manual = readFileSync(join(import.meta.dirname, '../../docs/rights.md'), 'utf8');
+const rightsOfManual = /cleaner on >PASSWORD (.*)/.exec(manual)?.[1] ?? '';
 
 simulated();
 

@@ -1,4 +1,4 @@
-/** Runs the table of commands as the user "for all commands" of docs/rights.md. */
+/** Runs the table of commands as the administrator of docs/rights.md. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';

@@ -29,7 +29,7 @@ describeOn(
         await Promise.all([cluster.stop(), source.stop()]);
       });
       const nodes = cluster.spares;
-      expect(definitions).toHaveLength(2);
+      expect(definitions).toHaveLength(3);
       for (const node of [...nodes, source]) await node.send(definitions);
       await source.send(Array.from({ length: 500 }, (_, index) => ['SET', `key${index}`, 'value']));
       const addresses = nodes.map(({ address }) => address);

@@ -1,4 +1,4 @@
-/** Parses the file of profiles (docs/command-line.md). Errors name the line, and never repeat a password. */
+/** Parses the file of profiles (docs/connect.md). Errors name the line, and never repeat a password. */
 import { join, resolve } from 'node:path';
 import { parseDuration } from '../../core/duration.ts';
 import { homeFolder } from '../../core/home-folders.ts';

@@ -101,7 +101,7 @@ describe('the file of profiles', () => {
   });
 
   it('of the manual is read', async () => {
-    const page = readFileSync(join(import.meta.dirname, '../../../docs/command-line.md'), 'utf8');
+    const page = readFileSync(join(import.meta.dirname, '../../../docs/connect.md'), 'utf8');
     writeFileSync(file, /```yaml\n(.*?)```/s.exec(page)?.[1] ?? '');
     expect((await readProfile('prod')).settings).toMatchObject({
       user: 'ops',

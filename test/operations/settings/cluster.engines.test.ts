@@ -171,7 +171,7 @@ describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
 
   if (!isRedis6(engine))
     it('works with the rights of the manual', async () => {
-      const page = readFileSync(new URL('../../../docs/settings.md', import.meta.url), 'utf8');
+      const page = readFileSync(new URL('../../../docs/rights.md', import.meta.url), 'utf8');
       const login = { ...loginWith('sesame', 'narrow'), rewrite: true };
       const runs = {
         'config diff': () => ended(trib.configDiff({ seeds, ...login })),
