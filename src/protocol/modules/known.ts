@@ -1,6 +1,6 @@
 /**
  * Lists what trib knows about each module. The keys of any other module are moved as they are, with a warning.
- * docs/modules.md names the versions that were tested.
+ * docs/compatibility.md names the versions that were tested.
  */
 
 /**

@@ -35,7 +35,7 @@ const driftMs = 5000;
 export async function runRow(site: Site, row: Row, keys: Keys): Promise<Keys> {
   const runIds = await runIdsOf(site.ports);
   await site.connect(row.withoutConsumers !== true);
-  // Redis 6 itself can be down for a moment at any CLUSTER FAILOVER: see docs/server-bugs.md.
+  // Redis 6 itself can be down for a moment at any CLUSTER FAILOVER: see docs/compatibility.md.
   const mayBeDown = isRedis6(site.engine) && ['failover', 'replace-node', 'restart'].includes(commandOf(row));
   for (const application of site.applications.values()) application.outlastsClusterDown = mayBeDown;
   const { words, afterSuccess } = await row.use(site);
