@@ -128,10 +128,9 @@ describeOn(allEngines, (engine) => {
       const socket = (await open('pages')).resume();
       const timer = setInterval(() => socket.write('GET {b}large\r\n'), 50);
       onTestFinished(() => clearInterval(timer));
-      const { stdout } = await besideReads(() =>
-        trib(['keys', master.address, '--hottest=1', '--measure=1']),
-      );
-      expect(stdout).toMatch(/BYTES\/S.*\n *\d{7,8} +3300 .* \{b\}large\n$/);
+      const [heaviest] = (await hottest()).heaviest;
+      expect(heaviest).toMatchObject({ key: '{b}large', slot: 3300 });
+      expect(String(heaviest.bytesPerSecond)).toMatch(/^\d{7,8}$/);
     });
 
   if (/^redis-8\.[68]/.test(engine))

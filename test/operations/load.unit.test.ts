@@ -196,9 +196,13 @@ it('keys --hottest does not call a master left out whose key it shows', () => {
   ]);
 });
 
-it('A pipe gets no table of the traffic from keys --hottest', () => {
+it('A pipe gets the table of the traffic from keys --hottest only if the servers count nothing else', () => {
   const heaviest = [{ key: 'k', bytesPerSecond: 9, slot: 1, master: 'a:1' }];
   const hottest = [{ key: 'k', heat: 9, database: 0, slot: 1, master: 'a:1' }];
   const report = { method: 'hotkeys', hottest, heaviest } as unknown as KeyReport;
   expect(hottestLines(report, { isTerminal: false } as Session)).toHaveLength(2);
+  expect(hottestLines({ heaviest } as unknown as KeyReport, { isTerminal: false } as Session)).toEqual([
+    expect.stringContaining('BYTES/S'),
+    expect.stringMatching(/ k$/),
+  ]);
 });

@@ -39,7 +39,7 @@ export function hottestLines(
   const tables = [
     ...(method && hottest.length > 0 ? [ofHottest(hottest, method, session)] : []),
     // Scripts read the rows of one table.
-    ...(session.isTerminal && heaviest.length > 0 ? [ofHeaviest(heaviest)] : []),
+    ...((session.isTerminal || method === undefined) && heaviest.length > 0 ? [ofHeaviest(heaviest)] : []),
   ];
   const claim =
     heaviest.length > 0 ? 'Only the traffic of keys is known, which --json has.' : 'No key was used.';
