@@ -1,4 +1,4 @@
-/** Formats the state of a watch as one JSON object. docs/watching.md lists the fields. */
+/** Formats the state of a watch as one JSON object. docs/reference/output.md lists the fields. */
 
 import { eventHead } from '../../cli/event-head.ts';
 import { groupData } from '../../cli/views/group/data.ts';

@@ -7,7 +7,7 @@ import { startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOn, needs, type TestEngine, titleOf } from '../../helpers/servers/engines.ts';
 import { type Servers, startServers, until } from '../../helpers/servers/servers.ts';
 
-// Follows docs/upgrades.md: replicas are replaced first, since an older replica cannot replicate a newer master.
+// Follows docs/maintain.md: replicas are replaced first, since an older replica cannot replicate a newer master.
 const seed = 20_261_219;
 const keyCount = 5000;
 /** Two masters with a replica each: a failover then needs the votes of both, the old and the new one. */
