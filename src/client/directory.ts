@@ -17,7 +17,7 @@ export interface Detour {
   readonly announced: Address | undefined;
 }
 
-/** Lets the requests of a run pass only while its claim lasts. */
+/** Lets the requests of a run pass only while its lock lasts. */
 export interface Gate {
   /** The error with which they fail afterwards. */
   readonly expiry: TribError | undefined;

@@ -37,7 +37,7 @@ export interface Context extends OperationOptions {
   readonly isJoinTimeoutGiven: boolean;
   /** ID of this run among the running jobs. */
   readonly jobId: string;
-  /** Answers other trib processes once the run has claimed its nodes. */
+  /** Answers other trib processes once the run has locked its nodes. */
   readonly job: Job;
   readonly crashes: CrashWatch;
   readonly observer: Observer;
@@ -169,7 +169,7 @@ export interface Turn {
   take(way: 'migrate' | 'atomic' | 'exclusive'): Promise<void>;
 }
 
-/** For work that must be finished although the operator has interrupted. It still ends with the claim, since no request passes then. */
+/** For work that must be finished although the operator has interrupted. It still ends with the lock, since no request passes then. */
 export function uninterruptible<Given extends Context>(context: Given): Given {
   return { ...context, signal: anySignal(context.pool.directory.gate?.signal) };
 }

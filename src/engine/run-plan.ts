@@ -1,14 +1,14 @@
 /**
  * The path of every plan, whichever command has surveyed the cluster and made it:
  *
- *     preflight -> approve -> claim -> survey and preflight again -> execute under guards -> account -> report
+ *     preflight -> approve -> lock -> survey and preflight again -> execute under guards -> account -> report
  */
 
 import { answeringNodes, nodeById, type Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
 import { type Finished, type TribEvent, warning } from '../context/events.ts';
 import { Guards } from '../context/guards/guards.ts';
-import { Claim } from '../context/jobs/claim.ts';
+import { Lock } from '../context/jobs/lock.ts';
 import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
 import { RulesInTransit } from '../context/rules-in-transit.ts';
 import { sumOf } from '../core/collections.ts';
@@ -88,7 +88,7 @@ async function* approveAndRun(
   const tally = new Tally(given, context.clock);
   const isDry = context.dryRun === true;
   if (!isDry) requireRestartMeans(given, context);
-  // Spares the operator a question whose answer the claim would overrule.
+  // Spares the operator a question whose answer the lock would overrule.
   if (!isDry && excludesOtherJobs(given)) await refuseBesideJobs(context, topology);
   if (stepsOf(given.steps, 'import-keys').some(({ copy }) => !copy))
     await refuseBesideSync(context, topology);
@@ -139,7 +139,7 @@ async function* runApproved(
   const evidence = beginEvidence(plan, context);
   const unsavedMasters = new UnsavedMasters(plan, evidence, context);
   let isReported = false;
-  const claim = new Claim(plan, topology, context);
+  const lock = new Lock(plan, topology, context);
   const guards = new Guards(context.pool, {
     ...plan.options,
     random: context.random,
@@ -152,9 +152,9 @@ async function* runApproved(
         : facts.flows.reduce((sum, { target, keys }) => sum + (target.id === id ? keys : 0), 0),
   });
   try {
-    await claim.announce();
-    if (context.includeMoving !== true && !(await claim.refuseRivals())) yield rivalsUnknown;
-    await claim.closeEarlierRuns(context.includeMoving === true);
+    await lock.announce();
+    if (context.includeMoving !== true && !(await lock.refuseRivals())) yield rivalsUnknown;
+    await lock.closeEarlierRuns(context.includeMoving === true);
 
     const now = yield* surveyAgain(plan, topology, context.pool);
     const present = await inspectAgain(facts, now, inspector, context);
@@ -200,7 +200,7 @@ async function* runApproved(
       ({ step, target }) => step.kind === 'move-slots' && !hasAppendOnlyFile(target.info),
     );
     const volatileIds = volatile.map(({ target }) => target.id);
-    const stalls = new Stalls({ plan, topology: present.topology, approved, claim, tally }, running);
+    const stalls = new Stalls({ plan, topology: present.topology, approved, lock, tally }, running);
     // The keys are counted before an error is thrown.
     tally.failure = await stalls.execute((rest, own) =>
       execute(rest, own, volatileIds, context.seenFailovers),
@@ -232,11 +232,11 @@ async function* runApproved(
     unsavedMasters.close(isReported && isOver && !context.signal.aborted, isReported);
     evidence.close(isReported, isPlanDone);
     guards.close();
-    claim.release();
+    lock.release();
   }
 }
 
-/** Without a question, a move has its claim moments after its preflight, which found no other job. */
+/** Without a question, a move has its lock moments after its preflight, which found no other job. */
 function inspectAgain(
   facts: Facts,
   now: Topology,

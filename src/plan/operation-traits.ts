@@ -3,13 +3,13 @@ import type { PlanOperation } from './plan.ts';
 
 interface OperationTraits {
   /**
-   * The run stops once its claim may have expired, because it acts on what it knows of slots and roles. The others follow the
+   * The run stops once its lock may have expired, because it acts on what it knows of slots and roles. The others follow the
    * cluster, and a sync has to outlast a broken network.
    */
   readonly needsLease: boolean;
   /** It can move slots, so the journals of earlier moves concern it. */
   readonly readsJournals: boolean;
-  /** After a stall of trib, its moves continue under a new claim. */
+  /** After a stall of trib, its moves continue under a new lock. */
   readonly continuesAfterStall: boolean;
   /** Problems of the cluster do not outdate its plan: it is there to mend them, or they pass when its new nodes have joined. */
   readonly worksOnProblems: boolean;

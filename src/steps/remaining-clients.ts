@@ -2,7 +2,7 @@
 
 import { ifFailed, ReplyError } from '../client/command.ts';
 import type { Context } from '../context/context.ts';
-import { claimOf } from '../context/jobs/named-connections.ts';
+import { lockOf } from '../context/jobs/named-connections.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
 import { parseInfo } from '../protocol/text/info.ts';
@@ -110,7 +110,7 @@ function redirectionsIn(errors: string): number {
 
 function isOfApplication(client: ListedClient): boolean {
   const [command = ''] = client.command.toLowerCase().split('|');
-  const isOwn = claimOf(client) !== undefined || client.name.startsWith('trib');
+  const isOwn = lockOf(client) !== undefined || client.name.startsWith('trib');
   return !isOwn && !client.isServer && (ofLibraries.includes(command) || namesKeys(command));
 }
 

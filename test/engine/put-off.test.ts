@@ -19,7 +19,7 @@ async function twoMasters() {
 }
 
 describe('Keys in transit', () => {
-  /** Each failed attempt takes 5 s, of a join timeout of 60 s. A longer jump would end the claim. */
+  /** Each failed attempt takes 5 s, of a join timeout of 60 s. A longer jump would end the lock. */
   function runSlowly(begin: (options: trib.OperationOptions) => AsyncIterable<trib.TribEvent>) {
     let skippedMs = 0;
     const clock: Clock = Object.assign(Object.create(systemClock), {

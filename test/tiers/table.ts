@@ -68,7 +68,7 @@ export const slow: readonly string[] = [
     'won-back',
   ),
   ...within('sim', 'bus/failover', 'chaos', 'lives/lives', 'lives/races', 'members/'),
-  ...within('engine', 'claim', 'healthy', 'judge-missing-keys', 'put-off'),
+  ...within('engine', 'lock', 'healthy', 'judge-missing-keys', 'put-off'),
   'preflight/hazards',
   'client/lost-connections',
   'transfer/copies',

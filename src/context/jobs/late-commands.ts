@@ -8,7 +8,7 @@ import { type Commands, ifFailed, type Reply, ReplyError } from '../../client/co
 import type { Connection } from '../../client/connection.ts';
 import type { NodeClient, RequestOptions } from '../../client/node-client.ts';
 import { type ListedClient, parseClients } from '../../protocol/text/client-list.ts';
-import { claimOf } from './named-connections.ts';
+import { lockOf } from './named-connections.ts';
 
 const prefix = 'trib-changes-slots:';
 const slotCommands = /^(?:SETSLOT|ADDSLOTS|DELSLOTS|MIGRATESLOTS|MIGRATION IMPORT)/;
@@ -49,20 +49,20 @@ export class SlotConnections {
 
 interface Closing {
   readonly jobId: string;
-  readonly ignoresClaims: boolean;
+  readonly ignoresLocks: boolean;
   /** This run has withdrawn commands, which a proxy may still deliver. */
   readonly includesOwn: boolean;
 }
 
-/** Spares the runs that have a claim on this node, unless `ignoresClaims`. Does nothing if the node does not answer. */
+/** Spares the runs that have a lock on this node, unless `ignoresLocks`. Does nothing if the node does not answer. */
 export function closeEarlierRuns(
   node: NodeClient,
-  { jobId, ignoresClaims, includesOwn }: Closing,
+  { jobId, ignoresLocks, includesOwn }: Closing,
   options: RequestOptions,
 ): Promise<void> {
   const select = (clients: readonly ListedClient[]): ListedClient[] => {
-    const claims = ignoresClaims ? [] : clients.flatMap((client) => claimOf(client) ?? []);
-    const running = [jobId, ...claims.filter(({ hasExpired }) => !hasExpired).map((claim) => claim.jobId)];
+    const locks = ignoresLocks ? [] : clients.flatMap((client) => lockOf(client) ?? []);
+    const running = [jobId, ...locks.filter(({ hasExpired }) => !hasExpired).map((lock) => lock.jobId)];
     const spared = running.filter((id) => !includesOwn || id !== jobId);
     return clients.filter(
       ({ name }) => name.startsWith(prefix) && !spared.includes(name.slice(prefix.length)),

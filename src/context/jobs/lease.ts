@@ -1,6 +1,6 @@
 /**
- * Stops a run whose claim may have expired, because it was suspended or cut off. Other runs go on without it then, so what it knows
- * of the cluster no longer holds. It sends nothing more under this claim. A move can take a new one (engine/stalls/).
+ * Stops a run whose lock may have expired, because it was suspended or cut off. Other runs go on without it then, so what it knows
+ * of the cluster no longer holds. It sends nothing more under this lock. A move can take a new one (engine/stalls/).
  */
 
 import { type Commands, GaveUp, ifFailed, type Reply } from '../../client/command.ts';
@@ -73,12 +73,12 @@ export class Lease implements Gate {
     return this.#expiry;
   }
 
-  /** True if a stall that the claim has outlasted has ended since this monotonic time. Requests may have timed out in it. */
+  /** True if a stall that the lock has outlasted has ended since this monotonic time. Requests may have timed out in it. */
   hasStalledSince(sinceMs: number): boolean {
     return this.#stallEndMs >= sinceMs;
   }
 
-  /** Like `expiry`, but during a silence it waits until a node answers or the claim expires. */
+  /** Like `expiry`, but during a silence it waits until a node answers or the lock expires. */
   async expiryAfterSilence(): Promise<TribError | undefined> {
     const renewed = this.#renewed;
     if (this.#silentMs >= 2 * everyMs)

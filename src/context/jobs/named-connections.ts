@@ -11,8 +11,8 @@ const replyTimeoutMs = 2000;
 /** A run that has not renewed its name for this long has died with its machine, or is suspended. Others go on without it. */
 export const expiryMs = 8000;
 
-/** The parts of a name that a claim has set. */
-export function claimOf({ name, idleSeconds }: ListedClient) {
+/** The parts of a name that a lock has set. */
+export function lockOf({ name, idleSeconds }: ListedClient) {
   const [, family, operation = '', jobId] = /^([\w-]+):([a-z-]+):([0-9a-f]{16})$/.exec(name) ?? [];
   if (jobId === undefined) return undefined;
   return { family, operation, jobId, isLate: idleSeconds >= 2, hasExpired: idleSeconds * 1000 >= expiryMs };

@@ -21,7 +21,7 @@ import {
   parseAnswer,
   type RunningJob,
 } from './messages.ts';
-import { claimOf, expiryMs, NamedConnections } from './named-connections.ts';
+import { expiryMs, lockOf, NamedConnections } from './named-connections.ts';
 
 /** A job whose host has lost its network may still be subscribed, but does not answer. */
 const answerTimeoutMs = 1000;
@@ -51,7 +51,7 @@ export async function askJobs(
 }
 
 /**
- * True if a job listens but does not answer, unless its claim has expired. Waits for one that is about to. A killed job does not
+ * True if a job listens but does not answer, unless its lock has expired. Waits for one that is about to. A killed job does not
  * listen.
  */
 export async function hasSilentJob(pool: ClientPool, nodes: readonly Peer[]): Promise<boolean> {
@@ -59,16 +59,16 @@ export async function hasSilentJob(pool: ClientPool, nodes: readonly Peer[]): Pr
   const silent = Math.max(0, ...(await countListeners(pool, nodes))) - answers.length;
   if (silent <= 0) return false;
   const connections = new NamedConnections(nodes, pool);
-  const silentClaims = async () =>
+  const silentLocks = async () =>
     (await Promise.all(nodes.map((node) => connections.clientsOn(node))))
-      .flatMap((clients) => clients.flatMap((client) => claimOf(client) ?? []))
+      .flatMap((clients) => clients.flatMap((client) => lockOf(client) ?? []))
       .filter(({ jobId }) => answers.every(({ job }) => job.id !== jobId));
-  const claims = await poll(silentClaims, {
+  const locks = await poll(silentLocks, {
     ...{ clock: pool.clock, timeoutMs: expiryMs, pauseMs: 200 },
     until: (found) => found.every(({ hasExpired }) => hasExpired),
   }).finally(() => connections.close());
   return (
-    claims.some(({ hasExpired }) => !hasExpired) || new Set(claims.map(({ jobId }) => jobId)).size < silent
+    locks.some(({ hasExpired }) => !hasExpired) || new Set(locks.map(({ jobId }) => jobId)).size < silent
   );
 }
 

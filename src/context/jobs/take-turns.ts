@@ -2,7 +2,7 @@
  * Lets simultaneous runs of one command go one after another, so that each plans with the result of the one before.
  *
  * The run whose turn it is has a named connection to a few nodes, which ends with its process. This only orders the
- * runs. What keeps conflicting plans apart is their claim (claim.ts), also where a user may not name connections.
+ * runs. What keeps conflicting plans apart is their lock (lock.ts), also where a user may not name connections.
  */
 
 import type { ClusterNode } from '../../cluster/topology.ts';

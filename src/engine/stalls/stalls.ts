@@ -1,7 +1,7 @@
 /**
- * Lets a move go on after its claim has expired, because trib was suspended or cut off. It takes the steps of `trib resume`:
+ * Lets a move go on after its lock has expired, because trib was suspended or cut off. It takes the steps of `trib resume`:
  *
- *     wait for a node -> claim -> survey -> compare with what it left -> preflight -> execute the rest
+ *     wait for a node -> lock -> survey -> compare with what it left -> preflight -> execute the rest
  *
  * The run keeps its journal, guards and tally, so one account covers all its keys.
  */
@@ -11,7 +11,7 @@ import { ClientPool } from '../../client/pool.ts';
 import { answeringNodes, type Topology } from '../../cluster/topology.ts';
 import { joinLimits, stillWaiting } from '../../context/context.ts';
 import { note, type TribEvent } from '../../context/events.ts';
-import type { Claim } from '../../context/jobs/claim.ts';
+import type { Lock } from '../../context/jobs/lock.ts';
 import { anySignal } from '../../core/any-signal.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
@@ -37,13 +37,13 @@ interface Run {
   /** Before the first step. */
   readonly topology: Topology;
   readonly approved: readonly RuleResult[];
-  readonly claim: Claim;
+  readonly lock: Lock;
   readonly tally: Tally;
 }
 
 /** The executor restores only the temporary settings that it has set itself, so these steps run again. */
 const settings: readonly Step['kind'][] = ['replica-failover', 'replica-migration'];
-/** These come from replies. Whatever else a run concludes without its claim is due to its own silence. */
+/** These come from replies. Whatever else a run concludes without its lock is due to its own silence. */
 const facts: readonly TribEvent['type'][] = ['keys-moved', 'slot-moved'];
 /** A plan ends within this time after the failure of a step. */
 const cleanUpMs = 5000;
@@ -68,10 +68,10 @@ export class Stalls {
 
   /** Returns the error that has stopped the plan, if any. Throws a TribError ("timeout") after a stall that ends the run. */
   async execute(execute: (rest: Plan, context: Running) => Promise<void>): Promise<unknown> {
-    const { plan, claim } = this.#run;
+    const { plan, lock } = this.#run;
     if (this.#isMove) await this.#totals.begin();
     for (let rest = plan; ; ) {
-      const [{ lease }, { steps }] = [claim, rest];
+      const [{ lease }, { steps }] = [lock, rest];
       if (lease !== undefined && this.#isMove) lease.onRequest = this.#expectation.saw;
       const emit = (event: TribEvent): void => {
         if (lease?.expiry === undefined || facts.includes(event.type)) this.#totals.emit(event, steps);
@@ -102,29 +102,29 @@ export class Stalls {
     }
   }
 
-  /** A request can time out before the claim expires. */
+  /** A request can time out before the lock expires. */
   async #expiry(): Promise<TribError | undefined> {
-    const { lease } = this.#run.claim;
+    const { lease } = this.#run.lock;
     return this.#isMove ? lease?.expiryAfterSilence() : lease?.expiry;
   }
 
   #hasStalledSince(sinceMs: number): boolean {
-    return this.#isMove && this.#run.claim.lease?.hasStalledSince(sinceMs) === true;
+    return this.#isMove && this.#run.lock.lease?.hasStalledSince(sinceMs) === true;
   }
 
   /** A shorter stall takes the same path if it has made the move fail. */
   #endIfStalled(failure: unknown): TribError | undefined {
     const isOfStall =
       isTemporary(failure) && this.#hasStalledSince(this.#context.clock.monotonicMs() - cleanUpMs);
-    return isOfStall ? this.#run.claim.lease?.end(failure.message) : undefined;
+    return isOfStall ? this.#run.lock.lease?.end(failure.message) : undefined;
   }
 
-  /** Returns the rest of the plan under a new claim. */
+  /** Returns the rest of the plan under a new lock. */
   async #goOn(expiry: TribError): Promise<Plan> {
-    const { claim, tally } = this.#run;
+    const { lock, tally } = this.#run;
     while (this.#isMove && tally.isComplete && (await this.#untilConnected())) {
       try {
-        await claim.takeAgain();
+        await lock.takeAgain();
         return await this.#takeUp();
       } catch (error) {
         const { message } = asFailure(error);
@@ -138,9 +138,9 @@ export class Stalls {
   /** Meanwhile this run is in the way of no other. False after the join timeout, or if the operator interrupts. */
   async #untilConnected(): Promise<boolean> {
     const context = this.#context;
-    this.#run.claim.release();
+    this.#run.lock.release();
     context.job.close();
-    // The directory of the run stays closed until it has a new claim.
+    // The directory of the run stays closed until it has a new lock.
     const pool = new ClientPool({ ...context.pool.options, connectTimeoutMs }, context.clock);
     const nodes = answeringNodes(this.#run.topology);
     const ask = async (): Promise<boolean> => {

@@ -69,7 +69,7 @@ describe('After a stall, a move goes on', () => {
     expect(await target.call('CLUSTER', 'NODES')).not.toMatch(new RegExp(`nofailover|${leaver.id}`));
   });
 
-  it('if requests have timed out before its claim expires', async () => {
+  it('if requests have timed out before its lock expires', async () => {
     const { cluster, run, target } = await start({ count: 8 });
     const leaver = cluster.all[3] ?? target;
     await run('reshard', '--range=0-3', '--to', leaver.address, '--yes');

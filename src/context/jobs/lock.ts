@@ -22,7 +22,7 @@ import { Conflict } from './conflict.ts';
 import { closeEarlierRuns } from './late-commands.ts';
 import { Lease } from './lease.ts';
 import { jobsChannel } from './messages.ts';
-import { claimOf, expiryMs, NamedConnections } from './named-connections.ts';
+import { expiryMs, lockOf, NamedConnections } from './named-connections.ts';
 import { jobsRunning, otherSlotJobs } from './refuse-beside-jobs.ts';
 
 /** Of two runs that see each other, the one with the lower ID waits this long for the other to give up. */
@@ -37,12 +37,12 @@ interface Rival {
   readonly refusal: TribError;
   /** Only the name of its connection was seen, so it may have ended. */
   readonly isSilent?: true;
-  /** Its claim is about to expire. */
+  /** Its lock is about to expire. */
   readonly isLate?: boolean | undefined;
 }
 
-export class Claim {
-  /** Undefined if the run may go on after its claim has expired. */
+export class Lock {
+  /** Undefined if the run may go on after its lock has expired. */
   lease: Lease | undefined;
   readonly #plan: Plan;
   readonly #topology: Topology;
@@ -100,7 +100,7 @@ export class Claim {
   }
 
   /** Call it before the cluster is read again. Any master can have been the target of an earlier run. */
-  async closeEarlierRuns(ignoresClaims: boolean): Promise<void> {
+  async closeEarlierRuns(ignoresLocks: boolean): Promise<void> {
     const { pool, jobId } = this.#context;
     if (this.lease === undefined || (this.#plan.operation !== 'fix' && slotsOfPlan(this.#plan).size === 0))
       return;
@@ -111,14 +111,14 @@ export class Claim {
         const options = isNeeded ? { repeatable: true } : { timeoutMs: bystanderMs };
         return closeEarlierRuns(
           pool.at(node),
-          { jobId, ignoresClaims, includesOwn: this.#hasExpiredBefore },
+          { jobId, ignoresLocks, includesOwn: this.#hasExpiredBefore },
           options,
         );
       }),
     );
   }
 
-  /** Replaces a claim that has expired and was released. Throws like `refuseRivals`. */
+  /** Replaces a lock that has expired and was released. Throws like `refuseRivals`. */
   async takeAgain(): Promise<void> {
     const { pool, jobId } = this.#context;
     this.#hasExpiredBefore = true;
@@ -135,11 +135,11 @@ export class Claim {
   }
 
   async #rivals(): Promise<Rival[]> {
-    const [jobs, claims] = await Promise.all([
+    const [jobs, locks] = await Promise.all([
       otherSlotJobs(this.#context, this.#topology),
-      Promise.all(this.#connections.nodes.map((node) => this.#claimsOn(node))),
+      Promise.all(this.#connections.nodes.map((node) => this.#locksOn(node))),
     ]);
-    const named = claims.flat();
+    const named = locks.flat();
     const own = slotsOfPlan(this.#plan);
     const conflicting = jobs.filter(({ job, slots }) =>
       // A repair leaves out the slots of running jobs, and may share their nodes.
@@ -157,15 +157,15 @@ export class Claim {
     ];
   }
 
-  async #claimsOn(node: Peer): Promise<Rival[]> {
+  async #locksOn(node: Peer): Promise<Rival[]> {
     return (await this.#connections.clientsOn(node)).flatMap((client) => {
       const { address } = client;
-      const { family, operation, jobId, isLate, hasExpired } = claimOf(client) ?? {};
+      const { family, operation, jobId, isLate, hasExpired } = lockOf(client) ?? {};
       if (family !== familyOf(this.#plan) || hasExpired) return [];
       if (jobId === this.#context.jobId) this.#isListed = true;
       if (jobId === undefined || jobId === this.#context.jobId) return [];
       const message = `*** Another trib process (${operation}, from ${address}) is changing ${nameOfRef(node)}.`;
-      const hint = `Wait until it ends. If its host has crashed, its claim expires after ${expiryMs / 1000} s.`;
+      const hint = `Wait until it ends. If its host has crashed, its lock expires after ${expiryMs / 1000} s.`;
       const refusal = new Conflict(message, {
         reason: 'another-run-active',
         node: nameOfRef(node),

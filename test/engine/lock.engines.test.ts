@@ -17,7 +17,7 @@ function together(): NonNullable<OperationOptions['approve']> {
     });
 }
 
-// A claim uses only commands that all servers have.
+// A lock uses only commands that all servers have.
 describeOn(byDefault('bundled', 'redis-server'), (engine) => {
   const start = (): Promise<Scene> =>
     Scene.start({ engine, command: 'reshard', way: 'migrate', keys: 600 }, onTestFinished);
@@ -31,7 +31,7 @@ describeOn(byDefault('bundled', 'redis-server'), (engine) => {
     const channels = isRedis6(engine) ? [] : ['&*'];
     for (const node of scene.servers)
       await node.call('ACL', 'SETUSER', 'op', 'on', '>pw', '~*', ...channels, '+@all', ...rules);
-    // The run that proceeds holds its claim until the other has ended.
+    // The run that proceeds holds its lock until the other has ended.
     let ended = 0;
     const savePlan = (): Promise<undefined> => until(() => ended > 0, 'a refusal').then(() => undefined);
     const options = { credentials: { username: 'op', password: 'pw' }, approve: together(), savePlan };
