@@ -1,4 +1,4 @@
-# A cluster for the tests of other projects: see docs/ci.md. Run "npm ci && npm pack" first.
+# A cluster for the tests of other projects: see docs/local-clusters.md. Run "npm ci && npm pack" first.
 FROM node:24-slim
 WORKDIR /trib
 COPY trib-*.tgz scripts/service.mjs ./

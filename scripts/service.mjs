@@ -1,5 +1,6 @@
-// The entry point of the image: runs `trib up` for other containers and for the host; see docs/ci.md. Arguments are
-// its flags, or directives as redis-server takes them: --maxmemory 100mb. With --health, it is the health check.
+// The entry point of the image: runs `trib up` for other containers and for the host; see docs/local-clusters.md.
+// Arguments are its flags, or directives as redis-server takes them: --maxmemory 100mb. With --health, it is the
+// health check.
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
