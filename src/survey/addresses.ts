@@ -18,7 +18,10 @@ import { type Address, formatAddress, isLoopback, sameAddress } from '../protoco
 import { runIdOf } from '../protocol/text/history.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
 
-/** A balancer that picks one of three nodes at random stays unnoticed once in 729 times. The proof then still holds. */
+/**
+ * A balancer that picks one of three nodes at random stays unnoticed once in 729 times. The proof then still holds.
+ * A balancer that always picks the same node looks like a forwarded port.
+ */
 const trials = 6;
 const trialTimeoutMs = 2000;
 const maxNamed = 6;

@@ -41,7 +41,7 @@ const roundBesideLightLoad: Size = { slots: 128, keys: 4000 };
 const slotsForEachOpen = 250;
 /**
  * A target has at least this many slots for each that is open towards it. Clients then learn of a new master by a MOVED before
- * an ASK names it, which some libraries cannot follow.
+ * an ASK names it, which some libraries, such as redis-py, cannot follow.
  */
 const ownedForEachOpen = 64;
 const distantMs = 5;

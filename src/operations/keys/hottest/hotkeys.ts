@@ -52,7 +52,10 @@ export async function readTrackedKeys(master: NodeClient): Promise<Heated[]> {
   });
 }
 
-/** For Redis. Throws a TribError. */
+/**
+ * For Redis. If trib is killed, DURATION ends the measurement, but its results stay until HOTKEYS RESET.
+ * Throws a TribError.
+ */
 export async function measureHotkeys(
   master: NodeClient,
   count: number,
