@@ -111,7 +111,7 @@ describe('Beside a job', () => {
 describe('Beside a real process', needs('redis-server'), () => {
   useSetUp('redis-server');
 
-  it('fix finishes the open slots of a suspended trib once its claim has expired, and that trib then stops', async () => {
+  it('fix finishes the open slots of a suspended trib once its lock has expired, and that trib then stops', async () => {
     const countKeys = async () =>
       sumOf(await Promise.all([0, 1].map((node) => live.call(node, 'DBSIZE'))), Number);
     const program = await startReshard('--rate', '400');

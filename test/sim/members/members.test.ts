@@ -1,6 +1,6 @@
 /** A machine fails while the members of its shard change. `npm run test:long -- members` tries every moment. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { Claim } from '../../../src/context/jobs/claim.ts';
+import { Lock } from '../../../src/context/jobs/lock.ts';
 import type { MoveContext } from '../../../src/move/context.ts';
 import type { NodeRef } from '../../../src/plan/plan.ts';
 import { nodeFlag } from '../../../src/protocol/bus/wire.ts';
@@ -78,7 +78,7 @@ describe('A change of members', () => {
 
   it('fails if the new node freezes before the last comparison with the file', async () => {
     const { spare, exitAfter } = await begin(jobs['apply a file that replaces the replica']);
-    const released = vi.spyOn(Claim.prototype, 'release');
+    const released = vi.spyOn(Lock.prototype, 'release');
     onTestFinished(() => released.mockRestore());
     const endOfJob = when(() => released.mock.calls.length > 0);
     expect(await exitAfter(endOfJob, () => spare.pause())).toEqual([

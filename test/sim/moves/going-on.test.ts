@@ -139,7 +139,7 @@ describe('After a stall, trib exits with 6', () => {
       'is a master now',
     ],
     [
-      'taken the claim',
+      'taken the lock',
       ({ run, target }) =>
         run('reshard', '--range=0-3', '--to', target.address, '--rate=5', '--pipeline=1', '--yes'),
       'reshard',

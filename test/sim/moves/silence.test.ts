@@ -123,7 +123,7 @@ it('A seed that the cluster has replaced delays resume by a second', async () =>
   expect(nowMs() - beginMs).toBeLessThan(5000);
 });
 
-describe('The claim of a trib that has died with its machine', () => {
+describe('The lock of a trib that has died with its machine', () => {
   it.each(['fix', 'resume'])('expires, and %s waits for that', async (command) => {
     const { cluster, move, run } = await start();
     await move([], 2, vanish);

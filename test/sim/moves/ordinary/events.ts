@@ -5,7 +5,7 @@ import { cutLink, suspend } from '../faults.ts';
 import type { Day } from './day.ts';
 
 const dayMs = 86_400_000;
-/** Shorter and longer than a claim lasts. */
+/** Shorter and longer than a lock lasts. */
 const stallsMs = [3000, 6000, 10_000, 10_000];
 
 export type Events = Record<string, (day: Day) => Promise<unknown>>;
@@ -87,7 +87,7 @@ export const stops: EventsOfTrib = {
   },
 };
 
-/** Afterwards trib has the time to claim the nodes again: a failover before that may stop it. */
+/** Afterwards trib has the time to lock the nodes again: a failover before that may stop it. */
 async function stall({ world }: Day, trib: Child, way: typeof suspend): Promise<void> {
   const [ms, printed] = [world.pick(stallsMs), trib.owner.stdout.length];
   await way(trib, ms);
