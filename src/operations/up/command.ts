@@ -76,7 +76,7 @@ export class Up extends BareCommand {
     }),
     keep: boolean({
       summary:
-        'Keep the data in --dir as append only files. The next "trib up" with this --dir starts the same nodes again.',
+        'Keep the data in --dir as append only files. The next "trib up" with this --dir starts the same nodes again, with their directives.',
     }),
     'if-not-exists': boolean({
       summary: 'Succeed if the cluster runs already, and finish one that is half made.',

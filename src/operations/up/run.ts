@@ -200,9 +200,9 @@ function endedCluster(dir: string): LocalCluster | undefined {
     {
       hint: [
         {
-          text: `Remove it with: ${advice`trib down --dir ${dir}`}${running ? '; or use another --dir.' : ''}`,
+          text: `${cluster.kept ? 'Stop' : 'Remove'} it with: ${advice`trib down --dir ${dir}`}${running ? '; or use another --dir.' : ''}`,
           role: 'step',
-          givesUpData: true,
+          givesUpData: cluster.kept === undefined,
         },
         asAlternative('To go on with that cluster, add --if-not-exists.'),
       ],

@@ -55,6 +55,7 @@ describeOn(['bundled', 'valkey-9'], (server) => {
       file,
       `port 1\nbind 0.0.0.0\ndir ${parent}\nappendonly no\ncluster-node-timeout 900\naclfile ${acl}`,
     );
+    expectFailure(await trib(upWords()), 1, 'Stop it with');
     expectFailure(await trib(upWords('--if-not-exists', '--config', file)), 2, 'stop it first');
     await succeed('down', '--dir', dir);
     const denied = await trib(upWords('--set', 'user=default on nopass ~* +@all -info'));
