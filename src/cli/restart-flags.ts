@@ -12,7 +12,7 @@ export const restartFlags = {
   }),
   'restart-timeout': seconds({
     summary:
-      'Maximum time for that command, and for a node to return and catch up; by default 5m without progress.',
+      'Maximum time for --exec, and for a node to return and catch up; by default 5m without progress.',
     min: 0.001,
     max: 86_400,
   }),

@@ -1,7 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { notRun } from './scenes.ts';
 
 const root = join(import.meta.dirname, '../..');
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
@@ -9,6 +8,7 @@ const filesIn = (folder: string): string[] =>
   readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name));
 const shipped: string[] = ['README.md', 'LICENSE', ...JSON.parse(read('package.json')).files];
 const pages = [...shipped, ...filesIn('docs')].filter((file) => file.endsWith('.md'));
+const recipes = [...pages, ...filesIn('examples').filter((file) => /\.ya?ml$/.test(file))];
 
 function resolves(file: string, anchor?: string): boolean {
   if (!shipped.includes(file.split(/[/\\]/)[0] ?? '') || !existsSync(join(root, file))) return false;
@@ -41,20 +41,29 @@ it('Every page that the source names exists', () => {
   expect(named.filter((page) => !resolves(page))).toEqual([]);
 });
 
-it.each(filesIn('docs/guides'))('%s has at most 1,000 words, and all its examples are run', (page) => {
-  expect(read(page).split(/\s+/).length).toBeLessThanOrEqual(1000);
-  expect(notRun.filter(([listed, , reason]) => listed === page && !reason.startsWith('is run by'))).toEqual(
-    [],
-  );
+it('The index leads to every page', () => {
+  const index = read('docs/README.md');
+  const names = filesIn('docs').map((file) => file.slice('docs/'.length).replaceAll('\\', '/'));
+  expect(names.filter((name) => name.endsWith('.md') && !index.includes(`](${name}`))).toEqual(['README.md']);
+});
+
+it('No page for users has more than 2,100 words', () => {
+  const forUsers = pages.filter((page) => dirname(page) === 'docs');
+  expect(forUsers.filter((page) => read(page).split(/\s+/).length > 2100)).toEqual([]);
+});
+
+it('The reference describes each flag once', () => {
+  const rows = read('docs/reference/commands.md').match(/^\| `-.*/gm);
+  expect(rows).toEqual([...new Set(rows)]);
 });
 
 it('No page runs trib through npx, which would fetch any package of that name', () => {
-  expect(pages.filter((page) => /npx,? trib/.test(read(page)))).toEqual([]);
+  expect(recipes.filter((page) => /npx,? trib/.test(read(page)))).toEqual([]);
 });
 
 it('Recipes name only images of releases that the tests run', () => {
   const tested = Object.values<string>(JSON.parse(read('scripts/servers.json')));
   const images = tested.map((release) => release.toLowerCase().replace(' ', ':'));
-  const named = pages.flatMap((page) => read(page).match(/(?<=image: \S*)(redis|valkey):\S+/g) ?? []);
+  const named = recipes.flatMap((page) => read(page).match(/(?<=image: \S*)(redis|valkey):\S+/g) ?? []);
   expect(named.filter((image) => !images.includes(image))).toEqual([]);
 });

@@ -13,7 +13,7 @@ export class Check extends TribCommand {
   static override group = { name: 'inspect', position: 1 } as const;
   static override summary = 'Find problems in a cluster and the commands that fix them.';
   static override description =
-    'Queries every node. Says first whether the cluster will heal by itself. Reports unreachable nodes, open and uncovered slots, disagreement between nodes, lagging replicas and more. In an outage, follow the remedies from the top: they secure the best copy of the data first. Further addresses name nodes that the cluster no longer knows. Exits 1 if there is an error or a slot is open.\n\nA healthy cluster may still refuse writes, for instance because of maxmemory, min-replicas-to-write or a failed snapshot. "trib call HOST:PORT --masters info errorstats" counts the errors that each master has returned.';
+    'Queries every node. Says first whether the cluster will heal by itself. Reports unreachable nodes, open and uncovered slots, disagreement between nodes, lagging replicas and more. In an outage, follow the remedies from the top: they secure the best copy of the data first. Further addresses name nodes that the cluster no longer knows. Exits 1 if there is an error or a slot is open.\n\nA master that refuses writes because of maxmemory, min-replicas-to-write or a failed save is an error. The check writes no key, so clients can get errors that it does not see. "trib call HOST:PORT --masters info errorstats" counts the errors that each master has returned.';
   static override usage = 'check HOST:PORT';
   static override examples = [
     '<%= config.bin %> check 127.0.0.1:7000',

@@ -54,7 +54,7 @@ export class Create extends TribCommand {
     }),
     rejoin: string({
       summary:
-        'Also bring back members that have returned at new addresses or without their files. Takes a name whose records are all nodes; see docs/guides/kubernetes.md.',
+        'Also bring back members that have returned at new addresses or without their files. Takes a name whose records are all nodes; see docs/kubernetes.md.',
       helpValue: 'HOST:PORT',
       dependsOn: ['if-not-exists'],
     }),

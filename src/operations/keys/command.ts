@@ -15,7 +15,7 @@ export class Keys extends TribCommand {
   static override group = { name: 'contents', position: 1 } as const;
   static override summary = 'List or count keys, or find the biggest and the hottest.';
   static override description =
-    'Scans every master and database, and prints one name a line, with backslashes and bytes outside printable ASCII escaped. Every key that exists throughout is seen. If slots move or fail over meanwhile, a key can come twice, and a warning says so.\n\n--biggest and --by-prefix ask for the MEMORY USAGE of every key, which is an estimate for collections. --biggest then measures the largest exactly.\n\n--hottest uses HOTKEYS from Redis 8.6 and Valkey 9.2 on, or else the LFU counters if the maxmemory-policy has them. Otherwise it needs --monitor. From Redis 8.6 and Valkey 8.1 on, a terminal and --json also rank keys by their traffic. The exit code is 1 if a master is left out.';
+    'Scans every master and database, and prints one name a line, with backslashes and bytes outside printable ASCII escaped. Every key that exists throughout is seen. If slots move or fail over meanwhile, a key can come twice, and a warning says so.\n\n--biggest and --by-prefix ask for the MEMORY USAGE of every key, which is an estimate for collections. --biggest then measures the largest exactly, up to 100,000 elements.\n\n--hottest uses HOTKEYS from Redis 8.6 and Valkey 9.2 on, or else the LFU counters if the maxmemory-policy has them. Otherwise it needs --monitor. From Redis 8.6 and Valkey 8.1 on, a terminal and --json also rank keys by their traffic. The exit code is 1 if a master is left out.';
   static override usage = 'keys HOST:PORT';
   static override examples = [
     "<%= config.bin %> keys 127.0.0.1:7000 --match 'session:*'",

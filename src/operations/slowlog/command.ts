@@ -10,7 +10,7 @@ export class Slowlog extends TribCommand {
   static override group = { name: 'inspect', position: 11 } as const;
   static override summary = 'Show the slow commands of all nodes, the most time first.';
   static override description =
-    'Merges the slow logs of all nodes by command and first key, and adds up keys that differ only in numbers, as cart:<n>. NODE and CLIENT name the one with the most time, and "+2" counts the others. No log is reset. A warning says if a log is off or has dropped entries. The exit code is 1 if a node is down or denies SLOWLOG; the others are shown.';
+    'Merges the slow logs of all nodes by command and first key, and adds up keys that differ only in numbers, as cart:<n>. NODE and CLIENT name the one with the most time, and count the others. trib reads at most 10,000 entries of each node, which include replicated writes and its own commands. No log is reset. A warning says if a log is off or has dropped entries. The exit code is 1 if a node is down or denies SLOWLOG; the others are shown.';
   static override usage = 'slowlog HOST:PORT';
   static override examples = [
     '<%= config.bin %> slowlog 127.0.0.1:7000',
