@@ -2,7 +2,7 @@
 import { addresses, type Scene, type Scenes } from '../scene.ts';
 
 const pids = /(?<= ok +)\d+(?= {2})/g;
-/** A rebalance raises the epoch of its target once or several times. */
+/** A move raises the epoch of its target once or several times. */
 const epochs = /(?<= {2})\d+$/gm;
 const memory = /[\d.]+ (?:bytes|[kM]B)/g;
 const sizes = /\d+ bytes/g;
@@ -19,8 +19,6 @@ const tutorialScene: Scene = {
     'trib locate key:24': { varies: [sizes] },
     // The table has the key counts of replicas, which follow their masters asynchronously.
     'trib nodes': { before: ['trib wait --for converged,replicas'], varies: [memory] },
-    // The rows are sorted by port, and the test gives the new master any free one.
-    'trib rebalance @local --use-empty-masters --yes': { varies: [/^ {2}127\.0\.0\.1:\d+ .*$/gm] },
     'trib status': { varies: [pids] },
     'kill -9 PID': { words: { PID: pidOf7002 } },
     'trib nodes @local': { varies: [epochs, memory] },
