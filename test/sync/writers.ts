@@ -99,7 +99,7 @@ export class Writers implements Disposable {
 
   async untilMore(writes: number): Promise<void> {
     const goal = this.writes + writes;
-    await until(() => this.writes >= goal, `${writes} more writes`);
+    await until(() => this.writes >= goal, `${writes} more writes`, 120_000);
   }
 
   /** Resolves when the short-lived keys have expired. */

@@ -3,14 +3,14 @@ import { replicasOf, slotHolders, slotOwners } from '../../../src/cluster/topolo
 import { startTraffic } from '../../helpers/clients/traffic.ts';
 import { loadNewDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
-import { expectDone, signalled } from '../../helpers/programs/run.ts';
+import { signalled, trib } from '../../helpers/programs/run.ts';
 import { startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 describeOn(['bundled', 'redis-6.2', 'redis-8.8', 'valkey-9'], (engine) => {
   it('scale goes from three shards to six and back beside a client, although it is killed', {
-    timeout: 400_000,
+    timeout: 600_000,
   }, async () => {
     const live = await startCluster(6, { engine, replicas: 1, spares: 6, nodeTimeoutMs: 15_000 });
     onTestFinished(live.stop);
@@ -29,7 +29,10 @@ describeOn(['bundled', 'redis-6.2', 'redis-8.8', 'valkey-9'], (engine) => {
         stdout.includes('>>> Move slots') &&
         slotOwners(await live.topology()).some((owner, slot) => owner?.id !== before[slot]?.id);
       expect((await signalled(words, 'SIGKILL', hasMoved)).code).toBeNull();
-      expect(await expectDone(...words)).toContain('Continuing the unfinished scale');
+      // With MIGRATE, 8192 slots take two minutes on a busy machine.
+      const { code, stdout, stderr } = await trib(words, { timeoutMs: 240_000 });
+      expect([code, stderr], stdout.slice(-2000)).toEqual([0, '']);
+      expect(stdout).toContain('Continuing the unfinished scale');
 
       const after = await live.topology();
       expect(slotOwners(after).filter((owner, slot) => owner?.id !== before[slot]?.id)).toHaveLength(8192);
