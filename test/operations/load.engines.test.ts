@@ -128,7 +128,10 @@ describeOn(allEngines, (engine) => {
       const socket = (await open('pages')).resume();
       const timer = setInterval(() => socket.write('GET {b}large\r\n'), 50);
       onTestFinished(() => clearInterval(timer));
-      const [heaviest] = (await hottest()).heaviest;
+      const { stdout } = await besideReads(() =>
+        trib(['keys', master.address, '--hottest=1', '--measure=1', '--json']),
+      );
+      const [heaviest] = JSON.parse(stdout).heaviest;
       expect(heaviest).toMatchObject({ key: '{b}large', slot: 3300 });
       expect(String(heaviest.bytesPerSecond)).toMatch(/^\d{7,8}$/);
     });
