@@ -62,7 +62,7 @@ const searches = {
     vitest: ['test/released/user-project.'],
   },
   kubernetes: {
-    does: 'takes the StatefulSet of docs/guides/kubernetes.md through its events, on pods that are network namespaces',
+    does: 'takes the StatefulSet of examples/kubernetes.yaml through its events, on pods that are network namespaces',
     args: '[PATTERN]',
   },
   keys: {

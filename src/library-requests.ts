@@ -20,6 +20,7 @@ interface PartialRebalance extends Partial<Omit<RebalanceRequest, 'weights' | 'o
   readonly options?: Partial<MoveOptions>;
 }
 
+/** Defaults: by slots, without empty masters, and a threshold of 2 percent (10 by cpu or network). */
 export type GivenRebalance =
   | PartialRebalance
   | ((topology: Topology) => PartialRebalance | Promise<PartialRebalance>);

@@ -54,6 +54,7 @@ export interface NodeOptions {
 }
 
 export interface RunningNode {
+  /** The internals of the node. Keeps working, but is not meant for new programs. */
   readonly parts: Parts;
   /** The plain port; 0 if disabled. See `parts.tlsPort` for TLS. */
   readonly port: number;

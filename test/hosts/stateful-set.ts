@@ -1,4 +1,4 @@
-/** Runs the StatefulSet of docs/guides/kubernetes.md as a kubelet would, on pods that are hosts of a site. */
+/** Runs the StatefulSet of examples/kubernetes.yaml as a kubelet would, on pods that are hosts of a site. */
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -28,10 +28,10 @@ interface Pod {
   hasStarted?: boolean;
 }
 
-export const guide = readFileSync('docs/guides/kubernetes.md', 'utf8');
-const manifest = parseAllDocuments(/```yaml\n(.*?)```/s.exec(guide)?.[1] ?? '')[1]?.toJS();
+export const guide = readFileSync('docs/kubernetes.md', 'utf8');
+const manifest = parseAllDocuments(readFileSync('examples/kubernetes.yaml', 'utf8'))[1]?.toJS();
 const containers: readonly Container[] = manifest.spec.template.spec.containers;
-/** Only these differ from the guide. They shorten the waits for an election and for a first copy. */
+/** Only these differ from the manifest. They shorten the waits for an election and for a first copy. */
 const sooner = ['--cluster-node-timeout', '5000', '--repl-diskless-sync-delay', '1'];
 const applicationHost = 250;
 const readyWithinMs = 240_000;

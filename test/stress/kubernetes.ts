@@ -1,4 +1,4 @@
-/** Takes the StatefulSet of the guide through each of its events: npm run test:long -- kubernetes [PATTERN] */
+/** Takes examples/kubernetes.yaml through each of its events: npm run test:long -- kubernetes [PATTERN] */
 import assert from 'node:assert/strict';
 import { messageOf } from '../../src/core/errors.ts';
 import { parseNodes } from '../../src/protocol/text/nodes.ts';

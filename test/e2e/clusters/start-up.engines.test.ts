@@ -1,5 +1,5 @@
 /**
- * Starts six copies of the command line of the recipes in docs/ci.md before their servers. The seed decides the order
+ * Starts six copies of the command line of examples/compose.yaml before their servers. The seed decides the order
  * and the times of the servers; with an even one, the copy that creates the cluster is killed. TRIB_STARTS=20 runs
  * 20 seeds.
  */

@@ -1,11 +1,5 @@
-# Run on Kubernetes
-
-This StatefulSet forms three shards, and recovers from the usual events. It needs Redis 7.0 or newer, or Valkey, and [an image of trib](../ci.md#service-container) for `REGISTRY/trib`.
-
-It was tested on pods that are Linux network namespaces, with Redis 7.4, Redis 8.8 and Valkey 9.1, but **not on Kubernetes itself.**
-Redis 8.12, which was not run, also needs `--cluster-bus-port-protected-mode no`.
-
-```yaml
+# Three shards on six pods; see docs/kubernetes.md. Replace REGISTRY/trib with your image of trib.
+# Redis 8.12, which was not tested, also needs --cluster-bus-port-protected-mode no.
 apiVersion: v1
 kind: Service
 metadata: { name: redis }
@@ -32,13 +26,13 @@ spec:
         - name: redis
           image: redis:8.8
           args: [redis-server, --cluster-enabled, 'yes', --appendonly, 'yes', --protected-mode, 'no',
-                 --cluster-replica-no-failover, 'yes', # old addresses can lead it to another shard
+                 --cluster-replica-no-failover, 'yes', # a restarted replica may copy another shard at an old address
                  --cluster-announce-ip, $(POD_IP), --cluster-announce-hostname, $(POD_NAME).redis]
           env: &env
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
           volumeMounts: [{ name: data, mountPath: /data }, { name: hooks, mountPath: /hooks }]
-          startupProbe: # allows its election
+          startupProbe: # lets the node be elected once it has joined and has its data
             exec:
               command:
                 - sh
@@ -60,7 +54,7 @@ spec:
                     ! { redis-cli info; redis-cli cluster nodes; } | grep -qE "^(loading:1|master_link_status:down|$master .*noaddr)"
             timeoutSeconds: 5
           lifecycle:
-            preStop: # is not elected again, and outlasts the failover
+            preStop: # prevents re-election, and keeps the server up until the failover ends
               exec: { command: [timeout, '60', sh, -c, 'redis-cli config set cluster-replica-no-failover yes; until [ -e /hooks/done ]; do sleep 0.2; done'] }
         - name: trib
           image: REGISTRY/trib
@@ -93,45 +87,3 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: redis }
 spec: { maxUnavailable: 1, selector: { matchLabels: { app: redis } } }
-```
-
-The servers have no password, so open ports 6379 and 16379 only to trusted pods. Add an anti-affinity rule: trib cannot see which pods share a machine.
-
-## What happens
-
-| event | result |
-| --- | --- |
-| The pods start for the first time. | They form the cluster. |
-| One pod or all return at new addresses. | They are reconnected. |
-| A pod returns without its volume. | Once another node serves its shard, the pod becomes a replica, and its old ID is forgotten. |
-| A pod is stopped, as in a rolling update. | If it is a master, its replica takes over first. A new pod is ready, and can be elected, only when all members answer and it has its data. |
-| A shard has no copy left, or the network is split. | Nothing is changed. The log names the command for you. |
-
-The line with `--rejoin` runs in each pod that starts, until the cluster is whole. It acts only while the six listed pods answer and every shard has a master with its data. It never deletes keys, promotes a
-replica or moves a slot. It admits an empty pod only if that announces the hostname of a member which is gone. It cannot know:
-
-- **Which of two restarted copies is newer.** A reconnected replica copies its master, even one with an old volume. trib stops only [if it notices](../repairing.md#nodes-at-new-addresses).
-- **Pods without a DNS record.** It creates a cluster if every pod behind the Service is empty. If others return with an old cluster, it merges nothing.
-
-## More or fewer pods
-
-Tell trib which pods form the cluster. Add pods before this command, and remove them after it. Keep the first six. New pods are not ready until it has run.
-
-```sh
-kubectl scale statefulset redis --replicas 8
-echo "{replicas: 1, nodes: [$(seq -s, -f redis-%g.redis:6379 0 7)]}" |
-  kubectl exec -i redis-0 -c trib -- trib apply - --prune --yes --wait-for-nodes 60s
-```
-
-For six pods again, run the second command with `0 5`, then scale down.
-
-## If a pod does not become ready
-
-After a minute or two, `kubectl logs POD -c trib` names a command for `kubectl exec`. These need you:
-
-- A master has lost its volume, and its replica is not elected. If it has restarted too, or most masters are down, `trib fix` promotes it.
-- An empty or another pod takes **the address of a master** before its replica is elected. That replica copies the wrong server, whatever trib does, and the shard can lose its keys.
-- All pods have restarted, and [a copy would be overwritten](../repairing.md#nodes-at-new-addresses).
-- A pod was scaled away while it was a member. Scale up again, or remove it with `trib del-node`.
-
-Reference: [Outages](outage.md), [start-up scripts](../ci.md#start-up-scripts), [networks](../networks.md#kubernetes).
