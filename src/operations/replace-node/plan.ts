@@ -74,7 +74,11 @@ export function planReplaceNode(
 function unknownSuccessor(topology: Topology, old: ClusterNode, node: ClusterNode): TribError {
   const seeds = seedsOf(topology);
   const countOf = ({ id }: ClusterNode): number => replicasOf(topology, id).filter(isUp).length;
-  const [neediest] = slotHolders(topology).toSorted((a, b) => countOf(a) - countOf(b));
+  // A dead replica will get a substitute of its own.
+  const listedOf = ({ id }: ClusterNode): number => replicasOf(topology, id).length;
+  const [neediest] = slotHolders(topology).toSorted(
+    (a, b) => countOf(a) - countOf(b) || listedOf(a) - listedOf(b),
+  );
   const master = neediest === undefined ? [] : ['--master-id', nameOfNode(neediest)];
   return new TribError(
     'unsafe',

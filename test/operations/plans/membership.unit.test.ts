@@ -5,6 +5,7 @@ import { planAddNode } from '../../../src/operations/add-node/plan.ts';
 import { planDelNode } from '../../../src/operations/del-node/plan.ts';
 import { planDrain } from '../../../src/operations/drain/plan.ts';
 import { planFailover } from '../../../src/operations/failover/plan.ts';
+import { output } from '../../../src/operations/replace-node/lines.ts';
 import { planReplaceNode } from '../../../src/operations/replace-node/plan.ts';
 import { planSetTimeout } from '../../../src/operations/set-timeout/plan.ts';
 import { whyStale } from '../../../src/plan/assess.ts';
@@ -278,6 +279,26 @@ describe('planReplaceNode', () => {
     const views = [1, 2, 3, 5, 6].map((number) => viewOf(number, threeAndThree));
     const gone = topologyOf(views, [{ address: { host: '127.0.0.1', port: 7004 }, reason: 'gone' }]);
     expect(replace(gone, 4).steps.map(({ kind }) => kind)).toEqual(kinds);
+  });
+
+  describe('if a machine with the former master 6 and the replica 4 is dead', () => {
+    const members = [...threeAndThree.slice(0, 5), { number: 6, flags: 'fail' }];
+    const topology = topologyOf(
+      [1, 2, 3, 5].map((number) => viewOf(number, members)),
+      [7004, 7006].map((port) => ({ address: { host: '127.0.0.1', port }, reason: 'gone' })),
+    );
+
+    it('advises the master that has no dead replica to replace', () => {
+      expect(() => planReplaceNode(topology, newcomer(), idOf(6), [], 'unknown')).toThrow(
+        expect.objectContaining({ hint: expect.stringContaining('--master-id 127.0.0.1:7003') }),
+      );
+    });
+
+    it('warns of the files of the dead node', () => {
+      expect(output.terminal?.preview?.(replace(topology, 4), topology)).toMatchObject({
+        warnings: [expect.stringContaining('Delete its nodes.conf')],
+      });
+    });
   });
 
   it('can be resumed before and after the promotion, and after the old master has left', () => {
