@@ -90,6 +90,7 @@ describeOnRedis7('trib restore', (redis7) => {
     const refused = await trib(['restore', dump, first, '--yes']);
     expectFailure(refused, 5, '1 key(s) exist in the cluster with another value');
     expect(refused.stderr).toContain(`    - ${key}\n`);
+    expect(refused.stderr).toContain('Next: To overwrite these too');
     expect(await owner.text('GET', key)).toBe('precious');
     expect(await keysThere()).toBe(expected.size);
     expect((await trib(['restore', dump, first, '--yes', '--replace'])).code).toBe(0);

@@ -10,6 +10,7 @@ import { keyProgress } from '../../context/events.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
+import { asState } from '../../core/hint.ts';
 import { untilReplicated } from '../../move/target-waits.ts';
 import { type RestoreFiles, selectionOfStep, type VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
@@ -153,7 +154,7 @@ function notRestored(differing: LeftKeys, uncompared: LeftKeys, rejected: LeftKe
     ...rejected.lines('have a value that the cluster rejects and were not restored:'),
   ];
   const hasExisting = differing.count + uncompared.count > 0;
-  const hints = ['All other keys were restored.'];
+  const hints: string[] = [];
   if (hasExisting)
     hints.push(
       'To overwrite these too, restore again with --replace. That discards what clients have written to them since.',
@@ -164,6 +165,6 @@ function notRestored(differing: LeftKeys, uncompared: LeftKeys, rejected: LeftKe
     );
   return new TribError(hasExisting ? 'unsafe' : 'failed', lines.join('\n'), {
     reason: hasExisting ? 'keys-exist' : 'failed',
-    hint: hints.join(' '),
+    hint: [asState('All other keys were restored.'), ...hints],
   });
 }
