@@ -77,10 +77,8 @@ export class Player {
       const screen = await terminal.run(await this.#shell.translate(text));
       const shown = this.#shell.original(screen.slice(screen.indexOf('\n') + 1));
       const parts = inOneLine(output, varies).split('...');
-      const pattern = parts.map((part) => part.trim().replace(/[^\w ]/g, '\\$&')).join('.*');
-      expect(inOneLine(shown, varies), `The page shows:\n${output}\nThe terminal shows:\n${shown}\n`).toMatch(
-        new RegExp(`^${pattern}`),
-      );
+      const screens = `The page shows:\n${output}\nThe terminal shows:\n${shown}\n`;
+      expect(firstMissing(parts, inOneLine(shown, varies)), screens).toBeUndefined();
       expect(terminal.exitCode()).toBe(code);
     } finally {
       await terminal.close();
@@ -108,6 +106,17 @@ export class Player {
     const [host, port] = this.#shell.original(`${value.host}:${value.port}`).split(':');
     return { ...value, host, port: Number(port) };
   }
+}
+
+/** `text` must begin with the first part, and have the others in their order. */
+function firstMissing(parts: readonly string[], text: string): string | undefined {
+  let end = 0;
+  for (const [index, part] of parts.map((each) => each.trim()).entries()) {
+    const at = text.indexOf(part, end);
+    if (at < 0 || (index === 0 && at > 0)) return part;
+    end = at + part.length;
+  }
+  return undefined;
 }
 
 function inOneLine(text: string, varies: readonly RegExp[]): string {
