@@ -1,4 +1,4 @@
-// Generates the reference of the reasons of errors and the kinds of findings.
+// Generates the reference of the reasons of errors, the kinds of findings and the rules of the preflight.
 import { loadSource } from './load-source.mjs';
 
 const table = (head, rows) =>
@@ -7,10 +7,11 @@ const table = (head, rows) =>
     .join('\n');
 
 export async function reasonReference(root) {
-  const { reasons, findingKinds, groupFindingKinds } = await loadSource(root, 'reasons', [
+  const { reasons, findingKinds, groupFindingKinds, rules } = await loadSource(root, 'reasons', [
     "export { reasons } from './src/core/reasons.ts';",
     "export { findingKinds } from './src/cluster/finding-kinds.ts';",
     "export { groupFindingKinds } from './src/sentinel/finding-kinds.ts';",
+    "export { rules } from './src/preflight/rules.ts';",
   ]);
   const ofReasons = Object.entries(reasons).map(([name, { text, passes }]) => [
     name,
@@ -28,5 +29,8 @@ export async function reasonReference(root) {
     table(['kind', 'meaning'], Object.entries(findingKinds).sort()),
     '## Findings in a group of Sentinels',
     table(['kind', 'meaning'], Object.entries(groupFindingKinds).sort()),
+    '## Rules of the preflight',
+    'Each [result of the checks before a change](output.md#preflight-and-account) has one of these as its `rule`:',
+    [...new Set(rules.map(({ name }) => `\`${name}\``))].sort().join(', '),
   ].join('\n\n')}\n`;
 }

@@ -7,7 +7,7 @@ export const exitCodeTable = [
   {
     codes: [exitCodes.ok],
     meaning: 'Done, and no loss found.',
-    remedy: 'After a move, check `account.doubt` of `--json`: deletions by clients can hide a loss.',
+    remedy: 'After a move, `--json` should have no `account.doubt`: deletions by clients can hide a loss.',
   },
   {
     codes: [exitCodes.failed],
@@ -31,7 +31,7 @@ export const exitCodeTable = [
   },
   {
     codes: [exitCodes.unsafe],
-    meaning: 'Refused as unsafe, or the plan no longer fits the cluster.',
+    meaning: 'All or a part was refused as unsafe, or the plan no longer fits the cluster.',
     remedy: 'Apply the printed remedy.',
   },
   {

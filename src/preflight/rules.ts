@@ -35,7 +35,8 @@ import { rewriteRule, savedRule, settingRule } from './settings.ts';
 import { shardChannelsRule } from './shard-channels.ts';
 import { streamsRule } from './streams.ts';
 
-const rules: readonly Rule[] = [
+/** @public For scripts/reason-reference.mjs. */
+export const rules: readonly Rule[] = [
   rightsRule,
   pathsRule,
   readableRule,
