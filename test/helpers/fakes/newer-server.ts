@@ -3,10 +3,12 @@
  * types, in bytes that differ between servers. It has ACL roles, and unknown ACL lines, node flags and fields of INFO.
  * All but the roles are invented.
  */
+
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { objectOfPayload, payloadOf, type RawObject } from '../../../src/protocol/rdb/raw-object.ts';
 import { array, bulk, integer, request } from '../../../src/protocol/resp/encode.ts';
+import { versionIn } from '../../../src/transfer/readable/format.ts';
 import { replyEnd } from '../clients/raw-reply.ts';
 import { Roles } from './roles.ts';
 
@@ -76,6 +78,13 @@ export class NewerServer implements Disposable {
   #request(args: string[]): string {
     const [name, key = '', , payload = ''] = args;
     if (name === 'ACL') return request(this.#roles.request(args));
+    if (name === 'FUNCTION' && key === 'RESTORE') {
+      const [, , dump = ''] = args;
+      // A probe of the version has no body.
+      const original = objectOf(dump).body.toString('latin1', 2);
+      if (original !== '' && versionIn(Buffer.from(dump, 'latin1')) === version)
+        return request(args.with(2, original));
+    }
     if (name !== 'RESTORE' || objectOf(payload).version !== version) return request(args);
     this.restored.add(key);
     return request(args.with(3, objectOf(payload).body.latin1Slice(2)));
