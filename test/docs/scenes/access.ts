@@ -1,4 +1,4 @@
-/** The scenes of the pages on connections, rights, settings and Sentinel. */
+/** The scenes of the pages on connections, rights, settings, Sentinel and compatibility. */
 import { certificates, createCluster, localCluster, members, type Scenes, threeMasters } from '../scene.ts';
 
 const oneMaster = `${createCluster(members.slice(0, 1))} --allow-few-masters`;
@@ -24,6 +24,14 @@ export const accessScenes: Scenes = {
       'ssh -f -N -D 1080 bastion': 'needs another machine',
       'trib check redis-0.internal:6379 --proxy socks5://127.0.0.1:1080':
         'needs that machine; test/e2e/networks runs it through a proxy of its own',
+    },
+  },
+  'docs/compatibility.md': {
+    steps: {
+      "trib call 10.0.0.1:6379 info server | grep -E '^(redis|valkey)_version' | sort -u": {
+        before: [oneMaster],
+        varies: [/(?<=_version:)[\d.]+/g],
+      },
     },
   },
   'docs/rights.md': {

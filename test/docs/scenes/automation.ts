@@ -41,7 +41,12 @@ export const automationScenes: Scenes = {
   },
 
   'docs/kubernetes.md': {
-    steps: {},
+    steps: {
+      'kubectl exec redis-0 -c trib -- trib wait redis:6379 --for ok,converged,replicas': {
+        before: [createCluster(members, 1)],
+        words: { 'kubectl exec redis-0 -c trib -- trib': 'trib', 'redis:6379': '10.0.0.1:6379' },
+      },
+    },
     notRun: {
       'sh 1': 'needs Kubernetes; test/stress/kubernetes.ts runs the manifest',
       'sh 2': 'is run by test/stress/kubernetes.ts',
