@@ -61,6 +61,10 @@ export const startScenes: Scenes = {
     },
   },
   'docs/tutorial.md': tutorialScene,
+  'docs/performance.md': {
+    steps: {},
+    notRun: { 'sh 1': 'is a benchmark, which needs idle cores for minutes' },
+  },
   'docs/contributing/test-suite.md': {
     steps: {},
     notRun: { 'ts 1': 'is a sketch of a test, without its imports' },
