@@ -29,6 +29,7 @@ import { databasesOf, lackingDatabases } from '../survey/databases.ts';
 import { infoOnceLoaded } from '../survey/once-loaded.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
 import { readsFormatOf } from '../transfer/readable/format.ts';
+import { remedyForFormat } from '../transfer/readable/remedy.ts';
 import type { MoveContext } from './context.ts';
 import { readStates, type SlotState, type Traits, traitsOf, type Views } from './protocol.ts';
 import { reclaimSlots, refuseBesideOnlyCopy } from './recovery/reclaim.ts';
@@ -270,7 +271,7 @@ export function unfinishedSlots(step: MoveSlots, views: Views): Map<number, Slot
 
 /** Throws a TribError ("unsafe") if the target cannot take keys. The preflight lets empty slots pass, and an end may have failed over since. */
 export async function refuseUnfitTarget({ source, target, sourceInfo, targetInfo }: Ends): Promise<void> {
-  const [from, to] = [source, target].map(({ address }) => formatAddress(address));
+  const [from, to] = [formatAddress(source.address), formatAddress(target.address)];
   const lacking = await lackingDatabases(target, await databasesOf(source));
   if (lacking.length > 0)
     throw new TribError(
@@ -285,6 +286,6 @@ export async function refuseUnfitTarget({ source, target, sourceInfo, targetInfo
   if (written === read || (await readsFormatOf(source, target)) !== false) return;
   throw new TribError('unsafe', `${to} (${read}) cannot read the keys of ${from} (${written}).`, {
     reason: 'incompatible',
-    hint: `None of its slots were moved. Slots can only move to the same or a newer version: upgrade ${to} first.`,
+    hint: `None of its slots were moved. ${remedyForFormat(to, sourceInfo, targetInfo)}`,
   });
 }

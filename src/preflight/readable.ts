@@ -1,9 +1,11 @@
 /** Checks that nodes can read the keys that they receive: format, databases and modules. Pure. */
+
 import { listOf } from '../core/counted.ts';
 import { escapeKey } from '../core/escape.ts';
 import { nameOfRef } from '../plan/plan.ts';
 import { addedModules, lackingModules, namesOfModules } from '../protocol/modules/loaded.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
+import { remedyForFormat } from '../transfer/readable/remedy.ts';
 import {
   type Facts,
   type Flow,
@@ -103,7 +105,7 @@ function unreadableKeys({ step, source, target, keys }: Pair, { plan }: Facts): 
   const message = `${titleOf(target)} cannot read the keys of ${titleOf(source)}.`;
   if (step.kind === 'move-slots' && keys === 0 && plan.options.engine !== 'atomic')
     return warning(`${message} The slots are empty; a write to them may stop the move.`);
-  return refused(message, `Keys can only move to the same or a newer version: upgrade ${target.name} first.`);
+  return refused(message, remedyForFormat(target.name, source.info, target.info));
 }
 
 function unreadableSnapshot({ source, target }: Pair, facts: Facts): Objection {

@@ -25,6 +25,7 @@ import {
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import { databasesOf } from '../../survey/databases.ts';
 import { readsFormatOf } from '../../transfer/readable/format.ts';
+import { remedyForFormat } from '../../transfer/readable/remedy.ts';
 import type { Ends } from '../ends.ts';
 
 interface Failure {
@@ -133,7 +134,7 @@ export async function refuseOtherFormat(ends: Ends, slots: readonly SlotRange[])
   if (from === to || (await readsFormatOf(ends.source, ends.target))) return;
   throw migrationFailure(ends, slots, `${to} would drop keys of ${from} that it cannot read`, {
     code: 'unsafe',
-    advice: `Upgrade ${formatAddress(ends.target.address)} first.`,
+    advice: remedyForFormat(formatAddress(ends.target.address), ends.sourceInfo, ends.targetInfo),
   });
 }
 

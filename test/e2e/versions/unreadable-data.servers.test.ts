@@ -41,12 +41,11 @@ async function start(engines: readonly TestEngine[]) {
         code: 0,
       });
     },
-    async expectRefused(words: readonly string[], reason: string): Promise<void> {
+    async expectRefused(words: readonly string[], ...phrases: string[]): Promise<void> {
       const before = await state();
-      expect(await trib(words), words.join(' ')).toMatchObject({
-        code: 5,
-        stderr: expect.stringContaining(reason),
-      });
+      const result = await trib(words);
+      expect(result, words.join(' ')).toMatchObject({ code: 5 });
+      for (const phrase of phrases) expect(result.stderr, words.join(' ')).toContain(phrase);
       expect(await state()).toEqual(before);
     },
   };
@@ -57,6 +56,7 @@ const cases = [
     from: 'redis-8.8',
     to: 'redis-8.6',
     writes: [hash],
+    remedy: 'upgrade 127.0.0.1',
     reason: 'cannot read the keys of',
     asReplica: 'cannot be a replica',
   },
@@ -64,6 +64,7 @@ const cases = [
     from: 'redis-8.8',
     to: 'bundled',
     writes: [hash],
+    remedy: 'Use a server with Redis 8.8',
     reason: '(bundled node) cannot read',
     asReplica: '(bundled node) cannot be',
   },
@@ -71,6 +72,7 @@ const cases = [
     from: 'valkey-9',
     to: 'valkey-8',
     writes: [hash, fieldExpiry],
+    remedy: 'upgrade 127.0.0.1',
     reason: 'cannot read the keys of',
     asReplica: 'cannot be a replica',
   },
@@ -78,6 +80,7 @@ const cases = [
     from: 'redis-8',
     to: 'redis-7.4',
     writes: [vectorSet],
+    remedy: 'Run a server with the module',
     reason: 'it has the type vectorset',
     asReplica: key,
   },
@@ -85,19 +88,28 @@ const cases = [
     from: 'bundled',
     to: 'redis-server',
     writes: [hash, fieldExpiry],
+    remedy: 'Run Redis 7.4, Valkey 9 or newer',
     reason: 'its fields have times to live',
     asReplica: key,
   },
+  {
+    from: 'redis-7.4',
+    to: 'valkey-8',
+    writes: [hash],
+    remedy: 'to a new cluster with trib sync',
+    reason: 'cannot read the keys of',
+    asReplica: 'cannot be a replica',
+  },
 ] as const;
 
-for (const { from, to, writes, reason, asReplica } of cases) {
+for (const { from, to, writes, remedy, reason, asReplica } of cases) {
   it(`Data of ${titleOf(from)} is not given to ${titleOf(to)}: ${reason}`, needs(from, to), async () => {
     const { addresses, first, create, expectRefused } = await start([from, to, to, to]);
     const [source = '', target = '', , spare = ''] = addresses;
     await create();
     for (const command of writes) await first.call(...command);
     const reshard = ['reshard', source, '--from', source, '--to', target, '--slots', '2'];
-    await expectRefused([...reshard, '--dry-run'], reason);
+    await expectRefused([...reshard, '--dry-run'], reason, remedy);
     await expectRefused([...reshard, '--yes'], reason);
     await expectRefused([...reshard, '--yes', '--engine', 'migrate'], reason);
     await expectRefused(['drain', source, source, '--yes'], reason);

@@ -1,0 +1,19 @@
+/** Says what to do if the target of a move cannot read the format of the source's keys. Pure. */
+import { LAST_SHARED_VERSION } from '../../protocol/rdb/version.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
+import { rdbVersionOf } from '../../protocol/text/releases.ts';
+import { brandedVersion, isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
+
+export function remedyForFormat(targetName: string, source: InfoFields, target: InfoFields): string {
+  return upgradeHelps(source, target)
+    ? `Keys can only move to the same or a newer version: upgrade ${targetName} first.`
+    : `Use a server with ${brandedVersion(source)} or newer in place of ${targetName}. To change to another kind of server, copy the data to a new cluster with trib sync.`;
+}
+
+/** Redis and Valkey do not read each other's formats from after the fork, and the bundled node has no newer release. */
+function upgradeHelps(source: InfoFields, target: InfoFields): boolean {
+  if (isBundledNode(source)) return true;
+  if (isBundledNode(target)) return false;
+  const version = versionOf(source);
+  return version.brand === versionOf(target).brand || rdbVersionOf(version) <= LAST_SHARED_VERSION;
+}
