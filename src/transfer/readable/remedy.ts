@@ -1,7 +1,7 @@
 /** Says what to do if the target of a move cannot read the format of the source's keys. Pure. */
-import { LAST_SHARED_VERSION } from '../../protocol/rdb/version.ts';
+import { readsRdbVersion } from '../../protocol/rdb/version.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
-import { rdbVersionOf } from '../../protocol/text/releases.ts';
+import { newestRdbVersion, rdbVersionOf } from '../../protocol/text/releases.ts';
 import { brandedVersion, isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
 
 export function remedyForFormat(targetName: string, source: InfoFields, target: InfoFields): string {
@@ -14,6 +14,5 @@ export function remedyForFormat(targetName: string, source: InfoFields, target: 
 function upgradeHelps(source: InfoFields, target: InfoFields): boolean {
   if (isBundledNode(source)) return true;
   if (isBundledNode(target)) return false;
-  const version = versionOf(source);
-  return version.brand === versionOf(target).brand || rdbVersionOf(version) <= LAST_SHARED_VERSION;
+  return readsRdbVersion(newestRdbVersion(versionOf(target).brand), rdbVersionOf(versionOf(source)));
 }
