@@ -144,6 +144,7 @@ export class ProtectedMode extends ConnectionLost {
 const maxJoinedBytes = 1024;
 /** Keeps the joined text far below the longest string of V8. */
 const maxTextBytes = 1 << 20;
+const emptyArgument = '$0\r\n\r\n';
 const nonAscii = /[\u0080-\uffff]/;
 
 /** Encodes all commands into one buffer, for a single write. */
@@ -167,17 +168,30 @@ export function encodeCommands(commands: readonly Command[]): Buffer {
   return parts.length === 0 ? last : Buffer.concat([...parts, last]);
 }
 
+/** Encodes `commands` once for each key, which takes the place of their empty argument. Names are latin1. */
+export function encodeForEach(commands: readonly Command[], names: readonly string[]): EncodedCommands {
+  const pattern = encodeCommands(commands).latin1Slice();
+  const at = pattern.lastIndexOf(emptyArgument);
+  const [head, tail] = [`${pattern.slice(0, at)}$`, `\r\n${pattern.slice(at + emptyArgument.length)}`];
+  let text = '';
+  for (const name of names) text += `${head}${name.length}\r\n${name}${tail}`;
+  const name = nameOf(commands.at(-1) ?? []);
+  return { name, length: commands.length * names.length, bytes: Buffer.from(text, 'latin1') };
+}
+
 /** A string is returned only if each character is one byte. */
 function bytesOf(arg: Arg): string | Buffer {
   if (typeof arg === 'number') return String(arg);
   return typeof arg === 'string' && nonAscii.test(arg) ? Buffer.from(arg) : arg;
 }
 
+const hasSubcommands = /^(CLUSTER|CONFIG|CLIENT|ACL|SCRIPT|MEMORY|DEBUG)$/;
+
 /** Names a command in a message: "CLUSTER NODES". Omits further arguments, which may be secrets. */
 export function nameOf(command: Command): string {
   const [name = '', sub = ''] = command;
   const word = String(name).toUpperCase();
-  return /^(CLUSTER|CONFIG|CLIENT|ACL|SCRIPT)$/.test(word) ? `${word} ${String(sub).toUpperCase()}` : word;
+  return hasSubcommands.test(word) ? `${word} ${String(sub).toUpperCase()}` : word;
 }
 
 const beforeSecret = /^(?:auth2?|setuser|requirepass|(?:master|primary)auth|.*-pass)$/i;

@@ -140,6 +140,7 @@ const moveOptions: Readonly<Record<keyof MoveOptions, true>> = {
   pipeline: true,
   replace: true,
   maxPauseMs: true,
+  isPauseFixed: true,
   bigKeys: true,
   keysPerSecond: true,
   engine: true,

@@ -58,6 +58,7 @@ function planSchema(): v.GenericSchema<unknown, Plan> {
     keysPerSecond: v.optional(positive, () => undefined),
     engine: v.optional(v.picklist(engines), defaultMoveOptions.engine),
     isTimeoutFixed: v.exactOptional(flag),
+    isPauseFixed: v.exactOptional(flag),
     durable: v.exactOptional(flag),
     noSave: v.exactOptional(flag),
     noPromote: v.exactOptional(flag),

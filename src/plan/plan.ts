@@ -59,6 +59,8 @@ export interface MoveOptions extends SafetyOptions {
   readonly replace: boolean;
   /** Longest time for which one batch of keys may block the clients of its source. */
   readonly maxPauseMs: number;
+  /** Use `maxPauseMs` even if it equals the default, which trib lengthens on masters without clients. */
+  readonly isPauseFixed?: boolean | undefined;
   /**
    * What to do with a key that blocks its master for longer than `maxPauseMs`: move it "alone", "skip" it and
    * leave its slot open, or "refuse" the whole move.

@@ -64,7 +64,7 @@ export async function sampleDatabase(
  * `usesScript`: for a master that `crashesAtExpiry`. A script that declares no key is never redirected, so the server
  * propagates the deletion of an expired key at its end. Unless `isExact`, the server estimates a collection from five elements.
  */
-export function sizeQuestion(key: Buffer, usesScript: boolean, isExact = false): Command {
+export function sizeQuestion(key: Buffer | string, usesScript: boolean, isExact = false): Command {
   if (usesScript)
     return [
       'EVAL_RO',

@@ -35,6 +35,8 @@ const decay = 0.7;
 export interface Control {
   /** The shares of the master's time that other clients used in the latest samples. */
   readonly clientLoads: readonly { readonly atMs: number; readonly clientLoad: number }[];
+  /** Their median, or the latest if that is higher. */
+  readonly clientLoad: number;
   /** How long trib has waited for the master lately, and how long its commands took by the statistics. */
   readonly waitedMs: number;
   readonly executedMs: number;
@@ -55,6 +57,7 @@ export function startControl(ownMs: number): Control {
   const never = Number.NEGATIVE_INFINITY;
   return {
     clientLoads: [],
+    clientLoad: 0,
     waitedMs: 0,
     executedMs: 0,
     ownMs,
@@ -73,7 +76,9 @@ export function withoutDebt(control: Control, ownMs: number): Control {
 export function withClientLoad(control: Control, atMs: number, quickLoad: number, slowLoad = 0): Control {
   const clientLoad = quickLoad + (slowLoad < busySlowLoad ? 0 : slowLoad);
   const recent = control.clientLoads.filter((sample) => sample.atMs > atMs - memoryMs);
-  return { ...control, clientLoads: [...recent, { atMs, clientLoad }] };
+  const clientLoads = [...recent, { atMs, clientLoad }];
+  const loads = clientLoads.map((sample) => sample.clientLoad).sort((a, b) => a - b);
+  return { ...control, clientLoads, clientLoad: Math.max(loads[loads.length >> 1] ?? 0, clientLoad) };
 }
 
 export function withOwnTime(control: Control, waitedMs: number, executedMs: number): Control {
@@ -92,23 +97,20 @@ export function weightOf({ waitedMs, executedMs }: Control): number {
   return waitedMs > 0 && executedMs > 0 ? Math.min(1, (hiddenFactor * executedMs) / waitedMs) : 1;
 }
 
-function clientLoadOf({ clientLoads }: Control): number {
-  const loads = clientLoads.map((sample) => sample.clientLoad);
-  const median = loads.toSorted((a, b) => a - b)[loads.length >> 1];
-  return Math.max(median ?? 0, loads.at(-1) ?? 0);
+export function isIdleLoad({ clientLoad }: Control): boolean {
+  return clientLoad < idleClientLoad;
 }
 
 /** True if clients send so few requests that no backlog builds up during a batch. */
-export function isLightLoad(control: Control): boolean {
-  return clientLoadOf(control) < lightClientLoad;
+export function isLightLoad({ clientLoad }: Control): boolean {
+  return clientLoad < lightClientLoad;
 }
 
 /**
  * 1 on an idle master, `maxLoad` on a busy one. Between them the share falls steeply at first: a small clientLoad may be
  * that of a client which trib is starving, and then it grows with each step.
  */
-export function shareOf(control: Control, maxLoad: number, busyLoad = busyLoads.strict): number {
-  const clientLoad = clientLoadOf(control);
+export function shareOf({ clientLoad }: Control, maxLoad: number, busyLoad = busyLoads.strict): number {
   if (clientLoad < idleClientLoad) return 1;
   return clientLoad >= busyLoad ? maxLoad : 1 - Math.sqrt(clientLoad / busyLoad) * (1 - maxLoad);
 }

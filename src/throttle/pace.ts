@@ -3,12 +3,15 @@
  * master's time, and pausing. The limits can change while moves run.
  */
 import { isDeepStrictEqual } from 'node:util';
+import type { NodeClient } from '../client/node-client.ts';
 import type { Clock, Timer } from '../core/clock.ts';
 import { defaultMaxLoadPercent, defaultMoveOptions, type MoveOptions } from '../plan/plan.ts';
 import { Throttle } from './throttle.ts';
 
 /** Keys pass in small portions, so that they move evenly. */
 const portionMs = 100;
+/** Longer pauses save little more time, and a new client would feel them until trib has noticed it. */
+const withoutClients = { pauseMs: 20, shareOfNodeTimeout: 1 / 100 };
 
 export interface PaceLimits {
   readonly paused: boolean;
@@ -26,6 +29,7 @@ export class Pace {
   #started = false;
   #movesSlots = false;
   #isLoadChosen = false;
+  #isPauseChosen = false;
   /** Monotonic time at which the rate limit permits the next keys. */
   #paidMs = Number.NEGATIVE_INFINITY;
   /** Called once when the limits change. */
@@ -51,13 +55,14 @@ export class Pace {
 
   /** Sets the limits of the first plan. Later plans of the same operation keep the limits that the operator set. */
   start(
-    options: Pick<MoveOptions, 'keysPerSecond' | 'maxPauseMs' | 'maxLoadPercent'>,
+    options: Pick<MoveOptions, 'keysPerSecond' | 'maxPauseMs' | 'isPauseFixed' | 'maxLoadPercent'>,
     { movesSlots = false } = {},
   ): void {
     this.#movesSlots = movesSlots;
     if (this.#started) return;
     this.#isLoadChosen = options.maxLoadPercent !== undefined;
     const { keysPerSecond = null, maxPauseMs, maxLoadPercent = defaultMaxLoadPercent } = options;
+    this.#isPauseChosen = options.isPauseFixed === true || maxPauseMs !== defaultMoveOptions.maxPauseMs;
     this.#started = true;
     this.#limits = { ...this.#limits, keysPerSecond, maxPauseMs, maxLoadPercent };
   }
@@ -69,6 +74,14 @@ export class Pace {
   /** Longest time for which one batch of keys may block the clients of its source. */
   get maxPauseMs(): number {
     return this.#limits.maxPauseMs;
+  }
+
+  /** Returns a longer pause if none of these masters has clients, unless the operator has chosen one. */
+  maxPauseMsOn(masters: readonly NodeClient[], nodeTimeoutMs: number): number {
+    const { maxPauseMs } = this.#limits;
+    if (this.#isPauseChosen || !this.throttle.haveNoClients(masters)) return maxPauseMs;
+    const { pauseMs, shareOfNodeTimeout } = withoutClients;
+    return Math.max(maxPauseMs, Math.min(pauseMs, nodeTimeoutMs * shareOfNodeTimeout));
   }
 
   /** Largest number of keys to send at once. */
@@ -83,6 +96,7 @@ export class Pace {
     const before = this.#limits;
     this.#limits = { ...before, ...change };
     this.#isLoadChosen ||= change.maxLoadPercent !== undefined;
+    this.#isPauseChosen ||= change.maxPauseMs !== undefined;
     if (isDeepStrictEqual(this.#limits, before)) return;
     // Keys sent at the old rate must not delay those at the new one.
     if (this.#limits.keysPerSecond !== before.keysPerSecond) this.#paidMs = Number.NEGATIVE_INFINITY;

@@ -7,6 +7,7 @@ import { type Traffic, trafficBetween, usageBetween } from './client-load.ts';
 import {
   type Control,
   decide,
+  isIdleLoad,
   isLightLoad,
   shareOf,
   startControl,
@@ -91,6 +92,12 @@ export class WatchedMaster {
     return isLightLoad(this.#control);
   }
 
+  get hasNoClients(): boolean {
+    // Statistics that lack trib's own INFO are not those of all commands.
+    const isKnown = this.#nowMs - this.#measuredMs < measureWithinMs && this.#statistics?.has('cmdstat_info');
+    return isKnown === true && this.traffic === 'none' && isIdleLoad(this.#control);
+  }
+
   get isInUse(): boolean {
     return this.#migrations > 0 || this.#nowMs - this.#usedMs < forgetAfterMs;
   }
@@ -141,7 +148,10 @@ export class WatchedMaster {
     if (this.#usedMs - this.#measuredMs < measureWithinMs || this.#migrations > 0) return;
     const { clock } = this.#watcher;
     const twice = async (): Promise<void> => {
+      const ageMs = this.#usedMs - (this.#sample?.atMs ?? Number.NEGATIVE_INFINITY);
       await this.#takeSample();
+      // A recent sample serves as the first of the two.
+      if (ageMs >= sampleSoonMs && ageMs < measureWithinMs) return;
       await delay(clock, sampleSoonMs);
       await this.#takeSample();
     };

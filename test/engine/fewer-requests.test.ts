@@ -30,14 +30,13 @@ it.each([
   expect(await countKeys(client, slots)).toEqual(slots.map((slot) => (slot < single ? 1 : 7)));
 });
 
-it('The size of every key is asked once, and again when it is a second old', async () => {
+it('A size that was asked ahead counts until it is a second old', async () => {
   const replies = { MEMORY: ':100\r\n', CONFIG: array([]) };
   const { client, requests, context } = await serve('7.2.9', 'used_memory_dataset:1000', replies);
   const guard = await SizeGuard.of({ source: client, stream: client }, context);
   const keys = slots.map((slot) => Buffer.from(`key:${slot}`));
   await guard.askAhead(keys.slice(50));
   expect((await guard.fit(keys)).now).toEqual(keys);
-  await guard.neededMs(keys, 0);
   expect(requests.filter((line) => line.startsWith('MEMORY'))).toHaveLength(100);
   replies.MEMORY = ':299000000\r\n';
   await delay(systemClock, 1001);
@@ -56,7 +55,7 @@ it.each([
   const guard = await SizeGuard.of({ source: client, stream: client }, context);
   const keys = [Buffer.from('uneven')];
   expect((await guard.fit(keys)).stays?.why).toBe(why);
-  expect(await guard.neededMs(keys, 0)).toBeGreaterThan(15_000);
+  expect((await guard.fit(keys)).neededMs > 15_000).toBe(why === undefined);
 });
 
 it('A key does not pass for small because the cluster is down', async () => {

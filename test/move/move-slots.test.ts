@@ -277,6 +277,44 @@ describe('moveSlots', () => {
     expectAllMoved(range(0, 4));
   });
 
+  it.each([
+    ['keeps back a key that has become too large', 17e6, ['k:0:1']],
+    ['gives a key that has grown a longer timeout', 15e6, []],
+    ['sends a key that has hardly grown', 300, []],
+  ])('%s while it waited for the rate limit', async (_, grownBytes, staying) => {
+    fake.assign(0, source, 3);
+    fake.dataBytes = 1e9;
+    let asked = 0;
+    fake.sizeOf = (key) => (key === 'k:0:1' && asked++ > 0 ? grownBytes : 100);
+    const timeouts: number[] = [];
+    fake.onRequest = (_, words) => {
+      if (words[0] === 'MIGRATE' && words.includes('k:0:1')) timeouts.push(Number(words[5]));
+    };
+    const { context, events } = running({ timeoutMs: defaultMoveOptions.timeoutMs });
+    const moving = moveSlots(stepOf([0]), { ...context, pace: new Pace(0.2, systemClock) });
+    if (staying.length > 0) await expect(moving).rejects.toThrow('k:0:1 (slot 0)');
+    else expect(await moving).toBe('done');
+    expect([...source.keysIn(0).keys()]).toEqual(staying);
+    expect(timeouts.map((ms) => ms > 1000)).toEqual(staying.length > 0 ? [] : [grownBytes > 1e6]);
+    expect(events.filter(({ type }) => type === 'retrying')).toEqual([]);
+  });
+
+  it('sends small slots together up to a large key, and lists none of the others again', async () => {
+    for (const slot of range(0, 59)) fake.assign(slot, source, 3);
+    fake.sizeOf = (key) => (key === 'k:20:1' ? 15e6 : 100);
+    const requests: string[][] = [];
+    fake.onRequest = (_, words) => void requests.push([...words]);
+    const { context } = running({ timeoutMs: 60_000, isTimeoutFixed: true, maxPauseMs: 100 });
+    await moveSlots(stepOf(range(0, 59)), context);
+    expectAllMoved(range(0, 59));
+    const batches = requests.filter(([name, host]) => name === 'MIGRATE' && host !== '');
+    expect(batches.find((words) => words.includes('k:20:1'))?.slice(-2)).toEqual(['KEYS', 'k:20:1']);
+    expect(batches).toHaveLength(62);
+    // A slot that moves on its own is listed before its MIGRATE, and not only when it opens and afterwards.
+    const lists = requests.filter((words) => words[1] === 'GETKEYSINSLOT' && words[2] !== '20');
+    expect(lists).toHaveLength(2 * 59);
+  });
+
   describe('keys too large for the pause', () => {
     let migrated: string[][];
     // Slot 2 has two of them among small ones; a pause of 5 ms corresponds to 160 kB.

@@ -18,7 +18,10 @@ describe('The size of a key', () => {
     const replies = { 'MEMORY USAGE gone': reply, 'MEMORY USAGE here': ':70\r\n' };
     const { client, context } = await serve('7.4.0', '', replies);
     const sizes = new KeySizes({ source: client, stream: client }, await client.info(), context, () => {});
-    return { forMove: () => sizes.of(keys, 0), forPlan: () => askSizes(client, keys, true) };
+    return {
+      forMove: async () => (await sizes.of(keys, 0)).bytes,
+      forPlan: () => askSizes(client, keys, true),
+    };
   };
 
   it.each([ask, '$-1\r\n'])('is 0 after the reply %j', async (reply) => {

@@ -50,7 +50,8 @@ export const moveFlags = inGroup('MOVING', {
     max: 100_000,
   }),
   'max-pause': milliseconds({
-    summary: 'Limit on the time of one batch of keys; clients can wait two or three times as long.',
+    summary:
+      'Limit on the time of one batch of keys; clients can wait two or three times as long. Unless you set it, masters without clients get 20 ms.',
     min: 1,
     max: 60_000,
     default: defaultMoveOptions.maxPauseMs,
@@ -101,6 +102,7 @@ export function moveOptionsOf(flags: MoveFlags, given?: ReadonlySet<string>): Mo
     pipeline: flags.pipeline,
     replace: flags.replace,
     maxPauseMs: flags['max-pause'],
+    ...(given?.has('max-pause') && { isPauseFixed: true }),
     bigKeys: flags['big-keys'],
     keysPerSecond: flags.rate,
     engine: flags.engine,

@@ -12,8 +12,8 @@ const shareOfNodeTimeout = 1 / 2;
 const margin = { share: 1 / 10, leastMs: 500 };
 /** Idle masters get a queue of commands, each with at least this timeout. */
 const shortestMs = 300;
-const maxInRequest = 4;
-const maxRequests = 3;
+const maxInRequest = 6;
+const maxRequests = 2;
 /** With a timeout that the operator has chosen, each command of a request gets at least the default node timeout. */
 const shortestFixedMs = 15_000;
 
