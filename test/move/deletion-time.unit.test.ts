@@ -35,6 +35,15 @@ it.each([
   expect(time.maxKeys).toBe(next);
 });
 
+it('Without clients, a migration may grow faster, but not beyond the time for its deletion', () => {
+  const nextAfter = (blockedMs: number): number => {
+    const time = new DeletionTime(many, 0, 15_000);
+    time.learn(50_000, blockedMs, 0, false);
+    return time.maxKeys;
+  };
+  expect([1, 50, 400].map(nextAfter)).toEqual([400_000, 200_000, 25_000]);
+});
+
 it('Redis deletes in the background, so its portions have one gigabyte, however many keys that is', async () => {
   const sourceInfo = parseInfo(
     `redis_version:8.8.0\nused_memory_dataset:${10 * 2 ** 30}\ndb0:keys=${100 * 2 ** 20}`,
@@ -61,7 +70,7 @@ it('A portion of Valkey grows until its deletion takes as long as the last fork'
   const keys = Array<number>(1000).fill(1000);
   const portions = await portionsOf(keys);
   // The deletion of a slot takes 4 ms.
-  await portions.learn([...keys.keys()].slice(0, 50), 200);
+  await portions.learn([...keys.keys()].slice(0, 50), 200, true);
   expect(portions.next(keys.keys(), 1)).toHaveLength(75);
 });
 

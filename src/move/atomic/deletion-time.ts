@@ -6,6 +6,8 @@ const usualAimMs = 200;
 /** One measurement can be a hiccup, so it changes the size of the next migration by at most these factors. */
 const maxGrowth = 2;
 const maxShrinking = 8;
+/** A pause that gets longer than planned harms nobody on a master without clients. */
+const maxGrowthWithoutClients = 8;
 /** A source that seems slower than assumed by more is slow for another reason, and each migration costs it a fork. */
 const maxSlowness = 32;
 
@@ -46,13 +48,13 @@ export class DeletionTime {
   }
 
   /** Records that a migration of `keys` keys has blocked its source for `forkMs` at its start, and `blockedMs` at its end. */
-  learn(keys: number, blockedMs: number, forkMs: number): void {
+  learn(keys: number, blockedMs: number, forkMs: number, hasClients = true): void {
     // The deletion of a few keys cannot be told from noise.
     const isTelling = keys >= this.maxKeys / 2 || (keys > 0 && blockedMs > this.#aimMs);
     this.#forkMs = forkMs;
     if (!isTelling) return;
     this.#msPerKey = Math.min(
-      Math.max(blockedMs / keys, this.#msPerKey / maxGrowth),
+      Math.max(blockedMs / keys, this.#msPerKey / (hasClients ? maxGrowth : maxGrowthWithoutClients)),
       this.#msPerKey * maxShrinking,
       this.#assumedMsPerKey * maxSlowness,
     );

@@ -104,10 +104,8 @@ export class AtomicMover {
 
   /** Starts a migration. Throws an AtomicMigrationFailed if the server refuses. */
   async start(slots: readonly SlotRange[]): Promise<SlotMigration> {
-    if (this.#dialect.brand === 'valkey') {
-      await refuseOtherDatabases(this.#ends, slots);
-      this.#mishaps = await askMishaps(this.#ends);
-    }
+    if (this.#dialect.brand === 'valkey')
+      [this.#mishaps] = await Promise.all([askMishaps(this.#ends), refuseOtherDatabases(this.#ends, slots)]);
     await refuseOtherFormat(this.#ends, slots);
     this.#obstacle = undefined;
     this.#errors = new ImportErrors(this.#ends);
@@ -203,7 +201,7 @@ export class AtomicMover {
   async untilTargetIsClean(slots: SlotSet, context = this.#context): Promise<void> {
     if (this.#dialect.starter === 'target') return;
     const { source, target } = this.#ends;
-    const known = new Set((await this.underWay()).map(({ id }) => id));
+    let known: Set<string> | undefined;
     const giveUp = ({ state }: SlotMigration) =>
       new TribError(
         'timeout',
@@ -211,13 +209,12 @@ export class AtomicMover {
         { hint: 'Run the command again in a minute.' },
       );
     await waitFor(context, giveUp, async () => {
-      return parseMigrations(this.#dialect.brand, await this.#listAt(target)).find(
+      const imports = parseMigrations(this.#dialect.brand, await this.#listAt(target)).filter(
         (migration) =>
-          migration.operation === 'import' &&
-          isUnderWay(migration) &&
-          !known.has(migration.id) &&
-          overlaps(migration, slots),
+          migration.operation === 'import' && isUnderWay(migration) && overlaps(migration, slots),
       );
+      if (imports.length > 0) known ??= new Set((await this.underWay()).map(({ id }) => id));
+      return imports.find(({ id }) => known?.has(id) !== true);
     });
   }
 

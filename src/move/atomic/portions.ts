@@ -82,10 +82,10 @@ export class Portions {
   }
 
   /** Records for how long the end of a migration has blocked its source. Throws a TribError. */
-  async learn(portion: readonly number[], blockedMs: number): Promise<void> {
+  async learn(portion: readonly number[], blockedMs: number, hasClients: boolean): Promise<void> {
     if (this.#deletion === undefined) return;
     const forkMs = (infoNumber(await this.#source.info('stats'), 'latest_fork_usec') ?? 0) / 1000;
-    this.#deletion.learn(this.#keysIn(portion), blockedMs, forkMs);
+    this.#deletion.learn(this.#keysIn(portion), blockedMs, forkMs, hasClients);
   }
 
   #keysIn(portion: readonly number[]): number {
