@@ -1,4 +1,4 @@
-/** The scenes of the pages on automation, Kubernetes and the library. */
+/** The scenes of the pages on creating clusters, automation, Kubernetes and the library. */
 import { addresses, createCluster, members, type Scenes } from '../scene.ts';
 
 /** A program that fails unless the result has every field of the sample, with the same value. */
@@ -10,10 +10,16 @@ const compareSample = `
   compare(require('./result.json'), require('./sample.json'));`;
 
 export const automationScenes: Scenes = {
-  'docs/automation.md': {
+  'docs/create.md': {
     steps: {
       // On one host, replicas get their masters at random.
       [`trib create ${members.join(' ')} --replicas 1`]: { varies: [/10\.0\.0\.[4-6]/g] },
+    },
+    notRun: { 'conf 1': 'is the configuration of a server' },
+  },
+
+  'docs/automation.md': {
+    steps: {
       'yaml 1': { files: { 'cluster.yaml': 'yaml 1' }, run: ['trib apply cluster.yaml --dry-run'] },
       'trib diff cluster.yaml': { code: 1 },
       'trib apply move.json --yes --json > result.json': {
