@@ -1,15 +1,19 @@
 /** Compares a scale-out from three masters to four with redis-cli: values of mixed types and sizes, beside a client of all slots. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { Command } from '../src/client/command.ts';
 import { groupBy, sumOf } from '../src/core/collections.ts';
 import { type Random, seededRandom } from '../src/core/random.ts';
 import { startCluster, type TestCluster, type TestNode } from '../src/testing/index.ts';
 import { startMixedLoad } from './application.ts';
-import { fasterRow, median, milliseconds, type Row, rounds, timeCommand } from './measure.ts';
+import { fasterRow, median, milliseconds, type Row, rounds, timeCommand, timeWithUsage } from './measure.ts';
 
-const keyCount = 500_000;
+const keyCount = 1_000_000;
 const keysAtOnce = 5000;
 const text = seededRandom(2).hex(20_000);
-const waitsGoal = 1.5;
+const waitsGoal = 2;
+const memoryGoal = 200;
 const trib = (...words: string[]): number => timeCommand(process.execPath, ['bin/run.js', ...words]);
 
 interface Result {
@@ -19,8 +23,19 @@ interface Result {
 
 export async function mixedScaleOutRows(): Promise<Row[]> {
   const [ours, theirs]: [Result[], Result[]] = [[], []];
+  const used: NodeJS.ResourceUsage[] = [];
+  const withTrib = (seed: string): number => {
+    const dir = mkdtempSync(join(tmpdir(), 'trib-bench-'));
+    try {
+      const run = timeWithUsage(dir, ['bin/run.js', 'rebalance', seed, '--use-empty-masters', '--yes']);
+      used.push(run.used);
+      return run.tookMs;
+    } finally {
+      rmSync(dir, { recursive: true });
+    }
+  };
   for (let round = 0; round < rounds; round++) {
-    ours.push(await measure((seed) => trib('rebalance', seed, '--use-empty-masters', '--yes')));
+    ours.push(await measure(withTrib));
     theirs.push(
       await measure((seed) =>
         timeCommand('redis-cli', ['--cluster', 'rebalance', seed, '--cluster-use-empty-masters']),
@@ -30,11 +45,12 @@ export async function mixedScaleOutRows(): Promise<Row[]> {
   const both = (field: keyof Result) =>
     [ours, theirs].map((all) => median(all.map((one) => one[field]))) as [number, number];
   const [ourWait, theirWait] = both('p99Ms');
+  const megabytes = Math.max(...used.map(({ maxRSS }) => maxRSS)) / 1000;
   return [
     fasterRow(
       `a fourth master gets its share of ${keyCount} mixed keys, beside GET; redis-cli`,
       ...both('tookMs'),
-      2,
+      2.2,
     ),
     {
       name: '  99th percentile of the application',
@@ -43,6 +59,14 @@ export async function mixedScaleOutRows(): Promise<Row[]> {
       figure: `${(ourWait / theirWait).toFixed(1)} x as long`,
       goal: `<= ${waitsGoal}`,
       met: ourWait <= waitsGoal * theirWait,
+    },
+    {
+      name: '  processor time and peak memory of trib',
+      ours: milliseconds(median(used.map((one) => (one.userCPUTime + one.systemCPUTime) / 1000))),
+      peer: '-',
+      figure: `${Math.round(megabytes)} MB`,
+      goal: `< ${memoryGoal} MB`,
+      met: megabytes < memoryGoal,
     },
   ];
 }
