@@ -297,6 +297,9 @@ describe('moveSlots', () => {
     expect([...source.keysIn(0).keys()]).toEqual(staying);
     expect(timeouts.map((ms) => ms > 1000)).toEqual(staying.length > 0 ? [] : [grownBytes > 1e6]);
     expect(events.filter(({ type }) => type === 'retrying')).toEqual([]);
+    // The account would otherwise ask whether a replica has a key that has never left.
+    const unconfirmed = context.guards.all.flatMap(({ inFlight }) => inFlight.batches);
+    expect(unconfirmed.flatMap(({ keys = [] }) => keys.map(String))).not.toContain('k:0:1');
   });
 
   it('sends small slots together up to a large key, and lists none of the others again', async () => {

@@ -3,7 +3,7 @@
 import { redisCli } from '../../cluster/remedies/remedy.ts';
 import { inMessage } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
+import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { cutOf, hasRestarted } from '../../protocol/text/history.ts';
 import {
@@ -101,6 +101,6 @@ export function keysRefused(ends: Ends, found: readonly SlotKeys[]): TribError {
 }
 
 function stayOpen(stuck: readonly SlotKeys[]): string {
-  const slots = rangesOf(stuck.map(({ slot }) => slot).sort((a, b) => a - b));
+  const slots = new SlotSet(stuck.map(({ slot }) => slot)).ranges();
   return `Slots ${formatRanges(slots, ',')} stay open, and both masters keep their keys.`;
 }
