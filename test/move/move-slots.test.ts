@@ -355,6 +355,13 @@ describe('moveSlots', () => {
       expectAllMoved(range(0, 4));
     });
 
+    it('end the move only after the other keys of their slot are confirmed', async () => {
+      const { context } = running({ bigKeys: 'skip' });
+      await expect(moveSlots(stepOf([2]), context)).rejects.toThrow('k:2:1');
+      expect(target.keysIn(2).size).toBe(2);
+      expect(context.guards.all.flatMap(({ inFlight }) => inFlight.batches)).toEqual([]);
+    });
+
     it('are refused before anything is moved', async () => {
       const step = stepOf(range(0, 4));
       const error: unknown = await moveSlots(step, running({ bigKeys: 'refuse' }).context).catch((e) => e);
