@@ -62,7 +62,9 @@ describe('processes', () => {
     ['stopped', stopProcesses],
   ])('take their children along when they are %s', async (_, end) => {
     const fork = 'child_process.spawn(process.execPath, ["-e", "setInterval(() => {}, 1000)"])';
-    const node = startNodeProcess([process.execPath, '-p', `${sleeper[2]}; String(${fork}.pid)`], dir());
+    // Newer releases of Node.js print the result of -p only when the process ends.
+    const script = `${sleeper[2]}; console.log(String(${fork}.pid))`;
+    const node = startNodeProcess([process.execPath, '-e', script], dir());
     const childPid = () => Number(readFileSync(join(dir(), 'node.log'), 'utf8'));
     await until(() => childPid() > 0, 'the child');
     const child = { pid: childPid(), startId: '' };

@@ -50,7 +50,7 @@ describe('the help', () => {
     ['help reshard', ['from', 'to']],
     ['rebalance --help', ['weight', 'by']],
     ['reshard --help', ['from', 'to', 'slots', 'range', 'durable']],
-    ['pace --help', ['rate', 'max-load', 'pause', 'continue', 'max-pause']],
+    ['pace --help', ['rate', 'max-pause', 'max-load', 'pause', 'continue']],
     ['slots --help', ['heat']],
   ])('begins with the flags that matter: %s', async (line, first) => {
     const { stdout } = await trib(line.split(' '));
