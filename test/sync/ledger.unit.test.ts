@@ -3,7 +3,14 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { Ledger } from '../../src/sync/proof/ledger.ts';
 import { LedgerPart } from '../../src/sync/proof/ledger-part.ts';
-import { type Circumstances, editedState, stateOf, verdictOn } from '../../src/sync/proof/verdict.ts';
+import {
+  type Circumstances,
+  editedState,
+  mayBeEvicted,
+  mayHaveBeenEvicted,
+  stateOf,
+  verdictOn,
+} from '../../src/sync/proof/verdict.ts';
 import type { Copy } from '../../src/transfer/copy-difference.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 
@@ -144,4 +151,23 @@ it('finds the keys of other databases in a ledger of 0.7', () => {
   const [file = ''] = readdirSync(dir).filter((each) => statSync(join(dir, each)).size > 0);
   expect(readFileSync(join(dir, file)).readDoubleBE()).toBe(8690486927559288);
   expect(new Ledger(dir, old.state).historyOf([{ db: 1, key: 'key' }], 'all')[0]).toHaveLength(1);
+});
+
+it.each([
+  ['deleted', gone],
+  ['stored without an expiry', text('lasting')],
+])('An eviction under volatile-lru explains the report of an expiring key that was %s since', (_, copy) => {
+  const evictions = { any: 1, lasting: 0 };
+  const historyAfter = (first: Copy) => {
+    const ledger = new Ledger(undefined);
+    write(ledger, first);
+    ledger.record(name, stateOf(copy));
+    ledger.confirm();
+    return ledger.historyOf([name], 'state')[0] ?? [];
+  };
+  const history = historyAfter(text('expiring', 2e12));
+  expect(mayHaveBeenEvicted(history, evictions)).toBe(true);
+  // It explains neither a later absence, nor the report of a key that never had an expiry.
+  expect(mayBeEvicted(history, evictions)).toBe(false);
+  expect(mayHaveBeenEvicted(historyAfter(text('first')), evictions)).toBe(false);
 });

@@ -30,7 +30,7 @@ import { type Excuses, Judge, latestTime } from './judge-differences.ts';
 import type { Ledger } from './ledger.ts';
 import { OthersWrote, othersWrote, replaceHint } from './losses.ts';
 import { compareLevels, jobsTaken, type Queue } from './queues.ts';
-import { changesByItself, hasExpired, mayBeEvicted, stateOf } from './verdict.ts';
+import { changesByItself, hasExpired, mayHaveBeenEvicted, stateOf } from './verdict.ts';
 import type { Watch } from './watch.ts';
 import { countWrites, type WriteCount } from './write-counts.ts';
 
@@ -335,7 +335,10 @@ export class OwnCopies {
       .filter(({ history }) => !changesByItself(history, latestTime(target)));
     if (suspects.length === 0) return [];
     const evictions = await askEvictions(target);
-    const raced = suspects.flatMap(({ name, history }) => (mayBeEvicted(history, evictions) ? [] : name));
+    // The target may have evicted a key just before this round has deleted it, or removed its expiry.
+    const raced = suspects.flatMap(({ name, history }) =>
+      mayHaveBeenEvicted(history, evictions) ? [] : name,
+    );
     for (const shard of target.shards.filter(({ id }) => raced.some((name) => ownerOf(name) === id))) {
       if (!(await echoesRestore(target.pool, shard))) continue;
       if (this.#echoing.size === 0) this.#context.emit(warning(echoWarning));

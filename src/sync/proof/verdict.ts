@@ -86,11 +86,13 @@ export function changesByItself(history: readonly Written[], nowMs: number): boo
 
 /** True if one of the evictions can have removed the key, as the sync has left it. */
 export function mayBeEvicted(history: readonly Written[], evictions: Evictions): boolean {
-  const latest = latestOf(history);
-  return explains(
-    evictions,
-    latest.length === 0 ? undefined : latest.some(({ expireAtMs }) => expireAtMs !== -1),
-  );
+  return mayHaveBeenEvicted(latestOf(history), evictions);
+}
+
+/** True if one of the evictions can have removed the key in any of these states. */
+export function mayHaveBeenEvicted(states: readonly Written[], evictions: Evictions): boolean {
+  const hadExpiry = states.some(({ expireAtMs }) => expireAtMs !== -1);
+  return explains(evictions, states.length === 0 ? undefined : hadExpiry);
 }
 
 /** The last confirmed round, and the writes after it, which may or may not have arrived. */
