@@ -174,6 +174,11 @@ describe('rebalance', () => {
     expect(unmet(request(0, 1, 1, 1), promoted(threeAndThree, 5))).toEqual([]);
   });
 
+  it('is silent if a master has died, and another shard has failed over too', () => {
+    const failedOver = promoted(promoted(threeAndThree, 4), 6);
+    expect(unmet(request(0, 1, 1, 1), withSilent(1, failedOver))).toEqual([]);
+  });
+
   it('is silent if the master with the weight 0 has become a replica', () => {
     const after = changed(withSlots('', '0-8191', '8192-16383'), { number: 1, replicaOf: 2 });
     expect(unmet(request(2, 0, 1, 1), promoted(after, 5))).toEqual([]);

@@ -22,8 +22,10 @@ export function holdersOfShard(id: string, { before, after }: EndedRun): Cluster
 }
 
 /** True if `master` leads, after the run, the shard that the node with this ID was in before it. */
-export function leadsShardOf(master: ClusterNode, id: string, { plan, before, after }: EndedRun): boolean {
+export function leadsShardOf(master: ClusterNode, id: string, run: EndedRun): boolean {
+  const { plan, before, after } = run;
   if (shardIn(before, master.id) === shardIn(before, id)) return true;
+  if (holdersOfShard(id, run).length > 0) return false;
   // A replica that has joined the shard during the run may have been elected.
   const former = nodeById(after, shardIn(before, id));
   const isReplaced = former?.view === undefined || former.masterId === master.id;
