@@ -57,6 +57,7 @@ function runIn(dir: string) {
       code,
       comparedWith,
       message: error?.message,
+      hint: error?.hint,
       advised: error?.next[0]?.command.slice(1) as string[],
     };
   };
@@ -239,3 +240,14 @@ it.each([
     expect([(await run(...advised)).code, (await run(...line, '--once')).code]).toEqual([0, 0]);
   },
 );
+
+it('If a backup has several databases and the target names one, the hint also says how to take all', async () => {
+  const [cluster, dir] = [await startTarget('a cluster with databases'), tempDir()];
+  const [run, folder] = [runIn(dir), join(dir, 'backup')];
+  for (const database of [0, 2]) await inDatabase(cluster, database, ['SET', 'a', 1]);
+  const url = `redis://${cluster.address}/2`;
+  expect((await run('backup', url, folder)).code).toBe(0);
+  const { code, hint } = await run('verify', url, '--from', folder);
+  expect([code, hint]).toEqual([2, expect.stringMatching(/--from-db 2.*To take the whole backup/s)]);
+  expect((await run('verify', cluster.address, '--from', folder)).code).toBe(0);
+});

@@ -5,11 +5,16 @@ import { minBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { HintPart } from '../../core/hint.ts';
+import { asAlternative } from '../../core/hint.ts';
 import type { Selection } from '../../core/selection.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { sumByDatabase } from './from-db.ts';
+
+const toTakeAll = asAlternative(
+  'To take the whole backup, each key in its own database, name the target by an address without a database.',
+);
 
 /** A refusal that other numbers of databases end. The command line prints itself with those of `working`. */
 export class OtherDatabase extends TribError {
@@ -75,7 +80,8 @@ export async function withSourceDatabase(
   if (chosen === undefined && (used.length > 1 || (isFile && used.some(([db]) => db !== toDb)))) {
     const keys = used.map(([db, count]) => `${counted(count, 'key')} in database ${db}`).join(', ');
     const message = `The target names database ${toDb}, but the ${isFile ? 'backup' : 'source'} has ${keys}.`;
-    throw new OtherDatabase('usage', message, { fromDb, toDb, aim: `To take only database ${fromDb}` });
+    const aim = `To take only database ${fromDb}`;
+    throw new OtherDatabase('usage', message, { fromDb, toDb, aim, otherwise: isFile ? [toTakeAll] : [] });
   }
   if (chosen === undefined && used.length === 0 && isEndless) {
     const message = `The target names database ${toDb}, but the source has no keys that show which of its databases is meant.`;
