@@ -86,7 +86,7 @@ for (const engine of ['migrate', 'atomic'] as const) {
         // Replicas of Valkey 9.1 keep keys that their master evicts during an atomic import, also when their
         // slot leaves. trib has warned of that, and does it only with --engine atomic.
         if (server === 'valkey-9' && engine === 'atomic' && workload.evicts === true)
-          cluster.trueWarning = /keys? of slots that .* not own/;
+          cluster.trueWarning = /keys? .*of slots that .* not own/;
         await restoreBackup(cluster);
         await importServer(cluster, server, workload);
       });
