@@ -1,7 +1,5 @@
 /** Estimates before the approval how much data a plan carries, and how long that takes beside the clients of its masters. */
 
-import { ifFailed } from '../client/command.ts';
-import type { NodeClient } from '../client/node-client.ts';
 import { memoryOf } from '../cluster/settings/memory.ts';
 import type { Context } from '../context/context.ts';
 import { note, type TribEvent } from '../context/events.ts';
@@ -13,7 +11,6 @@ import type { Cost } from '../plan/reports.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
 import type { Way } from '../plan/steps/step-kind.ts';
 import { infoNumber } from '../protocol/text/info.ts';
-import { usageBetween } from '../throttle/client-load.ts';
 import { Throttle } from '../throttle/throttle.ts';
 import { type Facts, type Flow, isWritten, type Server, serversOf } from './facts.ts';
 
@@ -97,9 +94,8 @@ async function findSlowest({ plan, flows }: Facts, { pool, clock }: Context) {
       isNoticeable(server, maxLoad) &&
       (infoNumber(server.info, 'instantaneous_ops_per_sec') ?? 0) >= fewestOpsPerSecond,
   );
+  if (suspects.length === 0) return undefined;
   // That rate includes the commands of an earlier trib, so measure. The plan's own throttle starts later.
-  const used = await Promise.all(suspects.map((server) => hasServedOthers(server, pool.at(server))));
-  if (!used.includes(true)) return undefined;
   const throttle = new Throttle(
     clock,
     () => maxLoad,
@@ -116,10 +112,4 @@ async function findSlowest({ plan, flows }: Facts, { pool, clock }: Context) {
       : [];
   });
   return minBy(slowed, ({ durationMs }) => -durationMs);
-}
-
-/** True if the master has had other clients since the preflight asked it, or if that is unknown. */
-async function hasServedOthers({ info }: Server, client: NodeClient): Promise<boolean> {
-  const now = await client.info('commandstats').catch(ifFailed(undefined));
-  return now === undefined || usageBetween(info, now, new Set()).othersMs > 0;
 }
