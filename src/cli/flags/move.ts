@@ -51,7 +51,7 @@ export const moveFlags = inGroup('MOVING', {
   }),
   'max-pause': milliseconds({
     summary:
-      'Limit on the time of one batch of keys; clients can wait two or three times as long. Unless you set it, masters without clients get 20 ms.',
+      'Limit on the time of one batch of keys; clients can wait two or three times as long. Unless you set it, idle masters get up to 20 ms.',
     min: 1,
     max: 60_000,
     default: defaultMoveOptions.maxPauseMs,

@@ -6,7 +6,7 @@ const usualAimMs = 200;
 /** One measurement can be a hiccup, so it changes the size of the next migration by at most these factors. */
 const maxGrowth = 2;
 const maxShrinking = 8;
-/** A pause that gets longer than planned harms nobody on a master without clients. */
+/** The factor of growth if the source has no clients, which a wrong estimate would delay. */
 const maxGrowthWithoutClients = 8;
 /** A source that seems slower than assumed by more is slow for another reason, and each migration costs it a fork. */
 const maxSlowness = 32;
