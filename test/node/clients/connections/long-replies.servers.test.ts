@@ -11,6 +11,11 @@ import { freePort } from '../../../helpers/servers/servers.ts';
 import { startForTest } from '../../../helpers/servers/standalone.ts';
 
 const MAXMEMORY_MB = 32;
+/**
+ * Node.js 24 keeps its young generation of 64 MB however small the old one is, and garbage that survives there
+ * would fill so small a heap by itself. So both generations are scaled down.
+ */
+const HEAP = [`--max-old-space-size=${2 * MAXMEMORY_MB}`, '--max-semi-space-size=4'];
 const BATCH = 1000;
 const END = 'end of the replies\r\n';
 
@@ -95,8 +100,7 @@ describe('long replies with a heap of twice maxmemory', needs('redis-server'), (
     const redis = await startForTest('redis-server');
     const port = await freePort();
     const argv = ['--port', String(port), '--bind', '127.0.0.1', '--save', ''];
-    const heap = `--max-old-space-size=${2 * MAXMEMORY_MB}`;
-    const node = runNode([...argv, '--maxmemory', `${MAXMEMORY_MB}mb`], '', [heap]);
+    const node = runNode([...argv, '--maxmemory', `${MAXMEMORY_MB}mb`], '', HEAP);
     onTestFinished(() => void node.child.kill('SIGKILL'));
     await nodeReady(node);
     using client = await RawConnection.open(port);
