@@ -10,6 +10,13 @@ import { promisify } from 'node:util';
 import { buildPrograms } from './build-programs.mjs';
 import { licenseNotices, NOTICES_FILE } from './licenses.mjs';
 
+if (process.config.variables.node_shared) {
+  process.stderr.write(
+    'This Node.js is a shared library and cannot go into an executable, so use one from nodejs.org.\n',
+  );
+  process.exit(1);
+}
+
 const run = promisify(execFile);
 const target = resolve(process.argv[2] ?? 'dist/trib');
 process.chdir(join(import.meta.dirname, '..'));

@@ -52,3 +52,17 @@ describe('the executable of npm run package', () => {
     }
   });
 });
+
+describe('npm run package with a Node.js that is a shared library', () => {
+  it('says which Node.js to use, and writes no file', async () => {
+    const dir = tempDir();
+    const shared =
+      "Object.defineProperty(process, 'config', { value: { variables: { node_shared: true } } })";
+    const argv = ['--import', `data:text/javascript,${shared}`, 'scripts/package.mjs', join(dir, 'trib')];
+    await expect(run(process.execPath, argv)).rejects.toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/^This Node\.js .* nodejs\.org\.\n$/),
+    });
+    expect(readdirSync(dir)).toEqual([]);
+  });
+});
