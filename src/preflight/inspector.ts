@@ -88,7 +88,11 @@ export class Inspector {
   async confirm(facts: Facts, now: Topology): Promise<Facts> {
     const { clock, pool, pace } = this.#context;
     const ageMs = Math.abs(clock.nowMs() - this.#askedMs);
-    if (ageMs > freshMs || changesBetween(facts.topology, now).length > 0)
+    // The predicted roles record which replicas were in sync.
+    const hasOtherLinks = viewsOf(now).some(
+      ({ id, masterLinkUp }) => masterLinkUp !== nodeById(facts.topology, id)?.view?.masterLinkUp,
+    );
+    if (ageMs > freshMs || hasOtherLinks || changesBetween(facts.topology, now).length > 0)
       return this.inspect(facts.plan, now);
     // Only a second reading shows whether the masters have clients.
     await pace?.throttle.lookAt(serversOf(facts.flows).map((server) => pool.at(server)));
