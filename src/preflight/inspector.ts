@@ -167,7 +167,9 @@ export class Inspector {
         plan.options.engine === 'auto' &&
         dialect !== undefined &&
         (flows.some(mayDropImport) ||
-          flows.some(({ target }) => mayHideEvictions(target, flows) || mayFailImport(target, flows)) ||
+          serversOf(flows).some(
+            (server) => mayHideEvictions(server, flows) || mayFailImport(server, flows),
+          ) ||
           flows.some(hasRules) ||
           flows.some((flow) => overwrittenLibraries(flow, dialect).length > 0) ||
           facts.cappedStreams.length > 0 ||

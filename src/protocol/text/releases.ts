@@ -101,10 +101,11 @@ export type Bug =
    */
   | 'drops-refused-imports'
   /**
-   * The target of an atomic migration does not tell its replicas of the keys that it evicts meanwhile. A
-   * replica that has kept keys of a slot crashes when its master imports that slot. Observed on Valkey 9.1.2.
+   * A master does not tell its replicas of the keys that it evicts before a command from the link of an
+   * atomic migration. That is the rule on a target, and happens now and then on a source. A replica that has
+   * kept keys of a slot crashes when its master imports that slot. Observed on Valkey 9.1.2.
    */
-  | 'hides-import-evictions'
+  | 'hides-migration-evictions'
   /**
    * Before 6.2, a manual failover does not start if the master has never written anything (cluster.c, mf_master_offset
    * 0).
@@ -254,7 +255,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       since: [9, 0],
       rdb: 80,
       adds: ['atomic-migration', 'keeps-imported-keys'],
-      bugs: ['hides-import-evictions', 'overflows-slot-ranges', 'undercounts-replies'],
+      bugs: ['hides-migration-evictions', 'overflows-slot-ranges', 'undercounts-replies'],
       fixes: { 'overflows-slot-ranges': 5, 'keeps-shard-id': 0, 'refuses-outdated-replicas': 0 },
     },
     { since: [9, 1], rdb: 80, tested: true, adds: ['gossips-zones'] },

@@ -63,7 +63,6 @@ async function importServer(cluster: BusyCluster, server: TestEngine, workload: 
 const atomic: readonly TestEngine[] = ['redis-8.6', 'redis-8.8', 'valkey-9'];
 const samples: Record<MoveEngine, readonly TestEngine[]> = {
   migrate: ['redis-7.4'],
-  // In this order, the cache goes to Redis, whose replicas follow its evictions.
   atomic: ['valkey-9', 'redis-8.8'],
 };
 
@@ -73,7 +72,12 @@ for (const engine of ['migrate', 'atomic'] as const) {
   );
   describeOn(servers, (server) => {
     for (const [turn, workload] of workloads.entries()) {
-      if (!hasTurn(server, turn, servers)) continue;
+      // Replicas of Valkey 9.1 can keep keys that their master evicts in an atomic migration, and then crash.
+      // trib avoids that unless it gets --engine atomic, which evicting-target.servers.test.ts checks.
+      const fit = servers.filter(
+        (other) => !(engine === 'atomic' && workload.evicts && other === 'valkey-9'),
+      );
+      if (!fit.includes(server) || !hasTurn(server, turn, fit)) continue;
       if (workload.needs === 'HPEXPIRE' && !withFieldExpiry.includes(server)) continue;
       it(`trib moves ${workload.name} with --engine ${engine}, and copies the keys, without an alarm`, async () => {
         await using cluster = await BusyCluster.start(server, workload, engine);
@@ -83,10 +87,6 @@ for (const engine of ['migrate', 'atomic'] as const) {
         await moveSlots(cluster);
         // A cache that evicts would differ from its source.
         await textsOf(cluster.live, 'CONFIG', 'SET', 'maxmemory', '0');
-        // Replicas of Valkey 9.1 keep keys that their master evicts during an atomic import, also when their
-        // slot leaves. trib has warned of that, and does it only with --engine atomic.
-        if (server === 'valkey-9' && engine === 'atomic' && workload.evicts === true)
-          cluster.trueWarning = /keys? .*of slots that .* not own/;
         await restoreBackup(cluster);
         await importServer(cluster, server, workload);
       });
