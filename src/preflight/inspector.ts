@@ -167,9 +167,7 @@ export class Inspector {
         plan.options.engine === 'auto' &&
         dialect !== undefined &&
         (flows.some(mayDropImport) ||
-          serversOf(flows).some(
-            (server) => mayHideEvictions(server, flows) || mayFailImport(server, flows),
-          ) ||
+          flows.some(({ target }) => mayHideEvictions(target, flows) || mayFailImport(target, flows)) ||
           flows.some(hasRules) ||
           flows.some((flow) => overwrittenLibraries(flow, dialect).length > 0) ||
           facts.cappedStreams.length > 0 ||

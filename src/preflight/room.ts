@@ -13,7 +13,7 @@ import { infoKeyCount, infoVolatileKeys, replicaLinks } from '../protocol/text/i
 import { hasBug, hasTrait } from '../protocol/text/releases.ts';
 import { brandedVersion, versionOf } from '../protocol/text/server-replies.ts';
 import { mayEvict, whyStore } from './caches.ts';
-import { type Facts, type Flow, isWritten, type Server, serversOf } from './facts.ts';
+import { type Facts, type Flow, isWritten, type Server } from './facts.ts';
 import { forEach, note, type Objection, type Rule, refused, unchecked, unknown, warning } from './rule.ts';
 
 export const roomRule: Rule = {
@@ -23,7 +23,7 @@ export const roomRule: Rule = {
   judge: (facts) =>
     forEach(byTarget(facts), ([target, flows]) => [
       ...judgeRoom(target, flows, facts),
-      ...serversOf(flows).flatMap((server) => judgeEvictions(server, facts)),
+      ...judgeEvictions(target, flows, facts),
     ]),
 };
 
@@ -93,10 +93,12 @@ function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Fa
   return [{ ...refused(message, remedy), ...(canRollBack && { error: { hint } }) }];
 }
 
-/** True if a source or target could evict keys in an atomic migration, which its replicas would keep. */
+/**
+ * True if the target could evict keys during an atomic migration, which its replicas would then keep. A full
+ * source does not count: it rarely hides an eviction, and MIGRATE would keep it under pressure much longer.
+ */
 export function mayHideEvictions({ id, info }: Server, flows: readonly Flow[]): boolean {
-  const moves = movesOf(id, flows);
-  const arriving = moves.filter(({ target }) => target.id === id);
+  const moves = flows.filter(({ step, target }) => step.kind === 'move-slots' && target.id === id);
   const memory = memoryOf(info);
   const hasReplica =
     replicaLinks(info).length > 0 ||
@@ -106,14 +108,7 @@ export function mayHideEvictions({ id, info }: Server, flows: readonly Flow[]): 
     hasReplica &&
     hasBug(versionOf(info), 'hides-migration-evictions') &&
     memory.evicts &&
-    isNearLimit({ ...memory, usedBytes: memory.usedBytes + growthOf(arriving) })
-  );
-}
-
-/** The moves of slots to or from a master. */
-function movesOf(id: string, flows: readonly Flow[]): Flow[] {
-  return flows.filter(
-    ({ step, source, target }) => step.kind === 'move-slots' && (source?.id === id || target.id === id),
+    isNearLimit({ ...memory, usedBytes: memory.usedBytes + growthOf(moves) })
   );
 }
 
@@ -131,18 +126,18 @@ export function mayFailImport({ id, info }: Server, flows: readonly Flow[]): boo
   return isNearLimit({ ...memory, usedBytes: memory.usedBytes - evictableBytes + growthOf(moves) });
 }
 
-function judgeEvictions(server: Server, { plan, flows }: Facts): Objection[] {
-  const risk = plan.options.engine === 'migrate' ? undefined : riskOfAtomic(server, flows);
+function judgeEvictions(target: Server, own: readonly Flow[], facts: Facts): Objection[] {
+  const risk = facts.plan.options.engine === 'migrate' ? undefined : riskOfAtomic(target, facts.flows);
   if (risk === undefined) return [];
-  return movesOf(server.id, flows).some(({ way }) => way === 'atomic')
+  return own.some(({ way }) => way === 'atomic')
     ? [warning(`${risk}.`, 'Use --engine migrate.')]
     : [note(`${risk}, so the slots move with MIGRATE.`)];
 }
 
-function riskOfAtomic(server: Server, flows: readonly Flow[]): string | undefined {
-  const start = `${server.name} may evict keys. In an atomic migration of ${brandedVersion(server.info)}`;
-  if (mayHideEvictions(server, flows)) return `${start}, its replicas would keep them and could crash later`;
-  return mayFailImport(server, flows)
+function riskOfAtomic(target: Server, flows: readonly Flow[]): string | undefined {
+  const start = `${target.name} may evict keys. In an atomic migration of ${brandedVersion(target.info)}`;
+  if (mayHideEvictions(target, flows)) return `${start}, its replicas would keep them and could crash later`;
+  return mayFailImport(target, flows)
     ? `${start}, it cannot evict the new ones and could run out of memory`
     : undefined;
 }

@@ -1,4 +1,4 @@
-/** Tests moves to and from a master of Valkey 9 that evicts keys. Its replica must lose the same keys. */
+/** Tests moves to a master of Valkey 9 that evicts keys. Its replica must lose the same keys. */
 import { expect, it, onTestFinished } from 'vitest';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
@@ -30,9 +30,7 @@ describeOn(['valkey-9'], (engine) => {
     const replica = all[masterPorts.indexOf(live.ports[1] ?? 0)];
     const words = ['reshard', live.seed, '--range', '0', '--to', live.addresses[1] ?? '', '--allow-eviction'];
     const move = (...flags: string[]) => expectDone(...words, '--yes', ...flags);
-    const moveAway = (...flags: string[]) =>
-      expectDone('reshard', live.seed, '--range', '6001', '--to', live.seed, '--yes', ...flags);
-    return { target, replica, move, moveAway, evicted: () => fieldOf(target, 'evicted_keys') };
+    return { target, replica, move, evicted: () => fieldOf(target, 'evicted_keys') };
   }
 
   it('A target that will evict gets its keys with MIGRATE, and its replica stays equal', async () => {
@@ -51,20 +49,12 @@ describeOn(['valkey-9'], (engine) => {
     expect(await move('--engine', 'atomic', '--dry-run')).toMatch(/\[WARNING\] .*its replicas would keep/);
   });
 
-  it('A full master gives its slots away with MIGRATE, and --engine atomic warns', async () => {
-    const { moveAway } = await start(0);
-    const warned = await moveAway('--engine', 'atomic', '--dry-run');
-    expect(warned).toMatch(/\[WARNING\] .*its replicas would keep/);
-    expect(await moveAway()).toMatch(/its replicas would keep .*, so the slots move with MIGRATE/);
-  });
-
   it.each([
     ['has room', 100_000_000, 1, 'volatile-lru'],
     ['has no replica', 1_000_000, 0, 'volatile-lru'],
     ['does not evict', 1_000_000, 1, 'noeviction'],
-  ])('trib says nothing of replicas if the master %s', async (_name, spareBytes, replicas, policy) => {
-    const { move, moveAway } = await start(spareBytes, replicas, policy);
+  ])('trib says nothing of replicas if the target %s', async (_name, spareBytes, replicas, policy) => {
+    const { move } = await start(spareBytes, replicas, policy);
     expect(await move('--dry-run')).not.toContain('replicas would keep');
-    expect(await moveAway('--dry-run')).not.toContain('MIGRATE');
   });
 });

@@ -73,7 +73,7 @@ for (const engine of ['migrate', 'atomic'] as const) {
   describeOn(servers, (server) => {
     for (const [turn, workload] of workloads.entries()) {
       // Replicas of Valkey 9.1 can keep keys that their master evicts in an atomic migration, and then crash.
-      // trib avoids that unless it gets --engine atomic, which evicting-target.servers.test.ts checks.
+      // evicting-target.servers.test.ts checks how trib deals with that.
       const fit = servers.filter(
         (other) => !(engine === 'atomic' && workload.evicts && other === 'valkey-9'),
       );
