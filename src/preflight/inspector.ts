@@ -88,7 +88,7 @@ export class Inspector {
   async confirm(facts: Facts, now: Topology): Promise<Facts> {
     const { clock, pool, pace } = this.#context;
     const ageMs = Math.abs(clock.nowMs() - this.#askedMs);
-    // The predicted roles record which replicas were in sync.
+    // The predicted roles are outdated once a replica has gained or lost the link to its master.
     const hasOtherLinks = viewsOf(now).some(
       ({ id, masterLinkUp }) => masterLinkUp !== nodeById(facts.topology, id)?.view?.masterLinkUp,
     );

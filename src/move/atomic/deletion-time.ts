@@ -6,7 +6,7 @@ const usualAimMs = 200;
 /** One measurement can be a hiccup, so it changes the size of the next migration by at most these factors. */
 const maxGrowth = 2;
 const maxShrinking = 8;
-/** The factor of growth if the source has no clients, which a wrong estimate would delay. */
+/** Migrations may grow faster if the source has no clients, because a wrong estimate then delays nobody. */
 const maxGrowthWithoutClients = 8;
 /** A source that seems slower than assumed by more is slow for another reason, and each migration costs it a fork. */
 const maxSlowness = 32;

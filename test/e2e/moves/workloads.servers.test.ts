@@ -73,7 +73,7 @@ for (const engine of ['migrate', 'atomic'] as const) {
   describeOn(servers, (server) => {
     for (const [turn, workload] of workloads.entries()) {
       // Replicas of Valkey 9.1 can keep keys that their master evicts in an atomic migration, and then crash.
-      // evicting-target.servers.test.ts checks how trib deals with that.
+      // evicting-target.servers.test.ts checks that trib avoids this on a target. On a source it does not.
       const fit = servers.filter(
         (other) => !(engine === 'atomic' && workload.evicts && other === 'valkey-9'),
       );

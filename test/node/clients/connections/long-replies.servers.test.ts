@@ -12,8 +12,8 @@ import { startForTest } from '../../../helpers/servers/standalone.ts';
 
 const MAXMEMORY_MB = 32;
 /**
- * Node.js 24 keeps its young generation of 64 MB however small the old one is, and garbage that survives there
- * would fill so small a heap by itself. So both generations are scaled down.
+ * Node.js 24 keeps its young generation of 64 MB however small the old one is, and garbage that survives
+ * there would fill so small a heap by itself. So both generations are scaled down.
  */
 const HEAP = [`--max-old-space-size=${2 * MAXMEMORY_MB}`, '--max-semi-space-size=4'];
 const BATCH = 1000;
