@@ -7,40 +7,19 @@ import { asFailure, ifFailed, ReplyError } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
 import type { FileKind } from '../cluster/checks/data-files.ts';
 import { listNodes } from '../cluster/findings/finding.ts';
-import { nodeById } from '../cluster/model/topology.ts';
 import { redisCli } from '../cluster/remedies/remedy.ts';
 import { type StepContext, uninterruptible } from '../context/context.ts';
 import { DataWait, joinLimit } from '../context/data-wait/wait.ts';
 import { note, warning } from '../context/events.ts';
+import { askOtherOwners } from '../context/file-owners.ts';
 import { inMessage } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { withoutFullStop } from '../core/sentence.ts';
-import { stepsOf } from '../plan/steps/kinds.ts';
-import { idsOf } from '../plan/steps/step-kind.ts';
-import { wipedBy } from '../plan/steps/wipe.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
-import { askOwners, type Owners } from '../survey/data-files.ts';
+import type { Owners } from '../survey/data-files.ts';
 
 const savingFields = ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress', 'aof_rewrite_scheduled'];
-
-/** Includes the nodes that the plan adds, and leaves out those whose data it has discarded by now. */
-export function askOtherOwners(node: Peer, context: StepContext): Promise<Owners> {
-  const {
-    plan,
-    restarts: { topology },
-  } = context;
-  const resets = stepsOf(plan.steps, 'reset').map((step) => step.node.id);
-  const gone = [
-    ...resets.slice(0, resets.indexOf(node.id) + 1),
-    ...idsOf(stepsOf(plan.steps, 'wipe').flatMap(wipedBy)),
-  ];
-  const nodes = topology.nodes.filter(({ id }) => id === node.id || !gone.includes(id));
-  const joined = stepsOf(plan.steps, 'join')
-    .map((step) => step.node)
-    .filter(({ id }) => id !== node.id && !gone.includes(id) && nodeById(topology, id) === undefined);
-  return askOwners(context, node, { ...topology, nodes }, joined);
-}
 
 /** For a node that leaves. After its reset, its next save point or its shutdown would empty the RDB file of the others. */
 export async function stopSharedSnapshots(node: Peer, owners: Owners, context: StepContext): Promise<void> {

@@ -7,6 +7,7 @@ import { ConnectionLost, ifFailed, ifThrown, ReplyError, refusal } from '../clie
 import type { NodeView } from '../cluster/model/topology.ts';
 import type { Outcome } from '../context/context.ts';
 import { warning } from '../context/events.ts';
+import { askOtherOwners } from '../context/file-owners.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { untilTrimmed } from '../move/atomic/tasks.ts';
@@ -20,7 +21,7 @@ import { infoCalls } from '../protocol/text/info.ts';
 import { askNode, findNodeAt } from '../survey/ask-node.ts';
 import { displacementOf, presenceOf } from '../survey/presence.ts';
 import { killCommands, noteConnectedClients } from './disconnect-clients.ts';
-import { askOtherOwners, emptyFiles, stopSharedSnapshots } from './empty-files.ts';
+import { emptyFiles, stopSharedSnapshots } from './empty-files.ts';
 import { withTimeToFlush } from './flush.ts';
 import { untilCopyIsSpare } from './spare-copy.ts';
 

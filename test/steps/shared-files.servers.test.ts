@@ -139,3 +139,30 @@ it(
     expect(await outputOf('check', at(0))).not.toContain('--spread');
   },
 );
+
+it.each([
+  { folders: 'one folder', isShared: true },
+  { folders: 'their own folders', isShared: false },
+])(
+  'A durable move to two new masters in $folders rewrites only a file of their own',
+  needs('redis-6.2'),
+  async ({ isShared }) => {
+    await using servers = await startServers(Array(5).fill('redis-6.2'), { nodeTimeoutMs: 5000 });
+    const [seed = '', , , first = '', second = ''] = servers.addresses;
+    using ofSeed = await RawConnection.open(servers.nodes[0]?.port ?? 0);
+    using ofFirst = await RawConnection.open(servers.nodes[3]?.port ?? 0);
+    using ofSecond = await RawConnection.open(servers.nodes[4]?.port ?? 0);
+    if (isShared) await ofSecond.call('CONFIG', 'SET', 'dir', servers.dirOf(3));
+    for (const node of [ofFirst, ofSecond]) {
+      await node.call('CONFIG', 'SET', 'appendfsync', 'no');
+      await node.call('CONFIG', 'SET', 'appendonly', 'yes');
+    }
+    await outputOf('create', ...servers.addresses.slice(0, 3), '--yes', '--wait');
+    // The seed refuses the keys that belong to the other masters.
+    for (let index = 0; index < 300; index++) await ofSeed.call('SET', `key${index}`, '1').catch(() => {});
+    const output = await outputOf('scale', seed, '--add', `${first},${second}`, '--durable', '--yes');
+    const stats = await Promise.all([ofFirst, ofSecond].map((node) => node.text('INFO', 'commandstats')));
+    expect(stats.join().includes('cmdstat_bgrewriteaof')).toBe(!isShared);
+    expect(output.includes('its append only file is also that of')).toBe(isShared);
+  },
+);

@@ -9,6 +9,7 @@ import { fsyncPolicyOf, saveSettings } from '../../cluster/settings/persistence.
 import { untilAppendOnlyFile } from '../../context/append-only-file.ts';
 import { reportingWait, type StepContext, stillWaiting } from '../../context/context.ts';
 import { DataWait, type Limit, stallLimit } from '../../context/data-wait/wait.ts';
+import { askOtherOwners } from '../../context/file-owners.ts';
 import { inMessage } from '../../core/advice.ts';
 import { delay } from '../../core/clock.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
@@ -18,7 +19,6 @@ import { allowanceIn } from '../../protocol/text/data-work.ts';
 import { hasAppendOnlyFile, type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import { hasOtherChild } from '../../protocol/text/server-replies.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
-import { askOwners } from '../../survey/data-files.ts';
 import { infoOnceLoaded } from '../../survey/once-loaded.ts';
 
 /** With appendfsync everysec, a server whose disk is idle begins the next fsync within this time. */
@@ -144,7 +144,7 @@ function needsSnapshot(
 
 /** A rewrite would delete all that other nodes have appended to the file. Throws a NotSaved. */
 async function refuseSharedFile(target: NodeClient, context: StepContext): Promise<void> {
-  const owners = (await askOwners(context, target, context.restarts.topology)).known('append only file');
+  const owners = (await askOtherOwners(target, context)).known('append only file');
   const names = listNodes(owners.map(({ node }) => node));
   if (owners.length > 0)
     throw new NotSaved(target, `its append only file is also that of ${names}`, 'shared');
