@@ -92,7 +92,7 @@ describe('A plan after failovers', () => {
       'wait until all 5 nodes agree about slots',
       'make 7004 a replica of 7002',
       'make the 5 other nodes forget 7001',
-      'reset 7001 (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF)',
+      'reset 7001 (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF) unless it is shared',
     ]);
   });
 
@@ -113,7 +113,7 @@ describe('A plan after failovers', () => {
       'wait until all 6 nodes agree about slots and replicas',
       'make 7004 a replica of 7009',
       'make the 6 other nodes forget 7001',
-      'reset 7001 (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF)',
+      'reset 7001 (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF) unless it is shared',
     ]);
   });
 

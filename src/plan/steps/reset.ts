@@ -18,7 +18,7 @@ export function resetModeOf(view: NodeView): 'HARD' | 'SOFT' {
 export const resetKind: StepKind<Reset> = {
   schema: ({ node }) => ({ node }),
   describe: ({ node }) =>
-    `reset ${nameOfRef(node)} (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF)`,
+    `reset ${nameOfRef(node)} (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF) unless it is shared`,
   // The cluster no longer lists the node, so a survey cannot show whether it answers.
   needs: nodeIfBlank,
   rights: ({ node }) => on([node], 'cluster|reset'),

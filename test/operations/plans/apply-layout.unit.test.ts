@@ -134,9 +134,9 @@ describe('planApplyLayout', () => {
         'move slots 10923-13654 from 127.0.0.1:7003 to 127.0.0.1:7002',
         'move slots 13655-16383 from 127.0.0.1:7003 to 127.0.0.1:7001',
         'make the 5 other nodes forget 127.0.0.1:7006',
-        'reset 127.0.0.1:7006 (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF)',
+        'reset 127.0.0.1:7006 (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF) unless it is shared',
         'make the 5 other nodes forget 127.0.0.1:7003',
-        'reset 127.0.0.1:7003 (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF)',
+        'reset 127.0.0.1:7003 (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF) unless it is shared',
       ].map((step) =>
         step.startsWith('move') ? expect.stringMatching(/^move slots .* from 127.0.0.1:7003 to/) : step,
       ),

@@ -119,7 +119,7 @@ describe('planDelNode', () => {
     expect(inWords(plan)).toEqual([
       'make 7008 a replica of 7001',
       'make the 7 other nodes forget 7007',
-      'reset 7007 (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF)',
+      'reset 7007 (CLUSTER RESET), disconnect its clients (CLIENT KILL) and empty its data file (SAVE or BGREWRITEAOF) unless it is shared',
     ]);
   });
 
