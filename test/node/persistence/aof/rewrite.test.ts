@@ -170,9 +170,11 @@ describe('an AOF rewrite', () => {
   it('starts automatically when the files have grown enough', async () => {
     await start(
       ...['--appendonly', 'yes', '--auto-aof-rewrite-min-size', '20000'],
-      ...['--auto-aof-rewrite-percentage', '100'],
+      ...['--auto-aof-rewrite-percentage', '0'],
     );
     for (let n = 0; n < 30; n++) await text('SET', 'a', 'x'.repeat(1000));
+    // The rewrite is allowed only now, because writes after its start would remain in the increment.
+    await set('auto-aof-rewrite-percentage', '100');
     await logged('Starting automatic rewriting of AOF on ');
     await idle();
     expect(await node.info('aof_rewrites')).toBe('1');
