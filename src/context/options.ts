@@ -61,12 +61,13 @@ export interface OperationOptions extends SafetyOptions, RestartMeans {
   readonly savePlan?: ((plan: Plan) => Promise<string | undefined>) | undefined;
   /**
    * The folder where a move records what it has sent, so that a later `fix` or `apply` can report lost keys.
-   * Default: none, but with `durable` the folder that the commands use.
+   * Without it, the copies of moved keys stay in memory. Default: none, but with `durable` the folder that the
+   * commands use.
    */
   readonly journalDir?: string | undefined;
   /**
-   * With `durable`: when the copies of moved keys reach this size, the target saves and the copies are
-   * deleted. Default: 1 GiB.
+   * The most space that the copies of moved keys may take. Default: the larger of 1 GiB and a quarter of the targets'
+   * data, but at most half of the free space; in memory, 32 MiB.
    */
   readonly maxCopyBytes?: number | undefined;
   /**

@@ -17,6 +17,7 @@ import type { Evidence } from '../move/journal/evidence.ts';
 import { holdingsOf } from '../move/journal/holdings.ts';
 import { type LossListener, reportedLosses } from '../move/journal/losses.ts';
 import { beginEvidence } from '../move/journal/open.ts';
+import { CopyBudget } from '../move/migrate/copy-budget.ts';
 import { leftoverWarnings } from '../move/migrate/leftovers.ts';
 import { type EarlierRuns, type Inherited, inheritEvidence } from '../move/recovery/earlier-runs.ts';
 import { reviewElections } from '../move/recovery/review.ts';
@@ -235,6 +236,7 @@ function contextOfSteps(run: Run, present: Facts): Omit<MoveContext, 'failovers'
       ...(context.earlierTargets ?? []).flatMap(({ id }) => nodeById(topology, id)?.slots ?? []),
     ]),
     atomic: atomicOf(present),
+    copyBudget: present.copying && new CopyBudget(present.copying),
     rulesInTransit: present.flows.some((flow) => flow.compactions) ? new RulesInTransit() : undefined,
   };
 }

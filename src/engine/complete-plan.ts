@@ -49,10 +49,12 @@ async function withProtections(
   context: Context & EarlierRuns,
 ): Promise<Facts> {
   const { allowEviction, ignoreLaggingReplicas, replicaTimeoutMs, redirectTimeMs, maxLoadPercent } = context;
+  const { durable, failOnDoubt } = context;
   const options = {
     ...given.options,
-    ...(context.durable === true && { durable: true }),
-    ...(context.failOnDoubt === true && { failOnDoubt: true }),
+    // A move that began with --durable keeps it.
+    ...(durable !== undefined && given.options.durable !== true && { durable }),
+    ...(failOnDoubt !== undefined && { failOnDoubt }),
     ...(context.noSave === true && { noSave: true }),
     ...(context.noPromote === true && { noPromote: true }),
     ...(allowEviction === true && { allowEviction }),

@@ -1,9 +1,12 @@
 /** Defines what a move gets from the plan that runs it. */
 import type { StepContext } from '../context/context.ts';
 import type { Evidence } from './journal/evidence.ts';
+import type { CopyBudget } from './migrate/copy-budget.ts';
 
 export interface MoveContext extends StepContext {
   readonly evidence: Evidence;
+  /** Set if some moves of the plan keep copies of their keys. */
+  readonly copyBudget?: CopyBudget | undefined;
   /** Gives restarted nodes the temporary settings of the plan again. */
   readonly renewSettings?: () => Promise<void>;
   /** The waits of leaving nodes for their clients, by node ID. Nodes that leave together share one. */

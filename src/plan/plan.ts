@@ -25,7 +25,7 @@ export const PLAN_VERSION = 2;
 export interface SafetyOptions {
   /** Proceed although nodes that receive keys will evict keys or exceed their maxmemory. */
   readonly allowEviction?: boolean | undefined;
-  /** Fail with the reason "keys-in-doubt" if the account has a doubt. By default that can be a warning. */
+  /** Fail with the reason "keys-in-doubt" if the account has a doubt. Default: true. */
   readonly failOnDoubt?: boolean | undefined;
   /** Do not wait for the replicas of nodes that receive keys. */
   readonly ignoreLaggingReplicas?: boolean | undefined;
@@ -33,7 +33,10 @@ export interface SafetyOptions {
   readonly replicaTimeoutMs?: number | undefined;
   /** The largest share of a busy master's time that trib takes, from 1 to 100. */
   readonly maxLoadPercent?: number | undefined;
-  /** When slots move, keep a copy of their keys until the target's replicas and files have them. */
+  /**
+   * By default, a move between masters with replicas or persistence keeps copies of its keys until the target has saved
+   * them. True: keep copies for caches too, and refuse where they cannot protect the keys. False: keep none.
+   */
   readonly durable?: boolean | undefined;
   /** Do not make the targets of a move save their data afterwards. */
   readonly noSave?: boolean | undefined;
@@ -84,7 +87,7 @@ export type BigKeys = (typeof bigKeysPolicies)[number];
 
 /**
  * "migrate": key by key, supported by every server. "atomic": by the servers themselves. "auto": atomic if all
- * servers support it.
+ * servers support it, and the plan keeps no copies.
  */
 export const engines = ['auto', 'migrate', 'atomic'] as const;
 export type Engine = (typeof engines)[number];
@@ -114,7 +117,7 @@ export function needsMigrate({ replace, bigKeys, pipeline, keysPerSecond, durabl
   );
 }
 
-/** The copies of `durable` last until the target has saved. */
+/** With `durable`, the copies last until the target has saved, whatever `noSave` says. */
 export function skipsSave({ noSave, durable }: SafetyOptions): boolean {
   return noSave === true && durable !== true;
 }

@@ -2,12 +2,13 @@
 
 import { replicasOf } from '../cluster/model/topology.ts';
 import { fsyncPolicyOf, keepsCopyOnDisk } from '../cluster/settings/persistence.ts';
+import type { Copying } from '../move/migrate/copy-budget.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { skipsSave } from '../plan/plan.ts';
 import { hasAppendOnlyFile } from '../protocol/text/info.ts';
 import type { Facts, Flow, Server } from './facts.ts';
+import { getsReplica, movesToCopy, protectedMoves } from './protection.ts';
 import { note, noteAbout, type Objection, type Rule, refused } from './rule.ts';
-import { mayCrashAtExpiry } from './server-bugs.ts';
 
 export const durabilityRule: Rule = {
   name: 'durability',
@@ -18,42 +19,62 @@ export const durabilityRule: Rule = {
     const handOvers = facts.flows.filter(
       ({ way, target }) => way === 'take-over' && !keepsCopyOnDisk(target.settings),
     );
-    const targets = [...moves, ...returns, ...handOvers].flatMap(({ target, keys }) =>
+    const imports = facts.flows.filter(({ step }) => step.kind === 'import-keys' && !step.copy);
+    const targets = [...moves, ...returns, ...handOvers, ...imports].flatMap(({ target, keys }) =>
       keys > 0 && !hasAppendOnlyFile(target.info) ? target : [],
     );
-    const protectedTargets = facts.plan.options.durable === true ? moves.map(({ target }) => target) : [];
-    const importing = facts.flows.flatMap(({ step, target, keys }) =>
-      step.kind === 'import-keys' && !step.copy && keys > 0 ? target : [],
-    );
+    const durable = facts.plan.options.durable === true ? moves : [];
     const about = (some: readonly Server[], text: (names: string) => string): Objection[] =>
       some.length === 0 ? [] : [noteAbout(namesOf(some), text)];
     return [
+      ...describeEngine(moves, facts),
       ...about(
         skipsSave(facts.plan.options) ? [] : targets.filter(savesSnapshots),
         (names) => `At the end, trib runs BGSAVE on ${names}.`,
       ).map((objection) => ({ ...objection, brief: 'Ends with BGSAVE.' })),
-      ...unsavedImports(importing.filter(savesSnapshots)),
       ...about(
-        protectedTargets.filter(needsRewrite),
+        durable.map(({ target }) => target).filter(needsRewrite),
         (names) => `At the end, trib runs BGREWRITEAOF on ${names}.`,
       ),
-      ...about(
-        protectedTargets,
-        (names) => `If a failure of ${names} loses moved keys, trib puts them back from its copies.`,
-      ),
-      ...(facts.plan.options.durable === true ? moves.flatMap((move) => whyNotDurable(move, facts)) : []),
+      ...durable.flatMap((move) => whyNotDurable(move, facts)),
     ];
   },
 };
 
-function namesOf(servers: readonly Server[]): string[] {
-  return [...new Set(servers.map(({ name }) => name))];
+/** Says how the keys move, and what protects them from a failure of their target. */
+function describeEngine(moves: readonly Flow[], facts: Facts): Objection[] {
+  const { plan, copying } = facts;
+  const ways = new Set(moves.flatMap(({ way, keys }) => (keys > 0 ? way : [])));
+  if (ways.size === 0) return [];
+  if (copying !== undefined) return [describeCopies(movesToCopy(facts), copying, facts)];
+  if (plan.options.engine === 'atomic' && protectedMoves(facts).length > 0)
+    return [
+      note(
+        'The keys move by atomic migration, without copies: if a target fails before its replicas and files have them, all can be lost.',
+      ),
+    ];
+  // The rules that choose MIGRATE for a part of an atomic plan name that part.
+  const how = ways.has('atomic') ? 'by atomic migration' : 'with MIGRATE';
+  return [{ ...note(`The keys move ${how}.`), brief: `Moves keys ${how}.` }];
 }
 
-function unsavedImports(targets: readonly Server[]): Objection[] {
-  if (targets.length === 0) return [];
-  const message = `The source deletes its keys, and a crash of ${namesOf(targets).join(', ')} can lose them until the next save. Run BGSAVE there afterwards, or use --copy.`;
-  return [note(message)];
+function describeCopies(moves: readonly Flow[], { diskBytes }: Copying, { plan }: Facts): Objection {
+  if (diskBytes === undefined)
+    return note(
+      'The keys move with MIGRATE. Without a writable state folder, trib keeps copies of the latest in memory, and these end with trib.',
+    );
+  const saves =
+    !skipsSave(plan.options) &&
+    moves.some(({ target }) => hasAppendOnlyFile(target.info) || savesSnapshots(target));
+  const until = saves ? 'until the target has saved them' : 'until the move has ended';
+  return {
+    ...note(`The keys move with MIGRATE, and this machine keeps private copies ${until}.`),
+    brief: `Moves keys with MIGRATE, and keeps private copies here ${until}.`,
+  };
+}
+
+function namesOf(servers: readonly Server[]): string[] {
+  return [...new Set(servers.map(({ name }) => name))];
 }
 
 export function savesSnapshots({ info, settings }: Server): boolean {
@@ -66,26 +87,13 @@ export function needsRewrite({ info, settings }: Server): boolean {
 }
 
 /** When the slots move. */
-export function hasReplica({ id }: Server, { topology, plan }: Facts): boolean {
-  const before = plan.steps.slice(
-    0,
-    plan.steps.findIndex(({ kind }) => kind === 'move-slots'),
-  );
+export function hasReplica(master: Server, facts: Facts): boolean {
   return (
-    replicasOf(topology, id).some(({ view }) => view !== undefined) ||
-    before.some((step) => step.kind === 'replicate' && step.master.id === id)
+    replicasOf(facts.topology, master.id).some(({ view }) => view !== undefined) || getsReplica(master, facts)
   );
 }
 
-function whyNotDurable(move: Flow, facts: Facts): Objection[] {
-  const { step, source, target } = move;
-  if (mayCrashAtExpiry(move))
-    return [
-      refused(
-        `--durable reads every key, which can crash this release of ${source?.name} when the key expires.`,
-        'Upgrade it, or leave out --durable.',
-      ),
-    ];
+function whyNotDurable({ step, target }: Flow, facts: Facts): Objection[] {
   // The one failure has happened, and the copies must be put back.
   const hasFailed =
     operationTraits[facts.plan.operation].followsLosses ||

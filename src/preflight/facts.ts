@@ -8,6 +8,7 @@ import type { ClusterNode, NodeView, Topology } from '../cluster/model/topology.
 import type { Users } from '../cluster/settings/acl-users.ts';
 import type { Setup } from '../cluster/settings/setup.ts';
 import type { OperationOptions } from '../context/options.ts';
+import type { Copying } from '../move/migrate/copy-budget.ts';
 import type { NodeRef, Plan, Step } from '../plan/plan.ts';
 import type { Prediction } from '../plan/predict-roles.ts';
 import type { StepOf } from '../plan/steps/kinds.ts';
@@ -31,6 +32,8 @@ export interface Facts {
   readonly denials: readonly Denial[];
   /** Whose atomic migration moves the slots; undefined if MIGRATE does. */
   readonly dialect: ServerVersion['brand'] | undefined;
+  /** Set if some moves keep copies of their keys. */
+  readonly copying?: Copying | undefined;
   readonly outlook: Outlook;
   readonly setups?: SetupFacts | undefined;
   readonly newcomers?: readonly NewcomerFacts[];
@@ -42,7 +45,7 @@ export interface Facts {
   readonly readReplica?: { readonly name: string; readonly isRemoved: boolean } | undefined;
   readonly modules?: ModuleFacts;
   readonly brokenPaths?: readonly BrokenPath[];
-  readonly cappedStreams?: readonly CappedStreams[];
+  readonly fragileStreams?: readonly FragileStreams[];
   readonly oldLettuce?: OldLettuce | undefined;
   readonly endedSubscriptions?: readonly EndedSubscriptions[];
   readonly largeSlots?: readonly LargeSlot[];
@@ -60,9 +63,11 @@ export interface MisplacedKeys {
   readonly keys: number | undefined;
 }
 
-/** A source with streams that have consumer groups, and have lost messages. `example`: undefined if that is only likely. */
-export interface CappedStreams {
+/** A source with streams that an atomic migration would harm. `example`: undefined if trib could not look for them. */
+export interface FragileStreams {
   readonly source: string;
+  /** "trimmed": they have consumer groups, and have lost messages. "emptied": they may have a node without entries. */
+  readonly kind: 'trimmed' | 'emptied';
   readonly example?: Buffer;
 }
 
@@ -248,7 +253,7 @@ export interface Denial extends DeniedCommand {
 }
 
 /** "fallback": MIGRATE, after the servers have refused an atomic migration. */
-export type Purpose = 'atomic migration' | 'fallback' | 'transactions';
+export type Purpose = 'atomic migration' | 'copies' | 'fallback' | 'transactions';
 
 /** `purpose` names a connection of its own. */
 export type Connect = (end: End, purpose?: string) => NodeClient;

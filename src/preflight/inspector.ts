@@ -25,6 +25,7 @@ import { askNewcomers, askRewriteRisks, askSetupFacts, askUsersInUse } from './a
 import { chooseDialect } from './choose-engine.ts';
 import { LettuceFinder } from './client-libraries.ts';
 import { hasRules } from './compactions.ts';
+import { askCopying } from './copying.ts';
 import { askDataFiles } from './data-files.ts';
 import {
   type Connect,
@@ -46,11 +47,13 @@ import { effortFor, measure } from './measure.ts';
 import { findMismatches } from './mismatches.ts';
 import { movesBesideOtherDatabases } from './other-databases.ts';
 import { PathProbe } from './probe-path.ts';
+import { movesToCopy, preventsCopies } from './protection.ts';
 import { askReadReplica } from './replica-readers.ts';
 import { askOutlook } from './resilience.ts';
 import { type Need, needsOf } from './rights.ts';
 import { mayFailImport, mayHideEvictions } from './room.ts';
 import { type PlannedRoute, routesOf } from './routes.ts';
+import { dropsMsetex } from './server-bugs.ts';
 import { mayDropImport } from './serving.ts';
 import { SubscriptionFinder } from './shard-channels.ts';
 import { StreamFinder } from './streams.ts';
@@ -117,11 +120,11 @@ export class Inspector {
       id === '' || outsiders.includes(id) || nodeById(topology, id)?.view !== undefined;
     const present = followFailovers(plan, topology);
     try {
-      const dialect = await chooseDialect(present, topology, pool);
+      const offered = await chooseDialect(present, topology, pool);
       const planned = routesOf(
         present,
         topology,
-        dialect === undefined ? 'migrate' : 'atomic',
+        offered === undefined ? 'migrate' : 'atomic',
         this.#context.credentials !== undefined,
       );
       for (const { source } of planned)
@@ -142,11 +145,13 @@ export class Inspector {
           connect,
         );
       this.loads.begin(present, routes);
-      const [flows, leftovers] = await Promise.all([
-        this.#measure(routes, topology, connect),
-        askLeftovers({ dialect, routes, topology }, this.#context),
+      const measured = await this.#measure(routes, topology, connect);
+      const { flows, denials, copying } = await this.#withCopies(present, topology, measured, denialsOf);
+      const dialect = copying === undefined ? offered : undefined;
+      const [outlook, leftovers] = await Promise.all([
+        askOutlook(present, topology, pool),
+        askLeftovers({ dialect, routes: flows, topology }, this.#context),
       ]);
-      const outlook = await askOutlook(present, topology, pool);
       const [newcomers, dataFiles] = await Promise.all([
         askNewcomers(plan, topology, this.#context),
         askDataFiles(plan, topology, this.#context),
@@ -159,7 +164,7 @@ export class Inspector {
         dataFiles,
         usersInUse: await askUsersInUse(plan, newcomers, flows, topology, this.#context),
         rewriteRisks: await askRewriteRisks(plan, topology, this.#context),
-        cappedStreams: await this.#streams.find(flows, connect),
+        fragileStreams: await this.#streams.find(flows, connect),
         oldLettuce: await this.#lettuce.find(present, topology, pool),
         readReplica: await askReadReplica(present, topology, pool),
         endedSubscriptions: await this.#subscriptions.find(present, topology, pool),
@@ -169,7 +174,8 @@ export class Inspector {
         flows,
         dialect,
         leftovers,
-        denials: await denialsOf(flows),
+        denials,
+        copying,
       };
       return await this.#withEngines(facts, denialsOf);
     } catch (error) {
@@ -181,11 +187,28 @@ export class Inspector {
     }
   }
 
+  /** Decides whether the plan keeps copies. If so, all its slots move with MIGRATE. */
+  async #withCopies(
+    plan: Plan,
+    topology: Topology,
+    flows: readonly Flow[],
+    denialsOf: (flows: readonly Flow[]) => Promise<Denial[]>,
+  ): Promise<Pick<Facts, 'flows' | 'denials' | 'copying'>> {
+    if (movesToCopy({ plan, topology, flows }).length === 0)
+      return { flows, denials: await denialsOf(flows) };
+    const migrating = flows.map((flow): Flow => (flow.way === 'atomic' ? { ...flow, way: 'migrate' } : flow));
+    const denials = await denialsOf(migrating);
+    if (denials.some(preventsCopies))
+      return { flows, denials: flows.some(({ way }) => way === 'atomic') ? await denialsOf(flows) : denials };
+    const moves = movesToCopy({ plan, topology, flows: migrating });
+    return { flows: migrating, denials, copying: askCopying(plan, moves, this.#context) };
+  }
+
   /**
    * Turns the flows that must not be atomic into flows with MIGRATE, and adds the facts that depend on that.
    */
   async #withEngines(facts: Facts, denialsOf: (flows: readonly Flow[]) => Promise<Denial[]>): Promise<Facts> {
-    const { plan, dialect, flows, leftovers, cappedStreams = [] } = facts;
+    const { plan, dialect, flows, leftovers, fragileStreams = [] } = facts;
     const ofAtomic = facts.denials.filter(
       ({ onlyFor, why }) => onlyFor === 'atomic migration' && why !== 'no reply',
     );
@@ -197,7 +220,8 @@ export class Inspector {
         flows.some(hasRules) ||
         leftovers?.found.some(({ slots }) => slots === undefined) === true ||
         flows.some((flow) => overwrittenLibraries(flow, dialect).length > 0) ||
-        cappedStreams.length > 0 ||
+        fragileStreams.length > 0 ||
+        flows.some(dropsMsetex) ||
         facts.modules?.sources.some(missesAtomicMoves) === true);
     const withMigrate = async (some: readonly Flow[]): Promise<Facts> => {
       const changed = flows.map((flow): Flow => (some.includes(flow) ? { ...flow, way: 'migrate' } : flow));

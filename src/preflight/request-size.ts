@@ -1,9 +1,14 @@
 /** Checks that each key fits into one command to its target. Pure. */
+
 import { byteCount } from '../core/byte-count.ts';
 import { escapeKey } from '../core/escape.ts';
+import { asAlternative, withFlag } from '../core/hint.ts';
+import { needsMigrate } from '../plan/plan.ts';
+import { hasTrait } from '../protocol/text/releases.ts';
 import { requestLimits } from '../protocol/text/request-limit.ts';
+import { versionOf } from '../protocol/text/server-replies.ts';
 import { type Flow, isWritten } from './facts.ts';
-import { forEach, type Objection, type Rule, unchecked } from './rule.ts';
+import { forEach, type Objection, type Rule, refused, unchecked } from './rule.ts';
 
 const maxKeysNamed = 10;
 
@@ -11,7 +16,7 @@ export const largeKeysRule: Rule = {
   name: 'large-keys',
   reason: 'incompatible',
   holds: 'No measured key exceeds proto-max-bulk-len or client-query-buffer-limit.',
-  judge({ flows, plan }) {
+  judge({ flows, plan, copying }) {
     // An atomic migration and a sync send a large collection in parts.
     const mayBeSentWhole = (flow: Flow): boolean =>
       flow.way === 'atomic' ? plan.options.engine === 'auto' : isWritten(flow) && flow.way !== 'sync';
@@ -19,11 +24,27 @@ export const largeKeysRule: Rule = {
       flows.filter((flow) => mayBeSentWhole(flow) && flow.keys > 0),
       (flow) => {
         const found = oversized(flow).slice(0, maxKeysNamed);
-        return flow.way === 'atomic' ? found.map(ofFallback) : [...unknownLimits(flow), ...found];
+        if (flow.way === 'atomic') return found.map(ofFallback);
+        const isDisplaced = copying !== undefined && !needsMigrate(plan.options) && offersAtomic(flow);
+        return [...unknownLimits(flow), ...(isDisplaced ? found.map(orAtomic) : found)];
       },
     );
   },
 };
+
+function offersAtomic({ step, source, target }: Flow): boolean {
+  const ends = [source ?? target, target];
+  return (
+    step.kind === 'move-slots' && ends.every(({ info }) => hasTrait(versionOf(info), 'atomic-migration'))
+  );
+}
+
+function orAtomic(objection: Objection): Objection {
+  const { outcome, message, remedy = '' } = objection;
+  if (outcome !== 'refused') return objection;
+  const way = 'If the key is a collection, --engine atomic sends it in parts, but keeps no copies.';
+  return refused(message, [remedy, asAlternative(withFlag(way, '--engine atomic'))]);
+}
 
 function ofFallback(objection: Objection): Objection {
   const message = `${objection.message} If the servers refuse the atomic migration, the move stops.`;

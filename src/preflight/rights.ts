@@ -6,12 +6,14 @@ import { traitsOf } from '../move/protocol.ts';
 import type { Plan } from '../plan/plan.ts';
 import { kindOf } from '../plan/steps/kinds.ts';
 import type { Right } from '../plan/steps/step-kind.ts';
+import { crashesAtExpiry } from '../protocol/text/server-bugs.ts';
 import { replicatesSetSlot, versionOf } from '../protocol/text/server-replies.ts';
 import { needsOfRules } from './compactions.ts';
 import { propagatedDeletions } from './deletions.ts';
 import { needsRewrite, savesSnapshots } from './durability.ts';
 import type { Denial, Flow, Purpose } from './facts.ts';
-import { noteAbout, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
+import { movesToCopy } from './protection.ts';
+import { note, noteAbout, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
 
 export interface Need extends Right {
   /** Keys for which it must allow them. */
@@ -25,7 +27,9 @@ export interface Need extends Right {
 const setSlot = 'cluster|setslot';
 const countKeys = 'cluster|countkeysinslot';
 
-export function needsOf({ steps, options }: Plan, flows: readonly Flow[], topology: Topology): Need[] {
+export function needsOf(plan: Plan, flows: readonly Flow[], topology: Topology): Need[] {
+  const { steps, options } = plan;
+  const copied = movesToCopy({ plan, topology, flows });
   const needsOfWay = (flow: Flow): Need[] => {
     const propagated = propagatedDeletions(flow, topology);
     return [...needsOfFlow(flow), ...needsOfTake(flow, topology)].map((need) =>
@@ -47,7 +51,9 @@ export function needsOf({ steps, options }: Plan, flows: readonly Flow[], topolo
     ...steps.flatMap((step) => kindOf(step).rights(step, topology)),
     ...flows.flatMap(needsOfEngines),
     ...flows.flatMap(needsOfRules),
-    ...(options.durable === true ? flows.flatMap(needsOfCopies) : []),
+    ...(options.durable === true
+      ? [...copied.flatMap(needsOfCopies), ...copied.flatMap(needsOfSaving)]
+      : optional(copied.flatMap(needsOfCopies), 'copies')),
   ];
 }
 
@@ -59,22 +65,24 @@ function needsOfTake({ step, way, target }: Flow, topology: Topology): Need[] {
   return takesBy === 'ADDSLOTS in a transaction' ? [{ node: target, commands }] : [];
 }
 
-function needsOfCopies({ step, source, target, sample }: Flow): Need[] {
-  if (step.kind !== 'move-slots' || source === undefined) return [];
+function needsOfCopies({ source, target, sample }: Flow): Need[] {
+  if (source === undefined) return [];
   return [
-    { node: source, commands: ['dump', 'pttl'], keys: sample },
     {
-      node: target,
-      commands: [
-        'dump',
-        'asking',
-        'config|get',
-        ...(savesSnapshots(target) ? ['bgsave'] : []),
-        ...(needsRewrite(target) ? ['bgrewriteaof'] : []),
-      ],
+      node: source,
+      commands: ['dump', 'pttl', ...(crashesAtExpiry(source.info) ? ['eval_ro'] : [])],
       keys: sample,
     },
+    { node: target, commands: ['dump', 'asking'], keys: sample },
   ];
+}
+
+function needsOfSaving({ target }: Flow): Need[] {
+  const saving = [
+    ...(savesSnapshots(target) ? ['bgsave'] : []),
+    ...(needsRewrite(target) ? ['bgrewriteaof'] : []),
+  ];
+  return [{ node: target, commands: ['config|get', ...saving] }];
 }
 
 function optional(needs: readonly Need[], onlyFor: Purpose): Need[] {
@@ -136,6 +144,7 @@ export const rightsRule: Rule = {
 
 const effects: Readonly<Record<Purpose, string>> = {
   'atomic migration': 'the slots move with MIGRATE',
+  copies: 'it keeps no copies of the moved keys, and a failure of their target can lose them',
   fallback: 'the move stops if the servers refuse the atomic migration',
   transactions: 'slots change their owner one by one, which is slower',
 };
@@ -151,7 +160,17 @@ function without(purpose: Purpose, denials: readonly Denial[]): Objection[] {
   const cause = own.every(({ why }) => why === 'not replayable')
     ? `rename-command has removed ${names}`
     : `trib may not run ${names}`;
-  return [noteAbout(nodes, (list) => `${cause} on ${list}, so ${effects[purpose]}.`)];
+  const text = (list: string): string => `${cause} on ${list}, so ${effects[purpose]}.`;
+  const rules = new Set(own.flatMap(missingRule));
+  if (purpose !== 'copies' || rules.size === 0) return [noteAbout(nodes, text)];
+  return [
+    note(text(nodes.join(', ')), `For copies, add to the ACL rules of its user: ${[...rules].join(' ')}`),
+  ];
+}
+
+function missingRule({ command, why }: Denial): string[] {
+  if (why === 'key') return ['~*'];
+  return why === 'command' ? [`+${command}`] : [];
 }
 
 function namesOf(commands: readonly string[]): string {

@@ -14,7 +14,18 @@ import { hasBug, hasTrait } from '../protocol/text/releases.ts';
 import { brandedVersion, versionOf } from '../protocol/text/server-replies.ts';
 import { mayEvict, whyStore } from './caches.ts';
 import { type Facts, type Flow, isWritten, type Server } from './facts.ts';
-import { forEach, note, type Objection, type Rule, refused, unchecked, unknown, warning } from './rule.ts';
+import {
+  forEach,
+  migrateOr,
+  note,
+  type Objection,
+  type Rule,
+  refused,
+  unchecked,
+  unknown,
+  warning,
+  withReason,
+} from './rule.ts';
 
 export const roomRule: Rule = {
   name: 'room',
@@ -124,11 +135,15 @@ export function mayFailImport({ id, info }: Server, flows: readonly Flow[]): boo
 }
 
 function judgeEvictions(target: Server, own: readonly Flow[], facts: Facts): Objection[] {
-  const risk = facts.plan.options.engine === 'migrate' ? undefined : riskOfAtomic(target, facts.flows);
+  const { plan, flows, copying } = facts;
+  const risk =
+    plan.options.engine === 'migrate' || copying !== undefined ? undefined : riskOfAtomic(target, flows);
   if (risk === undefined) return [];
-  return own.some(({ way }) => way === 'atomic')
-    ? [warning(`${risk}.`, 'Use --engine migrate.')]
-    : [note(`${risk}, so the slots move with MIGRATE.`)];
+  if (!own.some(({ way }) => way === 'atomic')) return [note(`${risk}, so the slots move with MIGRATE.`)];
+  // A migration that only fails harms no key.
+  if (!mayHideEvictions(target, flows) || plan.options.allowEviction === true)
+    return [warning(`${risk}.`, 'Use --engine migrate.')];
+  return [withReason(refused(`${risk}.`, migrateOr('--allow-eviction')), 'data-at-risk')];
 }
 
 function riskOfAtomic(target: Server, flows: readonly Flow[]): string | undefined {

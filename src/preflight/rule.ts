@@ -1,7 +1,7 @@
 /** Defines a rule of the preflight, and the objections that it can make. Pure. */
 
 import type { Advising, Hint } from '../core/hint.ts';
-import { advisedFlags, partsOf } from '../core/hint.ts';
+import { advisedFlags, asAlternative, partsOf, withFlag } from '../core/hint.ts';
 import type { Reason } from '../core/reasons.ts';
 import { shortList } from '../core/short-list.ts';
 import type { DeniedCheck, RuleResult } from '../plan/reports.ts';
@@ -78,4 +78,12 @@ export function refusedUnless(isAccepted: boolean | undefined, message: string, 
 /** Gives the error after this refusal another reason than that of its rule. */
 export function withReason(objection: Objection, reason: Reason): Objection {
   return { ...objection, error: { ...objection.error, reason } };
+}
+
+/** The remedy for a risk that only an atomic migration has. `flag` accepts that risk. */
+export function migrateOr(flag: string): Hint {
+  return [
+    withFlag('Use --engine migrate.', '--engine migrate'),
+    asAlternative(withFlag(`To proceed anyway, add ${flag}.`, flag)),
+  ];
 }

@@ -91,8 +91,8 @@ export function mayDropImport({ step, target: { info } }: Route): boolean {
   );
 }
 
-function judgeImport(flow: Flow, { plan }: Facts): Objection[] {
-  if (!mayDropImport(flow) || plan.options.engine === 'migrate') return [];
+function judgeImport(flow: Flow, { plan, copying }: Facts): Objection[] {
+  if (!mayDropImport(flow) || plan.options.engine === 'migrate' || copying !== undefined) return [];
   const { name, info } = flow.target;
   const risk = `${name} has min-replicas-to-write. If it lost a replica during an atomic migration, ${brandedVersion(info)} would drop the remaining keys`;
   return flow.way === 'atomic'

@@ -1,6 +1,7 @@
 /**
  * Finds the streams that an atomic migration could change. It sends a stream as commands, and XCLAIM drops the pending entry
- * of a message that was trimmed or deleted (redis#15729). MIGRATE keeps these.
+ * of a message that was trimmed or deleted (redis#15729). MIGRATE keeps these. Some releases also drop a
+ * stream with an empty node, whereas MIGRATE leaves it on its source.
  */
 
 import { type Command, ifFailed, isAbsent } from '../client/command.ts';
@@ -10,41 +11,78 @@ import { escapeKey } from '../core/escape.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { fieldsOf } from '../protocol/text/fields.ts';
-import { commandStats, type InfoFields, infoKeyCount } from '../protocol/text/info.ts';
+import { cutOf } from '../protocol/text/history.ts';
+import {
+  commandStats,
+  hasAppendOnlyFile,
+  type InfoFields,
+  infoKeyCount,
+  infoNumber,
+} from '../protocol/text/info.ts';
+import { serverHasBug } from '../protocol/text/server-bugs.ts';
 import { isBundledNode } from '../protocol/text/server-replies.ts';
 import { keysIn } from '../survey/slot-keys.ts';
-import type { CappedStreams, Connect, Flow } from './facts.ts';
-import { note, type Rule, warning } from './rule.ts';
+import type { Connect, Flow, FragileStreams } from './facts.ts';
+import { migrateOr, note, type Rule, refusedUnless, warning } from './rule.ts';
 
 const keysPerScan = 2000;
 const maxScans = 50;
 const maxStreams = 2000;
 
+interface Stream {
+  readonly key: Buffer;
+  /** The reply to XINFO STREAM. */
+  readonly fields: ReadonlyMap<string, string>;
+}
+
 export class StreamFinder {
   /** By the ID of their master. Undefined if there are too many keys to tell. */
-  readonly #found = new Map<string, Promise<Buffer[] | undefined>>();
+  readonly #found = new Map<string, Promise<Stream[] | undefined>>();
 
-  /** One for each source that has such streams in its moving slots, or may have. Only reads. */
-  async find(flows: readonly Flow[], connect: Connect): Promise<CappedStreams[]> {
-    const ofFlows = flows.map(async ({ step, way, source, keys }): Promise<CappedStreams[]> => {
+  /** Returns the sources that have such streams in their moving slots, or may have. Only reads. */
+  async find(flows: readonly Flow[], connect: Connect): Promise<FragileStreams[]> {
+    const ofFlows = flows.map(async ({ step, way, source, target, keys }): Promise<FragileStreams[]> => {
       if (step.kind !== 'move-slots' || way !== 'atomic' || keys === 0) return [];
       if (source === undefined || isBundledNode(source.info)) return [];
       const all = await getOrAdd(this.#found, source.id, () => search(connect(source), source.info));
-      if (all === undefined) return hasServedGroups(source.info) ? [{ source: source.name }] : [];
       const slots = SlotSet.fromRanges(step.slots);
-      const example = all.find((key) => slots.has(keySlot(key.latin1Slice())));
-      return example === undefined ? [] : [{ source: source.name, example }];
+      const moving = all?.filter(({ key }) => slots.has(keySlot(key.latin1Slice())));
+      const kinds: FragileStreams['kind'][] = ['trimmed'];
+      if (serverHasBug(target.info, 'rejects-empty-stream-nodes')) kinds.push('emptied');
+      return kinds.flatMap((kind) => {
+        const { isIn, mayBeOn } = signs[kind];
+        if (moving === undefined) return mayBeOn(source.info) ? { source: source.name, kind } : [];
+        const example = moving.find(({ fields }) => isIn(fields))?.key;
+        return example === undefined ? [] : { source: source.name, kind, example };
+      });
     });
     return (await Promise.all(ofFlows)).flat();
   }
 }
 
-/** A replica executes XCLAIM for each entry that a consumer reads. */
-function hasServedGroups(info: InfoFields): boolean {
-  return ['xreadgroup', 'xclaim'].some((command) => commandStats(info).has(command));
+/** How each kind shows in a stream, and in the INFO of a master whose streams trib cannot list. */
+const signs = {
+  trimmed: { isIn: isCapped, mayBeOn: mayHaveGroups },
+  emptied: {
+    isIn: (stream: Stream['fields']) => (stream.get('max-deleted-entry-id') ?? '0-0') !== '0-0',
+    mayBeOn: (info: InfoFields) => hasRun(info, 'xdel', 'xdelex', 'xackdel'),
+  },
+};
+
+/**
+ * The statistics cover only the commands since the server's start, and not the keys that it has loaded from a file or
+ * from a master. A replica executes XCLAIM for each entry that a consumer reads.
+ */
+function mayHaveGroups(info: InfoFields): boolean {
+  const hasLoaded = (infoNumber(info, 'rdb_last_load_keys_loaded') ?? 1) > 0 || hasAppendOnlyFile(info);
+  return hasLoaded || cutOf(info) !== undefined || hasRun(info, 'xreadgroup', 'xclaim');
 }
 
-async function search(client: NodeClient, info: InfoFields): Promise<Buffer[] | undefined> {
+function hasRun(info: InfoFields, ...commands: readonly string[]): boolean {
+  return commands.some((command) => commandStats(info).has(command));
+}
+
+async function search(client: NodeClient, info: InfoFields): Promise<Stream[] | undefined> {
   if (infoKeyCount(info) > keysPerScan * maxScans) return undefined;
   const ask = (commands: readonly Command[]) =>
     client.pipeline(commands, { repeatable: true }).catch(ifFailed(undefined));
@@ -58,7 +96,7 @@ async function search(client: NodeClient, info: InfoFields): Promise<Buffer[] | 
   const replies = streams.length === 0 ? [] : await ask(streams.map((key) => ['XINFO', 'STREAM', key]));
   if (replies === undefined || !replies.every((reply) => Array.isArray(reply) || isAbsent(reply)))
     return undefined;
-  return streams.filter((_, index) => isCapped(fieldsOf(replies[index])));
+  return streams.map((key, index) => ({ key, fields: fieldsOf(replies[index]) }));
 }
 
 /** Its groups can have such entries at any time. */
@@ -68,15 +106,23 @@ function isCapped(stream: ReadonlyMap<string, string>): boolean {
   );
 }
 
+function describeRisk({ source, kind, example }: FragileStreams): string {
+  const name = example && escapeKey(example);
+  if (kind === 'emptied')
+    return `${source} has deleted entries of ${name === undefined ? 'streams' : `the stream ${name}`}, and an atomic migration to this release loses a stream that XDEL and XTRIM have left with an empty node.`;
+  const has = name === undefined ? 'may have consumer groups' : `has the trimmed stream ${name}`;
+  return `${source} ${has}, and an atomic migration drops the pending entries of trimmed or deleted messages.`;
+}
+
 export const streamsRule: Rule = {
   name: 'streams',
-  judge: ({ cappedStreams = [], dialect }) =>
-    cappedStreams.map(({ source, example }) => {
-      const has =
-        example === undefined ? 'serves consumer groups' : `has the trimmed stream ${escapeKey(example)}`;
-      const risk = `${source} ${has}, and an atomic migration drops the pending entries of trimmed or deleted messages.`;
-      return dialect === undefined
-        ? note(`${risk} The slots move with MIGRATE.`)
-        : warning(risk, 'To keep them, use --engine migrate.');
+  reason: 'data-at-risk',
+  judge: ({ fragileStreams = [], dialect, options }) =>
+    fragileStreams.map((streams) => {
+      const risk = describeRisk(streams);
+      if (dialect === undefined) return note(`${risk} The slots move with MIGRATE.`);
+      return streams.example === undefined
+        ? warning(risk, 'To keep them, use --engine migrate.')
+        : refusedUnless(options.allowDataLoss, risk, migrateOr('--allow-data-loss'));
     }),
 };

@@ -107,6 +107,11 @@ export function sizeQuestion(key: Buffer | string, usesScript: boolean, isExact 
   return isExact ? ['MEMORY', 'USAGE', key, 'SAMPLES', 0] : ['MEMORY', 'USAGE', key];
 }
 
+/** Builds a command that reads one key. `usesScript`: as for `sizeQuestion`. */
+export function keyQuestion(command: 'PTTL' | 'DUMP', key: Buffer | string, usesScript: boolean): Command {
+  return usesScript ? ['EVAL_RO', `return redis.pcall('${command}', ARGV[1])`, 0, key] : [command, key];
+}
+
 /** Reading all elements takes a small part of the time of their MIGRATE. A key above `limitBytes` is never sent, and not read either. */
 export function needsExactSize(estimatedBytes: number, limitBytes: number): boolean {
   return estimatedBytes > largestEstimatedBytes && estimatedBytes <= limitBytes;

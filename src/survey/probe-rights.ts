@@ -41,11 +41,13 @@ const argumentCounts: Readonly<Record<string, number>> = {
   'config|rewrite': 0,
   'acl|save': 0,
   'client|unpause': 0,
+  asking: 0,
   bgrewriteaof: 0,
   dbsize: 0,
   replicaof: 2,
   exec: 0,
   eval: 2,
+  eval_ro: 2,
 };
 /** These have no invalid form, or are too dangerous to rely on one. The others are queued after MULTI, in a transaction that is never executed. */
 const queued = [

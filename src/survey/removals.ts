@@ -130,14 +130,18 @@ export function removalsBetween(before: InfoFields, after: InfoFields, reading: 
   const removing = [...callsBetween(before, after)].filter(
     ([name]) => !keepKeys.has(name) && !reading.includes(name),
   );
-  const grown = counters.map((name) => (infoNumber(after, name) ?? 0) - (infoNumber(before, name) ?? 0));
   // Before Redis 7.2, a call is counted when its client blocks, which may be long before it takes the last element.
   const blockedIn = (info: InfoFields): number => infoNumber(info, 'blocked_clients') ?? 0;
   const woken = Math.max(0, blockedIn(before) - blockedIn(after));
   return {
-    counted: [...grown, woken, ...removing.map(([, calls]) => calls)].reduce((sum, keys) => sum + keys, 0),
+    counted: expiriesBetween(before, after) + woken + sumOf(removing, ([, calls]) => calls),
     isBound: !removing.some(([name]) => removeSeveral.test(name)),
   };
+}
+
+/** The keys and hash fields that have expired or were evicted. Pure. */
+export function expiriesBetween(before: InfoFields, after: InfoFields): number {
+  return sumOf(counters, (name) => (infoNumber(after, name) ?? 0) - (infoNumber(before, name) ?? 0));
 }
 
 /** False if the statistics show that no client has given a key an expiry. Pure. */

@@ -7,7 +7,7 @@ import { Scene } from './scene.ts';
 
 simulated();
 
-it('says in its last line that it cannot tell, if clients delete keys and the user may not take a sample', async () => {
+it('says in its last line what it could not check, if clients delete keys and the user may not take a sample', async () => {
   const scene = await Scene.start({ engine: 'bundled', command: 'reshard', keys: 600 }, onTestFinished);
   for (const node of scene.servers)
     await node.call('ACL', 'SETUSER', 'operator', 'on', '>secret', '~*', '&*', '+@all', '-pttl');
@@ -29,7 +29,9 @@ it('says in its last line that it cannot tell, if clients delete keys and the us
   await clients.stop();
   expect([code, stdout.trim().split('\n').at(-1)]).toEqual([
     0,
-    expect.stringMatching(/^\[WARNING\] trib cannot tell whether keys were lost: .*PTTL/),
+    expect.stringMatching(
+      /^\[NOTE\] Keys: .* trib could not check that all keys are on their target: .*PTTL/,
+    ),
   ]);
 });
 

@@ -1,4 +1,5 @@
 /** The account of a run during which hashes lose their last field by expiry. */
+
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Command } from '../../src/client/command.ts';
 import { delay, systemClock } from '../../src/core/clock.ts';
@@ -6,6 +7,7 @@ import { withSpotCheck } from '../../src/move/atomic/sample.ts';
 import type { MoveContext } from '../../src/move/context.ts';
 import type { Ends } from '../../src/move/ends.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
+import type { InProcessNode } from '../../src/testing/in-process/node.ts';
 import { startCluster, type TestNode } from '../../src/testing/index.ts';
 import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -42,12 +44,11 @@ describe.each<Pick<SceneOptions, 'command'>>([
     return withPause(scene, () => meanwhile(scene));
   }
 
-  /** One DEL for each slot, so that the statistics of the target do not account for the keys. */
+  /** Removes keys as a bug would, so that the statistics of the target do not account for them. */
   async function drop({ target }: Scene, name: string): Promise<void> {
     const keys = (await target.call('KEYS', `*}${name}*`)) as string[];
     expect(keys.length).toBeGreaterThan(20);
-    for (const tag of new Set(keys.map((key) => key.split(name)[0] as string)))
-      await target.send([['ASKING'], ['DEL', ...keys.filter((key) => key.startsWith(tag))]]);
+    for (const key of keys) (target as InProcessNode).parts.databases[0]?.delete(key);
   }
 
   it('raises no alarm', async () => {
@@ -57,17 +58,23 @@ describe.each<Pick<SceneOptions, 'command'>>([
   });
 
   it.each(['key', 'plain'])('reports the absence of other keys (%s)', async (name) => {
-    const { account } = await run(async (scene) => {
+    const { code, text } = await run(async (scene) => {
       await expire();
       await drop(scene, name);
     });
-    expect(account?.doubt).toMatch(new RegExp(`sampled keys have vanished.*\\}${name}`));
-    expect(account?.doubt).not.toContain('brief');
+    expect([code, text]).toEqual([
+      1,
+      expect.stringMatching(new RegExp(`sampled keys have vanished.*\\}${name}`)),
+    ]);
+    expect(text).not.toContain('brief');
   });
 
   it('reports the absence of such hashes if no field has expired', async () => {
-    const { account } = await run((scene) => drop(scene, 'brief'));
-    expect(account?.doubt).toContain('sampled hashes are missing');
+    const { code, text } = await run((scene) => drop(scene, 'brief'));
+    expect([code, text]).toEqual([
+      1,
+      expect.stringMatching(/sampled hashes are missing|are not on their target/),
+    ]);
   });
 });
 

@@ -35,6 +35,33 @@ function verdictOn(changes: Partial<Observations>, sample: Partial<TargetSample>
   }).is;
 }
 
+describe('Keys that vanish from a target which has acknowledged them', () => {
+  const verdictAfter = (
+    sinceAcknowledged: Observations['sinceAcknowledged'],
+    changes: Partial<Observations> = {},
+  ) =>
+    verdictOn(
+      { shortfall: 9000, missing: 900, removals: busy, sinceAcknowledged, ...changes },
+      { later: of(900) },
+    );
+
+  it.each([
+    ['complete', 'one DEL', { counted: 1, isBound: false }],
+    ['complete', 'as many pops', { counted: 9000, isBound: true }],
+    ['vanishing', 'far fewer pops', { counted: 1000, isBound: true }],
+    ['vanishing', 'deletions only on the source', { counted: 0, isBound: true }],
+    ['vanishing', 'an atomic migration, a restart or an eviction', undefined],
+    ['unchecked', 'commands that the server does not report', 'hidden'],
+  ] as const)('are %s after %s', (verdict, _, removals) => {
+    expect(verdictAfter(removals)).toBe(verdict);
+  });
+
+  it('are lost if no client has removed any', () => {
+    const none = { counted: 0, isBound: true };
+    expect(verdictAfter(none, { removals: none })).toBe('lost');
+  });
+});
+
 describe('the verdict on the keys of a plan', () => {
   it.each<[string, string, Partial<Observations>, Partial<TargetSample>?]>([
     ['complete', 'nothing is missing', {}],
@@ -79,7 +106,7 @@ describe('the verdict on the keys of a plan', () => {
       { arrivals: of(5, 86), control: of(0, 250), evicted: 4 },
     ],
     [
-      'in doubt',
+      'unchecked',
       'the user may not take a sample',
       { found: 19_000, removals: busy },
       { isDenied: true, later: noShare },

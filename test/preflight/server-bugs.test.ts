@@ -75,18 +75,23 @@ describe('The rule server-bugs', () => {
 });
 
 it.each([
-  ['7.0.4', 'EVAL_RO'],
-  ['7.0.5', 'MEMORY'],
-])('asks Redis %s for the size of a key with %s', async (version, command) => {
-  const { client, requests, context } = await serve(version, expiring, {
-    [command]: ':999999999\r\n',
-    CONFIG: array([]),
-  });
-  const limits = { ...context, moveOptions: { ...defaultMoveOptions, bigKeys: 'skip' } } as const;
-  const guard = await SizeGuard.of({ source: client, stream: client }, limits);
-  expect((await guard.fit([Buffer.from('big')])).stays?.why).toBe('too large');
-  expect(requests.filter((line) => line.endsWith(' big'))).toEqual([expect.stringMatching(`^${command} `)]);
-});
+  ['7.0.4', 'EVAL_RO', 'EVAL_RO'],
+  ['7.0.5', 'MEMORY', 'PTTL'],
+])(
+  'asks Redis %s for the size of a key with %s, and for its expiry with %s',
+  async (version, command, ofExpiry) => {
+    const { client, requests, context } = await serve(version, expiring, {
+      [command]: ':999999999\r\n',
+      CONFIG: array([]),
+    });
+    const limits = { ...context, moveOptions: { ...defaultMoveOptions, bigKeys: 'skip' } } as const;
+    const guard = await SizeGuard.of({ source: client, stream: client }, limits);
+    expect((await guard.fit([Buffer.from('big')])).stays?.why).toBe('too large');
+    expect(requests.filter((line) => line.endsWith(' big'))).toEqual(
+      [command, ofExpiry].map((name) => expect.stringMatching(`^${name} `)),
+    );
+  },
+);
 
 it.each([true, false])(
   'picks keys for the account unless the sample is skipped (%s)',

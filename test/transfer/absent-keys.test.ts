@@ -38,8 +38,8 @@ describe('The size of a key', () => {
 });
 
 describe('The search for trimmed streams', () => {
-  const findAfter = async (reply: string) => {
-    const { client } = await serve('8.8.0', 'cmdstat_xreadgroup:calls=1', {
+  const findAfter = async (reply: string, info = 'cmdstat_xreadgroup:calls=1') => {
+    const { client } = await serve('8.8.0', info, {
       SCAN: scan,
       'XINFO STREAM gone': reply,
       'XINFO STREAM here': '*2\r\n$6\r\ngroups\r\n:0\r\n',
@@ -47,7 +47,7 @@ describe('The search for trimmed streams', () => {
     const step = { kind: 'move-slots', slots: [{ first: 0, last: 16_383 }] };
     const source = { id: 'a', name: 'A', info: await client.info() };
     return new StreamFinder().find(
-      [{ step, way: 'atomic', source, keys: 2 } as unknown as Flow],
+      [{ step, way: 'atomic', source, target: source, keys: 2 } as unknown as Flow],
       () => client,
     );
   };
@@ -56,8 +56,18 @@ describe('The search for trimmed streams', () => {
     expect(await findAfter(reply)).toEqual([]);
   });
 
+  it.each([
+    ['has started empty', 'rdb_last_load_keys_loaded:0', []],
+    ['has loaded keys', 'rdb_last_load_keys_loaded:5', ['trimmed']],
+    ['has an append only file', 'rdb_last_load_keys_loaded:0\r\naof_enabled:1', ['trimmed']],
+    ['was a replica', 'rdb_last_load_keys_loaded:0\r\nsecond_repl_offset:15', ['trimmed']],
+    ['has run XDEL', 'rdb_last_load_keys_loaded:0\r\ncmdstat_xdel:calls=1', ['emptied']],
+  ])('judges by INFO if it cannot look at a master that %s', async (_, info, kinds) => {
+    expect((await findAfter('-NOPERM no permissions\r\n', info)).map(({ kind }) => kind)).toEqual(kinds);
+  });
+
   it('suspects a master that denies XINFO', async () => {
-    expect(await findAfter('-NOPERM no permissions\r\n')).toEqual([{ source: 'A' }]);
+    expect(await findAfter('-NOPERM no permissions\r\n')).toEqual([{ source: 'A', kind: 'trimmed' }]);
   });
 });
 

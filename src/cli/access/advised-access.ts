@@ -8,7 +8,7 @@ import { advisedFlags, type Hint, type HintPart, partsOf } from '../../core/hint
 import { shellWords } from '../../core/platform/shell.ts';
 import { shellLine, wordsOfLine } from '../../core/shell-words.ts';
 import { parseEndpoint } from '../../protocol/text/addresses.ts';
-import { optionFor, withOptionNames } from '../dialects/option-names.ts';
+import { takesFlag, withOptionNames } from '../dialects/option-names.ts';
 import { profileWord } from '../profiles/word.ts';
 import type { TypedLine } from '../usage/typed-line.ts';
 import { flagNamesIn, lineWith } from '../usage/typed-line.ts';
@@ -194,7 +194,7 @@ function lineOf({ words }: AdvisedFlag, { typedLine, cluster, source }: Sides): 
 function plainCommands(flags: readonly AdvisedFlag[] | undefined, sides: Sides): string {
   const line = sides.typedLine;
   if (flags === undefined || !line?.isTranslated) return '';
-  const isLacking = (name: string): boolean => name in line.ownFlags && !optionFor(line.command, name);
+  const isLacking = (name: string): boolean => name in line.ownFlags && !takesFlag(line.command, name);
   const commands = flags
     .filter(({ words }) => flagNamesIn(words).some(isLacking))
     .flatMap((flag) => lineOf(flag, sides) ?? []);

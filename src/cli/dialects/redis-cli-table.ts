@@ -17,6 +17,12 @@ const toggle = (flag?: string): Option => ({ valued: false, flag });
 const valued = (flag?: string): Option => ({ valued: true, flag });
 const count = (flag: string, max = Number.MAX_SAFE_INTEGER): Option => ({ valued: true, flag, max });
 
+/** Flags of trib that change what it does about a risk, so that a script can follow the advice of a refusal. */
+const advisedSwitches = [
+  ...['allow-data-loss', 'allow-eviction', 'no-save'],
+  ...['durable', 'no-durable', 'fail-on-doubt', 'no-fail-on-doubt'],
+];
+
 /** Options of every command, except -h, -p, -u, -d, -4, -6, -x and -X, which are not simple flags. */
 export const commonOptions: Readonly<Record<string, Option>> = {
   '-a': valued('pass'),
@@ -37,6 +43,8 @@ export const commonOptions: Readonly<Record<string, Option>> = {
   '--json': toggle('json'),
   '--events': toggle('events'),
   '--no-color': toggle('no-color'),
+  ...Object.fromEntries(advisedSwitches.map((flag) => [`--${flag}`, toggle(flag)])),
+  '--engine': valued('engine'),
   // Output format, protocol and database have no effect on cluster commands.
   '--no-auth-warning': toggle(),
   '--raw': toggle(),

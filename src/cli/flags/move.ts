@@ -14,7 +14,9 @@ import {
   wholeNumber,
 } from './shared.ts';
 
-export type MoveFlags = FlagsOf<typeof moveFlags>;
+export type MoveFlags = Omit<FlagsOf<typeof moveFlags>, 'durable'> & {
+  readonly durable?: boolean | undefined;
+};
 
 export const rateFlag = wholeNumber({
   summary: 'Maximum number of keys per second.',
@@ -26,12 +28,12 @@ export const rateFlag = wholeNumber({
 export const moveFlags = inGroup('MOVING', {
   durable: boolean({
     summary:
-      'Recover the moved keys if the target fails: keep copies on this machine until its replicas and files have them.',
+      'Keep copies of moved keys on this machine until the target has saved them. By default, trib does so unless the masters are caches, or one has neither a replica nor persistence.',
+    allowNo: true,
   }),
   'no-save': boolean({
     summary:
       'Do not run BGSAVE on the targets at the end, nor wait for the fsync of their append only files.',
-    exclusive: ['durable'],
   }),
   'no-promote': boolean({
     summary:
@@ -65,7 +67,7 @@ export const moveFlags = inGroup('MOVING', {
   rate: rateFlag,
   engine: option({
     summary:
-      'atomic: the servers migrate whole slots (Valkey 9, Redis 8.4). migrate: trib moves keys with MIGRATE. auto: atomic if all masters support it.',
+      'atomic: the servers migrate whole slots (Valkey 9, Redis 8.4). migrate: trib moves keys with MIGRATE. auto: atomic if all masters support it, and the move keeps no copies.',
     options: engines,
     default: defaultMoveOptions.engine,
   })(),
@@ -96,7 +98,7 @@ export function moveOptionsOf(flags: MoveFlags, given?: ReadonlySet<string>): Mo
   return {
     timeoutMs: flags.timeout,
     ...(given?.has('timeout') && { isTimeoutFixed: true }),
-    ...(flags.durable && { durable: true }),
+    ...(flags.durable !== undefined && { durable: flags.durable }),
     ...(flags['no-save'] && { noSave: true }),
     ...(flags['no-promote'] && { noPromote: true }),
     pipeline: flags.pipeline,

@@ -163,7 +163,8 @@ export const loadFlags = {
 /** For commands that end with an account of their keys. */
 export const accountFlags = {
   'fail-on-doubt': boolean({
-    summary: 'Exit with 1 if trib cannot tell whether keys were lost.',
+    summary: 'Exit with 1 if trib cannot tell whether keys were lost. This is the default.',
+    allowNo: true,
     helpGroup: 'SAFETY',
   }),
 };
@@ -247,7 +248,10 @@ export type ChangeFlags = Partial<
     }
 >;
 
+/** Throws a TribError ("usage") for conflicting flags. */
 export function changeOptionsOf(flags: ChangeFlags) {
+  if (flags.durable === true && flags['no-save'] === true)
+    throw new TribError('usage', '--durable has the targets save, so it cannot be used with --no-save.');
   return {
     dryRun: flags['dry-run'] ?? false,
     joinTimeoutMs: flags['join-timeout'],

@@ -7,7 +7,7 @@ export const exitCodeTable = [
   {
     codes: [exitCodes.ok],
     meaning: 'Done, and no loss found.',
-    remedy: 'Deletions by clients can hide a loss. To get 1 if trib is in doubt, add `--fail-on-doubt`.',
+    remedy: 'Nothing.',
   },
   {
     codes: [exitCodes.failed],

@@ -154,9 +154,8 @@ function topicOf(flag: Flag): string | undefined {
   return Object.entries(helpTopics).find(([, { flags }]) => isAmong(flags, flag))?.[0];
 }
 
-/** --durable counts as a command's own flag, because the operator has to decide on it before every move. */
 function isOwn(flag: Flag): boolean {
-  return topicOf(flag) === undefined || flag.name === 'durable';
+  return topicOf(flag) === undefined;
 }
 
 function isGlobal({ helpGroup }: Flag): boolean {

@@ -99,7 +99,7 @@ export function refusalBesideStale(
   refuseMoves(topology, moves, 'resharding');
   const seeds = seedsOf(topology);
   const first = `There is an unfinished ${describeRun(run)}. Its plan no longer fits the cluster:`;
-  const forget = `Only if you want a new ${run.plan.operation} like it, delete the saved plans of this cluster, with their reports and the copies of --durable`;
+  const forget = `Only if you want a new ${run.plan.operation} like it, delete the saved plans of this cluster, with their reports and copies of keys`;
   return new TribError('unsafe', [first, ...reasons].join('\n  '), {
     reason: 'unfinished-run',
     unchanged: true,

@@ -159,7 +159,7 @@ export class SavedPlans {
     });
   }
 
-  /** Returns true if that has deleted copies of --durable. */
+  /** Returns true if that has deleted copies of moved keys. */
   forgetEvidenceOf(nodes: readonly { readonly id: string }[]): boolean {
     if (this.dir === undefined) return false;
     const folder = new EvidenceFolder(this.dir);

@@ -47,12 +47,19 @@ export interface Observations {
   /** Keys of the servers that can expire. One that expires during an atomic migration is in no statistics. */
   readonly volatile: number;
   readonly staying: Share;
+  /**
+   * The removals by the clients of the targets, or "hidden" if a server has no statistics of commands. It is set only if each
+   * target has acknowledged every key, has kept its run ID and history, and has evicted nothing.
+   */
+  readonly sinceAcknowledged?: Removals | 'hidden' | undefined;
 }
 
 export type MissingKeysVerdict =
   | { readonly is: 'complete' }
   /** `why`: a sentence. */
   | { readonly is: 'lost' | 'in doubt'; readonly why: string }
+  /** The rights of the user or a hosted service have prevented the check. */
+  | { readonly is: 'unchecked'; readonly why: string }
   /** In doubt, unless the keys go on vanishing at this rate. */
   | { readonly is: 'vanishing'; readonly why: string };
 
@@ -70,6 +77,8 @@ export function judgeLastingKeys(observed: Observations, mayHaveGotExpiry: boole
   if (lacking <= (mayHaveGotExpiry ? maxGivenExpiry : 0)) return { is: 'complete' };
   const verdict = judgeKeys({
     ...observed,
+    // The evictions on the sources and the expiries of other keys are no deletions that could explain these.
+    sinceAcknowledged: undefined,
     removals: { ...removals, isBound: removals.isBound && !mayHaveGotExpiry },
   });
   if (verdict.is === 'complete') return verdict;
@@ -77,6 +86,31 @@ export function judgeLastingKeys(observed: Observations, mayHaveGotExpiry: boole
 }
 
 export function judgeKeys(observed: Observations): MissingKeysVerdict {
+  const verdict = judgeSamples(observed);
+  const { sinceAcknowledged, found, missing } = observed;
+  if (verdict.is === 'complete' || verdict.is === 'lost' || sinceAcknowledged === undefined) return verdict;
+  if (sinceAcknowledged === 'hidden')
+    return unchecked(
+      'the servers do not report their commands, so it cannot count what clients have deleted',
+    );
+  if (found === null && missing === 0) return unchecked('it may not count them');
+  return explainMissingKeys(sinceAcknowledged, observed) ? { is: 'complete' } : verdict;
+}
+
+/** True if clients have removed enough keys. The servers count calls, so one DEL or UNLINK explains any number. */
+function explainMissingKeys(removals: Removals, observed: Observations): boolean {
+  const { missing, emptied, samples, sent } = observed;
+  if (removals.counted === 0) return false;
+  if (!removals.isBound) return true;
+  const asked = sumOf(samples, ({ arrivals }) => arrivals.asked);
+  // The missing keys of the sample are scaled up to all keys, and halved to allow for sampling error.
+  const estimated = asked === 0 ? 0 : (missing * sent) / asked / 2;
+  return (
+    asked > 0 && Math.max(estimated, missing) <= removals.counted && emptied <= observed.removals.counted
+  );
+}
+
+function judgeSamples(observed: Observations): MissingKeysVerdict {
   const { sent, found, samples, removals, missing, emptied, staying } = observed;
   const unexplained = unexplainedShortfall(observed);
   if (removals.isBound && Math.max(unexplained, missing - removals.counted) > 0)
@@ -95,7 +129,7 @@ export function judgeKeys(observed: Observations): MissingKeysVerdict {
       `${counted(emptied, 'sampled hash is', 'sampled hashes are')} missing, which is more than the deletions and expiries that the servers have counted`,
     );
   if (samples.some(({ isDenied }) => isDenied) && (found !== sent || removals.counted > 0))
-    return doubt('the counts do not decide it, and trib may not look for single keys (PTTL and ASKING)');
+    return unchecked('their counts do not decide it, and it may not look for single keys (PTTL and ASKING)');
 
   const later = addShares(...samples.map((sample) => sample.later));
   if (later.asked === 0 && (found === null || unexplained > 0))
@@ -121,6 +155,10 @@ function areArrivalsExplained(arrivals: Share, control: Share, removals: Removal
   // A small sample can lose a large share by chance. Accept that if the server has counted a removal for each missing key.
   const quiet = { asked: Math.max(arrivals.asked, control.asked), missing: 0 };
   return arrivals.missing <= removals.counted && chanceOf(arrivals, quiet) >= likelyChance;
+}
+
+function unchecked(reason: string): MissingKeysVerdict {
+  return { is: 'unchecked', why: `trib could not check that all keys are on their target: ${reason}.` };
 }
 
 function doubt(reason: string): { readonly is: 'in doubt'; readonly why: string } {

@@ -8,12 +8,14 @@ import type { Counts } from './recount.ts';
 
 const otherCauses = 'have expired, were deleted by clients, or were sent twice';
 
-/** `onSource`: what the sources have evicted meanwhile, in any slot. */
+/** `onSource`: what the sources have evicted meanwhile, in any slot. `prevented`: a sentence on a check that trib was not allowed to make. */
 export function verdictOn(
   { sent, found }: Pick<Counts, 'sent' | 'found'>,
   onSource: Evictions,
   { plan, flows }: Pick<Facts, 'plan' | 'flows'>,
+  prevented?: string,
 ): string {
+  if (prevented !== undefined) return prevented;
   const [sync] = stepsOf(plan.steps, 'sync-keys');
   if (sync !== undefined) {
     const db = targetDbOf(sync);

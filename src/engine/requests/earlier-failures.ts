@@ -107,7 +107,7 @@ function refuseWhileTargetIsCutOff(plan: Plan, topology: Topology): void {
 
 /**
  * Throws a TribError ("unsafe") if a replica still has keys that its master has lost. This must not wait,
- * because its next synchronization deletes them. Unlike the copies of --durable, they are as clients left
+ * because its next synchronization deletes them. Unlike the copies in the journal, they are as clients left
  * them.
  */
 function refuseWhileReplicaIsAhead(left: readonly LeftEvidence[], topology: Topology): void {

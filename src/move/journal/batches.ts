@@ -9,7 +9,7 @@ import { type MoveAttempt, readingSchema } from './records.ts';
 /** The name and the DUMP payload in base64, and when it expires by the clock of this machine; 0 for never. */
 export type KeyCopy = readonly [key: string, payload: string, expireAtMs: number];
 
-/** Names in latin1, or with --durable copies. */
+/** Names in latin1, or copies. */
 export interface Contents {
   readonly id: number;
   readonly names?: readonly string[] | undefined;

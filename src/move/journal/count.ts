@@ -40,8 +40,7 @@ export async function countAndRecord(
     const [here = 0, there = 0] = [counts.get(slot), onTarget.get(slot)];
     if (states.get(slot) === 'stable') return here > 0 || evidence.get(slot) ? { slot, keys: here } : [];
     const earlier = evidence.get(slot);
-    const hasUnnamed =
-      there > 0 && engine !== 'durable' && (earlier === undefined || earlier.fromOffset !== undefined);
+    const hasUnnamed = there > 0 && (earlier === undefined || earlier.fromOffset !== undefined);
     if (!hasUnnamed) return { slot, keys: Math.max(here, there, Math.min(here + there, earlier?.keys ?? 0)) };
     // After a failure both masters can have the same keys, so their sum may be too high.
     const keys = Math.min(here + there, earlier?.keys ?? Math.max(here, there));

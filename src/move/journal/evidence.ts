@@ -9,10 +9,10 @@ import { Semaphore } from '../../core/semaphore.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { ShardChange } from '../../protocol/text/history.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
 import type { BatchRecord } from './batches.ts';
 import type { EvidenceFolder, LeftEvidence } from './folder.ts';
+import { MasterNotes } from './master-notes.ts';
 import { RecordFile, type RecordStore, RecordsInMemory } from './record-file.ts';
 import {
   attemptsIn,
@@ -25,7 +25,7 @@ import {
   type MoveAttempt,
   type SlotEvidence,
 } from './records.ts';
-import { JournalState, type SlotsView } from './state.ts';
+import type { SlotsView } from './state.ts';
 
 interface Storage {
   /** Undefined: the evidence is only read. */
@@ -35,7 +35,7 @@ interface Storage {
   onFailure?(error: TribError): void;
 }
 
-export class Evidence extends JournalState {
+export class Evidence extends MasterNotes {
   readonly folder: EvidenceFolder | undefined;
   readonly #storage: Storage | undefined;
   #file: RecordFile<EvidenceRecord> | undefined;
@@ -51,15 +51,10 @@ export class Evidence extends JournalState {
   // What only this run knows. None of it is written to the journal.
   readonly #restorableIds = new Set<string>();
   readonly #unresolved = new Map<string, readonly Damage[]>();
-  readonly #earlierTargets: NodeRef[] = [];
-  readonly #unsavedIds = new Set<string>();
-  readonly #restartedIds = new Set<string>();
-  readonly #returnedIds = new Set<string>();
-  readonly #restarts = new Map<string, ShardChange>();
   readonly #formerSourceIds = new Set<string>();
   readonly #newToTarget = new Map<string, SlotSet>();
-  #onUnsaved: (() => void) | undefined;
   #hasOldCopies = false;
+  #hasCopiesForResume = false;
 
   constructor(storage?: Storage) {
     super();
@@ -73,21 +68,33 @@ export class Evidence extends JournalState {
     return [...this.recordedDamage, ...new Set([...this.#unresolved.values()].flat())];
   }
 
-  get unsaved(): Holding[] {
-    return this.holdings.filter(({ id }) => this.#unsavedIds.has(id));
-  }
-
   /** The masters that have restarted without a loss that trib could find. */
   get restartedUnharmed(): Holding[] {
     const harmed = SlotSet.fromRanges([...this.damage, ...this.reported].flatMap(({ slots }) => slots));
     return this.holdings.filter(
-      ({ id, slots }) => this.#restartedIds.has(id) && harmed.within(slots).size === 0,
+      ({ id, slots }) => this.restartedIds.has(id) && harmed.within(slots).size === 0,
     );
   }
 
-  /** The size of the batch records that this run has written and kept. */
-  get batchBytes(): number {
-    return sumOf(this.#stores.values(), ({ bytes }) => bytes);
+  /** The attempts that keep copies of their keys, and have not ended. */
+  get copyingAttempts(): MoveAttempt[] {
+    return this.attempts.filter(({ engine }) => engine === 'durable');
+  }
+
+  /** The size of the batch records that this run has written for the attempts, and has kept. */
+  batchBytesOf(attempts: readonly MoveAttempt[]): number {
+    return sumOf(attempts, ({ id }) => this.#stores.get(id)?.bytes ?? 0);
+  }
+
+  /** True if the batches of the attempt outlast this run. */
+  isOnDisk({ id }: Pick<MoveAttempt, 'id'>): boolean {
+    const store = this.#stores.get(id);
+    return (store ?? this.#file)?.path !== undefined;
+  }
+
+  /** True if a later run finds a copy of each key that the target of the attempt has not saved. */
+  hasAllCopies(attempt: MoveAttempt): boolean {
+    return attempt.engine === 'durable' && this.isOnDisk(attempt) && this.unnamedOf(attempt).length === 0;
   }
 
   /**
@@ -98,7 +105,7 @@ export class Evidence extends JournalState {
     const missing = this.damage.flatMap(({ keys, slots }) => (keys > 0 ? slots : []));
     const gave = (attempt: MoveAttempt): boolean =>
       attempt.source.id === id &&
-      attempt.engine !== 'durable' &&
+      !this.hasAllCopies(attempt) &&
       this.stateOf(attempt).slots.within(missing).size > 0;
     return this.#formerSourceIds.has(id) || this.allAttempts.some(gave);
   }
@@ -141,6 +148,11 @@ export class Evidence extends JournalState {
     });
   }
 
+  /** Keeps the further batches of the attempt in memory, after its file could not be written. */
+  continueInMemory(attempt: MoveAttempt): void {
+    this.#stores.set(attempt.id, new RecordsInMemory(this.#stores.get(attempt.id)));
+  }
+
   /**
    * Records what the masters have as a plan begins. Earlier statistics are kept, and so is the whole earlier record of
    * a master that has restarted since, because the restart is judged against it.
@@ -174,64 +186,9 @@ export class Evidence extends JournalState {
     for (const { id } of holdings) this.markUnsaved(id);
   }
 
-  /** Notes that a master has keys of the plan in none of its files, so that any restart of it is a doubt. */
-  markUnsaved(id: string): void {
-    this.#unsavedIds.add(id);
-    this.#onUnsaved?.();
-  }
-
-  isUnsaved(id: string): boolean {
-    return this.#unsavedIds.has(id);
-  }
-
-  /** Sets the one listener that `markUnsaved` calls. */
-  onUnsaved(listener: () => void): void {
-    this.#onUnsaved = listener;
-  }
-
-  /** Notes that a master has restarted and serves again. */
-  markRestarted(id: string): void {
-    this.#restartedIds.add(id);
-  }
-
-  get restartedIds(): ReadonlySet<string> {
-    return this.#restartedIds;
-  }
-
-  /** Notes that a target is back as a master, and what it has loaded: a replica that copies it and is elected does not show that. */
-  markReturned(id: string, newReplicationId: string, restart: ShardChange): void {
-    this.#returnedIds.add(id);
-    this.#restarts.set(newReplicationId, restart);
-  }
-
-  hasReturned(id: string): boolean {
-    return this.#returnedIds.has(id);
-  }
-
-  restartThatBegan(replicationId: string): ShardChange | undefined {
-    return this.#restarts.get(replicationId);
-  }
-
   /** Notes a source of an earlier run whose target lacks keys: see `mayHaveLastCopy`. */
   markFormerSource(id: string): void {
     this.#formerSourceIds.add(id);
-  }
-
-  /** Targets of earlier runs that may not have saved their keys. */
-  get earlierTargets(): readonly NodeRef[] {
-    return this.#earlierTargets;
-  }
-
-  addEarlierTargets(...targets: readonly NodeRef[]): void {
-    this.#earlierTargets.push(...targets);
-  }
-
-  replaceEarlierTarget(index: number, successor: NodeRef): void {
-    this.#earlierTargets[index] = successor;
-  }
-
-  clearEarlierTargets(): void {
-    this.#earlierTargets.length = 0;
   }
 
   /** Copies the records of ended runs into this journal, and deletes their files once the copy is synced. */
@@ -339,6 +296,15 @@ export class Evidence extends JournalState {
     return this.#unresolved.has(id);
   }
 
+  /** Notes that an interruption has left copies whose target has not saved. The run is then unfinished, whatever its steps. */
+  keepCopiesForResume(): void {
+    this.#hasCopiesForResume = true;
+  }
+
+  get hasCopiesForResume(): boolean {
+    return this.#hasCopiesForResume;
+  }
+
   /** Lets this run put back the lost keys of an earlier run's attempt. For its own attempts it always may. */
   allowPutBack(attemptId: string): void {
     this.#restorableIds.add(attemptId);
@@ -377,8 +343,8 @@ export class Evidence extends JournalState {
       }),
     );
     this.#file = undefined;
-    // Delete the incomplete file, which would mislead a later run, unless that needs it to find copies of --durable.
-    if (this.attempts.some(({ engine }) => engine === 'durable')) this.#brokenFile = file;
+    // Delete the incomplete file, which would mislead a later run, unless that needs it to find copies of keys.
+    if (this.copyingAttempts.length > 0) this.#brokenFile = file;
     else unlessSystemError(() => file.remove());
   }
 

@@ -2,9 +2,18 @@
  * Names the files in the folder "moves" of the journal: one with the evidence of each run, and one with the batches of each
  * attempt. They belong to a cluster, not to a plan.
  */
-import { readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
+import {
+  accessSync,
+  constants,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  rmSync,
+  statfsSync,
+} from 'node:fs';
 import { uptime } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { systemClock } from '../../core/clock.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
 import { startIdOf, stillRuns } from '../../core/platform/processes.ts';
@@ -25,6 +34,18 @@ export class EvidenceFolder {
 
   constructor(journalDir: string) {
     this.dir = join(journalDir, 'moves');
+  }
+
+  /** The space that is left for the folder, which need not exist yet. 0 if it cannot be written. */
+  freeBytes(): number {
+    let nearest = this.dir;
+    while (!existsSync(nearest) && dirname(nearest) !== nearest) nearest = dirname(nearest);
+    const space = unlessSystemError(() => {
+      // The dot makes this fail for a file.
+      accessSync(`${nearest}/.`, constants.W_OK);
+      return statfsSync(nearest);
+    });
+    return space === undefined ? 0 : space.bavail * space.bsize;
   }
 
   pathOfRun(nowMs: number, jobId: string): string {
@@ -94,12 +115,14 @@ function recordsIn(path: string): EvidenceRecord[] {
   const records = text.split('\n').flatMap((line) => tryParseJson(line, schema) ?? []);
   const attempts = new Map(attemptsIn(records).map((attempt) => [attempt.id, attempt]));
   const bootMs = systemClock.nowMs() - uptime() * 1000;
+  // Only trib 0.4 did not record when an attempt began.
+  const isOldest = !text.includes('"begunMs"');
   return records.map((record) => {
     const attempt = record.type === 'slots' ? attempts.get(record.legId) : undefined;
     if (record.type !== 'slots' || attempt === undefined) return record;
     // Drop the offsets that trib 0.4 wrote: with copies, keys are judged by name.
     if (attempt.engine === 'durable')
-      return { ...record, slots: record.slots.map(({ slot, keys }) => ({ slot, keys })) };
+      return isOldest ? { ...record, slots: record.slots.map(({ slot, keys }) => ({ slot, keys })) } : record;
     // This machine has rebooted, and only the counts were synced. Names may be missing, so judge by counts too.
     if (attempt.begunMs < bootMs)
       return { ...record, slots: record.slots.map((slot) => ({ fromOffset: 0, ...slot })) };

@@ -57,7 +57,7 @@ export function leavesEvidence(plan: Plan): boolean {
   return countMovedSlots(plan) > 0 || stepsOf(plan.steps, 'roll-back').length > 0;
 }
 
-/** `hasCopies`: --durable has kept copies of missing keys. */
+/** `hasCopies`: this machine has copies of missing keys. */
 export function blockedByUnfinished(missingKeys: number, topology: Topology, hasCopies = false): TribError {
   const resume = advice`trib resume ${seedsOf(topology)}`;
   const lacks = missingKeys > 0 ? counted(missingKeys, 'moved key') : 'its latest writes';
@@ -69,7 +69,7 @@ export function blockedByUnfinished(missingKeys: number, topology: Topology, has
       unchanged: true,
       hint: [
         hasCopies
-          ? `--durable has kept copies. This puts them back, and finishes the move: ${resume}`
+          ? `This machine has copies. This puts them back, and finishes the move: ${resume}`
           : `Copy the RDB or append only file of its source first. Then this says whether they are lost, and finishes the move: ${resume}`,
         toForget('If you have given up that move, and miss no keys', seedsOf(topology)),
       ],

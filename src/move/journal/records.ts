@@ -76,7 +76,7 @@ export interface Dump {
 
 export interface JournalKey {
   readonly name: Buffer;
-  /** With --durable. */
+  /** Set if the move keeps copies. */
   readonly copy?: Dump;
 }
 

@@ -5,6 +5,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { BatchWatcher } from '../../context/guards/target-guard.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { SlotKeys } from '../../transfer/keys-differ.ts';
+import type { Portion } from '../../transfer/migrate/size-guard.ts';
 import type { Leftovers } from './leftovers.ts';
 
 /** The nodes between which keys move, and which of them serves the slot. */
@@ -48,5 +49,5 @@ export type SendBatches = (prior?: readonly Command[], watcher?: BatchWatcher) =
 
 /** Records the batches that `migrate` sends. */
 export interface BatchKeeper {
-  during(batches: readonly SlotKeys[], migrate: SendBatches): Promise<SentBatches>;
+  during(batches: readonly SlotKeys[], migrate: SendBatches, portion?: Portion): Promise<SentBatches>;
 }

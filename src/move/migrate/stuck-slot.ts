@@ -2,8 +2,10 @@
  * Represents keys that cannot be moved because they differ or are too large, and builds the errors about large ones.
  * Callers give the hint, since the remedy depends on the step.
  */
+
 import { groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
+import type { Hint } from '../../core/hint.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { keyLines, keysOfSlots, type SlotKeys } from '../../transfer/keys-differ.ts';
 
@@ -40,7 +42,7 @@ export function stuckBecause(stuck: readonly StuckSlot[], why: WhyStuck): SlotKe
 
 /** Keys were left where they are because of their size; all others have moved. */
 export class KeysStay extends TribError {
-  constructor(heading: string, stuck: readonly SlotKeys[], hint: string) {
+  constructor(heading: string, stuck: readonly SlotKeys[], hint: Hint) {
     super('unsafe', [heading, ...keyLines(keysOfSlots(stuck))].join('\n'), {
       reason: 'service-at-risk',
       hint,
@@ -52,7 +54,7 @@ export class KeysStay extends TribError {
 export const raiseTimeout = 'Increase the node timeout temporarily with trib set-timeout';
 export const allowMore = '--big-keys alone or a longer --max-pause';
 
-export function keysTooLarge(source: Address, stuck: readonly SlotKeys[], hint: string): TribError {
+export function keysTooLarge(source: Address, stuck: readonly SlotKeys[], hint: Hint): TribError {
   const heading = `*** Found key(s) so large that moving them would block ${formatAddress(source)} long enough to cause a failover:`;
   return new KeysStay(heading, stuck, hint);
 }

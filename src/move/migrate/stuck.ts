@@ -1,12 +1,14 @@
 /** Builds the errors for keys that were not moved. */
 
 import { redisCli } from '../../cluster/remedies/remedy.ts';
-import { inMessage } from '../../core/advice.ts';
+import { advice, inMessage } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
-import { withFlag } from '../../core/hint.ts';
+import { asAlternative, type HintPart, withFlag } from '../../core/hint.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { cutOf, hasRestarted } from '../../protocol/text/history.ts';
+import { hasTrait } from '../../protocol/text/releases.ts';
+import { versionOf } from '../../protocol/text/server-replies.ts';
 import {
   differOnTwoNodes,
   type KeysDiffer,
@@ -41,13 +43,27 @@ export function whyStuck(
   if (differing.length > 0) return keysDiffer(ends, differing, attempts);
   const { source, step } = ends;
   if (large.length > 0)
-    return keysTooLarge(source.address, large, `${stayOpen(large)} ${raiseTimeout}, then move again.`);
+    return keysTooLarge(source.address, large, [
+      `${stayOpen(large)} ${raiseTimeout}, then move again.`,
+      ...atomicWay(ends),
+    ]);
   const skipped = stuckBecause(stuck, 'skipped');
   const way = `from ${formatAddress(source.address)} to ${formatAddress(step.target.address)}`;
   return keysSkipped(
     skipped,
     `${stayOpen(skipped)} Move the slots ${way} again with ${allowMore}, or reduce the size of the keys.`,
   );
+}
+
+/** An atomic migration sends a large collection in parts, but cannot take over an open slot. */
+function atomicWay({ step, sourceInfo, targetInfo }: Ends): HintPart[] {
+  if (![sourceInfo, targetInfo].every((info) => hasTrait(versionOf(info), 'atomic-migration'))) return [];
+  const rollBack = advice`trib fix ${formatAddress(step.source.address)} --roll-back`;
+  return [
+    asAlternative(
+      `To let the servers move these slots instead, without copies, close them with ${rollBack}, and run your command again with --engine atomic.`,
+    ),
+  ];
 }
 
 function keysDiffer(

@@ -198,7 +198,7 @@ export async function stillUnfinished(
 }
 
 /**
- * Refuses a roll-back while copies of --durable wait to be put back. After it, no server would show whether a missing
+ * Refuses a roll-back while copies of lost keys wait to be put back. After it, no server would show whether a missing
  * key was lost, or has returned and was deleted. Throws a TribError ("unsafe").
  */
 export async function refuseRollBackBeforePutBack(
@@ -213,7 +213,7 @@ export async function refuseRollBackBeforePutBack(
   const keys = sumOf(putBacks, (step) => step.keys);
   throw new TribError(
     'unsafe',
-    `The target has failed since the move, and may lack ${counted(keys, 'key')} that --durable has copied. After a roll-back, trib could not put all of them back.`,
+    `The target has failed since the move, and may lack ${counted(keys, 'key')} of which this machine has copies. After a roll-back, trib could not put all of them back.`,
     {
       unchanged: true,
       reason: 'data-at-risk',

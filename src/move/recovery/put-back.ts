@@ -1,4 +1,4 @@
-/** Restores lost keys from the copies of --durable. Overwrites nothing. */
+/** Restores lost keys from the copies in the journal. Overwrites nothing. */
 
 import { ReplyError } from '../../client/command.ts';
 import { deletedKeysWarning, note, warning } from '../../context/events.ts';
@@ -118,9 +118,11 @@ export class Restorer {
       this.#unsureNames.push(nameOfKey({ db: database, key: name.latin1Slice() }));
   }
 
-  #setAside({ database }: Batch, { name, copy }: JournalKey, reason: Reason): void {
+  #setAside({ database, legId }: Batch, { name, copy }: JournalKey, reason: Reason): void {
     const { evidence, random } = this.#context;
     const begin = () => new SetAside((evidence.folder as EvidenceFolder).pathOfSetAside(random.hex(8)));
-    if (copy !== undefined) getOrAdd(this.#files, reason, begin).add(database, name, copy);
+    // Without a state folder there is no place for the file. The key then counts as missing, like one without a copy.
+    if (copy !== undefined && evidence.isOnDisk({ id: legId }))
+      getOrAdd(this.#files, reason, begin).add(database, name, copy);
   }
 }

@@ -93,7 +93,7 @@ export async function recover(
     context,
   );
 
-  // Failed attempts on these slots are now judged, and the copies of --durable that may be put back are back. On
+  // Failed attempts on these slots are now judged, and the copies that may be put back are back. On
   // Valkey, outrank a former target before opening slots: each SETSLOT waits for a silent replica of the source, and
   // the former target could return meanwhile.
   const isUrgent =

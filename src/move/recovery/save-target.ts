@@ -39,7 +39,7 @@ const hints = {
   unsynced: 'It could lose them in a power failure. See its log and its disk.',
 };
 
-type Saving = 'saved' | 'keeps no files' | 'interrupted';
+export type Saving = 'saved' | 'keeps no files' | 'interrupted';
 
 export class NotSaved extends TribError {
   /** True if the server has not tried to save. */

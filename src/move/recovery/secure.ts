@@ -19,6 +19,7 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isIntact, isSameRun } from '../../protocol/text/history.ts';
 import { hasAppendOnlyFile } from '../../protocol/text/info.ts';
 import { isMaster, ownLineOf } from '../../protocol/text/nodes.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
 import { fetchNodes, fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { survey } from '../../survey/survey.ts';
 import type { MoveContext } from '../context.ts';
@@ -28,7 +29,7 @@ import { type Holding, type MoveAttempt, membersOf } from '../journal/records.ts
 import { failedAttempts } from '../verdict/observe-target.ts';
 import { findOldCopies, oldCopiesLeft, recordTransfers } from './old-copies.ts';
 import { reviewElections, reviewMasters, reviewMigrations, reviewOwners, reviewTargets } from './review.ts';
-import { Disk, NotSaved, saveTarget } from './save-target.ts';
+import { Disk, NotSaved, type Saving, saveTarget } from './save-target.ts';
 
 /** Limits the rounds of judging and saving. If a target fails while it saves, its successor needs another round. */
 const maxRounds = 3;
@@ -141,9 +142,15 @@ async function settleAll(
       evidence.earlierTargets.some(({ id }) => id === target.id);
     // Read the holding before `settle` checks that the target is unchanged, so that no restart goes unnoticed in
     // between.
-    if (hasKeys && !(await save(target, { erasesFiles, disk }, context)))
-      unsaved.push(...(await volatileHoldingOf(target, context)));
-    if (own.length > 0) settled.push(...(await settle(target, own, context)));
+    const saving = hasKeys ? await save(target, { erasesFiles, disk }, context) : 'saved';
+    // Ctrl-C does not wait for the save, so the copies stay for the run that finishes the move.
+    const keepsCopies =
+      saving === 'interrupted' &&
+      own.some((attempt) => attempt.engine === 'durable' && evidence.isOnDisk(attempt));
+    if (saving !== 'saved' && !keepsCopies) unsaved.push(...(await volatileHoldingOf(target, context)));
+    const ended = own.length > 0 ? await settle(target, own, context) : [];
+    if (keepsCopies) evidence.keepCopiesForResume();
+    else settled.push(...ended);
   };
   // The owners of rolled-back slots save first. Until then, only the snapshot of the former target has those keys.
   const owners = targets.filter(({ id }) =>
@@ -243,14 +250,14 @@ async function settle(
   );
 }
 
-/** Has the target save, unless the options skip that. Returns true if the keys are on its disk. */
+/** Has the target save, unless the options skip that. */
 async function save(
   node: NodeRef,
   { erasesFiles, disk }: { readonly erasesFiles: boolean; readonly disk: Disk },
   context: MoveContext,
-): Promise<boolean> {
+): Promise<Saving | 'unsaved'> {
   const { pool, plan, moveOptions, emit } = context;
-  if (skipsSave(moveOptions)) return false;
+  if (skipsSave(moveOptions)) return 'unsaved';
   // Only --durable still saves after Ctrl-C. A repair without steps starts no save, because it was never approved.
   const { signal } = moveOptions.durable === true ? uninterruptible(context) : context;
   const isUnapproved = operationTraits[plan.operation].finishesOtherPlans && plan.steps.length === 0;
@@ -261,17 +268,45 @@ async function save(
       disk,
       context.evidence.mayHaveLastCopy(node),
     );
-    if (saving !== 'interrupted') return saving === 'saved';
+    if (saving !== 'interrupted') return saving;
     emit(
       warning(
         `${nameOfRef(node)} has not saved the moved keys yet, and would lose them in a crash. To save them, run BGSAVE there.`,
       ),
     );
+    return isUnapproved ? 'unsaved' : saving;
   } catch (error) {
     if (!(error instanceof NotSaved) || (erasesFiles && !error.isRefused)) throw error;
+    if (erasesFiles) await refuseToEraseFiles(node, error, context);
     emit(warning(`${error.message} ${error.hint}`));
+    return 'unsaved';
   }
-  return false;
+}
+
+/** Throws a TribError if a node that the plan resets may have files. They are the only ones with the moved keys. */
+async function refuseToEraseFiles(
+  target: NodeRef,
+  cause: NotSaved,
+  { plan, pool }: MoveContext,
+): Promise<void> {
+  const mayHaveFiles = async (node: NodeRef): Promise<boolean> => {
+    const client = pool.at(node);
+    const [info, settings] = await Promise.all([client.info('persistence'), askSettings(client, ['save'])]);
+    return hasAppendOnlyFile(info) || settings?.get('save') !== '';
+  };
+  const leaving = stepsOf(plan.steps, 'reset').map(({ node }) => node);
+  // A node that does not answer is not reset.
+  const [holder] = await filterAsync(leaving, (node) => mayHaveFiles(node).catch(ifFailed(false)));
+  if (holder === undefined) return;
+  const resume = advice`trib resume ${nameOfRef(target)} --no-save`;
+  throw new TribError(
+    'failed',
+    `${cause.message} ${nameOfRef(holder)} was not removed, because only its files may have these keys on disk.`,
+    {
+      node: cause.node,
+      hint: `Have the targets save, or wait for their next snapshot. Then this removes the node, and empties its files: ${resume}`,
+    },
+  );
 }
 
 /**

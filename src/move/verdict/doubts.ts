@@ -1,5 +1,5 @@
 /**
- * Finds the absent keys that --durable must not put back, because clients may have deleted them. That is no proof, so
+ * Finds the absent keys that trib must not put back, because clients may have deleted them. That is no proof, so
  * they still count as missing. Pure.
  */
 import { getOrAdd } from '../../core/collections.ts';

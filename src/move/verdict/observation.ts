@@ -31,6 +31,8 @@ export interface OfOwners {
   readonly of: 'owners';
   readonly attempt: MoveAttempt;
   readonly slots: readonly number[];
+  /** True if this machine has copies of their keys for a later run. */
+  readonly hasCopies: boolean;
 }
 
 /** A master of the plan has restarted. This is about all its keys, moved or not. */

@@ -37,5 +37,6 @@ export async function observeOwners(
   const masters = ownerless.length === 0 ? [] : mastersOf(topology).filter(isUp);
   const counts = await Promise.all(masters.map((node) => countKeysBySlot(pool.at(node), ownerless)));
   const slots = ownerless.filter((slot) => counts.every((ofMaster) => !ofMaster.has(slot)));
-  return slots.length === 0 ? undefined : { of: 'owners', attempt, slots };
+  if (slots.length === 0) return undefined;
+  return { of: 'owners', attempt, slots, hasCopies: evidence.hasAllCopies(attempt) };
 }

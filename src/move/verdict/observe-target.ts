@@ -117,7 +117,7 @@ export async function failedAttempts(
 
 /**
  * Builds the observation of a failed target: the fates of its keys, and where missing ones may still be. `files`
- * describes the files with copies of --durable that were set aside. Throws a TribError.
+ * describes the files with copies that were set aside. Throws a TribError.
  */
 export async function observeTarget(
   scene: Scene,
@@ -146,7 +146,7 @@ export function isCutOff({ target }: MoveAttempt, { pool }: MoveContext): boolea
 }
 
 async function mayReturnWithKeys({ attempt, shown }: Scene, context: MoveContext): Promise<boolean> {
-  if (!context.evidence.isOwn(attempt) || attempt.engine !== 'migrate') return false;
+  if (!context.evidence.isOwn(attempt) || attempt.engine === 'atomic') return false;
   if (!isCutOff(attempt, context)) {
     const { views, targetInfo = new Map() } = shown;
     const [successor, former] = [

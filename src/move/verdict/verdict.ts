@@ -17,14 +17,14 @@ export interface TargetFailure {
   readonly fates: KeyFates;
   /** The keys that a restarted source has of the affected slots, although it does not own them. */
   readonly oldCopies: number;
-  /** Says where the copies of --durable are, if all keys in question have one. Older files would only bring deleted keys back. */
+  /** Says where the copies of the journal are, if all keys in question have one. Older files would only bring deleted keys back. */
   readonly setAside?: string | undefined;
 }
 
 type Cause =
   | { readonly cause: 'target-failed' | 'keys-on-former-target'; readonly failure: TargetFailure }
   | { readonly cause: 'keys-on-former-replica'; readonly failure: TargetFailure; readonly holder: NodeRef }
-  | { readonly cause: 'slots-without-owner'; readonly attempt: MoveAttempt }
+  | { readonly cause: 'slots-without-owner'; readonly attempt: MoveAttempt; readonly hasCopies: boolean }
   | {
       readonly cause: 'master-restarted' | 'master-silent';
       readonly master: Holding;

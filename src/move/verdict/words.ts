@@ -72,10 +72,11 @@ function ofKeys({ is, keys }: FailureVerdict, slots: string, event: string, fate
   return `trib cannot tell whether keys were lost in ${slots}: ${event}. ${seen}`;
 }
 
-function ofOwners({ attempt, keys }: Extract<FailureVerdict, { attempt: unknown }>, slots: string): Words {
+function ofOwners(verdict: Extract<FailureVerdict, { attempt: unknown }>, slots: string): Words {
+  const { attempt, keys, hasCopies } = verdict;
   const target = nameOfRef(attempt.target);
   const what = `${target} has lost its claim to ${slots}, and no master that answers has their keys`;
-  return attempt.engine === 'durable'
+  return hasCopies
     ? [
         `${what}.`,
         `This machine has copies. Run ${advice`trib fix ${target}`}, and then ${advice`trib resume ${target}`}.`,

@@ -31,7 +31,7 @@ import { endingEarlierSyncs } from './earlier-syncs.ts';
 import { output } from './lines.ts';
 import { type ImportOptions, importKeys } from './run.ts';
 
-const { engine: _, durable: __, 'no-save': ___, 'no-promote': ____, ...importMoveFlags } = moveFlags;
+const { engine: _, durable: __, 'no-promote': ___, ...importMoveFlags } = moveFlags;
 
 export class Import extends TribCommand {
   static override group = { name: 'data', position: 1 } as const;
@@ -90,8 +90,6 @@ export class Import extends TribCommand {
     const moveOptions = moveOptionsOf({
       ...flags,
       engine: defaultMoveOptions.engine,
-      durable: false,
-      'no-save': false,
       'no-promote': false,
     });
     const asked = {

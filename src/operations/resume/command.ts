@@ -47,7 +47,7 @@ export class Resume extends TribCommand {
   static override group = { name: 'repair', position: 2 } as const;
   static override summary = 'Finish an interrupted operation.';
   static override description =
-    'trib saves every plan on this machine before the first change and deletes it when it is done. After a crash, a lost connection or Ctrl-C, this command shows when a plan was started and what is left of it, and finishes it. After a failure during a move it says whether keys were lost, and puts back those of which --durable has kept copies. With HOST:PORT, only plans for that cluster count. If there are several plans, you choose one; in a script, they are listed and the exit code is 2. With HOST:PORT and --yes the latest move runs, or else the latest plan, unless one of them deletes keys. Of a finished plan that has reported a loss, it shows that report once more; the command of that plan is then no longer refused.\n\nWith --yes, a plan is refused (exit code 5) if it was started more than 24 hours ago or if other slots have changed owners since, unless it left slots half moved. "trib apply FILE" runs it anyway.\n\nIf a plan no longer fits the cluster, nothing is changed and the exit code is 5.';
+    'trib saves every plan on this machine before the first change and deletes it when it is done. After a crash, a lost connection or Ctrl-C, this command shows when a plan was started and what is left of it, and finishes it. After a failure during a move it says whether keys were lost, and puts back those of which it has kept copies. With HOST:PORT, only plans for that cluster count. If there are several plans, you choose one; in a script, they are listed and the exit code is 2. With HOST:PORT and --yes the latest move runs, or else the latest plan, unless one of them deletes keys. Of a finished plan that has reported a loss, it shows that report once more; the command of that plan is then no longer refused.\n\nWith --yes, a plan is refused (exit code 5) if it was started more than 24 hours ago or if other slots have changed owners since, unless it left slots half moved. "trib apply FILE" runs it anyway.\n\nIf a plan no longer fits the cluster, nothing is changed and the exit code is 5.';
   static override usage = 'resume [HOST:PORT]';
   static override examples = [
     '<%= config.bin %> resume',
@@ -68,7 +68,7 @@ export class Resume extends TribCommand {
     ...sourceFlags,
     ...restartFlags,
     forget: boolean({
-      summary: 'Delete the unfinished plans, with the copies of --durable, and leave the cluster as it is.',
+      summary: 'Delete the unfinished plans, with their copies of keys, and leave the cluster as it is.',
       exclusive: ['dry-run', 'join-timeout'],
     }),
   };
@@ -173,7 +173,7 @@ function forget(
   const deleted = found.map(({ plan }) => plan.operation);
   if (session.mode === 'human')
     session.write(
-      `Deleted plans: ${deleted.join(', ')}${hadCopies ? ', with the copies of --durable' : ''}. The cluster was not changed.\n`,
+      `Deleted plans: ${deleted.join(', ')}${hadCopies ? ', with their copies of keys' : ''}. The cluster was not changed.\n`,
     );
   else if (session.mode === 'events')
     writeResult(session, 'resume', { changed: deleted.length > 0, deleted });

@@ -96,6 +96,11 @@ export type Bug =
   /** A master may return a slot to its former owner (cluster.c, owner_not_claiming_slot; redis#12564). See stale-claims.ts. */
   | 'doubts-slot-owners'
   /**
+   * The source of an atomic migration does not pass MSETEX on to the target. Observed on Redis 8.6 and 8.8, and Valkey
+   * 9.1.2. Assumed for Redis 8.4, which introduced that command.
+   */
+  | 'drops-migrating-msetex'
+  /**
    * The target of an atomic migration drops the writes that it refuses, as for min-replicas-to-write, and takes the slots
    * anyway. Observed on Redis 8.8, and assumed for every Redis with atomic migration. Valkey fails the migration.
    */
@@ -123,6 +128,8 @@ export type Bug =
    * and 8.8, and Valkey 8.1.1.
    */
   | 'keeps-shard-id'
+  /** A node executes MSETEX for a slot that it does not own, instead of redirecting it. Observed on Valkey 9.1.2. */
+  | 'never-redirects-msetex'
   /**
    * With more than about 8 ranges, the source of CLUSTER MIGRATESLOTS uses freed memory, and hangs or crashes
    * (valkey#3283). Observed on Valkey 9.0.3.
@@ -133,6 +140,11 @@ export type Bug =
    * Valkey 8.1.1, and assumed for all of Valkey 8.
    */
   | 'refuses-outdated-replicas'
+  /**
+   * The server cannot load a stream with a node without entries, which XDEL and then XTRIM MINID leave (redis#15808).
+   * Observed on Redis 8.8.0.
+   */
+  | 'rejects-empty-stream-nodes'
   /** CONFIG REWRITE removes the lines `include` and `rename-command` (redis#10761). Observed on Redis 7.0.0. */
   | 'rewrite-drops-lines'
   /** With cluster-slot-stats-enabled, a promoted replica can fail an assertion (valkey#1912). From the release notes. */
@@ -204,7 +216,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       since: [8, 4],
       rdb: 12,
       adds: ['atomic-migration', 'hides-unowned-keys', 'keeps-imported-keys'],
-      bugs: ['drops-refused-imports'],
+      bugs: ['drops-migrating-msetex', 'drops-refused-imports'],
     },
     {
       since: [8, 6],
@@ -213,7 +225,13 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       adds: ['measures-key-traffic', 'names-slot-counters'],
       bugs: ['undercounts-replies'],
     },
-    { since: [8, 8], rdb: 14, tested: true, fixes: { 'undercounts-replies': 0 } },
+    {
+      since: [8, 8],
+      rdb: 14,
+      tested: true,
+      bugs: ['rejects-empty-stream-nodes'],
+      fixes: { 'undercounts-replies': 0 },
+    },
   ],
   valkey: [
     {
@@ -258,7 +276,13 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       bugs: ['hides-migration-evictions', 'overflows-slot-ranges', 'undercounts-replies'],
       fixes: { 'overflows-slot-ranges': 5, 'keeps-shard-id': 0, 'refuses-outdated-replicas': 0 },
     },
-    { since: [9, 1], rdb: 80, tested: true, adds: ['gossips-zones'] },
+    {
+      since: [9, 1],
+      rdb: 80,
+      tested: true,
+      adds: ['gossips-zones'],
+      bugs: ['drops-migrating-msetex', 'never-redirects-msetex'],
+    },
   ],
 };
 

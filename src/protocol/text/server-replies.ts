@@ -54,8 +54,8 @@ export function replyOfTarget(text: string): string {
 /** The slot is being migrated to another node, or already belongs to it. */
 export const isRedirection = matching(/^(ASK|MOVED|TRYAGAIN)\b/);
 
-/** The key is not on this node. Most commands say so with a nil, but XINFO and DEBUG OBJECT with an error. */
-export const lacksKey = matching(/^(ASK|ERR no such key)\b/);
+/** The key is not on this node. Most commands say so with a nil, but XINFO, DEBUG OBJECT and scripts with an error. */
+export const lacksKey = matching(/^(ASK|ERR no such key|ERR Script attempted to access a non local key)\b/);
 
 interface RedirectionReply extends Address {
   readonly kind: 'MOVED' | 'ASK';

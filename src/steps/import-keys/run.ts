@@ -11,6 +11,7 @@ import { allOrStop } from '../../core/all-ended.ts';
 import { sumOf } from '../../core/collections.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { asState, type HintPart, orWithFlag, withFlag } from '../../core/hint.ts';
+import type { MoveContext } from '../../move/context.ts';
 import { untilReplicated } from '../../move/target-waits.ts';
 import { databasesOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
@@ -32,9 +33,11 @@ const migratesAtOnce = 2;
 const scanCount = 1000;
 
 /** Throws a TribError ("unsafe") at the end if keys could not be imported, and Interrupted. */
-export async function importKeys(step: ImportKeys, context: StepContext): Promise<Outcome> {
+export async function importKeys(step: ImportKeys, context: MoveContext): Promise<Outcome> {
   const { masters } = step;
   const { pool } = context;
+  // The source deletes its keys, so the masters save at the end of the run, also what an earlier run has sent.
+  if (!step.copy) context.evidence.addEarlierTargets(...masters);
   const sources = poolOfSource(pool, context);
   try {
     const source = await serverOfPlan(sources, step.source, step.sourceId);

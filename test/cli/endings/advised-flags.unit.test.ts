@@ -77,10 +77,17 @@ describe('Advice to add a flag under trib --cluster', () => {
     hintText(hintWithAccess(withFlag(text, flag), sidesOf('reshard a:1', true)));
 
   it('gets the whole command if redis-cli lacks that flag', () => {
-    expect(textOf('Take the other engine.', '--engine migrate')).toBe(
-      'Take the other engine. That needs the command without --cluster: `trib reshard a:1 --engine migrate`',
+    expect(textOf('Empty it first.', '--drain')).toBe(
+      'Empty it first. That needs the command without --cluster: `trib reshard a:1 --drain`',
     );
   });
+
+  it.each(['--engine migrate', '--allow-data-loss'])(
+    'stays as it is for %s, which --cluster takes',
+    (flag) => {
+      expect(textOf(`Add ${flag}.`, flag)).toBe(`Add ${flag}.`);
+    },
+  );
 
   it('names the option if redis-cli has one', () => {
     expect(textOf('Add --replace.', '--replace')).toBe('Add --cluster-replace.');

@@ -49,7 +49,7 @@ describe('the help', () => {
     ['create --help', ['replicas']],
     ['help reshard', ['from', 'to']],
     ['rebalance --help', ['weight', 'by']],
-    ['reshard --help', ['from', 'to', 'slots', 'range', 'durable']],
+    ['reshard --help', ['from', 'to', 'slots', 'range']],
     ['pace --help', ['rate', 'max-pause', 'max-load', 'pause', 'continue']],
     ['slots --help', ['heat']],
   ])('begins with the flags that matter: %s', async (line, first) => {

@@ -148,7 +148,9 @@ it.each([
 ])('%s gets the table of sources, and each note on its own', (_, differences) => {
   const session = { ...terminalFor(three), ...differences } as Session;
   const text = screenOf(reshardOf(three, 10, [idOf(1)]), reshardOutput, three, session).join('\n');
-  expect(text).toMatch(/^Move 10 slots to \S+\n\n {2}from +slots\n.* 0-9\n\n.*BGSAVE on \S+\n.*If a target/);
+  expect(text).toMatch(
+    /^Move 10 slots to \S+\n\n {2}from +slots\n.* 0-9\n\n.*MIGRATE.*\n.*BGSAVE on \S+\n.*If a target/,
+  );
 });
 
 it('names every node in a pipe', () => {

@@ -152,6 +152,8 @@ async function move(server: TestEngine, { prepare }: State, engine: string) {
     live.idOf(1),
     '--engine',
     engine,
+    // With copies, trib would never choose the atomic migration.
+    '--no-durable',
     '--yes',
     '--json',
   ];

@@ -54,7 +54,7 @@ async function freeze(node: TestNode, ms: number): Promise<void> {
 
 it('A move names a key that the source deleted because a frozen target acknowledged it after its failover', async () => {
   const { target, move } = await start();
-  const { code, text } = await runUnder([...move, '--timeout=60000'], /\nMIGRATE\r/, () =>
+  const { code, text } = await runUnder([...move, '--timeout=60000', '--no-durable'], /\nMIGRATE\r/, () =>
     freeze(target, 6000),
   );
   expect(text).toMatch(/1 key was lost in slot 3300.*\n.*lost keys.*\n.*\bb\b/);

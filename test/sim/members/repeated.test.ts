@@ -129,7 +129,7 @@ describe.each(Object.entries(rows))('%s again', (name, row) => {
     it('after a loss, until resume has run', async () => {
       const { disturbed, spawn, receiver, cluster, run, isDone } = await begin(row);
       const fail = () => receiver?.crash().then(() => receiver.boot());
-      const first = await disturbed(fail);
+      const first = await disturbed(fail, '--no-durable');
       expect([first.code, first.error?.retryable], first.text).toEqual([1, false]);
       await cluster.untilQuiet();
       const { code, changed, error, text } = await resultOf(spawn());

@@ -115,7 +115,7 @@ it('A pipe is told that a dead node cannot be reset', async () => {
 
 it('A retry does not turn a reported loss into a success', async () => {
   const { cluster, master, disturb } = await withSpares();
-  const line = ['scale', '--add', master.address, '--replicas=0'];
+  const line = ['scale', '--add', master.address, '--replicas=0', '--no-durable'];
   expect(await disturb(line, 5, () => master.crash().then(() => master.boot()))).toEqual(said(1, 'lost'));
   await cluster.untilQuiet();
   expect(await disturb(line)).toEqual(said(5, 'lost'));

@@ -4,14 +4,14 @@ import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { currentWorld, type World } from '../world/world.ts';
 import { whenSent } from './faults.ts';
-import { keyOf, start } from './four-slots.ts';
+import { keyOf, start, startWithoutCopies } from './four-slots.ts';
 
 simulated();
 
 const world = (): World => currentWorld() as World;
 
 async function killed(flags: string[], hasAof: boolean) {
-  const started = await start({ hasAof });
+  const started = await startWithoutCopies({ hasAof });
   await started.barReplica();
   await started.move(flags, 6, async (trib) => trib.kill('SIGKILL'));
   await world().sleep(2000);

@@ -5,7 +5,7 @@ import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import type { Child } from '../world/world.ts';
 import { cutLink, suspend, whenArrives, whenSent, world } from './faults.ts';
-import { start } from './four-slots.ts';
+import { start, startWithoutCopies } from './four-slots.ts';
 
 simulated();
 
@@ -110,7 +110,7 @@ describe('After a stall, a move goes on', () => {
   });
 
   it('and reports the keys that its target has lost meanwhile', async () => {
-    const { target, move, barReplica } = await start();
+    const { target, move, barReplica } = await startWithoutCopies();
     await barReplica();
     const { code, text } = await move([], 4, async (child) => {
       void suspend(child, 20_000);

@@ -121,13 +121,17 @@ describe('A key that the successor of the target has too', () => {
 
   it.each(repairs)('has its slot named by %s, if trib has died before the reply', async (line) => {
     const [command = '', ...flags] = line.split(' ');
-    const { run } = await breakBatch([], { hasArrived: true, killsTrib: 'at once' });
+    const { run } = await breakBatch(['--no-durable'], { hasArrived: true, killsTrib: 'at once' });
     expect((await run(command, ...flags, '--yes')).text).toContain('Both masters had some keys of slot 0');
   });
 
   it.each(repairs)('has its slot named by %s also if clients then delete the whole batch', async (line) => {
     const [command = '', ...flags] = line.split(' ');
-    const { run } = await breakBatch([], { hasArrived: true, killsTrib: 'at once', deletes: 10 });
+    const { run } = await breakBatch(['--no-durable'], {
+      hasArrived: true,
+      killsTrib: 'at once',
+      deletes: 10,
+    });
     expect((await run(command, ...flags, '--yes')).text).toMatch(
       /no reply to a MIGRATE of slot 0.*can be back/,
     );

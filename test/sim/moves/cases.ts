@@ -9,6 +9,7 @@ const nodesWithTrib = ['trib and target', 'trib and source', 'trib then target']
 /**
  * "new target": it has no slots. "lag": its replica receives nothing from the moment on, and the failure comes a little
  * later. "early": the failure comes before the request is executed, not before its reply arrives. "writes": beside an application.
+ * "durable" and "no copies": trib gets --durable or --no-durable; without either, MIGRATE keeps copies by default.
  */
 const variants = [
   'new target',
@@ -20,6 +21,7 @@ const variants = [
   'no journal',
   'durable',
   'slow loading',
+  'no copies',
 ] as const;
 
 export type Variant = (typeof variants)[number];
@@ -67,8 +69,10 @@ export function drawVariants({ family, engine, victim }: Kind, random: Random): 
     'two databases': family === 'valkey-9.1' && engine === 'migrate',
     'no journal': victim.startsWith('trib'),
     durable: engine === 'migrate',
+    'no copies': engine === 'migrate',
   };
-  return variants.filter((variant) => random.below(3) === 0 && applies[variant] !== false);
+  const drawn = variants.filter((variant) => random.below(3) === 0 && applies[variant] !== false);
+  return drawn.filter((variant) => variant !== 'no copies' || !drawn.includes('durable'));
 }
 
 /** "redis-7.0, migrate, target, restarts late, MIGRATE 2, lag" */

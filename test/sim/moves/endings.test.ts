@@ -6,7 +6,7 @@ import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import type { Child } from '../world/world.ts';
 import { world } from './faults.ts';
-import { keyOf, start } from './four-slots.ts';
+import { keyOf, start, startWithoutCopies } from './four-slots.ts';
 
 simulated();
 
@@ -51,7 +51,7 @@ it('A target fails over, and the terminal says that the keys are there', async (
 });
 
 it('A loss in scattered slots fits the screen, and its command reads them from a file', async () => {
-  const { source, target, third, move, barReplica } = await onTerminal({ range: '0-99' });
+  const { source, target, third, move, barReplica } = await onTerminal({ range: '0-99', keepsCopies: false });
   for (let slot = 10; slot < 100; slot += 2) await source.call('SET', keyOf(slot, 0), 1);
   const backup = join(world().dir, 'backup');
   await startTrib(world(), ['backup', third.address, backup]).exited;
@@ -80,7 +80,15 @@ it('A target that stays down is not called safe', async () => {
 
 it('resume says that the servers have finished an atomic move', async () => {
   const { target, third, run } = await onTerminal({ version: 'valkey-9.0' });
-  const trib = startTrib(world(), ['reshard', third.address, '--range=0-3', '--to', target.address, '--yes']);
+  const trib = startTrib(world(), [
+    'reshard',
+    third.address,
+    '--range=0-3',
+    '--to',
+    target.address,
+    '--yes',
+    '--no-durable',
+  ]);
   duringMigration(
     () =>
       void world()
@@ -134,9 +142,17 @@ it('A continued move succeeds if its target fails over, and the successor saves'
 });
 
 it('A cancelled atomic move does not warn of unsaved keys', async () => {
-  const { source, target, third } = await start({ version: 'valkey-9.0' });
+  const { source, target, third } = await startWithoutCopies({ version: 'valkey-9.0' });
   await source.call('CONFIG', 'SET', 'rdb-key-save-delay', 100_000);
-  const trib = startTrib(world(), ['reshard', third.address, '--range=0-3', '--to', target.address, '--yes']);
+  const trib = startTrib(world(), [
+    'reshard',
+    third.address,
+    '--range=0-3',
+    '--to',
+    target.address,
+    '--yes',
+    '--no-durable',
+  ]);
   duringMigration(() => trib.kill('SIGINT'));
   const { stdout, stderr } = await trib.exited;
   expect(stderr).toContain('Data: Safe. This run has sent no key.');

@@ -8,7 +8,7 @@ import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { world } from './faults.ts';
-import { start } from './four-slots.ts';
+import { start, startWithoutCopies } from './four-slots.ts';
 
 async function documentOf(...words: string[]) {
   return JSON.parse((await startTrib(world(), [...words, '--json']).exited).stdout);
@@ -69,7 +69,7 @@ describe('A script', () => {
   });
 
   it('gets the state of the data and the next commands after a loss', async () => {
-    const { target, move, barReplica } = await start();
+    const { target, move, barReplica } = await startWithoutCopies();
     await barReplica();
     const { text } = await move(['--json'], 4, () => target.crash().then(() => target.boot()));
     const { changed, error } = JSON.parse(text);

@@ -12,13 +12,28 @@ type Fault = (trib: Child) => Promise<unknown>;
 
 export const keyOf = (slot: number, index: number): string => `{${slotTags()[slot]}}${index}`;
 
+type Options = Partial<Settings> & {
+  range?: string;
+  spares?: number;
+  columns?: number;
+  keepsCopies?: boolean;
+};
+
+const movingCommands = ['reshard', 'rebalance', 'drain', 'del-node', 'scale'];
+
+/** Its moves get --no-durable, unless they have --durable. So they can lose keys, and are atomic on Valkey 9. */
+export function startWithoutCopies(options: Options = {}) {
+  return start({ ...options, keepsCopies: false });
+}
+
 /** Slots 0 to 3 have 20 keys each, and move in 8 batches. */
 export async function start({
   range = '0-3',
   spares = 0,
   columns,
+  keepsCopies = true,
   ...settings
-}: Partial<Settings> & { range?: string; spares?: number; columns?: number } = {}) {
+}: Options = {}) {
   const world = currentWorld() as World;
   const cluster = await Cluster.start(world, {
     count: 6 + spares,
@@ -37,11 +52,13 @@ export async function start({
   for (let index = 0; index < 80; index++) await source.call('SET', keyOf(index % 4, index), index);
   await cluster.save();
   const terminal = { columns, ...(columns && { env: { NO_COLOR: '1', LANG: 'C.UTF-8' } }) };
+  const flagsFor = (command: string, words: readonly string[]): string[] =>
+    keepsCopies || !movingCommands.includes(command) || words.includes('--durable') ? [] : ['--no-durable'];
   /** Causes the fault when trib sends this batch. */
   const disturb = async ([command = '', ...args]: string[], batch = 0, fault?: Fault) => {
     const child = startTrib(
       world,
-      [command, third.address, ...args, '--pipeline=10', '--rate=100', '--yes'],
+      [command, third.address, ...args, ...flagsFor(command, args), '--pipeline=10', '--rate=100', '--yes'],
       terminal,
     );
     const { owner, exited } = child;
@@ -57,8 +74,11 @@ export async function start({
   const move = (flags: string[], batch?: number, fault?: Fault) =>
     disturb(['reshard', '--range', range, '--to', target.address, ...flags], batch, fault);
   const runAt = async (seed: Server, command: string, ...flags: string[]) => {
-    const { code, stdout, stderr } = await startTrib(world, [command, seed.address, ...flags], terminal)
-      .exited;
+    const { code, stdout, stderr } = await startTrib(
+      world,
+      [command, seed.address, ...flags, ...flagsFor(command, flags)],
+      terminal,
+    ).exited;
     return { code, text: stdout + stderr };
   };
   const run = (command: string, ...flags: string[]) => runAt(third, command, ...flags);

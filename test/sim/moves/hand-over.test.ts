@@ -7,11 +7,11 @@ import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import type { Child } from '../world/world.ts';
 import { deny, nowMs, whenArrives, world } from './faults.ts';
-import { keyOf, start } from './four-slots.ts';
+import { keyOf, startWithoutCopies } from './four-slots.ts';
 
 simulated();
 
-type Scene = Awaited<ReturnType<typeof start>>;
+type Scene = Awaited<ReturnType<typeof startWithoutCopies>>;
 
 interface Stall {
   readonly ms: number;
@@ -25,7 +25,7 @@ interface Stall {
 }
 
 async function stall({ ms, range = '0-3', killsTrib = false, killsEarly, writes = true, beside }: Stall) {
-  const scene = await start({ version: 'valkey-9.1', nodeTimeoutMs: 200_000 });
+  const scene = await startWithoutCopies({ version: 'valkey-9.1', nodeTimeoutMs: 200_000 });
   const { cluster, source, target, third } = scene;
   const words = [
     'reshard',
@@ -64,7 +64,15 @@ async function stall({ ms, range = '0-3', killsTrib = false, killsEarly, writes 
 }
 
 const startMove = (seed: Server, target: Server): Child =>
-  startTrib(world(), ['reshard', seed.address, '--range=0-3', '--to', target.address, '--yes']);
+  startTrib(world(), [
+    'reshard',
+    seed.address,
+    '--range=0-3',
+    '--to',
+    target.address,
+    '--yes',
+    '--no-durable',
+  ]);
 
 const reportsLoss = { code: 1, text: expect.stringContaining('Writes to slots 0-3 may be lost') };
 
@@ -75,7 +83,7 @@ describe('A hand-over that has undone writes is reported', () => {
   });
 
   slowIt('although the target has restarted, and forgotten it', async () => {
-    const { cluster, source, target, third } = await start({
+    const { cluster, source, target, third } = await startWithoutCopies({
       version: 'valkey-9.1',
       nodeTimeoutMs: 30_000,
       hasAof: true,
@@ -97,7 +105,10 @@ describe('A hand-over that has undone writes is reported', () => {
   });
 
   slowIt('also after Ctrl-C', async () => {
-    const { source, target, third } = await start({ version: 'valkey-9.1', nodeTimeoutMs: 30_000 });
+    const { source, target, third } = await startWithoutCopies({
+      version: 'valkey-9.1',
+      nodeTimeoutMs: 30_000,
+    });
     const trib = startMove(third, target);
     const writing = whenArrives(
       (_, packet) => packet.includes('REQUEST-FAILOVER'),
@@ -199,7 +210,10 @@ slowIt('A target that has lost its claim to the source has undone no write', asy
 
 slowIt('Keys that clients delete on the target during a stalled hand-over are no loss', async () => {
   const keys = Array.from({ length: 1500 }, (_, index) => keyOf(index % 100, index));
-  const { cluster, source, target, run } = await start({ version: 'valkey-9.1', nodeTimeoutMs: 30_000 });
+  const { cluster, source, target, run } = await startWithoutCopies({
+    version: 'valkey-9.1',
+    nodeTimeoutMs: 30_000,
+  });
   await source.send(keys.map((key) => ['SET', key, 1]));
   const stalling = whenArrives(
     () => cluster.ownersOf(0).includes(target),
@@ -224,7 +238,10 @@ slowIt('A run that stops with only waits left advises resume if it has not check
 });
 
 slowIt('After Ctrl-C, a run that has not seen the end of a hand-over advises resume', async () => {
-  const { cluster, source, target, third } = await start({ version: 'valkey-9.1', nodeTimeoutMs: 2000 });
+  const { cluster, source, target, third } = await startWithoutCopies({
+    version: 'valkey-9.1',
+    nodeTimeoutMs: 2000,
+  });
   const trib = startMove(third, target);
   await whenArrives(
     () => cluster.ownersOf(0).includes(target),
@@ -249,7 +266,7 @@ slowIt.each<[string, Stall]>([
 
 describe('The target is replaced while its source still hands over', () => {
   async function replaced() {
-    const scene = await start({ version: 'valkey-9.1', nodeTimeoutMs: 2000 });
+    const scene = await startWithoutCopies({ version: 'valkey-9.1', nodeTimeoutMs: 2000 });
     const { cluster, target, third } = scene;
     const heir = cluster.replicasOf(target)[0] as Server;
     const trib = startMove(third, target);

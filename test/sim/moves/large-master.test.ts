@@ -5,12 +5,12 @@ import type { Settings } from '../servers/cluster.ts';
 import { deletesFor, reportsMemory } from '../servers/large-data.ts';
 import { simulated } from '../world/vitest.ts';
 import { world } from './faults.ts';
-import { keyOf, start } from './four-slots.ts';
+import { keyOf, startWithoutCopies } from './four-slots.ts';
 import { atRequest, strike } from './strikes.ts';
 
 /** Slots 100 to 399 have one key each, beside the four slots of 20. */
 async function startValkey(bytesOfKey: number, settings: Partial<Settings> = {}) {
-  const scene = await start({ version: 'valkey-9.1', nodeTimeoutMs: 2000, ...settings });
+  const scene = await startWithoutCopies({ version: 'valkey-9.1', nodeTimeoutMs: 2000, ...settings });
   const { source, target, run } = scene;
   await source.send(Array.from({ length: 300 }, (_, index) => ['SET', keyOf(100 + index, 0), '1']));
   reportsMemory(source, 380 * bytesOfKey);
@@ -104,7 +104,7 @@ describe('On a large master', () => {
   });
 
   slowIt('a MIGRATE that replaces a large key gets the time for it', async () => {
-    const { source, target, run } = await start({ nodeTimeoutMs: 2000 });
+    const { source, target, run } = await startWithoutCopies({ nodeTimeoutMs: 2000 });
     await source.call('SETRANGE', keyOf(9, 0), 10_000_000, 'x');
     const timeouts: number[] = [];
     onTestFinished(

@@ -7,7 +7,7 @@ import { expectDone } from '../../helpers/programs/run.ts';
 import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
 import { type Child, currentWorld, type World } from '../world/world.ts';
-import { keyOf, start } from './four-slots.ts';
+import { keyOf, start, startWithoutCopies } from './four-slots.ts';
 
 simulated();
 
@@ -26,7 +26,7 @@ async function sendKeys(from: Server, to: Server, slot: number): Promise<void> {
 
 /** The source restarts from its snapshot in the last batch. */
 async function leaveOldCopies() {
-  const started = await start();
+  const started = await startWithoutCopies();
   await started.source.call('EXPIRE', keyOf(1, 1), 1000);
   await started.cluster.save();
   const { text } = await started.move(['--no-save'], 8, () => restart(started.source));
@@ -95,7 +95,7 @@ it.each([
   ['with slots left', '0-3', 4],
   ['although fix has finished all slots', '0', 2],
 ])('After fix has reported a loss, resume repeats that, %s', async (_, range, batch) => {
-  const { barReplica, cluster, target, move, run, stateDir } = await start({ range });
+  const { barReplica, cluster, target, move, run, stateDir } = await startWithoutCopies({ range });
   await barReplica();
   await move([], batch, (child) => kill(child).then(() => restart(target)));
   await cluster.untilQuiet();
@@ -154,7 +154,7 @@ it('The copy of a lost key that a client has created anew on the source is left 
 });
 
 it('A roll-back returns the keys after a failover of the target', async () => {
-  const { cluster, source, target, move, run } = await start({ range: '1' });
+  const { cluster, source, target, move, run } = await startWithoutCopies({ range: '1' });
   await move([], 2, async (child) => {
     child.kill('SIGKILL');
     await world().sleep(100);

@@ -5,13 +5,13 @@ import { infoCalls, parseInfo } from '../../../src/protocol/text/info.ts';
 import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
 import { world } from './faults.ts';
-import { keyOf, start } from './four-slots.ts';
+import { keyOf, startWithoutCopies } from './four-slots.ts';
 import { atStep, strike } from './strikes.ts';
 
 simulated();
 
 async function startValkey() {
-  const scene = await start({ version: 'valkey-9.1' });
+  const scene = await startWithoutCopies({ version: 'valkey-9.1' });
   const { cluster, target, run } = scene;
   const reshard = (...flags: string[]) =>
     run('reshard', '--range=0-3', '--to', target.address, '--yes', ...flags);

@@ -3,13 +3,13 @@ import { expect, it } from 'vitest';
 import { until } from '../../helpers/servers/servers.ts';
 import { simulated } from '../world/vitest.ts';
 import type { Child } from '../world/world.ts';
-import { keyOf, start } from './four-slots.ts';
+import { keyOf, startWithoutCopies } from './four-slots.ts';
 
 simulated();
 
 /** As when a claim arrives whose sender then turns out to be a replica. */
 async function loseClaim(flags: string[], fault?: (trib: Child) => unknown) {
-  const scene = await start({ range: '0-499' });
+  const scene = await startWithoutCopies({ range: '0-499' });
   const { cluster, source, target } = scene;
   await source.send(Array.from({ length: 496 }, (_, at) => ['SET', keyOf(at + 4, 0), 1]));
   const exit = await scene.move(flags, 1, async (trib) => {

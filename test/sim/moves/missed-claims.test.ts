@@ -6,7 +6,7 @@ import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { vanish, whenArrives, world } from './faults.ts';
-import { start } from './four-slots.ts';
+import { start, startWithoutCopies } from './four-slots.ts';
 
 simulated();
 
@@ -159,7 +159,7 @@ it('A replica without keys takes over if it has missed the first slot of the tar
 });
 
 it('A drained master keeps a slot, and so its vote, until its other migrations have ended', async () => {
-  const { source, run } = await start({ version: 'valkey-9.1' });
+  const { source, run } = await startWithoutCopies({ version: 'valkey-9.1' });
   const counts: number[] = [];
   const unwatch = world().network.watch((to, packet) => {
     if (to.localPort === source.port && packet.includes('\nMIGRATESLOTS\r')) counts.push(slotCount(source));

@@ -4,12 +4,12 @@ import { expect, it } from 'vitest';
 import { infoCalls, parseInfo } from '../../../src/protocol/text/info.ts';
 import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
-import { keyOf, start } from './four-slots.ts';
+import { keyOf, startWithoutCopies } from './four-slots.ts';
 
 simulated();
 
 async function startValkey() {
-  const scene = await start({ version: 'valkey-9.1', databases: 2 });
+  const scene = await startWithoutCopies({ version: 'valkey-9.1', databases: 2 });
   const putAside = (node: Server, slot: number) =>
     node.send([
       ['SELECT', 1],

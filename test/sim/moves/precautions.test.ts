@@ -17,7 +17,7 @@ import type { SimSocket } from '../world/socket.ts';
 import { simulated } from '../world/vitest.ts';
 import type { Child } from '../world/world.ts';
 import { deny, nowMs, stallAt, whenSent, world } from './faults.ts';
-import { keyOf, start } from './four-slots.ts';
+import { keyOf, start, startWithoutCopies } from './four-slots.ts';
 
 simulated();
 
@@ -37,7 +37,7 @@ describe('A replica is elected', () => {
   });
 
   slowIt('not with --no-promote', async () => {
-    const { target, move } = await start();
+    const { target, move } = await startWithoutCopies();
     const { code, text } = await move(['--no-promote'], 5, () => target.crash().then(() => target.boot()));
     expect([code, target.role, text]).toEqual([
       1,
@@ -60,7 +60,7 @@ describe('A replica is elected', () => {
   });
 
   slowIt('too late if it has copied that master meanwhile, and the loss is no mere doubt', async () => {
-    const { cluster, source, target, third, move } = await start();
+    const { cluster, source, target, third, move } = await startWithoutCopies();
     const [replica, voters] = [cluster.replicasOf(target)[0] as Server, [source, third]];
     for (let index = 0; index < 10; index++) await target.call('SET', keyOf(6000, index), index);
     const { code, text } = await move([], 5, async () => {
@@ -113,7 +113,7 @@ describe('A replica is elected', () => {
   });
 
   slowIt('not if that is denied, and the move reports its loss', async () => {
-    const { cluster, target, move } = await start();
+    const { cluster, target, move } = await startWithoutCopies();
     await deny(cluster.replicasOf(target)[0] as Server, 'cluster|failover');
     const { code, text } = await move([], 5, () => target.crash().then(() => target.boot()));
     expect([code, text]).toEqual([1, expect.stringMatching(/\d+ keys were lost.*All slots have moved/s)]);

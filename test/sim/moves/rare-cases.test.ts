@@ -101,7 +101,7 @@ describe('If a new target', () => {
       await target.crash();
       return state;
     });
-    const { code, stderr } = await startMove('--engine=migrate').exited;
+    const { code, stderr } = await startMove('--engine=migrate', '--no-durable').exited;
     expect(await struck()).toEqual({ slots: 0, hasKeys: true, replicated: 0 });
     expect([code, stderr]).toEqual([1, expect.stringContaining('only the former target')]);
     await target.boot();

@@ -10,7 +10,7 @@ import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { type Child, currentWorld, type World } from '../world/world.ts';
-import { keyOf, start } from './four-slots.ts';
+import { keyOf, start, startWithoutCopies } from './four-slots.ts';
 import { atRequest, inOrder, strike, when } from './strikes.ts';
 
 simulated();
@@ -116,7 +116,7 @@ describe('The copies of a run that has died', () => {
     const { code, text } = await run('resume', '--forget');
     expect([code, text, readdirSync(stateDir)]).toEqual([
       0,
-      expect.stringContaining('with the copies of --durable'),
+      expect.stringContaining('with their copies of keys'),
       [],
     ]);
   });
@@ -141,7 +141,7 @@ describe('Ctrl-C', () => {
   const interrupt = async (child: Child): Promise<void> => child.kill('SIGINT');
 
   it('leaves no evidence, and says that the target has not saved', async () => {
-    const { move, stateDir, target } = await start({ range: '0-5000' });
+    const { move, stateDir, target } = await startWithoutCopies({ range: '0-5000' });
     const { code, text } = await move([], 1, interrupt);
     expect([code, existsSync(join(stateDir, 'moves'))]).toEqual([130, false]);
     expect(text).toContain(`${target.address} has not saved the moved keys`);
@@ -224,7 +224,7 @@ describe('The old copies of a source that has restarted', () => {
 });
 
 it('del-node empties no node after a loss', async () => {
-  const { cluster, disturb, source, target, third } = await start();
+  const { cluster, disturb, source, target, third } = await startWithoutCopies();
   for (const replica of cluster.replicas)
     await replica.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
   // The loss comes after the last slot has moved, while the targets save.
@@ -279,13 +279,13 @@ it('A planned failover of one target does not hide the loss of another', async (
 });
 
 it('A loss is counted when the journal has dropped the names of confirmed keys', async () => {
-  const { barReplica, cluster, source, target } = await start();
+  const { barReplica, cluster, source, target } = await startWithoutCopies();
   await barReplica();
   const long = 'x'.repeat(20_000);
   await source.send(Array.from({ length: 300 }, (_, index) => ['SET', keyOf(1, index) + long, index]));
   const mostHaveLeft = when(() => source.core.host.countKeysInSlot(1) <= 50);
   const struck = strike(inOrder(mostHaveLeft, atRequest(source, 'MIGRATE')), () => restart(target));
-  const options = { ...defaultMoveOptions, pipeline: 10, keysPerSecond: 100 };
+  const options = { ...defaultMoveOptions, pipeline: 10, keysPerSecond: 100, durable: false };
   const request = () => ({ ranges: [{ first: 1, last: 1 }], targetId: target.id, options });
   const { code, account } = await runToEnd(reshard({ seeds: [source], request }));
   await struck();

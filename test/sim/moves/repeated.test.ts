@@ -5,13 +5,13 @@ import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { world } from './faults.ts';
-import { keyOf, start } from './four-slots.ts';
+import { keyOf, startWithoutCopies } from './four-slots.ts';
 import { atRequest, atStep, strike } from './strikes.ts';
 
 simulated();
 
 async function reshard() {
-  const scene = await start({ range: '0-99' });
+  const scene = await startWithoutCopies({ range: '0-99' });
   const { source, target } = scene;
   const line = ['reshard', '--from', source.address, '--to', target.address, '--no-promote'];
   return { ...scene, line: (slots = 4) => [...line, `--slots=${slots}`] };

@@ -11,7 +11,7 @@ import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { currentWorld, type World } from '../world/world.ts';
-import { keyOf, start } from './four-slots.ts';
+import { keyOf, start, startWithoutCopies } from './four-slots.ts';
 
 simulated();
 
@@ -21,7 +21,7 @@ it.each([
 ])(
   'A target whose replica is barred restarts beside a deletion, with the flags %j',
   async (flags, exitCode, said) => {
-    const { barReplica, source, target, move } = await start();
+    const { barReplica, source, target, move } = await startWithoutCopies();
     await barReplica();
     const { code, text } = await move(flags, 4, () =>
       Promise.all([source.call('UNLINK', 'b'), target.crash().then(() => target.boot())]),
@@ -34,7 +34,7 @@ it.each([
 it.each([[[]], [['--durable']]])(
   'Deletions that an append only file has kept are no loss, with the flags %j',
   async (flags) => {
-    const { target, move } = await start({ hasAof: true });
+    const { target, move } = await startWithoutCopies({ hasAof: true });
     const { text } = await move(flags, 7, async () => {
       await target.send([['ASKING'], ['UNLINK', keyOf(1, 1)]]);
       await target.crash().then(() => target.boot());
@@ -47,7 +47,7 @@ it.each([[[]], [['--durable']]])(
 );
 
 it('A move reports a source that returns without its keys', async () => {
-  const { source, move } = await start();
+  const { source, move } = await startWithoutCopies();
   const { code, text } = await move([], 2, async () => {
     await source.crash();
     await source.boot({ without: 'data' });
@@ -71,7 +71,7 @@ it('A move mentions a source that returns with its keys, but without later write
 
 /** The move takes the last slots of its source, and the target restarts without the moved keys. */
 async function loseKeysOfLastSlots() {
-  const started = await start();
+  const started = await startWithoutCopies();
   const { barReplica, cluster, source, target, move } = started;
   await barReplica();
   await source.call('CLUSTER', 'DELSLOTSRANGE', 4, 5460);
@@ -138,7 +138,7 @@ it('A target that restarts before its turn is replaced by its replica', async ()
 });
 
 it('After a restart of both masters, the move and resume advise the fix that brings the keys back', async () => {
-  const { barReplica, source, target, move, run } = await start();
+  const { barReplica, source, target, move, run } = await startWithoutCopies();
   await barReplica();
   const advised = { code: 1, text: expect.stringContaining('trib fix') };
   const restart = () => Promise.all([source, target].map((node) => node.crash().then(() => node.boot())));
@@ -274,7 +274,7 @@ it.each([
 ])(
   'A key written between a restart and a failover proves nothing about the others, with the flags %j',
   async (flags, exitCode, said) => {
-    const { cluster, target, run } = await start();
+    const { cluster, target, run } = await startWithoutCopies();
     const world = currentWorld() as World;
     const [replica] = cluster.replicasOf(target) as [Server];
     const child = startTrib(world, [
@@ -284,6 +284,7 @@ it.each([
       '--to',
       target.address,
       '--yes',
+      ...(flags.length === 0 ? ['--no-durable'] : []),
       ...flags,
     ]);
     let [last, restarting] = ['', Promise.resolve()];
@@ -308,7 +309,7 @@ it.each([
 );
 
 it('A slot that a failover has closed to clients may have been open to them after a restart', async () => {
-  const { cluster, source, target, move, run } = await start();
+  const { cluster, source, target, move, run } = await startWithoutCopies();
   const [replica] = cluster.replicasOf(target) as [Server];
   await move([], 4, async (trib) => trib.kill());
   await until(async () => (await target.call('DBSIZE')) === 40, 'the last batch');
@@ -334,10 +335,17 @@ it('A slot that a failover has closed to clients may have been open to them afte
 });
 
 it('resume does not empty a source after another of its targets has lost keys', async () => {
-  const { cluster, source, target, third, run } = await start();
+  const { cluster, source, target, third, run } = await startWithoutCopies();
   const world = currentWorld() as World;
   for (let index = 0; index < 400; index++) await source.call('SET', keyOf(5460, index), index);
-  const child = startTrib(world, ['drain', third.address, source.address, '--rate=100', '--yes']);
+  const child = startTrib(world, [
+    'drain',
+    third.address,
+    source.address,
+    '--rate=100',
+    '--yes',
+    '--no-durable',
+  ]);
   const done = (): Server | undefined =>
     [target, third].find(({ core }) => core.state.myself.slots.has(0) && core.state.myself.slots.size > 8190);
   await until(() => done() !== undefined, 'the first target');

@@ -38,7 +38,13 @@ function leaveMark({ core: { state } }: Server, slot: number, towards: Server): 
 async function setUp(settings: Parameters<typeof start>[0] = {}) {
   const { cluster, source, third, run, stateDir } = await start({ nodeTimeoutMs: 2000, ...settings });
   const target = cluster.all[settings.count === 8 ? 3 : 1] as Server;
-  const flags = ['--range=0-3', '--to', target.address, '--yes'];
+  const flags = [
+    '--range=0-3',
+    '--to',
+    target.address,
+    '--yes',
+    ...(settings.keepsCopies === false ? ['--no-durable'] : []),
+  ];
   /** Moves slots 0 to 3, and causes the fault once the condition holds. Fails if it never does. */
   const moveWithFault = async (holds: Condition, fault: (trib: Child) => unknown) => {
     const trib = startTrib(world(), ['reshard', third.address, ...flags]);
@@ -131,7 +137,11 @@ describe('An open slot that names a replica which was the master for a moment', 
 
 describe('A target', () => {
   it('that restarts right before an atomic migration gets none until the journal has its new run', async () => {
-    const { source, target, stateDir, moveWithFault } = await setUp({ version: 'valkey-9.1', hasAof: true });
+    const { source, target, stateDir, moveWithFault } = await setUp({
+      keepsCopies: false,
+      version: 'valkey-9.1',
+      hasAof: true,
+    });
     const readJournal = (): string =>
       readdirSync(stateDir, { recursive: true, withFileTypes: true })
         .filter((entry) => entry.isFile())

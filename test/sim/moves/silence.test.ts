@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
 import { deny, nowMs, vanish, whenSent, world } from './faults.ts';
-import { keyOf, start } from './four-slots.ts';
+import { keyOf, start, startWithoutCopies } from './four-slots.ts';
 
 simulated();
 
@@ -201,7 +201,7 @@ describe('After a failover during a move, the former master', () => {
 });
 
 it('On Redis 6, MIGRATE to a silent target does not hold its election up for long', async () => {
-  const { cluster, source, target, move } = await start({
+  const { cluster, source, target, move } = await startWithoutCopies({
     version: 'redis-6.0',
     nodeTimeoutMs: 15_000,
     range: '0',
@@ -350,7 +350,7 @@ it('A new master that is cut off and replaced keeps its keys, and holds up nothi
 });
 
 it('The keys that only such a master has are not called lost, and resume moves them after its return', async () => {
-  const { cluster, disturb, run } = await start({ count: 8, version: 'valkey-9.1' });
+  const { cluster, disturb, run } = await startWithoutCopies({ count: 8, version: 'valkey-9.1' });
   const target = cluster.all[3] as Server;
   const successor = cluster.replicasOf(target)[0] as Server;
   const { code, text } = await disturb(['reshard', '--range', '0-3', '--to', target.address], 1, async () => {

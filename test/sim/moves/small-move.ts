@@ -114,7 +114,8 @@ class SmallMove {
       [...text.matchAll(unconfirmedFile)].some(([file]) => readFileSync(file).includes(key));
     const isUnavoidable = (key: string): boolean =>
       // Copies do not help if they are gone, or if a client has created the key anew before they were put back.
-      (!this.#has('durable') ||
+      (this.#has('no copies') ||
+        this.#case.engine === 'atomic' ||
         !hasJournal ||
         isLeftInFile(key) ||
         harms.some((harm) => harm.key === key && harm.kind === 'outdated')) &&
@@ -159,6 +160,7 @@ class SmallMove {
       this.#seed,
       ...args,
       ...(this.#has('durable') ? ['--durable'] : []),
+      ...(this.#has('no copies') ? ['--no-durable'] : []),
     ]);
     const [count, word] = moment.split(' ').reverse();
     let [left, hasBegun] = [Number(count), false];

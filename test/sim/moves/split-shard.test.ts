@@ -12,7 +12,7 @@ import { slotCount } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
 import { simulated } from '../world/vitest.ts';
 import { currentWorld, type World } from '../world/world.ts';
-import { start } from './four-slots.ts';
+import { start, startWithoutCopies } from './four-slots.ts';
 
 simulated();
 
@@ -80,7 +80,10 @@ it('No other target of a drain keeps an epoch that a failed target may have give
 });
 
 async function hideKeys() {
-  const { cluster, source, target, third, move, run } = await start({ range: '0', nodeTimeoutMs: 2000 });
+  const { cluster, source, target, third, move, run } = await startWithoutCopies({
+    range: '0',
+    nodeTimeoutMs: 2000,
+  });
   const heir = cluster.replicasOf(target)[0] as Server;
   await move([], 2, async (trib) => trib.kill('SIGKILL'));
   await until(async () => (await heir.call('CLUSTER', 'COUNTKEYSINSLOT', 0)) === 20, 'the last batch');

@@ -8,11 +8,11 @@ import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
 import { whenArrives, whenSent, world } from './faults.ts';
-import { keyOf, start } from './four-slots.ts';
+import { keyOf, startWithoutCopies } from './four-slots.ts';
 
 simulated();
 
-type Scene = Awaited<ReturnType<typeof start>>;
+type Scene = Awaited<ReturnType<typeof startWithoutCopies>>;
 
 async function reboot({ cluster }: Scene, node: Server): Promise<void> {
   await node.crash();
@@ -21,7 +21,7 @@ async function reboot({ cluster }: Scene, node: Server): Promise<void> {
 }
 
 async function stopped(settings: Partial<Settings> = {}) {
-  const scene = await start({ range: '0-499', ...settings });
+  const scene = await startWithoutCopies({ range: '0-499', ...settings });
   await scene.source.send(Array.from({ length: 500 }, (_, slot) => ['SET', keyOf(slot, 0), 1]));
   await scene.cluster.save();
   expect(await scene.move([], 1, async (trib) => trib.kill('SIGINT'))).toMatchObject({ code: 130 });
@@ -139,7 +139,7 @@ slowIt.each([
   ['finished', ['reshard', '--range=0-3', '--to']],
   ['undone', ['fix', '--roll-back']],
 ])('A killed move that a colleague has %s blocks no drain', async (_, [command = '', ...flags]) => {
-  const scene = await start({ version: 'redis-6.0' });
+  const scene = await startWithoutCopies({ version: 'redis-6.0' });
   const { source, target, stateDir, run } = scene;
   await scene.move([], 1, async (trib) => trib.kill('SIGKILL'));
   await world().sleep(1000);
@@ -173,7 +173,7 @@ describe('The snapshot of the source keeps the lost keys', () => {
   });
 
   slowIt('when a killed move is rolled back', async () => {
-    const scene = await start();
+    const scene = await startWithoutCopies();
     await scene.move([], 2, async (trib) => trib.kill('SIGKILL'));
     await world().sleep(100);
     await reboot(scene, scene.target);
@@ -186,7 +186,7 @@ describe('The snapshot of the source keeps the lost keys', () => {
 });
 
 it('A roll-back needs --allow-data-loss while --durable has keys to put back', async () => {
-  const scene = await start({ range: '0' });
+  const scene = await startWithoutCopies({ range: '0' });
   const { source, target, move, run } = scene;
   await move(['--durable'], 1, async (trib) => trib.kill('SIGKILL'));
   await world().sleep(100);
@@ -195,7 +195,7 @@ it('A roll-back needs --allow-data-loss while --durable has keys to put back', a
   await target.send([['ASKING'], ['SET', keyOf(0, 100), 'new']]);
   expect(await run('fix', '--roll-back', '--yes')).toEqual({
     code: 5,
-    text: expect.stringMatching(/may lack 10 keys that --durable has copied.*trib resume/s),
+    text: expect.stringMatching(/may lack 10 keys of which this machine has copies.*trib resume/s),
   });
   expect((await run('fix', '--roll-back', '--allow-data-loss', '--dry-run')).code).toBe(0);
   await run('resume', '--yes');
@@ -203,7 +203,7 @@ it('A roll-back needs --allow-data-loss while --durable has keys to put back', a
 });
 
 slowIt('resume of a failover reports a reboot of the new master', async () => {
-  const scene = await start({ nodeTimeoutMs: 15_000 });
+  const scene = await startWithoutCopies({ nodeTimeoutMs: 15_000 });
   const { cluster, source, third, run } = scene;
   const replica = cluster.replicasOf(source)[0] as Server;
   await source.call('SET', keyOf(0, 100), 'unsaved');
@@ -229,7 +229,7 @@ slowIt('del-node of the source is refused until the move is forgotten, also with
 });
 
 slowIt('A loss that was reported still blocks the removal of the source, also after fix', async () => {
-  const { source, target, run, disturb, barReplica } = await start();
+  const { source, target, run, disturb, barReplica } = await startWithoutCopies();
   await barReplica();
   await disturb(['reshard', '--range=0-3', '--to', target.address], 5, async (trib) => trib.kill('SIGKILL'));
   await world().sleep(100);
@@ -251,9 +251,16 @@ slowIt('Another command that takes the slots of the source has the first target 
 });
 
 slowIt('A fix that has ended the journal without a save leaves the reboot to resume', async () => {
-  const scene = await start({ version: 'valkey-9.1' });
+  const scene = await startWithoutCopies({ version: 'valkey-9.1' });
   const { source, third, run } = scene;
-  const trib = startTrib(world(), ['del-node', third.address, source.address, '--drain', '--yes']);
+  const trib = startTrib(world(), [
+    'del-node',
+    third.address,
+    source.address,
+    '--drain',
+    '--yes',
+    '--no-durable',
+  ]);
   await whenSent(third, /\nSYNCSLOTS\r/, () => trib.kill('SIGKILL'));
   await world().sleep(10_000);
   expect(await run('fix', '--yes')).toMatchObject({ code: 0 });
@@ -263,7 +270,7 @@ slowIt('A fix that has ended the journal without a save leaves the reboot to res
 
 slowDescribe('After trib was killed right before the save of a move of other slots', () => {
   async function killed() {
-    const scene = await start();
+    const scene = await startWithoutCopies();
     const { source, target, third, run } = scene;
     const trib = startTrib(world(), [
       'reshard',
@@ -297,7 +304,7 @@ slowDescribe('After trib was killed right before the save of a move of other slo
 });
 
 slowIt('A reshard that is repeated after a kill is no success if the target has lost its keys', async () => {
-  const scene = await start({ nodeTimeoutMs: 15_000 });
+  const scene = await startWithoutCopies({ nodeTimeoutMs: 15_000 });
   const { target, move } = scene;
   await move([], 1, (trib) =>
     whenSent(target, /\nBGSAVE\r/, () => {
@@ -310,7 +317,7 @@ slowIt('A reshard that is repeated after a kill is no success if the target has 
 });
 
 slowIt('resume of replace-node reports a reboot of the new master', async () => {
-  const scene = await start({ spares: 1, nodeTimeoutMs: 15_000 });
+  const scene = await startWithoutCopies({ spares: 1, nodeTimeoutMs: 15_000 });
   const { cluster, source, third, run } = scene;
   const spare = cluster.spares[0] as Server;
   const trib = startTrib(world(), ['replace-node', third.address, source.address, spare.address, '--yes']);
@@ -321,7 +328,7 @@ slowIt('resume of replace-node reports a reboot of the new master', async () => 
 });
 
 slowIt('resume of replace-node repeats that the old master has lost keys before Ctrl-C', async () => {
-  const scene = await start({
+  const scene = await startWithoutCopies({
     spares: 1,
     nodeTimeoutMs: 15_000,
     config: { 'repl-diskless-sync-delay': '20' },

@@ -1,0 +1,48 @@
+/** Names the keys whose values the target of a MIGRATE cannot read. The reply of MIGRATE does not. */
+
+import type { NodeClient } from '../../client/node-client.ts';
+import { redisCli } from '../../cluster/remedies/remedy.ts';
+import { inMessage } from '../../core/advice.ts';
+import type { Clock } from '../../core/clock.ts';
+import { TribError } from '../../core/errors.ts';
+import { escapeKey } from '../../core/escape.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { fieldsOf } from '../../protocol/text/fields.ts';
+import { serverHasBug } from '../../protocol/text/server-bugs.ts';
+import { keyLines, keysOfSlots, type SlotKeys } from '../../transfer/keys-differ.ts';
+import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
+import type { DrainEnds } from './drain-ends.ts';
+
+/** An ID above that of every entry. */
+const afterAllEntries = '18446744073709551615';
+
+/** Returns the error for a batch with such keys. MIGRATE has moved the others. Throws a TribError. */
+export async function keysRejected(batch: SlotKeys, drained: DrainEnds, clock: Clock): Promise<TribError> {
+  const ends = { source: drained.source.in(batch.database), target: drained.target.in(batch.database) };
+  const sourceImports = drained.targetServes === true;
+  const { missing } = await compareCopies({ ...ends, sourceImports }, batch.keys, clock);
+  const [source, target] = [ends.source, ends.target].map(({ address }) => formatAddress(address));
+  const lines = [
+    `*** ${target} cannot read the values of these keys, so they stay on ${source}:`,
+    ...keyLines(keysOfSlots([{ ...batch, keys: missing }])),
+  ];
+  const [first] = missing;
+  const repair = first && (await repairOfStream(first, ends.source, ends.target));
+  return new TribError('failed', lines.join('\n'), {
+    reason: 'incompatible',
+    node: target,
+    hint: repair ?? 'Such a value is malformed, or needs a module or a newer server on the target.',
+  });
+}
+
+/** Undefined unless the key is a stream, and the target cannot read those with an empty node. */
+async function repairOfStream(key: Buffer, source: NodeClient, target: NodeClient) {
+  if (!serverHasBug(await target.info('server'), 'rejects-empty-stream-nodes')) return undefined;
+  const [reply] = await source.pipeline([['XINFO', 'STREAM', key]], { repeatable: true });
+  if (!Array.isArray(reply)) return undefined;
+  const stream = fieldsOf(reply);
+  const firstId = stream.get('length') === '0' ? afterAllEntries : stream.get('recorded-first-entry-id');
+  const name = escapeKey(key) === key.toString() ? key.toString() : 'KEY';
+  const trim = inMessage(redisCli(source, 'xtrim', name, 'minid', firstId ?? 'FIRST_ID'));
+  return `This release cannot read a stream that XDEL and XTRIM have left with an empty node. This removes that node, and keeps all entries: ${trim}`;
+}

@@ -1,0 +1,66 @@
+/**
+ * Moves the latest possible expiry a day ahead, before MIGRATE sends the key. Some libraries use that time for "never".
+ * MIGRATE sends the remaining time, and the sum with the target's clock overflows: the target then replies OK and drops
+ * the key, or crashes (redis#15756).
+ */
+
+import { type Command, encodeForEach, isBarred, NotNow, ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import type { StepContext } from '../../context/context.ts';
+import { TribError } from '../../core/errors.ts';
+import { escapeKey } from '../../core/escape.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { type InfoFields, infoVolatileKeys } from '../../protocol/text/info.ts';
+import { crashesAtExpiry } from '../../protocol/text/server-bugs.ts';
+import { isRedirection, versionOf } from '../../protocol/text/server-replies.ts';
+import { keyQuestion } from '../../survey/key-samples.ts';
+
+const dayMs = 86_400_000n;
+const safeExpiry = String(2n ** 63n - 1n - dayMs);
+/** Only a longer time to live can overflow. The margin covers any difference between two clocks. */
+const suspectTtlMs = 9.2233e18;
+
+export class LatestExpiries {
+  readonly #asking: readonly Command[];
+  readonly #usesScript: boolean;
+  /** From Redis 7.0 on, the server keeps an expiry that a client has set meanwhile. */
+  readonly #conditions: readonly string[];
+  readonly #pace: StepContext['pace'];
+  #asks: boolean;
+
+  /** `imports`: the source has the keys in slots that it imports. */
+  constructor(info: InfoFields, imports: boolean, pace: StepContext['pace']) {
+    this.#asking = imports ? [['ASKING']] : [];
+    this.#usesScript = crashesAtExpiry(info);
+    this.#conditions = versionOf(info).major >= 7 ? ['XX', 'LT'] : [];
+    this.#pace = pace;
+    this.#asks = infoVolatileKeys(info) > 0;
+  }
+
+  /** The names are in latin1. Throws a TribError if the source refuses to change such an expiry. */
+  async shorten(source: NodeClient, names: readonly string[]): Promise<void> {
+    if (!this.#asks) return;
+    this.#pace?.throttle.noteOwn(source, ['PTTL']);
+    const question = [...this.#asking, keyQuestion('PTTL', '', this.#usesScript)];
+    const replies = await source.pipeline(encodeForEach(question, names), { repeatable: true });
+    if (replies.some(isBarred)) this.#asks = false;
+    for (const [index, name] of names.entries()) {
+      const ttl = replies[(index + 1) * question.length - 1];
+      if (typeof ttl === 'number' && ttl > suspectTtlMs) await this.#set(source, Buffer.from(name, 'latin1'));
+    }
+  }
+
+  async #set(source: NodeClient, key: Buffer): Promise<void> {
+    this.#pace?.throttle.noteOwn(source, ['PEXPIREAT']);
+    const commands = [...this.#asking, ['PEXPIREAT', key, safeExpiry, ...this.#conditions]];
+    const reply = (await source.pipeline(commands, { repeatable: true })).at(-1);
+    if (!(reply instanceof ReplyError) || isRedirection(reply.message)) return;
+    if (reply.isPassing) throw new NotNow(reply.message, { cause: reply });
+    const name = formatAddress(source.address);
+    throw new TribError(
+      'unsafe',
+      `MIGRATE would lose the key "${escapeKey(key)}", which has the latest possible expiry, and ${name} refuses to change that: ${reply.message}`,
+      { reason: 'data-at-risk', node: name, hint: 'Allow PEXPIREAT there, or run PERSIST on such keys.' },
+    );
+  }
+}
