@@ -14,7 +14,11 @@ const trib = join(root, 'bin/run.js');
 const readyFile = join(tmpdir(), 'trib-service.json');
 const { env } = process;
 
-const ofOtherImages = { REDIS_PASSWORD: 'REDISCLI_AUTH', REDIS_TLS_ENABLED: '--tls', INITIAL_PORT: 'PORT' };
+/** The variables that can give the nodes their password. Other images use the last two. */
+const passwordVariables = ['VALKEYCLI_AUTH', 'REDISCLI_AUTH', 'VALKEY_PASSWORD', 'REDIS_PASSWORD'];
+const password = passwordVariables.map((name) => env[name]).find(Boolean);
+// trib and the health check read only the variables of the clients.
+if (password) env.REDISCLI_AUTH = password;
 
 const readJson = (file) => JSON.parse(readFileSync(file, 'utf8'));
 
@@ -104,17 +108,33 @@ function defaultsBeside(flags, announceIp) {
   }).filter(([name, value]) => value && !given.has(name));
 }
 
+/** Exits if a variable of another image asks for protection that the cluster would not have. */
+function refuseIgnoredProtection(flags) {
+  const hasTls = flags.some(([name]) => name === 'tls');
+  for (const [name, value] of Object.entries(env)) {
+    const [, setting] = /^(?:REDIS|VALKEY)_(.+)$/.exec(name) ?? [];
+    const ignores = `This image does not read ${name}.`;
+    if (setting === 'TLS_ENABLED' && !hasTls && !/^(no|false|off|0|)$/i.test(value))
+      refuse(`${ignores} For TLS, give it the argument --tls.`);
+    if (setting === 'PASSWORD_FILE' && value && !password)
+      refuse(`${ignores} Give it the password in REDIS_PASSWORD.`);
+    if (/^(ARGS|EXTRA_FLAGS)$/.test(setting) && /--(requirepass|user|aclfile|tls-)/.test(value))
+      refuse(`${ignores} Give it these directives as arguments.`);
+  }
+}
+
 function serve(words) {
   // The arguments can have passwords: hide them here, and pass directives through a pipe.
   process.title = 'trib service';
   rmSync(readyFile, { force: true });
   const { flags, lines } = translate(words);
-  const password = env.VALKEYCLI_AUTH || env.REDISCLI_AUTH;
+  refuseIgnoredProtection(flags);
   const passwords = optionsIn(words).filter(({ name }) => name === 'requirepass' || name === 'pass');
   if (password && passwords.some(({ values }) => values[0] !== password))
     refuse('The arguments and the environment have different passwords. Give only one of them.');
-  for (const [name, ours] of Object.entries(ofOtherImages))
-    if (env[name]) console.error(`[WARNING] This image ignores ${name}. Use ${ours}.`);
+  const other = passwordVariables.slice(2).find((name) => env[name] && env[name] !== password);
+  if (other) refuse(`${other} differs from another password in the environment. Give only one of them.`);
+  if (env.INITIAL_PORT) console.error('[WARNING] This image ignores INITIAL_PORT. Use PORT.');
   const args = flags.map(([name, value]) => (value === undefined ? `--${name}` : `--${name}=${value}`));
   const up = spawn(process.execPath, [trib, 'up', '--events', ...args, '--config=-'], {
     stdio: ['pipe', 'pipe', 'inherit'],
@@ -140,8 +160,7 @@ function isHealthy() {
   if (!existsSync(readyFile)) return false;
   const { addresses, sentinels, processes, user, tls } = readJson(readyFile);
   // A password from the arguments is not saved, so the nodes cannot be asked.
-  if (user !== undefined && !env.REDISCLI_AUTH && !env.VALKEYCLI_AUTH)
-    return processes.every(({ pid }) => existsSync(`/proc/${pid}`));
+  if (user !== undefined && !password) return processes.every(({ pid }) => existsSync(`/proc/${pid}`));
   const access = [
     ...(user === undefined ? [] : ['--user', user]),
     ...(tls === undefined ? [] : ['--tls', '--cacert', tls.cacert, '--cert', tls.cert, '--key', tls.key]),

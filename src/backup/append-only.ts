@@ -151,7 +151,7 @@ export async function hasBoth(snapshot: string, { stem, parts }: AppendOnly): Pr
 
 /** Servers of all versions load the parts as one file. This one has no TCP port for clients and works on a copy. */
 async function howToConvert(parts: readonly string[]): Promise<string> {
-  const needsSlots = (part: string) => trimsSlots(part).catch(failOnPart(part));
+  const needsSlots = (part: string) => deletesSlots(part).catch(failOnPart(part));
   const needsCluster = (await Promise.all(parts.map(needsSlots))).includes(true);
   const mode = needsCluster ? ' --cluster-enabled yes --bind 127.0.0.1 --cluster-port 29999' : '';
   return [
@@ -166,13 +166,17 @@ async function howToConvert(parts: readonly string[]): Promise<string> {
   ].join('\n');
 }
 
-/** Redis logs TRIMSLOTS after an atomic migration. Outside cluster mode it fails, and keys that have moved return. */
-async function trimsSlots(part: string): Promise<boolean> {
-  const command = '\r\nTRIMSLOTS\r\n';
+const slotDeletion = /\r\n(?:TRIMSLOTS|CLUSTER\r\n\$9\r\nFLUSHSLOT)\r\n/i;
+
+/**
+ * Redis logs TRIMSLOTS after an atomic migration, and Valkey logs CLUSTER FLUSHSLOT. Outside cluster mode they fail, and
+ * the keys of these slots return.
+ */
+async function deletesSlots(part: string): Promise<boolean> {
   let text = '';
   for await (const chunk of contentsOfFile(part)) {
-    text = text.slice(-command.length) + chunk.latin1Slice();
-    if (text.includes(command)) return true;
+    text = text.slice(-slotDeletion.source.length) + chunk.latin1Slice();
+    if (slotDeletion.test(text)) return true;
   }
   return false;
 }

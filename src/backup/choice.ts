@@ -16,6 +16,7 @@ export class Choice {
   /** The number of chosen keys, by the path of their file. */
   readonly keys = new Map<string, number>();
   readonly #selection: Selection;
+  readonly #chosenDatabases = new Set<number>();
   readonly #byDatabase = new Map<number, number>();
 
   /** Throws a TribError ("usage"). */
@@ -31,8 +32,20 @@ export class Choice {
   take(key: RdbKey, file: string): RdbKey | undefined {
     this.#byDatabase.set(key.db, (this.#byDatabase.get(key.db) ?? 0) + 1);
     const chosen = this.scope.fromSource(key);
-    if (chosen !== undefined) this.keys.set(file, (this.keys.get(file) ?? 0) + 1);
+    if (chosen === undefined) return undefined;
+    this.keys.set(file, (this.keys.get(file) ?? 0) + 1);
+    this.#chosenDatabases.add(key.db);
     return chosen;
+  }
+
+  /** The databases other than 0 in which the files have chosen keys. */
+  get otherDatabases(): number[] {
+    return [...this.#chosenDatabases].filter((db) => db !== 0);
+  }
+
+  /** True if the files have any key, chosen or not. */
+  get hasKeys(): boolean {
+    return this.#byDatabase.size > 0;
   }
 
   /** A sentence, if the chosen database has no keys. */

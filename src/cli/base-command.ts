@@ -5,7 +5,6 @@ import type { Input } from '@oclif/core/interfaces';
 import type { TribEvent } from '../context/events.ts';
 import type { OperationOptions } from '../context/options.ts';
 import { systemClock } from '../core/clock.ts';
-import { onlyFirst } from '../core/only-first.ts';
 import { hideSecrets } from '../core/secrets.ts';
 import type { Sides } from './access/advised-access.ts';
 import {
@@ -61,7 +60,6 @@ export abstract class BareCommand extends Command {
   /** Set by main.ts if the command line was one for redis-cli. */
   declare static dialect: Dialect | undefined;
   protected readonly dialect = BareCommand.dialect;
-  #warnOfName: ((message: string) => void) | undefined;
   #sides: Sides | undefined;
   #typedLine: Sides['typedLine'];
   #names: Session['names'];
@@ -120,11 +118,7 @@ export abstract class BareCommand extends Command {
     }
     const reached = await this.#accessOf(flags, named, others);
     const { cluster } = reached;
-    // A run can have several operations and sessions, and some connect outside an operation.
-    this.#warnOfName ??= onlyFirst((text) => writeWarning(text, session));
-    const client = { ...reached.connection.client, onWrongName: this.#warnOfName };
-    const connection = { ...reached.connection, client };
-    const access = { ...reached, connection, sides: { ...reached.sides, typedLine: this.#typedLine } };
+    const access = { ...reached, sides: { ...reached.sides, typedLine: this.#typedLine } };
     this.#sides = access.sides;
     const session: Session = processSession(
       { mode, colour: !flags['no-color'], isQuiet: flags.quiet, commandLog: this.#commandLog },

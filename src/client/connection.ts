@@ -27,13 +27,15 @@ import {
 } from './command.ts';
 import { type DialOptions, dial, reset } from './dial.ts';
 import { readPackedScan } from './scan-page.ts';
-import { certificateOf, isServerOnly, tlsFailure } from './tls.ts';
+import { certificateOf, isOfPublicAuthority, isServerOnly, tlsFailure } from './tls.ts';
 
 /** The output of redis-parser. Errors inside arrays, as in replies of EXEC, have a class of the parser. */
-type Parsed = Buffer | number | null | Error | Parsed[];
+type Parsed = Buffer | number | string | null | Error | Parsed[];
 
 function convertErrors(reply: Parsed): Reply {
   if (typeof reply === 'number' || reply instanceof Uint8Array) return reply;
+  if (typeof reply === 'string')
+    return Number.isSafeInteger(Number(reply)) ? Number(reply) : Buffer.from(reply);
   if (Array.isArray(reply)) return reply.map(convertErrors);
   return reply instanceof Error ? new ReplyError(reply.message) : reply;
 }
@@ -70,6 +72,8 @@ export interface ConnectionOptions extends DialOptions {
   readonly openConnections?: Set<Pick<Connection, 'withdraw'>> | undefined;
   /** Called with the address and the commands of each request, for logging. */
   readonly onRequest?: RequestListener | undefined;
+  /** An integer that a number cannot hold exactly arrives as its digits. */
+  readonly exactIntegers?: boolean | undefined;
 }
 
 export class Connection {
@@ -78,6 +82,8 @@ export class Connection {
   readonly remoteIp: string;
   /** That of the server, in DER. */
   readonly certificate: Buffer | undefined;
+  /** True if the certificate must be for a name of the node. */
+  readonly needsName: boolean;
   /** `serverOnlyAt` is the port, if the certificate is not valid for clients. */
   readonly certificateFacts: {
     readonly serverOnlyAt: number | undefined;
@@ -122,6 +128,7 @@ export class Connection {
     this.remoteIp = (options.proxy === undefined && ip) || address.host;
     const certificate = certificateOf(socket);
     this.certificate = certificate?.raw;
+    this.needsName = options.tls?.verifyName ?? isOfPublicAuthority(certificate);
     this.certificateFacts = {
       serverOnlyAt: isServerOnly(certificate) ? address.port : undefined,
       dates: validityOf(certificate, options.tls?.verify ? options.tls.authorities : undefined),
@@ -131,6 +138,7 @@ export class Connection {
     this.#options = options;
     this.#parser = new RedisParser({
       returnBuffers: true,
+      stringNumbers: options.exactIntegers === true,
       returnReply: (reply: Parsed) => this.#onReply(convertErrors(reply)),
       returnError: (error: Error) => this.#onReply(new ReplyError(error.message)),
       returnFatalError: () =>

@@ -12,6 +12,7 @@ import {
   createSecureContext,
   type DetailedPeerCertificate,
   type PeerCertificate,
+  rootCertificates,
   type SecureContext,
   TLSSocket,
 } from 'node:tls';
@@ -23,7 +24,7 @@ import type { Validity } from '../protocol/text/validity.ts';
 import { chainOf, firstToEnd } from './certificate-dates.ts';
 
 /** The contents of the PEM files, and the options of a TLS connection. */
-export interface TlsMaterial extends Pick<TlsSettings, 'verifyName' | 'warnsOfName'> {
+export interface TlsMaterial extends Pick<TlsSettings, 'verifyName'> {
   /** Trusted authorities. Empty: those of Node.js. */
   readonly authorities?: readonly Buffer[];
   /** Our certificate and key, for nodes that require a client certificate. */
@@ -46,22 +47,23 @@ export interface TlsSettings {
   readonly authorities?: readonly Buffer[];
   readonly serverName: string | undefined;
   readonly verify: boolean;
-  /** Refuse a certificate that is for another name, before the password is sent. */
+  /**
+   * Refuse a certificate that is for another name, before the password is sent. Default: only if a public authority
+   * has signed it.
+   */
   readonly verifyName?: boolean | undefined;
-  /** Warn of such a certificate. For the default authorities, which sign for anybody. */
-  readonly warnsOfName?: boolean | undefined;
 }
 
 /** Throws a TribError ("usage") if the material is invalid. */
 export function tlsSettings(material: TlsMaterial): TlsSettings {
-  const { authorities = [], identity, serverName, verify = true, verifyName, warnsOfName } = material;
+  const { authorities = [], identity, serverName, verify = true, verifyName } = material;
   try {
     const context = createSecureContext({
       ...(authorities.length === 0 ? {} : { ca: [...authorities] }),
       ...identity,
       ciphers: cipherList(material),
     });
-    return { context, authorities, serverName, verify, verifyName, warnsOfName };
+    return { context, authorities, serverName, verify, verifyName };
   } catch (error) {
     throw new TribError('usage', materialProblem(codeOf(error), error));
   }
@@ -208,6 +210,12 @@ const clientAuthOid = '1.3.6.1.5.5.7.3.2';
 /** Returns the certificate of the peer with the chain that has signed it, or undefined without TLS. */
 export function certificateOf(socket: Socket): DetailedPeerCertificate | undefined {
   return socket instanceof TLSSocket ? socket.getPeerCertificate(true) : undefined;
+}
+
+/** True if the chain ends at one of the public authorities that Node.js trusts. */
+export function isOfPublicAuthority(certificate: DetailedPeerCertificate | undefined): boolean {
+  const root = chainOf(certificate).at(-1)?.raw.toString('base64');
+  return root !== undefined && rootCertificates.some((pem) => pem.replaceAll('\n', '').includes(root));
 }
 
 /** A certificate without extended key usages is valid for any. */

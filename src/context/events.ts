@@ -345,8 +345,15 @@ export function note(message: string): TribEvent {
   return { type: 'note', severity: 'note', message };
 }
 
+/** Only for availability and speed. A risk to data or a password needs `warningIfAccepted`, or must be `unavoidable`. */
 export function warning(message: string): TribEvent {
   return { type: 'note', severity: 'warning', message };
+}
+
+/** Returns the warning of a risk to data that a flag has accepted, and throws `refusal` otherwise. */
+export function warningIfAccepted(isAccepted: boolean | undefined, refusal: Error): TribEvent {
+  if (isAccepted !== true) throw refusal;
+  return warning(refusal.message);
 }
 
 export function doubtWarning(doubt: Doubt, message: string): TribEvent {

@@ -37,3 +37,13 @@ export function narrow(value: bigint): Int64 | undefined {
   const number = Number(value);
   return Number.isSafeInteger(number) ? number : value;
 }
+
+/** Converts a time that was read into a number, which rounds the latest possible time up beyond 64 bits. */
+export function timeAsInt64(timeMs: number): bigint {
+  return timeMs >= 2 ** 63 ? INT64_MAX : BigInt(timeMs);
+}
+
+/** Like `timeAsInt64`, as the argument of a command. */
+export function timeAsText(timeMs: number): string {
+  return String(Number.isSafeInteger(timeMs) ? timeMs : timeAsInt64(Math.round(timeMs)));
+}

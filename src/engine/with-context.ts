@@ -6,7 +6,7 @@ import { refuseTlsPort } from '../client/tls-port.ts';
 import { Waiting } from '../client/waiting.ts';
 import type { Topology } from '../cluster/model/topology.ts';
 import { type Context, defaultJoinTimeoutMs } from '../context/context.ts';
-import { note, type TribEvent, warning } from '../context/events.ts';
+import { note, type TribEvent } from '../context/events.ts';
 import { CrashWatch } from '../context/guards/crash-watch.ts';
 import { Job } from '../context/jobs/job.ts';
 import { nameJobsIn } from '../context/jobs/refuse-beside-jobs.ts';
@@ -16,7 +16,6 @@ import type { OperationOptions } from '../context/options.ts';
 import { anySignal } from '../core/any-signal.ts';
 import { systemClock } from '../core/clock.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
-import { onlyFirst } from '../core/only-first.ts';
 import { systemRandom } from '../core/random.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { Pace } from '../throttle/pace.ts';
@@ -170,7 +169,6 @@ function openContext<Options extends OperationOptions>(
       onProgress,
     }),
     proxyWatch: new ProxyWatch(onWait),
-    onWrongName: onlyFirst((message) => emit(warning(message))),
   });
   const job = new Job({ pool, clock, jobId }, pace);
   const startMs = clock.monotonicMs();

@@ -1,6 +1,4 @@
-/**
- * Checks the names of the library's options: refuses a misspelled `dryRun`, and warns of other unknown names.
- */
+/** Checks the names of the library's options, because an option that is ignored can be one that protects keys. */
 import { distance } from 'fastest-levenshtein';
 import { TribError } from '../core/errors.ts';
 import { suggestionFor } from '../core/suggest.ts';
@@ -155,7 +153,8 @@ const moveOptions: Readonly<Record<keyof MoveOptions, true>> = {
   redirectTimeMs: true,
 };
 const known: ReadonlySet<string> = new Set(knownOptions);
-const warned = new Set<string>();
+/** These options narrow the keys that an operation touches. */
+const narrowing = ['match', 'exclude', 'type', 'noTtl', 'database', 'fromDb', 'toDb', 'onlyDb0', 'ranges'];
 
 function sorted(letters: string): string {
   return [...letters].sort().join('');
@@ -182,8 +181,8 @@ function withSuggestion(name: string): string {
   return `${JSON.stringify(name)}${meant === undefined ? '' : ` (did you mean "${meant}"?)`}`;
 }
 
-/** Throws a TribError ("usage"). A program that repeats a call gets its warning only once. */
-export function checkNames(options: object): void {
+/** `shape` has the options of the operation that choose keys. Throws a TribError ("usage"). */
+export function checkNames(options: object, shape: object): void {
   const members = new Map<string, unknown>(Object.entries(membersOf(options)));
   // Parsers of command lines return both spellings, which is harmless as long as they agree.
   const isTypo = ([name, value]: [string, unknown]): boolean =>
@@ -197,19 +196,22 @@ export function checkNames(options: object): void {
     if (members.get('dryRun') !== true && entries.some(([name, value]) => value && resemblesDryRun(name)))
       throw new TribError('usage', `"dryRun" has no effect inside "${place}". Put it beside "seeds".`);
   }
-  // Inherited members, such as the methods of a class, get no warning.
-  const unknown = Object.keys(options).filter((name) => !known.has(name));
+  // Inherited members, such as the methods of a class, are no options.
+  const unknown = namesIn(options).filter((name) => !known.has(name) && !resemblesDryRun(name));
   if (unknown.length > 0)
-    warnOnce(`trib ignores unknown options: ${unknown.map(withSuggestion).join(', ')}.`);
-  const ofMove = Object.keys(members.get('moveOptions') ?? {}).filter((name) => !(name in moveOptions));
+    throw new TribError('usage', `Unknown options: ${unknown.map(withSuggestion).join(', ')}.`);
+  const ofMove = namesIn(members.get('moveOptions') ?? {}).filter((name) => !(name in moveOptions));
   if (ofMove.length > 0)
-    warnOnce(
-      `trib ignores unknown moveOptions: ${ofMove.join(', ')}. It knows ${Object.keys(moveOptions).join(', ')}.`,
+    throw new TribError(
+      'usage',
+      `Unknown moveOptions: ${ofMove.join(', ')}. Use ${Object.keys(moveOptions).join(', ')}.`,
     );
+  const ignored = narrowing.find((name) => members.get(name) && !(name in shape));
+  if (ignored !== undefined && narrowing.some((name) => name in shape && name !== 'database'))
+    throw new TribError('usage', `This operation cannot choose its keys with "${ignored}". Leave it out.`);
 }
 
-function warnOnce(message: string): void {
-  if (warned.has(message)) return;
-  warned.add(message);
-  process.emitWarning(message, { code: 'TRIB_UNKNOWN_OPTION' });
+/** Leaves out the members that are undefined, because they ask for nothing. */
+function namesIn(options: object): string[] {
+  return Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : name));
 }

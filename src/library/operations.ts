@@ -4,9 +4,11 @@ import { tlsSettings } from '../client/tls.ts';
 import { type TribEvent, warning } from '../context/events.ts';
 import type { OperationOptions, SeededOptions } from '../context/options.ts';
 import { hideSecrets } from '../core/secrets.ts';
+import type { Selection } from '../core/selection.ts';
 import { membersOf } from '../engine/with-context.ts';
 import { aclDiff as runAclDiff, aclSync as runAclSync } from '../operations/acl/run.ts';
 import { type AddNodeOptions, addNode as runAddNode } from '../operations/add-node/run.ts';
+import { refuseOtherDatabase } from '../operations/apply/other-database.ts';
 import { type ApplyOptions, apply as runApply } from '../operations/apply/run.ts';
 import { backup as runBackup } from '../operations/backup/run.ts';
 import { call as runCall } from '../operations/call/run.ts';
@@ -35,7 +37,7 @@ import {
 import { fewerSlots } from '../operations/reshard/plan.ts';
 import { type ReshardOptions, reshard as runReshard } from '../operations/reshard/run.ts';
 import { restart as runRestart } from '../operations/restart/run.ts';
-import { restore as runRestore } from '../operations/restore/run.ts';
+import { type RestoreOptions, restore as runRestore } from '../operations/restore/run.ts';
 import { scale as runScale, type ScaleOptions } from '../operations/scale/run.ts';
 import { setTimeoutOfNodes as runSetTimeoutOfNodes } from '../operations/set-timeout/run.ts';
 import { slowlog as runSlowlog } from '../operations/slowlog/run.ts';
@@ -51,6 +53,7 @@ import type { VerifyOptions } from '../operations/verify/run.ts';
 import { verify as runVerify } from '../operations/verify/run.ts';
 import { wait as runWait } from '../operations/wait/run.ts';
 import { type Address, chosenDatabase, type Endpoint, parseEndpoints } from '../protocol/text/addresses.ts';
+import { targetDatabase } from '../transfer/live/slash-zero.ts';
 import { checkNames, type KnownOption } from './names.ts';
 import {
   commonShape,
@@ -96,7 +99,7 @@ function withSeeds<Options extends SeededOptions>(
     const parsed: SeededOptions = {
       seeds: given.map(({ host, port }) => ({ host, port })),
       credentials: options.credentials ?? given.find((seed) => seed.credentials)?.credentials,
-      tls: options.tls ?? (given.some((seed) => seed.tls) ? tlsSettings({ warnsOfName: true }) : undefined),
+      tls: options.tls ?? (given.some((seed) => seed.tls) ? tlsSettings({ verifyName: true }) : undefined),
     };
     const logins = given.map((seed) => seed.credentials);
     yield* hiding(logins, operation, { ...membersOf(options), ...parsed } as Options);
@@ -107,9 +110,24 @@ function inDatabaseOfUrl<Options extends { readonly seeds: unknown; readonly dat
   operation: Operation<Options>,
 ): Operation<Options> {
   return async function* (options) {
-    const words = [options.seeds].flat().filter((seed) => typeof seed === 'string');
-    yield* operation({ ...membersOf(options), database: chosenDatabase(words, options.database) });
+    const database = chosenDatabase(urlsIn(options.seeds), options.database);
+    yield* operation({ ...membersOf(options), database });
   };
+}
+
+/** Copies into the database that a URL of the target names, as the commands do. */
+function toDatabaseOfUrl<Options extends Selection & { readonly seeds: unknown }>(
+  operation: Operation<Options>,
+): Operation<Options> {
+  return async function* (options) {
+    const urls = urlsIn(options.seeds);
+    const toDb = targetDatabase(chosenDatabase(urls, options.toDb), options) ?? options.toDb;
+    yield* operation({ ...membersOf(options), toDb, namesZero: chosenDatabase(urls, undefined) === 0 });
+  };
+}
+
+function urlsIn(seeds: unknown): string[] {
+  return [seeds].flat().filter((seed) => typeof seed === 'string');
 }
 
 /** Refuses wrong options, and keeps their passwords out of messages. */
@@ -118,7 +136,7 @@ function checked<Options extends OperationOptions>(
   operation: Operation<Options> & NoInfer<Record<Exclude<keyof Options, KnownOption>, 'not in knownOptions'>>,
 ): Operation<Options> {
   return async function* (options) {
-    if (isRecord(options)) checkNames(options);
+    if (isRecord(options)) checkNames(options, shape);
     refuseWrong(options, { ...shape, ...commonShape }, 'options');
     refuseWrong(Reflect.get(options, 'moveOptions') ?? {}, moveShape, 'options');
     const { credentials, sourceCredentials, client, secretValue } = options;
@@ -171,9 +189,13 @@ interface PlanSeeds {
 }
 
 /** Runs a saved plan from `parsePlan`, or finishes it after an interruption. */
-export const apply = checked(shapes.apply, (options: Omit<ApplyOptions, 'seeds'> & PlanSeeds) =>
-  withSeeds<ApplyOptions & SeededOptions>(runApply)({ ...membersOf(options), seeds: options.seeds ?? [] }),
-);
+export const apply = checked(shapes.apply, (options: Omit<ApplyOptions, 'seeds'> & PlanSeeds) => {
+  refuseOtherDatabase(options.plan, urlsIn(options.seeds));
+  return withSeeds<ApplyOptions & SeededOptions>(runApply)({
+    ...membersOf(options),
+    seeds: options.seeds ?? [],
+  });
+});
 
 interface OneReplica {
   /** False or left out: attach `replica` to `master`. */
@@ -277,7 +299,10 @@ export const failover = checked(shapes.failover, withSeeds(withRequest(runFailov
 /** Repairs slots, replaces lost masters by their best copies, and reconnects nodes. */
 export const fix = checked(shapes.seeded, withSeeds(runFix));
 /** Moves keys from a server outside the cluster into it. With `copy`, the source keeps them. */
-export const importKeys = checked(shapes.importKeys, withSeeds<ImportOptions>(runImportKeys));
+export const importKeys = checked(
+  shapes.importKeys,
+  toDatabaseOfUrl(withSeeds<ImportOptions>(runImportKeys)),
+);
 /** Lists or counts the keys of a cluster, or finds the biggest and the hottest. */
 export const keys = checked(shapes.keys, inDatabaseOfUrl(withSeeds(runKeys)));
 /** Yields a "key-located" event for each key, with its slot, master, replicas, type and size. */
@@ -291,7 +316,7 @@ export const replaceNode = checked(shapes.replaceNode, withSeeds(runReplaceNode)
 /** Restarts all nodes with your `restartNode` function, one at a time, while clients use the cluster. */
 export const restart = checked(shapes.seeded, withSeeds(runRestart));
 /** Restores a backup or other RDB files into a cluster of any number of shards. */
-export const restore = checked(shapes.restore, withSeeds(runRestore));
+export const restore = checked(shapes.restore, toDatabaseOfUrl(withSeeds<RestoreOptions>(runRestore)));
 /** Adds or removes whole shards, and moves their slots. */
 export const scale = checked(shapes.scale, withSeeds<ScaleOptions>(runScale));
 /** Sets cluster-node-timeout on every node. */
@@ -301,10 +326,10 @@ export const slowlog = checked(shapes.slowlog, withSeeds(runSlowlog));
 /** Reads the nodes, roles and slots of a cluster or a group of Sentinels, without looking for problems. */
 export const surveyCluster = checked(shapes.zoned, withSeeds(runSurveyCluster));
 /** Copies a live cluster or server to a cluster, and follows its changes. */
-export const sync = checked(shapes.sync, withSeeds<SyncOptions>(runSync));
+export const sync = checked(shapes.sync, toDatabaseOfUrl(withSeeds<SyncOptions>(runSync)));
 /** Measures which commands take the time of the nodes, and yields a "commands-measured" event. */
 export const top = checked(shapes.seeded, withSeeds(runTop));
 /** Compares the data of a cluster with a cluster, server or backup. "finished" is `ok` if nothing differs. */
-export const verify = checked(shapes.verify, withSeeds<VerifyOptions>(runVerify));
+export const verify = checked(shapes.verify, toDatabaseOfUrl(withSeeds<VerifyOptions>(runVerify)));
 /** Waits until a cluster meets the conditions in `for`. Throws a TribError ("timeout") if time runs out. */
 export const wait = checked(shapes.wait, withSeeds(runWait));

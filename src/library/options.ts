@@ -124,9 +124,15 @@ export const moveShape: Shape = {
 
 const filter = allOptional(patterns, 'match', 'exclude');
 const databases = allOptional(number, 'fromDb', 'toDb');
-const selection = { ...filter, ...databases };
+const selection = { ...filter, ...databases, onlyDb0: optional(flag) };
 const target = { seeds, standalone: optional(flag) };
-const chosenKeys = { ...filter, database: optional(number), node: optional(node), type: optional(text) };
+const chosenKeys = {
+  ...filter,
+  database: optional(number),
+  node: optional(node),
+  type: optional(text),
+  noTtl: optional(flag),
+};
 const namedNode = kind(
   'the ID, name, host:port or port of a node',
   (value) => text.fits(value) || count.fits(value),

@@ -228,6 +228,8 @@ export type ComparedWith = (
 /** Each list has at most 10,000 entries. */
 export interface Verification {
   readonly comparedWith?: ComparedWith;
+  /** A sentence, if the patterns match none of the keys of either side. */
+  readonly unmatched?: string;
   /** Keys that were compared. SCAN may return a key twice. */
   readonly keys: number;
   readonly differenceCount: number;

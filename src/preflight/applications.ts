@@ -13,7 +13,16 @@ import { canRewrite } from '../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
 import { type Facts, type Flow, hasSource, type Server, type WithSource } from './facts.ts';
 import { differencesOf, lockedOutUsers } from './newcomers.ts';
-import { forEach, type Objection, type Rule, refused, unchecked, warning } from './rule.ts';
+import {
+  forEach,
+  migrateOr,
+  type Objection,
+  type Rule,
+  refused,
+  refusedUnless,
+  unchecked,
+  warning,
+} from './rule.ts';
 
 /** Replicas get their functions from their master, and a restore loads those of its files. */
 function flowsWithoutFunctions({ flows }: Facts): WithSource<Flow>[] {
@@ -68,7 +77,7 @@ function differingLibraries({ source, target }: Flow): string[] {
   return [...wanted].flatMap(([name, code]) => ((present.get(name) ?? code) === code ? [] : name));
 }
 
-function judgeFunctions(flow: WithSource<Flow>, { dialect }: Facts): Objection[] {
+function judgeFunctions(flow: WithSource<Flow>, { dialect, options }: Facts): Objection[] {
   const { source, target } = flow;
   const [wanted, present] = [source.libraries, target.libraries];
   if (wanted === 'unknown') return [unread('function libraries', source, 'FUNCTION LIST')];
@@ -82,9 +91,10 @@ function judgeFunctions(flow: WithSource<Flow>, { dialect }: Facts): Objection[]
   return differingLibraries(flow).map((name) => {
     const message = `The function library ${name} differs between ${source.name} and ${target.name}.`;
     return overwritten.includes(name)
-      ? warning(
+      ? refusedUnless(
+          options.allowDataLoss,
           `${message} An atomic migration overwrites that of ${target.name}.`,
-          'To keep it, use --engine migrate.',
+          migrateOr('--allow-data-loss'),
         )
       : warning(message, 'Load the right one with FUNCTION LOAD REPLACE.');
   });

@@ -1,21 +1,30 @@
-/** Warns that keys which travel as payloads of DUMP arrive without their protection from eviction. Pure. */
+/** Judges keys that travel as payloads of DUMP, and so arrive without their protection from eviction. Pure. */
 
+import { memoryOf } from '../cluster/settings/memory.ts';
+import { orWithFlag } from '../core/hint.ts';
 import { lostProtection } from '../move/lost-protection.ts';
 import { hasSource, isWritten } from './facts.ts';
-import { type Rule, warning } from './rule.ts';
+import { type Rule, refusedUnless } from './rule.ts';
 
 export const blessedKeysRule: Rule = {
   name: 'blessed-keys',
-  judge: ({ flows }) =>
+  reason: 'data-at-risk',
+  judge: ({ flows, options }) =>
     flows
       .filter(isWritten)
       .filter(hasSource)
-      .flatMap(({ way, source }) => {
+      .flatMap(({ way, source, target }) => {
         const message = lostProtection(source.name, source.info);
         if (message === undefined || way === 'atomic') return [];
-        return warning(
+        const { evicts, limitBytes } = memoryOf(target.info);
+        const mayEvict = evicts && Number.isFinite(limitBytes);
+        return refusedUnless(
+          options.allowEviction === true || !mayEvict,
           message,
-          'List them first with BLESS SCAN 0 NO-EVICT, and afterwards run BLESS SET KEY NO-EVICT for each on its new master.',
+          orWithFlag(
+            'List them with BLESS SCAN 0 NO-EVICT, and add --allow-eviction. Afterwards, run BLESS SET KEY NO-EVICT for each on its new master.',
+            '--allow-eviction',
+          ),
         );
       }),
 };

@@ -5,6 +5,7 @@ import { slotsInDoubt } from '../cluster/slots/slot-facts.ts';
 import { inChunks } from '../core/collections.ts';
 import type { Hint } from '../core/hint.ts';
 import { orWithFlag } from '../core/hint.ts';
+import { unavoidable } from '../core/unavoidable.ts';
 import { type Plan, refTo } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { selectionOfStep } from '../plan/steps/restore-files.ts';
@@ -39,7 +40,10 @@ export function hasRules(flow: Flow): boolean {
 }
 
 const lateRules = warning(
-  'Atomic migration drops the compaction rules of time series. They are missing until the last step of the plan, and rules that clients create meanwhile are lost.',
+  unavoidable(
+    'module-data',
+    'Atomic migration drops the compaction rules of time series. They are missing until the last step of the plan, and rules that clients create meanwhile are lost.',
+  ),
   'To keep them throughout, use --engine migrate.',
 );
 

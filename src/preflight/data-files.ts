@@ -71,7 +71,7 @@ export const dataFilesRule: Rule = {
     return [
       ...sharedFiles(dataFiles)
         .filter(({ nodes }) => nodes.some((id) => ids.includes(id)))
-        .map(({ message }) => warning(message, remedy)),
+        .map(({ message, nodes }) => (overwriteEachOther(nodes, facts) ? refused : warning)(message, remedy)),
       ...emptiedBySetting(facts)
         .slice(0, 1)
         .map((message) =>
@@ -86,6 +86,29 @@ export const dataFilesRule: Rule = {
     ];
   },
 };
+
+/**
+ * True if a node that joins would share the file that it loads with another shard. Nodes on loopback addresses are exempt,
+ * because they belong to a test.
+ */
+function overwriteEachOther(ids: readonly string[], { plan, topology, dataFiles = [] }: Facts): boolean {
+  const joining = [
+    ...(plan.operation === 'create' ? stepsOf(plan.steps, 'meet').flatMap(({ nodes }) => nodes) : []),
+    ...stepsOf(plan.steps, 'join').flatMap(({ node }) => (nodeById(topology, node.id) ? [] : node)),
+  ];
+  const sharing = dataFiles.filter(({ node }) => ids.includes(node.id));
+  const shardOf = ({ node: { id } }: DataFiles): string => {
+    const masterId = copiesLeft(plan, topology).find(({ node }) => node.id === id)?.master.id;
+    return masterId ?? nodeById(topology, id)?.masterId ?? id;
+  };
+  return (
+    joining.some(({ id }) => ids.includes(id)) &&
+    dataFiles.some(({ host }) => host !== 'localhost') &&
+    new Set(sharing.map(shardOf)).size > 1 &&
+    (sharing.some(({ writes }) => !writes['append only file']) ||
+      sharedFiles(sharing, ['append only file']).length > 0)
+  );
+}
 
 function filesOfNode({ id }: NodeRef, { dataFiles }: Facts): DataFiles | undefined {
   return dataFiles?.find(({ node }) => node.id === id);

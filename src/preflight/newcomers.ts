@@ -13,7 +13,7 @@ import { shownValue } from '../plan/steps/set-config.ts';
 import { isSecretSetting } from '../protocol/text/directives.ts';
 import type { Facts, NewcomerFacts } from './facts.ts';
 import { changedRights, unsupportedRoles } from './logins.ts';
-import { forEach, note, type Objection, type Rule, refused, unknown, warning } from './rule.ts';
+import { forEach, note, type Objection, type Rule, refused, unknown, warning, withReason } from './rule.ts';
 
 /** The settings for persistence, memory, replication and failovers, and those that applications rely on. */
 const copiedSettings = [
@@ -89,7 +89,7 @@ export const setupRule: Rule = {
       const step = setupFor(newcomer.setup.node.id, facts.plan);
       if (step === undefined)
         return [
-          ...lackingUsers(newcomer, facts),
+          ...(openDoor(newcomer) ?? lackingUsers(newcomer, facts)),
           ...otherRoles(newcomer),
           ...otherSettings(newcomer),
           ...unread(newcomer, facts),
@@ -105,10 +105,17 @@ export const setupRule: Rule = {
     }),
 };
 
-function lackingUsers(
-  newcomer: NewcomerFacts,
-  { plan, flows, options, usersInUse = [] }: Facts,
-): Objection[] {
+/** Anybody who reaches such a node can read the keys that it gets, or make it a replica to get them. */
+function openDoor(newcomer: NewcomerFacts): Objection[] | undefined {
+  const { model, setup } = newcomer;
+  const open = differencesOf(newcomer).users.filter((name) => isOpen(setup, name) && !isOpen(model, name));
+  if (open.length === 0) return undefined;
+  const message = `${nameOfRef(setup.node)} lacks the password of the ${listOf('ACL user', open)} of ${nameOfRef(model.node)}, so anybody could read the keys there.`;
+  return [withReason(refused(message, [remedyFor(newcomer)]), 'data-at-risk')];
+}
+
+function lackingUsers(newcomer: NewcomerFacts, facts: Facts): Objection[] {
+  const { plan, flows, options, usersInUse = [] } = facts;
   const { source, target, users } = differencesOf(newcomer);
   const lacking = users.filter(
     (name) => name === 'default' || newcomer.model.users.get(name)?.includes('on'),

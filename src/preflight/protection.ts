@@ -47,7 +47,7 @@ export function getsReplica({ id }: Server, { plan: { steps } }: Scope): boolean
   return steps.slice(0, firstMove).some((step) => step.kind === 'replicate' && step.master.id === id);
 }
 
-function isCache({ info }: Server): boolean {
+export function isCache({ info }: Server): boolean {
   const { limitBytes, policy } = memoryOf(info);
   return Number.isFinite(limitBytes) && policy.startsWith('allkeys');
 }

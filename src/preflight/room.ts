@@ -8,6 +8,7 @@ import { advice } from '../core/advice.ts';
 import { byteCount } from '../core/byte-count.ts';
 import { groupBy } from '../core/collections.ts';
 import { asAlternative, withFlag } from '../core/hint.ts';
+import { unavoidable } from '../core/unavoidable.ts';
 import type { MemoryEstimate } from '../plan/reports.ts';
 import { replicaLinks } from '../protocol/text/info.ts';
 import { hasBug, hasTrait } from '../protocol/text/releases.ts';
@@ -86,7 +87,7 @@ function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Fa
     const share = Math.min(1, (neededBytes - limitBytes) / Math.max(1, growthOf(flows)));
     const count =
       evicts && keys > 0 ? `, about ${Math.ceil(keys * share)} if they are as large as the new ones` : '';
-    return [warning(`${excess}: it will ${effect}${count}.`)];
+    return [warning(unavoidable('evicting-cache', `${excess}: it will ${effect}${count}.`))];
   }
   const canRollBack =
     nodeById(facts.topology, id)?.importing.length && flows.some(({ step }) => step.kind === 'move-slots');

@@ -23,6 +23,7 @@ import { misplacedKeysRule } from './misplaced-keys.ts';
 import { replicaModulesRule, unknownModulesRule } from './modules.ts';
 import { setupRule } from './newcomers.ts';
 import { pathsRule } from './paths.ts';
+import { persistenceRule } from './persistence.ts';
 import { promotionRule } from './promotion.ts';
 import { readableRule } from './readable.ts';
 import { replicaReadersRule } from './replica-readers.ts';
@@ -50,6 +51,7 @@ export const rules: readonly Rule[] = [
   atomicRule,
   compactionsRule,
   streamsRule,
+  persistenceRule,
   blessedKeysRule,
   roomRule,
   writesRule,

@@ -1,7 +1,9 @@
 /** Objects to moves that can crash their source or lose writes because of a bug of its release. Pure. */
+
 import { mastersOf } from '../cluster/model/topology.ts';
 import { openSlotsOf } from '../cluster/slots/replica-slots.ts';
 import { orWithFlag } from '../core/hint.ts';
+import { unavoidable } from '../core/unavoidable.ts';
 import { operationTraits } from '../plan/operation-traits.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { commandStats } from '../protocol/text/info.ts';
@@ -48,7 +50,10 @@ function judgeConsumers({ way, source, keys }: Flow, { options }: Facts): Object
 function judgeExpiry(flow: Flow): Objection[] {
   const { source } = flow;
   if (source === undefined || !mayCrashAtExpiry(flow)) return [];
-  const message = `${source.name} runs ${brandedVersion(source.info)}, which can crash if a client reads an expired key while its slot moves.`;
+  const message = unavoidable(
+    'expiry-crash',
+    `${source.name} runs ${brandedVersion(source.info)}, which can crash if a client reads an expired key while its slot moves.`,
+  );
   return [warning(message, 'Upgrade to the latest patch release first.')];
 }
 

@@ -24,6 +24,8 @@ export interface ListedServer {
   readonly seen?: { readonly runId: string; readonly agoMs: number } | undefined;
   /** Milliseconds since it last answered a PING of the Sentinel. */
   readonly silentMs: number;
+  /** The Sentinel knows this replica without listing it, so trib has taken it from the master. */
+  readonly isUnannounced?: true;
 }
 
 /** What one Sentinel reports about one master. */
@@ -37,6 +39,8 @@ export interface MasterView extends ListedServer {
   /** Without the Sentinel itself. */
   readonly sentinels: readonly ListedSentinel[];
   readonly replicas: readonly ListedServer[];
+  /** True if the Sentinel counts more replicas than it lists, as it does with `replica-announced no`. */
+  readonly hidesReplicas?: boolean;
 }
 
 export interface SentinelView {

@@ -2,8 +2,10 @@
 
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { asAlternative, orWithFlag } from '../core/hint.ts';
+import { asAlternative, orWithFlag, withFlag } from '../core/hint.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
+import { hasTrait } from '../protocol/text/releases.ts';
+import { versionFrom } from '../protocol/text/server-replies.ts';
 import { describeLack, divergedReplicas } from './copies.ts';
 import { type Group, nameOf, namesOf, type Server, type WatchedMaster } from './group.ts';
 import { candidatesIn, describeUnfit, divergence } from './servers.ts';
@@ -45,7 +47,7 @@ export function candidatesFor(
 
 /**
  * For a promotion with the master's help. Throws a TribError ("unsafe") if the master may have lost data that it would
- * pass on, or if a contender cannot get the last writes.
+ * pass on, or if a contender cannot get the last writes, or if the master cannot pause them.
  */
 export function refuseHandover(group: Group, watched: WatchedMaster, contenders: readonly Server[]): void {
   const diverged = divergedReplicas(watched).find(
@@ -55,6 +57,7 @@ export function refuseHandover(group: Group, watched: WatchedMaster, contenders:
     const { message, cure } = divergence(group, watched, diverged);
     throw new TribError('unsafe', message, { reason: 'data-at-risk', unchanged: true, hint: cure });
   }
+  refuseUnpausable(watched.master);
   const unlinked = contenders.filter(({ view }) => view?.linkUp !== true);
   if (unlinked.length === 0) return;
   const seed = formatAddress(group.seed);
@@ -74,6 +77,20 @@ export function refuseHandover(group: Group, watched: WatchedMaster, contenders:
       reason: 'replica-not-ready',
       unchanged: true,
       hint: [`See ${advice`trib check ${seed}`} for the reason.`, ...instead],
+    },
+  );
+}
+
+/** A pause of all commands would stop the Sentinels too, and scripts ignore min-replicas-to-write on these servers. */
+function refuseUnpausable(master: Server): void {
+  if (master.view === undefined || hasTrait(versionFrom(master.view), 'pauses-writes')) return;
+  throw new TribError(
+    'unsafe',
+    `${nameOf(master)} cannot pause its writes, which needs Redis 6.2, so those during the failover would be lost.`,
+    {
+      reason: 'data-at-risk',
+      unchanged: true,
+      hint: withFlag('Stop the applications that write to it, then add --force.', '--force'),
     },
   );
 }

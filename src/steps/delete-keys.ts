@@ -1,9 +1,11 @@
 /** Deletes the keys that pass a filter with UNLINK, wherever their slots are. Running it again deletes the rest. */
+
 import type { Outcome, StepContext } from '../context/context.ts';
 import { keyProgress, warning } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
 import { allEnded } from '../core/all-ended.ts';
 import { counted } from '../core/counted.ts';
+import { unavoidable } from '../core/unavoidable.ts';
 import { type DeleteKeys, maxDeleted } from '../plan/steps/delete-keys.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
@@ -60,7 +62,10 @@ class Deletion {
     for (const shard of data.shards) {
       const hasReplica = data.layout.lines.some(({ masterId }) => masterId === shard.id);
       if (!hasReplica || context.guards.of(shard).hasLiveReplica) continue;
-      const message = `No replica of ${formatAddress(shard.address)} is known to have the deletions. If one takes over before it has caught up, the keys come back.`;
+      const message = unavoidable(
+        'returning-keys',
+        `No replica of ${formatAddress(shard.address)} is known to have the deletions. If one takes over before it has caught up, the keys come back.`,
+      );
       context.emit(warning(message));
     }
   }

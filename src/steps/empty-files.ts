@@ -5,7 +5,7 @@
 
 import { asFailure, ifFailed, ReplyError } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
-import type { FileKind } from '../cluster/checks/data-files.ts';
+import { type FileKind, fileKinds } from '../cluster/checks/data-files.ts';
 import { listNodes } from '../cluster/findings/finding.ts';
 import { redisCli } from '../cluster/remedies/remedy.ts';
 import { type StepContext, uninterruptible } from '../context/context.ts';
@@ -15,6 +15,7 @@ import { askOtherOwners } from '../context/file-owners.ts';
 import { inMessage } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { withoutFullStop } from '../core/sentence.ts';
+import { unavoidable } from '../core/unavoidable.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import type { Owners } from '../survey/data-files.ts';
@@ -56,11 +57,13 @@ function leavesFile(node: Peer, owners: Owners, kind: FileKind, { emit }: StepCo
   return true;
 }
 
-/** Only warns if that fails, since the node has left its shard either way. */
+/**
+ * Only warns if that fails, since the node has left its shard either way. A node with an append only file has an RDB
+ * file too, from its first copy or its snapshots.
+ */
 export async function emptyFiles(node: Peer, context: StepContext, asked?: Owners): Promise<void> {
   const client = context.pool.at(node);
   let info: InfoFields = new Map();
-  const kind = (): FileKind => (info.get('aof_enabled') === '1' ? 'append only file' : 'RDB file');
   const untilIdle = () => {
     const wait = new DataWait(uninterruptible(context), joinLimit(context), () => [{ node, saves: true }]);
     return wait.until(
@@ -72,19 +75,26 @@ export async function emptyFiles(node: Peer, context: StepContext, asked?: Owner
       },
     );
   };
-  const owners = asked ?? (await askOtherOwners(node, context));
-  try {
-    await untilIdle();
-    if (leavesFile(node, owners, kind(), context)) return;
-    const command = kind() === 'RDB file' ? 'SAVE' : 'BGREWRITEAOF';
+  const write = async (command: string): Promise<void> => {
     const [reply] = await client.pipeline([[command]]);
     if (reply instanceof ReplyError) throw new TribError('failed', `it refuses ${command}`);
     if (command === 'SAVE') return;
     await untilIdle();
     if (info.get('aof_last_bgrewrite_status') === 'err') throw new TribError('failed', `${command} failed`);
-  } catch (error) {
-    if (leavesFile(node, owners, kind(), context)) return;
-    const message = `The ${kind()} of ${formatAddress(node.address)} may still have keys: ${withoutFullStop(asFailure(error).message)}. Delete that file before the node starts again.`;
+  };
+  const owners = asked ?? (await askOtherOwners(node, context));
+  const whyBusy = await untilIdle().then(() => undefined, asFailure);
+  for (const kind of info.get('aof_enabled') === '1' ? fileKinds.toReversed() : (['RDB file'] as const)) {
+    // The advice for a shared file covers the whole folder.
+    if (leavesFile(node, owners, kind, context)) return;
+    const failure =
+      whyBusy ??
+      (await write(kind === 'RDB file' ? 'SAVE' : 'BGREWRITEAOF').then(() => undefined, asFailure));
+    if (failure === undefined) continue;
+    const message = unavoidable(
+      'kept-file',
+      `The ${kind} of ${formatAddress(node.address)} may still have keys: ${withoutFullStop(failure.message)}. Delete that file before the node starts again.`,
+    );
     context.emit(warning(message));
   }
 }

@@ -39,6 +39,7 @@ import { type FoundServer, findServer, notTogether } from './addresses.ts';
 import { replicationIn } from './ask-node.ts';
 import { maskedSettingsOf, settingsQuestions, usersOf, usersQuestion } from './settings.ts';
 import { surveyTimeoutMs } from './survey.ts';
+import { withUnannounced } from './unannounced.ts';
 
 const sentinelQuestions: readonly Command[] = [
   ['INFO', 'server'],
@@ -65,7 +66,7 @@ export async function surveyGroup(
   const startMs = pool.clock.monotonicMs();
   const given = new Map(seeds.map(({ host, port }) => [formatAddress({ host, port }), { host, port }]));
   const found = await Promise.all([...given.values()].map((seed) => askOrSilence(pool, seed, timeoutMs)));
-  const sentinels = onceEach(found);
+  let sentinels = onceEach(found);
   const [first] = sentinels;
   if (first === undefined) throw noSeedAnswers(found);
   for (let next = unasked(sentinels); next.length > 0; next = unasked(sentinels)) {
@@ -80,6 +81,7 @@ export async function surveyGroup(
     );
     sentinels.push(...answers);
   }
+  sentinels = await withUnannounced(pool, sentinels, timeoutMs);
   const servers = listedServers(masterViewsOf(sentinels)).map(async (address) => {
     const check = (info: InfoFields) => refuseUnlisted(address, info, sentinels, startMs, pool.clock);
     const answer = await askView(pool.whoeverIsAt(address), timeoutMs, check).then(
@@ -234,6 +236,7 @@ function masterView(
       flags: instanceFlags(one),
     })),
     replicas: parseInstances(replicas).map(listedServer),
+    ...(number('num-slaves') > parseInstances(replicas).length && { hidesReplicas: true }),
   };
 }
 

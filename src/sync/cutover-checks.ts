@@ -67,8 +67,7 @@ export async function checkKeys(ends: Ends, retry: Retry): Promise<string | unde
     isCopied(db) ? [] : `${counted(keys, 'key')} in database ${db}`,
   );
   let isEmpty = !databases.some(([db]) => isCopied(db));
-  const checksExpiries =
-    targetAheadMs(ends) > clockToleranceMs && source.shards.some(({ info }) => infoVolatileKeys(info) > 0);
+  const checksExpiries = mayExpireEarly(ends);
   if (scope.hasPatterns || checksExpiries) {
     const { inside, outside, examples } = await scanKeys(ends, checksExpiries, retry);
     isEmpty = inside === 0;
@@ -81,6 +80,18 @@ export async function checkKeys(ends: Ends, retry: Retry): Promise<string | unde
     'unsafe',
     `The source has no ${scope.describe()}, so the cutover would copy nothing, and stop the writes to ${uncopied.join('; ')}.`,
     { hint: `${nothingStopped} Check --match, --exclude, --from-db and --only-db0.` },
+  );
+}
+
+/** For a sync that ends without a cutover. Throws a TribError ("unsafe") if the target would lack keys because of its clock. */
+export async function checkExpiries(ends: Ends, retry: Retry): Promise<void> {
+  if (mayExpireEarly(ends)) await scanKeys(ends, true, retry);
+}
+
+function mayExpireEarly(ends: Ends): boolean {
+  return (
+    targetAheadMs(ends) > clockToleranceMs &&
+    ends.source.shards.some(({ info }) => infoVolatileKeys(info) > 0)
   );
 }
 

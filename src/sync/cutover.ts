@@ -100,6 +100,7 @@ export async function cutOver(
   const [replicas] = await Promise.all([lock.unlockedReplicas, endPause()]);
   for (const { node, reason } of replicas)
     warn(`${formatAddress(node)} will accept writes if it becomes a master. ${reason}`);
+  await lock.save(context);
   if (uncopied !== undefined)
     warn(`The source now also refuses writes to keys that this sync has not copied: ${uncopied}.`);
   return stoppedMs;

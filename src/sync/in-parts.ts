@@ -1,6 +1,8 @@
 /** Copies a list, set, sorted set or hash element by element, if it is too large for one DUMP or one RESTORE. */
+
 import { type Command, NotNow, type Reply } from '../client/command.ts';
 import { TribError } from '../core/errors.ts';
+import { timeAsText } from '../core/int64.ts';
 import { isWrongType } from '../protocol/text/server-replies.ts';
 import { keysIn } from '../survey/slot-keys.ts';
 import type { Answer, DataSet } from '../transfer/live/data-set.ts';
@@ -79,7 +81,7 @@ export async function copyInParts(
       hasExpiringFields ||= expiries.length > 0;
       await write([[collection.write, key, ...args], ...expiries]);
     }
-    if (expireAtMs >= 0) await write([['PEXPIREAT', key, expireAtMs]]);
+    if (expireAtMs >= 0) await write([['PEXPIREAT', key, timeAsText(expireAtMs)]]);
   };
   await copy().catch(asReplaced(name));
   // A key that is emptied and filled again meanwhile loses its expiry on the source only.
@@ -114,7 +116,7 @@ async function fieldExpiries(key: Buffer, pairs: readonly Buffer[], ask: Ask): P
   return fields.flatMap((field, index): Command[] => {
     const time = Array.isArray(times) ? Number(times[index]) : -1;
     if (time === -1) return [];
-    return [time < 0 ? ['HDEL', key, field] : ['HPEXPIREAT', key, time, 'FIELDS', 1, field]];
+    return [time < 0 ? ['HDEL', key, field] : ['HPEXPIREAT', key, timeAsText(time), 'FIELDS', 1, field]];
   });
 }
 

@@ -23,6 +23,7 @@ import {
   settingsOf,
   unpause,
 } from './lock-node.ts';
+import { saveLock } from './save-lock.ts';
 
 const pauseForTenYears = ['CLIENT', 'PAUSE', 10 * 365 * 86_400_000, 'WRITE'];
 const lockCommands = ['config|get', 'config|set', 'client|pause', 'client|unpause'];
@@ -134,6 +135,16 @@ export class SourceLock {
       this.#onNodes(this.#askedReplicas, change),
     ]);
     return failures;
+  }
+
+  /** Makes the lock outlast a restart of the nodes that have got it. */
+  async save(context: Context): Promise<void> {
+    const nodes = [...this.#source.shards, ...this.#askedReplicas];
+    const locked = nodes.filter(({ address }) => this.#changed.has(formatAddress(address)));
+    await saveLock(
+      locked.map((node) => this.#clientAt(node)),
+      context,
+    );
   }
 
   /** Ends the pause and the lock. A prepared lock names only those replicas as failures that it may have locked. */

@@ -2,17 +2,21 @@
 
 import { ifFailed } from '../client/command.ts';
 import type { StepContext } from '../context/context.ts';
-import { note, type TribEvent, warning } from '../context/events.ts';
+import { note, type TribEvent, warning, warningIfAccepted } from '../context/events.ts';
 import { anySignal } from '../core/any-signal.ts';
 import { delay, within } from '../core/clock.ts';
+import { TribError } from '../core/errors.ts';
+import { orWithFlag } from '../core/hint.ts';
 import type { SyncProgress } from '../plan/reports.ts';
 import type { SyncKeys } from '../plan/steps/sync-keys.ts';
 import { continuing } from './admit.ts';
 import { audit, countDifference } from './audit.ts';
 import { cutOver, giveUp } from './cutover.ts';
+import { checkExpiries } from './cutover-checks.ts';
 import type { Inspection } from './inspect.ts';
 import { SourceLock } from './lock.ts';
 import type { Watch } from './proof/watch.ts';
+import { countWrites, type WriteCount, wasWrittenSince } from './proof/write-counts.ts';
 import { Syncer } from './syncer.ts';
 import { needsInspection, takeOver } from './take-over.ts';
 import { warnOfUsage } from './watch-usage.ts';
@@ -60,6 +64,7 @@ export class Sync {
     const syncer = this.#syncer;
     const reporting = clock.every(reportEveryMs, () => this.#report());
     try {
+      const writes = this.#step.readsStream ? undefined : await countWrites(syncer.ends.source);
       await this.#takeOver();
       // An earlier run was killed while it locked the source, so nobody was told to switch.
       if (syncer.cutover === 'begun')
@@ -67,8 +72,7 @@ export class Sync {
       await this.#copy();
       if (this.#step.until === 'stopped') await this.#follow();
       syncer.obstacles.refuse();
-      // Success must not be reported over the writes of others.
-      if (this.#step.until === 'caught-up') await syncer.checkTarget();
+      if (this.#step.until === 'caught-up') await this.#checkCopy(writes);
       const cutover = this.#step.until === 'cutover' ? { stoppedMs: await this.#cutOver() } : null;
       emit({
         type: 'synced',
@@ -114,6 +118,36 @@ export class Sync {
     if ((await countDifference(this.#syncer)) === 0) return;
     this.#enter('comparing');
     await this.#audit();
+  }
+
+  /** `writes`: those of a source that trib could not follow, as counted before the copy. Throws a TribError. */
+  async #checkCopy(writes: readonly WriteCount[] | undefined): Promise<void> {
+    const syncer = this.#syncer;
+    const { source } = syncer.ends;
+    await checkExpiries(syncer.ends, (read) => syncer.retry(read));
+    // Success must not be reported over the writes of others.
+    await syncer.checkTarget();
+    if (writes === undefined) return;
+    const { emit, failOnDoubt = true } = this.#context;
+    if (writes.length < source.shards.length)
+      emit(
+        note(
+          'The source does not count its writes, so trib cannot tell whether clients wrote during the scan.',
+        ),
+      );
+    if (!(await wasWrittenSince(writes, source))) return;
+    const doubt = new TribError(
+      'failed',
+      'Clients wrote to the source during the scan, so the copy may lack their writes.',
+      {
+        reason: 'keys-in-doubt',
+        hint: orWithFlag(
+          'Stop them first. To accept such a copy, add --no-fail-on-doubt.',
+          '--no-fail-on-doubt',
+        ),
+      },
+    );
+    emit(warningIfAccepted(!failOnDoubt, doubt));
   }
 
   async #audit(): Promise<void> {

@@ -2,6 +2,7 @@
 
 import { systemClock } from '../core/clock.ts';
 import { groupBy } from '../core/collections.ts';
+import { timeAsText } from '../core/int64.ts';
 import type { TestNode } from './node.ts';
 
 interface SavedKey {
@@ -34,7 +35,7 @@ export class Snapshot {
     const restore = ({ key, payload, expireAtMs }: SavedKey) =>
       expireAtMs < 0
         ? ['RESTORE', key, 0, payload, 'REPLACE']
-        : ['RESTORE', key, expireAtMs, payload, 'REPLACE', 'ABSTTL'];
+        : ['RESTORE', key, timeAsText(expireAtMs), payload, 'REPLACE', 'ABSTTL'];
     await Promise.all([...byOwner].map(([owner, keys]) => owner.send(keys.map(restore))));
   }
 }

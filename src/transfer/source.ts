@@ -20,10 +20,8 @@ export function poolOfSource(
   { sourceCredentials, sourceTls = options.tls }: Pick<StepContext, 'sourceCredentials' | 'sourceTls'>,
 ): ClientPool {
   const own = { credentials: sourceCredentials, tls: sourceTls || undefined, proxy: options.sourceProxy };
-  const onWrongName = (message: string): void =>
-    options.onWrongName?.(sourceTls === options.tls ? message : hintForSource(message));
   return new ClientPool(
-    { ...options, ...own, standalone: false, names: options.names?.ofSource, onWrongName },
+    { ...options, ...own, standalone: false, names: options.names?.ofSource },
     clock,
     directory.ofSource,
   );
@@ -87,6 +85,7 @@ export function hintForSource(hint: string): string {
   return hint
     .replaceAll('REDISCLI_AUTH', 'TRIB_FROM_AUTH')
     .replace(' or --cacertdir', '')
+    .replace('--no-verify-name', '--no-from-verify-name')
     .replaceAll(/--(?=(?:pass|user|tls|cacert|cert|key|sni|verify-name|insecure|proxy)\b)/g, '--from-');
 }
 

@@ -47,6 +47,7 @@ describeOn(byDefault('bundled', 'valkey-9'), (engine) => {
           for (const node of scene.servers)
             if (node.isRunning) await node.call('CONFIG', 'SET', 'cluster-node-timeout', 4000);
         },
+        { durable: false },
       );
       const lost = await scene.lostKeys();
       expect(lost.length, ran.text).toBeGreaterThan(0);
@@ -88,7 +89,7 @@ describeOn(['redis-8.8'], (engine) => {
     await scene.target.call('CONFIG', 'SET', 'min-replicas-to-write', 1);
     const refused = await runToEnd(scene.begin({}, { engine: 'atomic' }));
     expect([refused.code, refused.text]).toEqual([5, expect.stringContaining('Use --engine migrate')]);
-    const { text, events } = await succeed(scene.begin());
+    const { text, events } = await succeed(scene.begin({ durable: false }));
     expect(text).toContain('so the slots move with MIGRATE');
     expect(events.some(({ type }) => type === 'keys-moved')).toBe(true);
   });

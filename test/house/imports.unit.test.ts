@@ -118,9 +118,11 @@ describe('imports', () => {
       'client/pool.ts',
       // Only for SCRIPT KILL.
       'operations/call/run.ts',
+      'operations/check/twins.ts',
       'survey/addresses.ts',
       'survey/ask-node.ts',
       'survey/sentinels.ts',
+      'survey/unannounced.ts',
       'testing/node.ts',
     ]);
   });

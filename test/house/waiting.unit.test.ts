@@ -22,7 +22,7 @@ it('has one definition of a temporary failure', () => {
     'client/command.ts',
   ]);
   // The first repeats a job of the servers and not a request; the second stops early after a failover.
-  const narrowing = ['move/atomic/run.ts', 'move/migrate/slot-drainer.ts'];
+  const narrowing = ['move/atomic/run.ts', 'move/migrate/retry-drain.ts'];
   expect(matching(/\bisTemporary:/, 'client', 'core').sort()).toEqual(narrowing);
 });
 

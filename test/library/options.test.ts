@@ -1,5 +1,5 @@
 /** Calls the library as plain JavaScript may. */
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import * as trib from '../../src/index.ts';
 import { parseAddress } from '../../src/protocol/text/addresses.ts';
 import { startCluster } from '../../src/testing/index.ts';
@@ -14,12 +14,6 @@ const refusal = (text: string) => ({ code: 'usage', message: expect.stringContai
 const operations = Object.entries(trib)
   .filter(([name, value]) => typeof value === 'function' && !/^[A-Z]|Plan$|^startNode$/.test(name))
   .map(([name]) => name);
-
-function watchWarnings(): () => unknown[] {
-  const spy = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  onTestFinished(() => spy.mockRestore());
-  return () => spy.mock.calls.map(([message]) => message);
-}
 
 it('every operation asks for its options', async () => {
   for (const name of operations) {
@@ -102,7 +96,6 @@ it('deletes no key if dryRun is misspelled', async () => {
 
 it('accepts two spellings of dryRun that agree, and refuses one inside moveOptions', async () => {
   await using cluster = await startCluster({ masters: 3 });
-  watchWarnings();
   const [from, to] = cluster.nodes.map(({ port }) => port);
   const move = { seeds: cluster.addresses, from, to, slots: 1 };
   const events = await run('reshard', { ...move, dryRun: true, 'dry-run': true });
@@ -120,29 +113,25 @@ it('reshard warns if fewer slots move than were asked for', async () => {
   expect(await warningsFor(10)).not.toContain('can give only');
 });
 
-it('ignores other unknown options with one warning, which has no values', async () => {
-  await using cluster = await startCluster({ masters: 3 });
-  const warnings = watchWarnings();
-  const options = { seeds: cluster.addresses, credentails: 'sesame', form: 1, rate: 1 };
-  for (const name of ['check', 'check'])
-    expect((await run(name, options)).at(-1)).toMatchObject({ ok: true });
-  expect(warnings()).toEqual([
-    'trib ignores unknown options: "credentails" (did you mean "credentials"?), "form" (did you mean "from"?), "rate".',
-  ]);
+it('refuses other unknown options, without showing their values', async () => {
+  await expect(
+    run('check', { seeds: '127.0.0.1:1', credentails: 'sesame', form: 1, rate: 1 }),
+  ).rejects.toThrow(
+    /^Unknown options: "credentails" \(did you mean "credentials"\?\), "form" \(did you mean "from"\?\), "rate"\.$/,
+  );
 });
 
-it('warns of unknown names in moveOptions, and of no others', async () => {
+it('refuses unknown names in moveOptions, and no others', async () => {
   await using cluster = await startCluster({ masters: 3 });
-  const warnings = watchWarnings();
   const [from, to] = cluster.nodes.map(({ port }) => port);
-  for (const moveOptions of [{ keysPerSecond: 20 }, { rate: 20 }])
-    await run('reshard', { seeds: cluster.addresses, from, to, slots: 1, dryRun: true, moveOptions });
-  expect(warnings()).toEqual([expect.stringMatching(/unknown moveOptions: rate\. .*keysPerSecond/)]);
+  const reshard = (moveOptions: object) =>
+    run('reshard', { seeds: cluster.addresses, from, to, slots: 1, dryRun: true, moveOptions });
+  await reshard({ keysPerSecond: 20 });
+  await expect(reshard({ rate: 20 })).rejects.toThrow(/Unknown moveOptions: rate\. .*keysPerSecond/);
 });
 
-it('does not warn of known options, or of the methods of a class', async () => {
+it('accepts known options, and the methods of a class', async () => {
   await using cluster = await startCluster({ masters: 3 });
-  const warnings = watchWarnings();
   class Options {
     readonly seeds = cluster.addresses;
     readonly dryRun = true;
@@ -152,14 +141,12 @@ it('does not warn of known options, or of the methods of a class', async () => {
     }
   }
   expect((await run('check', new Options())).at(-1)).toMatchObject({ ok: true });
-  expect(warnings()).toEqual([]);
 });
 
 it('reshard takes from, to, slots and range as the command does', async () => {
   await using cluster = await startCluster({ masters: 3 });
   const [a, b, c] = cluster.masters;
   if (a === undefined || b === undefined || c === undefined) throw new Error('A master is missing.');
-  const warnings = watchWarnings();
   const seeds = cluster.addresses;
   for (const [move, slots] of [
     [{ from: a.address, to: b.id, slots: 2 }, 2],
@@ -179,5 +166,4 @@ it('reshard takes from, to, slots and range as the command does', async () => {
     { first: 100, last: 102 },
     { first: 200, last: 200 },
   ]);
-  expect(warnings()).toEqual([]);
 });

@@ -22,8 +22,8 @@ describeOn(['redis-8.8', 'valkey-9'], (engine) => {
     ]);
     expect(await move('--dry-run')).not.toContain('pending entries');
     await source.call('XTRIM', key, 'MAXLEN', 1000);
-    expect(await move('--dry-run', '--engine=atomic')).toContain('To keep them, use --engine migrate.');
-    expect(await move('--yes')).toContain(`has the trimmed stream ${key}`);
+    await expect(move('--dry-run', '--engine=atomic')).rejects.toThrow(/pending entries.*--allow-data-loss/s);
+    expect(await move('--yes', '--no-durable')).toContain(`has the trimmed stream ${key}`);
     expect(((await target.call('XPENDING', key, 'workers')) as unknown[])[0]).toBe(300);
   });
 
@@ -42,8 +42,10 @@ describeOn(['redis-8.8', 'valkey-9'], (engine) => {
     await Promise.all([load(source, 1), load(target, 1)]);
     expect(await move('--dry-run')).toContain('for atomic migrations');
     await load(target, 2);
-    const forced = await move('--dry-run', '--engine=atomic');
-    expect(forced.includes(`overwrites that of ${target.address}`)).toBe(engine === 'redis-8.8');
+    const forced = await move('--dry-run', '--engine=atomic').catch(String);
+    expect(new RegExp(`overwrites that of ${target.address}.*--allow-data-loss`, 's').test(forced)).toBe(
+      engine === 'redis-8.8',
+    );
     expect((await move('--yes')).includes('for atomic migrations')).toBe(engine === 'valkey-9');
     expect(await target.call('FCALL', 'price', 0)).toBe(2);
   });

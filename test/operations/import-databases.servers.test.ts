@@ -51,6 +51,8 @@ describeOn(['valkey-9'], (engine) => {
     await inDatabase(source.client, 3, 'SET', 'same', 'in 3');
     await inDatabase(source.client, 3, 'SET', 'other', '1', 'PX', '3600000');
     await inDatabase(source.client, 9, 'SET', 'stays', '1');
+    await expect(run()).rejects.toThrow('1 key in database 9');
+    await inDatabase(source.client, 9, 'DEL', 'stays');
     const events = await run();
     expect(events.find(({ type }) => type === 'source-counted')).toMatchObject({
       keys: 3,
@@ -58,7 +60,7 @@ describeOn(['valkey-9'], (engine) => {
         { db: 0, keys: 1 },
         { db: 3, keys: 2 },
       ],
-      others: [{ db: 9, keys: 1 }],
+      others: [],
     });
     expect(events.at(-1)).toMatchObject({ type: 'finished', ok: true, keys: 3 });
     expect(events.findLast(({ type }) => type === 'progress')).toMatchObject({ done: 3, total: 3 });
@@ -66,7 +68,6 @@ describeOn(['valkey-9'], (engine) => {
     expect(await inDatabase(target.client, 3, 'GET', 'same')).toBe('in 3');
     expect(Number(await inDatabase(target.client, 3, 'PTTL', 'other'))).toBeGreaterThan(3_500_000);
     expect(await sizes(source.client)).toEqual(['0', '0']);
-    expect(await inDatabase(source.client, 9, 'DBSIZE')).toBe('1');
   });
 
   it('--copy compares the copies in each database, and --replace overwrites them', async () => {

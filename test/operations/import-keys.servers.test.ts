@@ -23,7 +23,7 @@ describeOnRedis7('trib import', (redis7) => {
     await source.client.text('SELECT', 2);
     await source.client.text('SET', 'elsewhere', '1');
     await source.client.text('SELECT', 0);
-    const ours = await trib(['import', first, ...from, '--yes']);
+    const ours = await trib(['import', first, ...from, '--from-db', '0', '--yes']);
     const text = live.normalise(ours.stdout).replaceAll(String(source.port), '6379');
     const lines = text.split('\n');
     const sortedLines = lines.filter((line) => line.startsWith('Migrating ')).sort();

@@ -77,13 +77,13 @@ it.each([
   ['noeviction', false, 'volatile-lru'],
   ['none', false, 'volatile-lru'],
 ])('Keys from %s (expiring: %s) need no flag for %s', async (from, expire, to) => {
-  expect(await (await prepare(from, expire, to)).restore('--fail-on-doubt')).toEqual(done);
+  expect(await (await prepare(from, expire, to)).restore()).toEqual(done);
 });
 
 it.each([
-  [[], { ...done, hasDoubt: true }],
-  [['--fail-on-doubt'], { code: 1, reason: 'keys-in-doubt', hasDoubt: true }],
-  [['--fail-on-doubt', '--allow-eviction'], done],
+  [['--no-fail-on-doubt'], { ...done, hasDoubt: true }],
+  [[], { code: 1, reason: 'keys-in-doubt', hasDoubt: true }],
+  [['--allow-eviction'], done],
 ])('Evictions during the restore of files without a policy end with %j as %j', async (flags, end) => {
   expect(await (await prepare('none', false, 'allkeys-lru')).restore(...flags)).toEqual(end);
 });

@@ -49,6 +49,16 @@ describeOn(['bundled', ...serversAnd('redis-6.2')], (engine) => {
   });
 });
 
+it('The advised commands do not revive a slot that Valkey has flushed', needs('valkey-9'), async () => {
+  const { data } = await dataFoldersOf('valkey-9');
+  const words = ['cluster', 'flushslot', String(keySlot('b'))].map(
+    (word) => `$${word.length}\r\n${word}\r\n`,
+  );
+  appendFileSync(join(data, 'appendonlydir/appendonly.aof.2.incr.aof'), `*3\r\n${words.join('')}`);
+  await followAdvice(data, 'valkey-9');
+  expect(await values()).toEqual(['1', null]);
+});
+
 it('The advised commands do not revive keys that Redis has trimmed', needs('redis-8.8'), async () => {
   const { data } = await dataFoldersOf('redis-8.8');
   const slot = String(keySlot('b'));

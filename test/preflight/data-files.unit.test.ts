@@ -136,7 +136,9 @@ describe.each<[string, 'separate' | 'unknown' | 'shared', SetUp, OperationOption
       stepContext(testPool(), { separateVolumes, restarts, emit: (event) => events.push(event) }),
     );
     const left = { message: expect.stringMatching(/was not emptied.*--separate-volumes would empty/) };
-    expect(events).toMatchObject(files === 'separate' ? [] : [left]);
+    // Nodes with separate append only files can still share their RDB file.
+    const ofAof = events.filter((event) => !JSON.stringify(event).includes('The RDB file'));
+    expect(ofAof).toMatchObject(files === 'separate' ? [] : [left]);
     expect(received.includes('BGREWRITEAOF')).toBe(files === 'separate');
   });
 });

@@ -78,7 +78,7 @@ for (const [engine, command] of [
     it(`${engine} without ${disabled} avoids the engine ${harmful}`, needs(engine), async () => {
       const { source, move } = await start(engine, [disabled]);
       expectRefusal(await move(harmful), disabled);
-      const { code, stdout, stderr } = await move('auto');
+      const { code, stdout, stderr } = await move('auto', '--no-durable');
       expect(code).toBe(0);
       expect(stdout + stderr).toContain(`rename-command has removed ${disabled}`);
       await source.kill();

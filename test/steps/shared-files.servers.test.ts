@@ -110,7 +110,7 @@ it(
     );
     expect(await trib(['--cluster', 'add-node', at(6), at(0), '--cluster-slave'])).toMatchObject({
       code: 5,
-      stderr: expect.stringMatching(/without --cluster: trib add-node .* --separate-volumes/),
+      stderr: expect.stringContaining('add --separate-volumes'),
     });
     for (const words of [
       ['--cluster', 'add-node', at(6), at(0), '--cluster-slave'],

@@ -87,7 +87,7 @@ describe('the preflight of a cutover', () => {
 });
 
 describe('--release', () => {
-  it('rewrites a configuration file only if it may have the lock', async () => {
+  it('takes the lock out of a configuration file', async () => {
     const dir = tempDir();
     const file = join(dir, 'redis.conf');
     const text = `dir ${dir}\nsave ""\nrepl-diskless-sync-delay 0\n`;
@@ -105,10 +105,7 @@ describe('--release', () => {
     writeFileSync(file, text);
     await withServer(async (node, own) => {
       await own.sync(cutover);
-      await release(node);
-      expect(readFileSync(file, 'utf8')).toBe(text);
-      await own.sync({ ...cutover, stateDir: undefined });
-      await own.from.call('CONFIG', 'REWRITE');
+      expect(readFileSync(file, 'utf8')).toContain('min-replicas-to-write 1000000');
       await release(node);
       expect(readFileSync(file, 'utf8')).not.toContain('1000000');
     });

@@ -28,7 +28,7 @@ it('verify and sync see the keys that INFO does not show', async () => {
   const words = [own(), '--from', hosted()];
   expectOutput(await network.trib(['verify', ...words, '--max-lag', '0']), 1, '20 differences');
   const ran = await network.trib(['sync', ...words, '--once', '--yes']);
-  expectOutput(ran, 0, /20 keys copied.*may lack what clients wrote during this run/s);
+  expectOutput(ran, 0, /cannot tell whether clients wrote.*20 keys copied/s);
   expect(ran.stdout).not.toContain('caught up');
   expect(await scene.differences()).toEqual([]);
 });

@@ -46,7 +46,7 @@ for (const engines of pairs) {
       expect(writers.acknowledged.length).toBeGreaterThan(10);
       expect(writers.acknowledged.filter((key) => !contents.has(`0 ${key}`))).toEqual([]);
       expect(await scene.verify()).toMatchObject({ differences: [], changing: [] });
-      expect(scene.notes.join()).not.toMatch(/again|SCAN/);
+      expect(scene.notes.join()).not.toMatch(/again(?! after a restart)|SCAN/);
     });
 
   if (isServer) continue;

@@ -104,7 +104,7 @@ export class Scene<Source extends { stop(): Promise<void> }> implements AsyncDis
   }
 
   async verify(options: Partial<VerifyOptions> = {}): Promise<Verification> {
-    for await (const event of verify({ ...this.#ends, maxLagMs: 0, ...options }))
+    for await (const event of verify({ ...this.#ends, maxLagMs: 0, ttlToleranceMs: 0, ...options }))
       if (event.type === 'verified') return event;
     throw new Error('verify had no result');
   }

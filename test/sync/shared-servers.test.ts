@@ -221,7 +221,7 @@ describe('A sync that has taken /0 for all databases', () => {
       code: 5,
       reason: 'incompatible',
     });
-    expect((await run('import', ...urls(0), '--yes')).code).toBe(0);
+    expect((await run('import', ...urls(0), '--yes')).code).toBe(5);
   });
 });
 
@@ -435,11 +435,13 @@ describe('An import', () => {
     expect([await again('--replace'), await again(), await contentsOf(old)]).toEqual([2, 0, {}]);
   });
 
-  it('that fails with --fail-on-doubt advises the resume that lets it run again', async () => {
+  it('that fails for a doubt advises the resume that lets it run again', async () => {
     const keys = numbered(400).map((key) => `{tag}${key}`);
     const { old, next, run } = await start({ 0: keys }, {}, cluster);
-    const line = ['import', next.address, '--from', old.address, '--yes', '--fail-on-doubt'];
-    const deleted = strike(endOfSteps, () => inDatabase(next, 0, ['DEL', ...keys]));
+    const line = ['import', next.address, '--from', old.address, '--yes'];
+    const deleted = strike(endOfSteps, () =>
+      inDatabase(next, 0, ['DEL', ...keys]).then(() => next.call('CONFIG', 'RESETSTAT')),
+    );
     const failed = await run(...line).finally(deleted);
     expect([failed.code, failed.reason, (await run(...line)).code]).toEqual([1, 'keys-in-doubt', 5]);
     expect([failed.advised[0], (await run(...failed.advised)).code, (await run(...line)).code]).toEqual([

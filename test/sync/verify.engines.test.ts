@@ -22,7 +22,7 @@ const planted = {
   field: ['HSET $ a 1', 'HSET $ a 2', 'value'],
   entry: ['XADD $ 1 a b; XADD $ 2 a b', 'XDEL $ 1', 'value'],
   'last-id': ['XADD $ 1 a b', 'XSETID $ 5', 'value'],
-  expiry: [`SET $ x PXAT ${future}`, `PEXPIREAT $ ${future + 1}`, 'ttl'],
+  expiry: [`SET $ x PXAT ${future}`, `PEXPIREAT $ ${future + 1001}`, 'ttl'],
   'no-expiry': [`SET $ x PXAT ${future}`, 'PERSIST $', 'ttl'],
   'field-expiry': [
     `HSET $ a 1; HPEXPIREAT $ ${future} FIELDS 1 a`,

@@ -110,7 +110,16 @@ export const slow: readonly string[] = [
 
 /** `npm test` runs one case of each kind from these files, and `.ci/run` also those of slow.ts. */
 export const sampled: readonly string[] = [
-  ...within('sim/moves', 'hand-over', 'large-data', 'large-master', 'moves', 'precautions', 'unsaved'),
+  ...within(
+    'sim/moves',
+    'copies',
+    'hand-over',
+    'large-data',
+    'large-master',
+    'moves',
+    'precautions',
+    'unsaved',
+  ),
   ...within('operations', 'both-engines', 'plans/rebalance'),
   'cluster/placement/placement',
   ...within('e2e', 'clusters/local-cluster', 'moves/workloads'),

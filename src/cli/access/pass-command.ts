@@ -1,7 +1,9 @@
 /** Gets a password from the command of --pass-command, and again when a login is refused: tokens expire. */
+
 import { spawn } from 'node:child_process';
 import { TribError } from '../../core/errors.ts';
 import type { Credentials } from '../../protocol/text/addresses.ts';
+import { decode, requireText } from '../files/text.ts';
 
 /** A command that has printed the refused password again is not run for this long: it may ask for a passphrase. */
 const restMs = 2000;
@@ -16,7 +18,7 @@ export async function credentialsByCommand(
   let renewal: Promise<void> | undefined;
   let restsUntilMs = 0;
   const read = async (): Promise<string> => {
-    const password = await firstLineOf(command, name);
+    const password = requireText(await firstLineOf(command, name), name);
     onPassword(password);
     return password;
   };
@@ -55,20 +57,19 @@ function firstLineOf(command: string, name: string): Promise<string> {
       shell: true,
       stdio: [process.stdin.isTTY ? 'inherit' : 'ignore', 'pipe', 'inherit'],
     });
-    let output = '';
+    const chunks: Buffer[] = [];
+    const output = (): string => decode(Buffer.concat(chunks));
     const end = (code: number | null, signal: string | null): void => {
-      const [line = ''] = output.split(/\r?\n/, 1);
+      const [line = ''] = output().split(/\r?\n/, 1);
       if (code !== 0) fail(code === null ? `was ended by ${signal}` : `exited with ${code}`);
       else if (line === '') fail('printed no password');
       else resolve(line);
     };
-    child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
-      output += chunk;
-    });
+    child.stdout.on('data', (chunk: Buffer) => chunks.push(chunk));
     child.once('error', ({ message }) => fail(`cannot be started: ${message}`));
     // An agent that the command has started may keep the pipe open.
     child.once('exit', (code, signal) =>
-      output.includes('\n') ? end(code, signal) : child.once('close', end),
+      output().includes('\n') ? end(code, signal) : child.once('close', end),
     );
   });
 }

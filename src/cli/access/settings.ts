@@ -39,7 +39,12 @@ export function kindOfSetting(name: keyof Settings): keyof Values {
 /** The settings among flags, without those that are not given. */
 export function settingsIn(flags: object, prefix: '' | 'from-' = ''): Settings {
   const entries = settingNames.map((name) => [name, Reflect.get(flags, prefix + name)]);
-  return Object.fromEntries(entries.filter(([, value]) => value !== undefined && value !== false));
+  return Object.fromEntries(entries.filter(([name, value]) => isGiven(name, value)));
+}
+
+/** A switch that is off counts only if it can be on by default. */
+function isGiven(name: keyof Settings, value: unknown): boolean {
+  return value !== undefined && (value !== false || name === 'verify-name');
 }
 
 /** The settings as flags of trib, of its source, or of redis-cli. The login of a proxy is left out. */
@@ -47,9 +52,9 @@ export function settingWords(settings: Settings, of: 'cluster' | 'source' | 'red
   return settingNames.flatMap((name) => {
     const proxy = name === 'proxy' ? proxyOf('--proxy', settings.proxy) : undefined;
     const value = proxy === undefined ? settings[name] : `socks5://${formatAddress(proxy)}`;
-    if (value === undefined || value === false || (of !== 'cluster' && !table[name][of])) return [];
-    const flag = `${of === 'source' ? '--from-' : '--'}${name}`;
-    return value === true ? [flag] : [flag, String(value)];
+    if (!isGiven(name, value) || (of !== 'cluster' && !table[name][of])) return [];
+    const flag = `--${value === false ? 'no-' : ''}${of === 'source' ? 'from-' : ''}${name}`;
+    return typeof value === 'boolean' ? [flag] : [flag, String(value)];
   });
 }
 

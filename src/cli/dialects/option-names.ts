@@ -3,7 +3,7 @@ import { advicePattern } from '../../core/advice.ts';
 import { clusterCommands, clusterOptions, clusterPrefix, commonOptions } from './redis-cli-table.ts';
 
 /** The option of redis-cli that stands for a flag of this command, if there is one. */
-export function optionFor(command: string, flag: string): string | undefined {
+function optionFor(command: string, flag: string): string | undefined {
   const option = clusterCommands[command]?.options.find((one) => clusterOptions[one]?.flag === flag);
   return option && `${clusterPrefix}${option}`;
 }

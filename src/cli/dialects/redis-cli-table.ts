@@ -19,7 +19,7 @@ const count = (flag: string, max = Number.MAX_SAFE_INTEGER): Option => ({ valued
 
 /** Flags of trib that change what it does about a risk, so that a script can follow the advice of a refusal. */
 const advisedSwitches = [
-  ...['allow-data-loss', 'allow-eviction', 'no-save'],
+  ...['allow-data-loss', 'allow-eviction', 'no-save', 'copy-setup', 'separate-volumes', 'no-verify-name'],
   ...['durable', 'no-durable', 'fail-on-doubt', 'no-fail-on-doubt'],
 ];
 

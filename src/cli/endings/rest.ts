@@ -80,7 +80,11 @@ export function howToContinue(run: Run, left: readonly Step[], aim?: string): Hi
   const { record, session, texts } = run;
   if (texts?.repeat !== undefined && record.plan !== undefined)
     return [{ text: texts.repeat.how(record.plan), role: 'step' }];
-  const lines = howLines(aim ?? 'To continue once the cause is removed', commandFor(run, left), session);
+  const words =
+    record.planFile === undefined
+      ? 'The plan was not saved, so the rest needs a new one. To close the open slots first'
+      : (aim ?? 'To continue once the cause is removed');
+  const lines = howLines(words, commandFor(run, left), session);
   return lines.map((text) => ({ text, role: 'step', isPlain: aim === undefined }));
 }
 

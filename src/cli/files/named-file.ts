@@ -1,9 +1,11 @@
 /** Reads a plan or a YAML file, or standard input for "-", in the encodings that editors use. */
+
 import { createReadStream } from 'node:fs';
 import { TribError } from '../../core/errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import { foreign } from '../../core/secrets.ts';
 import { beginsAsPlan } from '../../plan/plan-file.ts';
+import { decode } from './text.ts';
 
 /** Enough for 1000 nodes with long names. The YAML parser needs hundreds of times as much memory. */
 const MAX_YAML_KB = 512;
@@ -57,13 +59,4 @@ async function readWithinLimit(file: string, mayBePlan: boolean, kind: string): 
     if (size > MAX_PLAN_MB * 1024 * 1024) throw tooLarge(`a plan has at most ${MAX_PLAN_MB} MB`);
   }
   return Buffer.concat(chunks);
-}
-
-/** UTF-8 or UTF-16, with or without a byte-order mark: ASCII in UTF-16 has a zero byte in each character. */
-function decode(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
-  const isBig = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && bytes.length > 1);
-  // The decoder removes the byte-order mark.
-  return new TextDecoder(isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8').decode(bytes);
 }

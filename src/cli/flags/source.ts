@@ -29,6 +29,9 @@ export const sourceTlsFlags = inGroup('SOURCE', {
   'from-cert': string({ summary: 'Client certificate for the source.', helpValue: 'FILE' }),
   'from-key': string({ summary: 'Private key of that certificate.', helpValue: 'FILE' }),
   'from-sni': string({ summary: 'Server name to request from the source (SNI).', helpValue: 'NAME' }),
-  'from-verify-name': boolean({ summary: 'Refuse a certificate of the source that is for another name.' }),
+  'from-verify-name': boolean({
+    summary: 'Refuse a certificate for another name; the default without --from-cacert or --from-insecure.',
+    allowNo: true,
+  }),
   'from-insecure': boolean({ summary: 'Accept any certificate of the source.' }),
 });

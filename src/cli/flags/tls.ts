@@ -23,7 +23,9 @@ export const tlsFlags = inGroup('TLS', {
     helpValue: 'NAME',
   }),
   'verify-name': boolean({
-    summary: 'Refuse a certificate that fits neither the node, the given address nor --sni.',
+    summary:
+      'Refuse a certificate for another name; the default without --cacert, --cacertdir or --insecure.',
+    allowNo: true,
   }),
   insecure: boolean({ summary: 'Accept any certificate of the nodes.' }),
   'tls-ciphers': string({ summary: 'Ciphers for TLS 1.2 and older.', helpValue: 'LIST' }),
@@ -62,8 +64,8 @@ export async function tlsOf(flags: TlsFlags, prefix = '--'): Promise<TlsSettings
         : { cert: await read(flags.cert, `${prefix}cert`), key: await read(flags.key, `${prefix}key`) },
     serverName: flags.sni,
     verify: !flags.insecure,
-    verifyName: flags['verify-name'],
-    warnsOfName: !flags.insecure && flags.cacert === undefined && flags.cacertdir === undefined,
+    // The authorities of the system sign for anybody, so only the name tells the right server.
+    verifyName: flags['verify-name'] ?? (!flags.insecure && (flags.cacert ?? flags.cacertdir) === undefined),
     ciphers: flags['tls-ciphers'],
     cipherSuites: flags['tls-ciphersuites'],
   });

@@ -1,6 +1,7 @@
 /** Prompts for a password: without echo on a terminal, as the next line of a pipe otherwise. */
 
 import { TribError } from '../../core/errors.ts';
+import { requireText } from '../files/text.ts';
 import { nextInputLine } from './input-lines.ts';
 import { inquire } from './inquire.ts';
 
@@ -13,6 +14,6 @@ export async function askPassword(question: string, flag: string): Promise<strin
   const password = process.stdin.isTTY
     ? String(await inquire({ type: 'password', message: question, mask: '*', theme }, process.stderr))
     : await nextInputLine();
-  if (password !== undefined && password !== '') return password.replace(/\r$/, '');
+  if (password !== undefined && password !== '') return requireText(password.replace(/\r$/, ''), flag);
   throw new TribError('usage', `${flag} got no password from the terminal or a pipe.`);
 }

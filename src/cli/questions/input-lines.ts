@@ -3,7 +3,9 @@
  * and the answers after it. Nothing is read before the first prompt.
  */
 
+import type { TextDecoder } from 'node:util';
 import { getOrAdd } from '../../core/collections.ts';
+import { decoderFor } from '../files/text.ts';
 import { writeError } from '../process/standard-streams.ts';
 
 const linesByInput = new WeakMap<NodeJS.ReadableStream, AsyncGenerator<string, undefined>>();
@@ -32,13 +34,17 @@ function typedLine(terminal: NodeJS.ReadStream): Promise<string | undefined> {
 
 async function* linesOf(input: NodeJS.ReadableStream): AsyncGenerator<string, undefined> {
   let text = '';
+  let decoder: TextDecoder | undefined;
   for await (const chunk of input) {
-    text += String(chunk);
+    const bytes = Buffer.from(chunk);
+    decoder ??= decoderFor(bytes);
+    text += decoder.decode(bytes, { stream: true });
     for (let end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n')) {
       yield text.slice(0, end);
       text = text.slice(end + 1);
     }
   }
+  text += decoder?.decode() ?? '';
   if (text !== '') yield text;
   return undefined;
 }

@@ -14,7 +14,7 @@ const lockedFileSetting = 'cluster-config-file';
 /** Patterns for CONFIG GET. `filesOf` also needs `save`. */
 export const fileSettings = ['dir', 'dbfilename', 'append*', lockedFileSetting];
 
-const fileKinds = ['RDB file', 'append only file'] as const;
+export const fileKinds = ['RDB file', 'append only file'] as const;
 export type FileKind = (typeof fileKinds)[number];
 
 export interface DataFiles {
@@ -95,8 +95,8 @@ export const separateFiles: Remedy = {
 };
 
 /** A finding for each file that several of these nodes write. */
-export function sharedFiles(all: readonly DataFiles[]): Finding[] {
-  return fileKinds.flatMap((kind) => {
+export function sharedFiles(all: readonly DataFiles[], kinds: readonly FileKind[] = fileKinds): Finding[] {
+  return kinds.flatMap((kind) => {
     const writers = all.filter(({ writes }) => writes[kind]);
     return [...groupBy(writers, ({ host, paths }) => `${host} ${paths[kind]}`).values()].flatMap((group) => {
       const sharing = group.filter((one) => group.some((other) => compareFiles(one, other, kind) === 'same'));

@@ -14,6 +14,7 @@ import { describeState, isUp } from '../model/node-state.ts';
 import { missingFor, whyBehind } from '../model/readiness.ts';
 import { type ClusterNode, nameOfNode, nodeById, replicasOf, type Topology } from '../model/topology.ts';
 import { seedsOf } from '../remedies/remedy.ts';
+import { isOpen } from '../settings/setup.ts';
 
 /** Not errors, but a restart or a failover would turn them into errors. */
 const blockingKinds: readonly FindingKind[] = ['migrating-slots', 'broken-link', 'not-serving'];
@@ -81,6 +82,11 @@ export function dataLossOf(topology: Topology, node: ClusterNode): string | unde
 /** Keys that cannot expire during a restart. */
 export function lastingKeys({ view }: ClusterNode): number {
   return (view?.keyCount ?? 0) - infoVolatileKeys(view?.info ?? new Map(), 0);
+}
+
+/** Undefined if the node does not show its users. */
+export function needsPassword({ view }: ClusterNode): boolean | undefined {
+  return view?.users?.has('default') ? !isOpen({ users: view.users }, 'default') : undefined;
 }
 
 export interface AcceptedRisks {

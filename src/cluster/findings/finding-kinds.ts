@@ -10,6 +10,7 @@ export const findingKinds = {
   'split-shard': 'A former master and its promoted replica are both masters.',
   'shared-shard-id': 'Masters have the same shard ID, so CLUSTER SHARDS does not list all slots.',
   'two-clusters': 'The nodes belong to different clusters.',
+  'duplicate-id': 'Two running servers have the same node ID.',
   'replica-without-master': 'A replica follows a node that is gone, or another replica.',
   outsider: 'A node that you have listed is no member of the cluster.',
   'no-failover-majority': 'Too few masters have slots for an automatic failover.',

@@ -55,7 +55,7 @@ import { cause, holdings, reportCopy } from './cause-finding.ts';
 import { keysLost, keysOf } from './copies.ts';
 import { describeAge, writesMissed } from './copy-age.ts';
 import { awaitsElection, comingElection, hasSettings, predictElection } from './election.ts';
-import { outsiderFindings } from './outsiders.ts';
+import { outdatedFileRemedy, outsiderFindings, withOutdatedFile } from './outsiders.ts';
 import { keysDiscarded, type Outage, type Recovery, writesAtRisk } from './recovery.ts';
 import { splitFindings } from './split-causes.ts';
 
@@ -103,8 +103,11 @@ function outageFinding(topology: Topology, recovery: Recovery, outage: Outage): 
     );
   const sentences = [`${name} ${describeAbsence(topology, master)}`];
   if (copies.length > 0) sentences.push(`Copies: ${holdings(copies)}.`);
-  else if (decision.action === 'give-up') sentences.push('No node that answers has a copy.');
-  const doubts: string[] = [];
+  const doubts = (decision.action === 'give-up' ? withOutdatedFile(topology) : []).map(
+    (node) => `${nameOfNode(node)} may have its keys, with the nodes.conf of another cluster.`,
+  );
+  if (copies.length + doubts.length === 0 && decision.action === 'give-up')
+    sentences.push('No node that answers has a copy.');
   if ('heir' in decision && writesAtRisk(topology, outage) !== undefined)
     doubts.push(`${nameOfNode(decision.heir)} ${describeAge(decision.heir)}.`);
   if (decision.action === 'wait' && decision.node !== master)
@@ -171,7 +174,10 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
       if (recovery.isPartitioned) return nodeRemedies(topology, decision.node);
       return waitingRemedies(topology, outage, decision.node);
     case 'give-up':
-      return lastRemedies(topology, recovery, decision.master);
+      return [
+        ...withOutdatedFile(topology).map((node) => outdatedFileRemedy(topology, node)),
+        ...lastRemedies(topology, recovery, decision.master),
+      ];
     case 'save': {
       const { node } = decision;
       if (master === undefined || !isUp(master)) {

@@ -2,6 +2,7 @@
 
 import { commandLine } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
+import { sameAddress } from '../../protocol/text/addresses.ts';
 import type { Finding } from '../findings/finding.ts';
 import { hasLostItsAddress, isAlone, isUp } from '../model/node-state.ts';
 import type { ClusterNode, Topology } from '../model/topology.ts';
@@ -22,6 +23,28 @@ function lacksShard(topology: Topology): boolean {
     holders.some(isLost) ||
     (holders.length < 3 &&
       topology.nodes.some((node) => hasLostItsAddress(topology, node) && node.role === 'master'))
+  );
+}
+
+/**
+ * The nodes with keys that may be a lost master with the nodes.conf of an earlier cluster: the operator has named them, or
+ * they reach no other member of the cluster in that file.
+ */
+export function withOutdatedFile({ outsiders = [], listed = [] }: Topology): ClusterNode[] {
+  return outsiders.filter((node) => {
+    const isCutOff = node.view?.lines.every(
+      ({ id, linkState }) => id === node.id || linkState !== 'connected',
+    );
+    const isNamed = listed.some((address) => sameAddress(address, node.address));
+    return keysOf(node) > 0 && !isAlone(node) && (isCutOff || isNamed);
+  });
+}
+
+export function outdatedFileRemedy(topology: Topology, node: ClusterNode): Remedy {
+  const name = nameOfNode(node);
+  return inspect(
+    `If ${name} is that master, stop it, move only its nodes.conf away, and start it again. Then bring it back with its keys`,
+    commandLine`trib fix ${`${seedsOf(topology)},${name}`}`,
   );
 }
 

@@ -8,6 +8,7 @@ import { advice } from '../../core/advice.ts';
 import { filterAsync, sumOf } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { unavoidable } from '../../core/unavoidable.ts';
 import type { Evidence } from '../../move/journal/evidence.ts';
 import type { Damage } from '../../move/journal/records.ts';
 import { assess } from '../../move/verdict/assess.ts';
@@ -59,7 +60,10 @@ export async function warnOfRestartedSources(flows: readonly Flow[], recount: Re
     if (info?.get('role') !== 'master' || isSameRun(source.info, info)) return [];
     const counting = countKeys(recount.pool.at(source), [...SlotSet.fromRanges(step.slots)]);
     const keys = sumOf(await counting.catch(ifFailed([])));
-    const message = `${source.name} has restarted with old copies of ${counted(keys, 'moved key')}, which clients do not see. See ${advice`trib check ${source.name}`}.`;
+    const message = unavoidable(
+      'returning-keys',
+      `${source.name} has restarted with old copies of ${counted(keys, 'moved key')}, which clients do not see. See ${advice`trib check ${source.name}`}.`,
+    );
     return keys === 0 ? [] : [warning(message)];
   };
   return (await Promise.all(flows.map(warningOf))).flat();

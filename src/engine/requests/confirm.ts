@@ -4,7 +4,7 @@ import { ifFailed } from '../../client/command.ts';
 import { nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
-import { type TribEvent, warning } from '../../context/events.ts';
+import type { TribEvent } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { growing, poll } from '../../core/poll.ts';
@@ -30,8 +30,8 @@ export interface Confirming
 }
 
 /**
- * `after`: the survey with which the run has ended, if it has one. Returns the cluster, unless it cannot be
- * surveyed. Throws a TribError ("failed") if something does not hold.
+ * `after`: the survey with which the run has ended, if it has one. Returns the cluster, if the operation has a
+ * check. Throws a TribError: "failed" if something does not hold, and "connect" if no node answers.
  */
 export async function* confirmRequest(
   run: Confirming,
@@ -51,12 +51,14 @@ export async function* confirmRequest(
     pauseMs: growing(100, 500),
     until: (found) => found !== undefined && unmetIn(found).length === 0,
   });
-  if (after === undefined) {
-    yield warning(
-      `No node answers, so trib could not compare the cluster with the request. See ${advice`trib check ${seedsOf(plan)}`}`,
+  if (after === undefined)
+    throw new TribError(
+      'connect',
+      'The steps are done, but no node answers, so trib cannot check the result.',
+      {
+        hint: `When the nodes are back, run ${advice`trib check ${seedsOf(plan)}`}`,
+      },
     );
-    return undefined;
-  }
   const unmet = unmetIn(after);
   if (unmet.length === 0) return after;
   const lines = ['The steps are done, but the request does not hold:', ...unmet.map(({ what }) => what)];

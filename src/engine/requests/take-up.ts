@@ -1,11 +1,22 @@
 /** Finds out what the earlier run of a repeated request has left, before the request is planned anew. */
 
 import { ifFailed } from '../../client/command.ts';
-import { type ClusterNode, nodeById, type Topology, viewsOf } from '../../cluster/model/topology.ts';
+import { isUp } from '../../cluster/model/node-state.ts';
+import {
+  type ClusterNode,
+  nameOfNode,
+  nodeById,
+  type Topology,
+  viewsOf,
+} from '../../cluster/model/topology.ts';
 import { withZones } from '../../cluster/model/zones.ts';
+import { seedsOf } from '../../cluster/remedies/remedy.ts';
 import type { Context } from '../../context/context.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
 import type { ZonedOptions } from '../../context/options.ts';
+import { advice } from '../../core/advice.ts';
+import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
 import type { EarlierWork } from '../../plan/earlier/carry-over.ts';
 import {
   halfDoneMoves,
@@ -91,6 +102,21 @@ function atPresentAddresses(plan: Plan, found: Topology, { pool }: Context): Pla
 /** The ID of the master that has replaced a node since the earlier run, or else that of the node. */
 export function successorOf(node: ClusterNode, { projected, earlier }: Start): string {
   return earlier === undefined ? node.id : masterNow(refTo(node), projected, shardsIn(earlier.saved)).id;
+}
+
+/**
+ * Throws a TribError ("unsafe") if an earlier run has begun to drain the node, which has since died, and its
+ * successor has the rest of the slots. The repeated line would succeed without moving them.
+ */
+export function refuseReplacedSource(node: ClusterNode, start: Start): void {
+  const heir = nodeById(start.projected, successorOf(node, start));
+  if (heir === undefined || heir.id === node.id || isUp(node) || heir.slotCount === 0) return;
+  const message = `${nameOfNode(heir)} has replaced ${nameOfNode(node)} since the earlier run, and still has ${counted(heir.slotCount, 'slot')}.`;
+  throw new TribError('unsafe', message, {
+    reason: 'plan-outdated',
+    unchanged: true,
+    hint: `To finish draining the shard: ${advice`trib resume ${seedsOf(start.actual)}`}`,
+  });
 }
 
 /** True if an earlier run has moved a part of its slots. */

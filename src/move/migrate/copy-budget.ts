@@ -4,6 +4,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { byteCount } from '../../core/byte-count.ts';
+import { unavoidable } from '../../core/unavoidable.ts';
 import type { MoveSlots } from '../../plan/steps/move-slots.ts';
 import type { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -123,7 +124,10 @@ export class CopyBudget {
     const budget = byteCount(this.#totalBytes(attempt, context));
     context.emit(
       warning(
-        `The copies of the moved keys have used up their ${budget}, so trib drops the oldest. ${formatAddress(address)} has no live replica, and can lose these keys until it has saved them.`,
+        unavoidable(
+          'no-room',
+          `The copies of the moved keys have used up their ${budget}, so trib drops the oldest. ${formatAddress(address)} has no live replica, and can lose these keys until it has saved them.`,
+        ),
       ),
     );
   }

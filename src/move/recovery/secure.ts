@@ -9,6 +9,7 @@ import { advice, inMessage } from '../../core/advice.ts';
 import { within } from '../../core/clock.ts';
 import { filterAsync, getOrAdd } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
+import { unavoidable } from '../../core/unavoidable.ts';
 import { operationTraits } from '../../plan/operation-traits.ts';
 import { type NodeRef, nameOfRef, skipsSave } from '../../plan/plan.ts';
 import { masterNow, shardsIn } from '../../plan/shards.ts';
@@ -41,8 +42,10 @@ const replicasWithinMs = 200;
  * Runs a `put-back` step: allows restoring the lost keys of its attempts, and restores those of finished ones now. The
  * others follow when their move continues, right before the source redirects clients. Throws a TribError.
  */
-export async function putBack({ legIds }: PutBack, context: MoveContext): Promise<Outcome> {
-  for (const id of legIds) context.evidence.allowPutBack(id);
+export async function putBack(step: PutBack, context: MoveContext): Promise<Outcome> {
+  // The review judges all failed targets at once, and would leave those of the later steps to another run.
+  for (const { legIds } of [step, ...stepsOf(context.plan.steps, 'put-back')])
+    for (const id of legIds) context.evidence.allowPutBack(id);
   await reviewTargets(context, 'finished');
   return 'done';
 }
@@ -271,14 +274,17 @@ async function save(
     if (saving !== 'interrupted') return saving;
     emit(
       warning(
-        `${nameOfRef(node)} has not saved the moved keys yet, and would lose them in a crash. To save them, run BGSAVE there.`,
+        unavoidable(
+          'unsaved-target',
+          `${nameOfRef(node)} has not saved the moved keys yet, and would lose them in a crash. To save them, run BGSAVE there.`,
+        ),
       ),
     );
     return isUnapproved ? 'unsaved' : saving;
   } catch (error) {
     if (!(error instanceof NotSaved) || (erasesFiles && !error.isRefused)) throw error;
     if (erasesFiles) await refuseToEraseFiles(node, error, context);
-    emit(warning(`${error.message} ${error.hint}`));
+    emit(warning(unavoidable('unsaved-target', `${error.message} ${error.hint}`)));
     return 'unsaved';
   }
 }
@@ -289,12 +295,15 @@ async function refuseToEraseFiles(
   cause: NotSaved,
   { plan, pool }: MoveContext,
 ): Promise<void> {
+  const leaving = stepsOf(plan.steps, 'reset').map(({ node }) => node);
   const mayHaveFiles = async (node: NodeRef): Promise<boolean> => {
     const client = pool.at(node);
+    // A node that has followed its last slot replaces its files by a copy of its new master anyway.
+    const masterId = (await fetchOwnNode(client))?.masterId ?? node.id;
+    if (!leaving.some(({ id }) => id === masterId)) return false;
     const [info, settings] = await Promise.all([client.info('persistence'), askSettings(client, ['save'])]);
     return hasAppendOnlyFile(info) || settings?.get('save') !== '';
   };
-  const leaving = stepsOf(plan.steps, 'reset').map(({ node }) => node);
   // A node that does not answer is not reset.
   const [holder] = await filterAsync(leaving, (node) => mayHaveFiles(node).catch(ifFailed(false)));
   if (holder === undefined) return;

@@ -1,6 +1,8 @@
 /** Keeps the copies that trib may neither put back nor destroy as an RDB file for the operator. */
+
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { timeAsInt64 } from '../../core/int64.ts';
 import { syncFolder } from '../../core/platform/files.ts';
 import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
 import { magicOf } from '../../protocol/rdb/version.ts';
@@ -59,7 +61,7 @@ export class SetAside {
 function expiryOf(expireAtMs: number): Buffer {
   if (expireAtMs === 0) return Buffer.alloc(0);
   const bytes = Buffer.alloc(9, expireTimeMs);
-  bytes.writeBigUInt64LE(BigInt(Math.round(expireAtMs)), 1);
+  bytes.writeBigUInt64LE(timeAsInt64(Math.round(expireAtMs)), 1);
   return bytes;
 }
 

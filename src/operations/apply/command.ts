@@ -34,7 +34,7 @@ import { nodesInPlan } from '../../plan/assess.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { parsePlan } from '../../plan/plan-file.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { chosenDatabase, sameAddress } from '../../protocol/text/addresses.ts';
+import { sameAddress } from '../../protocol/text/addresses.ts';
 import { askSecret } from '../config/ask-secret.ts';
 import { endingEarlierSyncs } from '../import/earlier-syncs.ts';
 import { restartMeansOf } from '../restart/exec.ts';
@@ -42,6 +42,7 @@ import { parseTopologyFile } from '../topology/file.ts';
 import { output } from '../topology/lines.ts';
 import { applyLayout } from '../topology/run.ts';
 import { outputOf } from './lines.ts';
+import { refuseOtherDatabase } from './other-database.ts';
 import { apply } from './run.ts';
 
 const planOnlyFlags = Object.keys({ ...sourceFlags, ...restartFlags });
@@ -134,22 +135,6 @@ function isPlan(text: string): boolean {
 function refuseShownOnly({ operation, steps }: Plan): void {
   if (operation === 'sync' || stepsOf(steps, 'sentinel-failover').length > 0)
     throw new TribError('usage', `This plan cannot be applied from a file. Run trib ${operation} itself.`);
-}
-
-/** Throws a TribError ("usage") if a URL among `words` seems to narrow a saved deletion, as it would for `trib delete-keys`. */
-export function refuseOtherDatabase({ steps }: Plan, words: readonly string[]): void {
-  for (const { filter } of stepsOf(steps, 'delete-keys')) {
-    const named = chosenDatabase(words, undefined);
-    if (named === undefined || named === filter.database) continue;
-    const planned = filter.database === undefined ? 'every database' : `database ${filter.database}`;
-    throw new TribError(
-      'usage',
-      `The plan deletes keys in ${planned}, but the URL names database ${named}.`,
-      {
-        hint: 'To delete only there, run trib delete-keys again.',
-      },
-    );
-  }
 }
 
 /** The cluster and the source of a plan: its own profiles, unless the command line names another for the cluster. */

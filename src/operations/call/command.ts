@@ -8,6 +8,7 @@ import { wrongWords } from '../../cli/usage/words.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
 import { TribError } from '../../core/errors.ts';
 import { foreign } from '../../core/secrets.ts';
+import { isSecretSetting } from '../../protocol/text/directives.ts';
 import { ignoresDatabase } from './kinds.ts';
 import { call } from './run.ts';
 import { splitCall } from './split-call.ts';
@@ -106,16 +107,15 @@ function withoutPassFlag(word: string, index: number, words: readonly string[]):
 
 /** The command as it is shown, with *** in place of passwords. */
 export function withoutPasswords(command: readonly string[]): string[] {
-  const [name = '', sub = '', what = ''] = command.map((word) => word.toLowerCase());
+  const [name = '', sub = ''] = command.map((word) => word.toLowerCase());
   if (name === 'auth' || (name === 'acl' && sub === 'setuser') || name === 'hello' || name === 'migrate') {
     const shown = name === 'acl' ? 3 : 1;
     return command.map((word, index) => (index < shown ? word : '***'));
   }
   if (name === 'sentinel')
-    return command.map((word, index) =>
-      /^(auth-pass|sentinel-pass|requirepass)$/i.test(command[index - 1] ?? '') ? '***' : word,
-    );
-  const setsPassword =
-    name === 'config' && sub === 'set' && /^(requirepass|masterauth|tls-.*pass)$/.test(what);
-  return setsPassword ? [...command.slice(0, 3), '***'] : [...command];
+    return command.map((word, index) => (isSecretSetting(command[index - 1] ?? '') ? '***' : word));
+  if (name !== 'config' || sub !== 'set') return [...command];
+  // Everything after a secret setting is hidden, because an unquoted password can be several words.
+  const secretAt = command.findIndex((word, index) => index > 1 && isSecretSetting(word));
+  return secretAt < 0 ? [...command] : [...command.slice(0, secretAt + 1), '***'];
 }

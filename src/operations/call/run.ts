@@ -12,7 +12,7 @@ import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { quotedInput } from '../../core/secrets.ts';
-import { withContext, withoutWaiting } from '../../engine/with-context.ts';
+import { membersOf, withContext, withoutWaiting } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { serversOf } from '../../sentinel/group.ts';
@@ -54,7 +54,8 @@ type Replied = TribEvent & { readonly type: 'replied' };
  * without surveying them first, so that a node that hangs does not delay the others.
  */
 export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
-  return withContext(withoutWaiting(options), async function* ({ pool, clock, emit, signal, elapsedMs }) {
+  const exact = { ...membersOf(options), client: { ...options.client, exactIntegers: true } };
+  return withContext(withoutWaiting(exact), async function* ({ pool, clock, emit, signal, elapsedMs }) {
     const wanted = await nodesToCall(pool, options);
     if (options.dryRun && !(await isHarmless(pool, wanted, options.command)))
       return yield { ...finishedWithoutMoves('call', true, elapsedMs()), outcome: 'planned', changed: false };

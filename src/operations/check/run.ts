@@ -28,6 +28,7 @@ import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { type SurveyOptions, survey, unlessSentinel } from '../../survey/survey.ts';
 import { confirmedFindings, mayBeOutdated } from './confirm.ts';
 import { checkGroup } from './group.ts';
+import { twinFindings } from './twins.ts';
 
 export type SurveyClusterOptions = ZonedOptions;
 
@@ -61,7 +62,9 @@ export async function* checkTopology(
     ? await survey(pool, options.seeds, checkedParts)
     : surveyed;
   const topology = yield* withAllZones(pool, withVolumes(latest, options.separateVolumes), options);
-  const confirmed = await confirmedFindings(context, topology, options.seeds);
+  // The other findings of a cluster that runs twice mix both copies, and no repair can end them.
+  const twins = await twinFindings(pool, topology, options.seeds);
+  const confirmed = twins.length > 0 ? twins : await confirmedFindings(context, topology, options.seeds);
   // `watch` shares the other findings, but keeps its connections and would not see a renewed certificate.
   const found = [...confirmed, ...findExpiringCertificates(topology, context.clock.nowMs())].sort(
     (a, b) => Number(a.severity === 'note') - Number(b.severity === 'note'),

@@ -1,12 +1,14 @@
 /** Executes the plan of a new cluster, and checks the result. */
 
 import type { ClientPool } from '../../client/pool.ts';
+import { listNodes } from '../../cluster/findings/finding.ts';
 import type { Topology } from '../../cluster/model/topology.ts';
 import { newClusterWarnings, withZones } from '../../cluster/model/zones.ts';
 import type { Context } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import type { ZonedOptions } from '../../context/options.ts';
 import { filterAsync } from '../../core/collections.ts';
+import { TribError } from '../../core/errors.ts';
 import { checkCreated } from '../../engine/requests/created.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import type { WaitForNodesOptions } from '../../engine/wait-for-nodes.ts';
@@ -24,6 +26,7 @@ export async function* runCreatePlan(
   topology: Topology,
   context: CreateContext,
 ): AsyncGenerator<TribEvent, void> {
+  await refuseOpenNodes(context.pool, topology);
   yield* newClusterWarnings(topology.nodes, context.zones).map(warning);
   const unwritable = await tooFewReplicas(context.pool, plan);
   if (unwritable.length > 0)
@@ -32,6 +35,23 @@ export async function* runCreatePlan(
     );
   const finished = yield* runPlan(plan, withZones(topology, context.zones), context);
   yield finished.outcome === 'done' ? yield* checkCreated(plan, finished, context) : finished;
+}
+
+/** Throws a TribError ("unsafe") if only some nodes need the password: anybody could read keys on the others. */
+async function refuseOpenNodes(pool: ClientPool, { nodes }: Topology): Promise<void> {
+  const open = await filterAsync(nodes, async (node) => {
+    await pool.at(node).connect();
+    return pool.at(node).acceptedCredentials === undefined;
+  });
+  if (open.length === 0 || open.length === nodes.length) return;
+  throw new TribError(
+    'unsafe',
+    `Only some nodes have a password, so anybody could read the keys on ${listNodes(open)}.`,
+    {
+      reason: 'data-at-risk',
+      hint: 'Give every node the same requirepass and masterauth.',
+    },
+  );
 }
 
 /** The masters that the plan gives fewer replicas than their min-replicas-to-write. */

@@ -20,7 +20,12 @@ import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { quotedInput } from '../../core/secrets.ts';
 import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
-import { type Start, successorOf, takeUpEarlier } from '../../engine/requests/take-up.ts';
+import {
+  refuseReplacedSource,
+  type Start,
+  successorOf,
+  takeUpEarlier,
+} from '../../engine/requests/take-up.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -88,6 +93,7 @@ async function* remove(
   const { id: nodeId } = named;
   const topology = await withNamedNode(context.pool, surveyed, named);
   const leaving = nodeById(topology, nodeId) ?? named;
+  if (asked.drain) refuseReplacedSource(leaving, start);
   if (leaving.slotCount === 0 && stateOf(topology, leaving) === 'unreachable-from-here') {
     const message = seemsJustFailed(topology, leaving)
       ? `${nameOfNode(leaving)} has probably just failed, so it will not be reset. If it returns, run CLUSTER RESET HARD on it.`

@@ -5,7 +5,7 @@ import { nameOfId, nameOfNode, nodeById, replicasOf, type Topology } from '../..
 import { note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
-import { takeUpEarlier } from '../../engine/requests/take-up.ts';
+import { refuseReplacedSource, takeUpEarlier } from '../../engine/requests/take-up.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { hasMovedAll } from '../../plan/earlier/half-done.ts';
@@ -33,6 +33,8 @@ export function drain(options: DrainOptions): AsyncGenerator<TribEvent, void> {
     const asked = await options.request(topology);
     // A drained node need not be a master, because it may have become a replica of its last slot's new owner.
     const isDrained = earlier !== undefined && hasMovedAll(earlier.plan, topology);
+    if (earlier !== undefined && !isDrained)
+      refuseReplacedSource(await nodeNamed(context.pool, topology, asked.nodeId), start);
     const node = await (isDrained ? nodeNamed : masterNamed)(context.pool, topology, asked.nodeId);
     if (isDrained && node.role !== 'master')
       return yield* runRequest({ ...start, plan: nothingLeftOf(earlier) }, context);

@@ -3,33 +3,22 @@
 import { NotNow } from '../../client/command.ts';
 import { isPutOff } from '../../cluster/model/node-state.ts';
 import { copiesUnderWay } from '../../cluster/model/readiness.ts';
-import {
-  type ClusterNode,
-  nameOfId,
-  nameOfNode,
-  nodeById,
-  type Topology,
-} from '../../cluster/model/topology.ts';
+import { nameOfId, type Topology } from '../../cluster/model/topology.ts';
 import { requireZones, withZones, zoneWarnings } from '../../cluster/model/zones.ts';
-import { seedsOf } from '../../cluster/remedies/remedy.ts';
-import { openSlotsOf } from '../../cluster/slots/replica-slots.ts';
 import type { Context } from '../../context/context.ts';
 import { finishedWithoutMoves, note, type TribEvent, warning } from '../../context/events.ts';
 import type { ZonedOptions } from '../../context/options.ts';
-import { advice } from '../../core/advice.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
 import { continueEarlier, takeUpEarlier } from '../../engine/requests/take-up.ts';
 import { outageWaitMs, surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { promotedBy } from '../../plan/follow-failovers.ts';
 import { refTo } from '../../plan/steps/step-kind.ts';
-import { nameSlots, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { hasTrait } from '../../protocol/text/releases.ts';
-import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { planOrExplain } from '../../survey/explain-node.ts';
 import { nodeNamed, withNamedNode } from '../../survey/named-node.ts';
 import { unlessSentinel } from '../../survey/survey.ts';
 import { failoverGroup, type GroupFailover } from './group.ts';
+import { checkOpenSlots } from './open-slots.ts';
 import { planPlacement } from './places.ts';
 import { type FailoverRequest, planFailover, wasElectedMeanwhile } from './plan.ts';
 import type { PlacementRequest } from './plan-places.ts';
@@ -73,6 +62,7 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
       requireZones(topology.nodes, zones);
       yield* zoneWarnings(topology.nodes, zones).map(warning);
       const placement = yield* planPlacement(topology, asked, context.pool);
+      yield* await checkOpenSlots(placement.plan, topology, context);
       return yield* runRequest({ projected: topology, earlier, ...placement }, context);
     }
     const replica = await nodeNamed(context.pool, topology, asked.replicaId);
@@ -92,28 +82,10 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
       { pool: context.pool, topology: present },
       [replica.id],
     );
-    yield* openSlotNotes(present, replica);
+    yield* await checkOpenSlots(plan, present, context);
     const wanted = { operation: 'failover', replica: refTo(replica) } as const;
     yield* runRequest({ projected: present, earlier, plan, request: wanted }, context);
   });
-}
-
-/** Redis tells a replica nothing of open slots, so their moved keys are out of reach after its promotion. */
-function openSlotNotes(topology: Topology, { masterId = '' }: ClusterNode): TribEvent[] {
-  const master = nodeById(topology, masterId);
-  const open = master === undefined ? [] : openSlotsOf(master);
-  if (
-    master?.view === undefined ||
-    open.length === 0 ||
-    hasTrait(versionFrom(master.view), 'replicates-setslot')
-  )
-    return [];
-  const seeds = seedsOf(topology);
-  return [
-    warning(
-      `${nameOfNode(master)} has ${nameSlots(new SlotSet(open))} open, and its replica does not know that. Unless trib is moving them right now, clients miss their moved keys from the failover until you run ${advice`trib fix ${seeds}`}`,
-    ),
-  ];
 }
 
 /** A manual failover needs a master that answers and a replica that has its data. */

@@ -21,6 +21,7 @@ import { refuseKeyAsAddress } from '../../cli/usage/split-lists.ts';
 import { refuseStrayNode, warnOfSecondAddress, warnOfStray } from '../../cli/usage/stray-words.ts';
 import { requireFrom } from '../../cli/usage/words.ts';
 import { writeWarning } from '../../cli/views/marks.ts';
+import { unavoidable } from '../../core/unavoidable.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { databasesOfStep } from '../../plan/steps/import-keys.ts';
@@ -37,7 +38,7 @@ export class Import extends TribCommand {
   static override group = { name: 'data', position: 1 } as const;
   static override summary = 'Import keys from a server outside the cluster.';
   static override description =
-    'Moves keys of all types from the source to the cluster and deletes them on the source; with --copy they stay there. The source must be able to connect to the masters, and cannot be a read-only replica.\n\nExisting keys are not overwritten: identical keys count as imported, conflicting ones are reported, and the exit code is 5. To finish an interrupted import, run trib resume.\n\nKeys stay in their database, unless --from-db or the URL of the source chooses one, which becomes database 0. A database other than 0 in the URL or profile of the cluster is the only one that gets keys. Databases that the cluster does not have are skipped with a warning: Redis clusters have only database 0, Valkey 9 clusters as many as cluster-databases says.';
+    'Moves keys of all types from the source to the cluster and deletes them on the source; with --copy they stay there. The source must be able to connect to the masters, and cannot be a read-only replica.\n\nExisting keys are not overwritten: identical keys count as imported, conflicting ones are reported, and the exit code is 5. To finish an interrupted import, run trib resume.\n\nKeys stay in their database, unless --from-db or the URL of the source chooses one, which becomes database 0. A database other than 0 in the URL or profile of the cluster is the only one that gets keys. A source with keys in a database that the cluster does not have needs --from-db: Redis clusters have only database 0, Valkey 9 clusters as many as cluster-databases says.';
   static override usage = 'import HOST:PORT --from HOST:PORT';
   static override examples = [
     '<%= config.bin %> import 127.0.0.1:7000 --from 127.0.0.1:6379',
@@ -80,7 +81,10 @@ export class Import extends TribCommand {
     if (afterFrom === undefined) warnOfSecondAddress(words, 'trib imports all keys of the source.', session);
     const { profile } = session.sides.cluster;
     if (profile !== undefined && session.connection.credentials !== undefined) {
-      const text = `The source sends the keys itself, so it gets the password of @${profile.name}. trib sync --once copies keys without that.`;
+      const text = unavoidable(
+        'import-password',
+        `The source sends the keys itself, so it gets the password of @${profile.name}. trib sync --once copies keys without that.`,
+      );
       writeWarning(text, session);
     }
     writeHeadline(
@@ -117,7 +121,10 @@ export class Import extends TribCommand {
     await operateOrContinue(
       session,
       setup,
-      (options: ImportOptions) => endingEarlierSyncs(importKeys({ ...options, namesZero })),
+      (options: ImportOptions) =>
+        endingEarlierSyncs(
+          importKeys({ ...options, namesZero, takesDatabaseZero: session.dialect !== undefined }),
+        ),
       request,
     );
   }

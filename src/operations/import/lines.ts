@@ -28,25 +28,27 @@ export const output: Output = {
     preview: () => ({ heading: 'Import keys into the cluster', steps: 'if-several' }),
     ending: (_event, _steps, settled) => settled && `Imported ${settledText(settled)} in`,
     on: {
-      'source-counted': ({ others }, session) =>
-        others.flatMap(({ db, keys }) => {
-          const text = `${counted(keys, 'key')} of database ${db} will not be imported: the cluster does not have that database. --from-db ${db} imports it into database 0.`;
-          return notice('warning', text, session);
-        }),
+      'source-counted': (event, session) =>
+        leftOut(event).flatMap((text) => notice('warning', text, session)),
     },
   },
 };
 
-function countLines({ databases, others, fromDb = 0 }: EventOf<'source-counted'>): string[] {
+function countLines(event: EventOf<'source-counted'>): string[] {
+  const { databases, fromDb = 0 } = event;
   // redis-cli prints the line for database 0 even if that is empty.
   const imported = databases.some(({ db }) => db === fromDb)
     ? databases
     : [{ db: fromDb, keys: 0 }, ...databases];
   return [
     ...imported.map(({ db, keys }) => `*** Importing ${keys} keys from DB ${db}`),
-    ...others.map(
-      ({ db, keys }) =>
-        `[WARNING] ${counted(keys, 'key')} of database ${db} will not be imported: this cluster does not have that database.`,
-    ),
+    ...leftOut(event).map((text) => `[WARNING] ${text}`),
   ];
+}
+
+function leftOut({ others }: EventOf<'source-counted'>): string[] {
+  return others.map(
+    ({ db, keys }) =>
+      `${counted(keys, 'key')} of database ${db} will not be imported: --cluster import takes only database 0.`,
+  );
 }

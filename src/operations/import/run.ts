@@ -2,11 +2,12 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
-import type { ClientPool } from '../../client/pool.ts';
 import { findProblems } from '../../cluster/findings/health.ts';
-import { slotHolders, type Topology } from '../../cluster/model/topology.ts';
+import { slotHolders } from '../../cluster/model/topology.ts';
 import { note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
 import type { Selection } from '../../core/selection.ts';
 import { normalSelection } from '../../core/selection.ts';
 import { runRequest } from '../../engine/requests/run-request.ts';
@@ -18,6 +19,7 @@ import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { emptyDatabase, noSuchDatabase } from '../../transfer/live/from-db.ts';
+import { withOtherLine } from '../../transfer/live/other-line.ts';
 import type { TypedUrls } from '../../transfer/live/slash-zero.ts';
 import { isZeroOpen } from '../../transfer/live/slash-zero.ts';
 import { withSourceDatabase } from '../../transfer/live/to-db.ts';
@@ -29,6 +31,7 @@ import {
   poolOfSource,
   refuseReplica,
 } from '../../transfer/source.ts';
+import { refuseLoggedPassword } from './logged-password.ts';
 import { settleZero } from './other-databases.ts';
 import { planImport } from './plan.ts';
 
@@ -50,11 +53,18 @@ export interface ImportOptions extends SeededOptions {
   readonly moveOptions?: MoveOptions;
 }
 
+interface LikeRedisCli {
+  /** Without `fromDb`, take database 0 and only report the others, as redis-cli does. */
+  readonly takesDatabaseZero?: boolean;
+}
+
 /**
  * Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, or at the end if keys
  * exist in the cluster with other values.
  */
-export function importKeys(options: ImportOptions & TypedUrls): AsyncGenerator<TribEvent, void> {
+export function importKeys(
+  options: ImportOptions & TypedUrls & LikeRedisCli,
+): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
     const { toDb } = normalSelection(options);
     let { fromDb } = options;
@@ -66,8 +76,8 @@ export function importKeys(options: ImportOptions & TypedUrls): AsyncGenerator<T
     const { projected: topology } = start;
     const sources = poolOfSource(context.pool, options);
     let source: Peer;
-    const databases: DatabaseKeys[] = [];
-    const others: DatabaseKeys[] = [];
+    let databases: readonly DatabaseKeys[];
+    let others: readonly DatabaseKeys[];
     try {
       const behind = await masterBehind(sources, options.source, options.fromMaster);
       source = behind.server;
@@ -77,11 +87,7 @@ export function importKeys(options: ImportOptions & TypedUrls): AsyncGenerator<T
       await refuseReplica(sources, source);
       const masters = slotHolders(topology).map((node) => context.pool.at(node));
       ({ fromDb } = await withSourceDatabase(options, { found, isFile: false, masters }));
-      if (fromDb === undefined) {
-        const lacking = await databasesLackedBy(topology, context.pool, found);
-        databases.push(...found.filter(({ database }) => !lacking.has(database)));
-        others.push(...found.filter(({ database }) => lacking.has(database)));
-      } else databases.push(...found.filter(({ database }) => database === fromDb));
+      ({ databases, others } = await chooseDatabases(found, masters, { ...context, fromDb }));
       if (isZeroOpen(options)) {
         const numbers = databases.map(({ database }) => database);
         const sides = { source: sources.at(source), masters, databases: numbers };
@@ -96,8 +102,10 @@ export function importKeys(options: ImportOptions & TypedUrls): AsyncGenerator<T
           throw noSuchDatabase(formatAddress(source.address), fromDb);
         yield warning(empty);
       }
-      if (databases.length > 0)
-        await refuseNewerSource(sources.at(source), topology, context.pool, { fromDb, toDb });
+      if (databases.length > 0) {
+        await refuseNewerSource(sources.at(source), masters, { fromDb, toDb });
+        await refuseLoggedPassword(sources.at(source), masters);
+      }
     } finally {
       sources.close();
     }
@@ -123,28 +131,46 @@ export function importKeys(options: ImportOptions & TypedUrls): AsyncGenerator<T
   });
 }
 
-/** Databases that some master of the cluster lacks. Throws a TribError if a master does not answer. */
-async function databasesLackedBy(
-  topology: Topology,
-  pool: ClientPool,
+/** `others`: the databases that are left out although the operator has chosen none. Throws a TribError. */
+async function chooseDatabases(
   found: readonly DatabaseKeys[],
-): Promise<ReadonlySet<number>> {
+  masters: readonly NodeClient[],
+  { fromDb, takesDatabaseZero }: Pick<Selection, 'fromDb'> & LikeRedisCli,
+): Promise<Record<'databases' | 'others', readonly DatabaseKeys[]>> {
+  const chosen = fromDb ?? (takesDatabaseZero ? 0 : undefined);
+  if (chosen === undefined) await refuseLackingDatabases(masters, found);
+  const databases = found.filter(({ database }) => database === (chosen ?? database));
+  return { databases, others: fromDb === undefined ? found.filter((one) => !databases.includes(one)) : [] };
+}
+
+/** Throws a TribError: "unsafe" if a master lacks a database in which the source has keys. */
+async function refuseLackingDatabases(
+  masters: readonly NodeClient[],
+  found: readonly DatabaseKeys[],
+): Promise<void> {
   // Every node has database 0.
   const asked = found.map(({ database }) => database).filter((database) => database !== 0);
-  if (asked.length === 0) return new Set();
-  const lacking = await Promise.all(
-    slotHolders(topology).map((node) => lackingDatabases(pool.at(node), asked)),
-  );
-  return new Set(lacking.flat());
+  if (asked.length === 0) return;
+  const lacking = (await Promise.all(masters.map((master) => lackingDatabases(master, asked)))).flat();
+  const lost = found.filter(({ database }) => lacking.includes(database));
+  if (lost.length === 0) return;
+  const keys = lost.map(({ database, keys }) => `${counted(keys, 'key')} in database ${database}`).join(', ');
+  const fromDb = found[0]?.database ?? 0;
+  throw new TribError('unsafe', `The source has ${keys}, which the cluster does not have.`, {
+    reason: 'incompatible',
+    unchanged: true,
+    hint: [
+      withOtherLine({ aim: `To import only database ${fromDb}`, fromDb, toDb: 0, keepsConsent: true }),
+      'Each --from-db N imports one database into database 0.',
+    ],
+  });
 }
 
 async function refuseNewerSource(
   source: NodeClient,
-  topology: Topology,
-  pool: ClientPool,
+  masters: readonly NodeClient[],
   databases: Pick<Selection, 'fromDb' | 'toDb'>,
 ): Promise<void> {
-  const masters = slotHolders(topology).map((node) => pool.at(node));
   const reads = await Promise.all(masters.map((master) => readsFormatOf(source, master)));
   const older = masters[reads.indexOf(false)];
   if (older !== undefined) throw await newerSource(source, older, databases);

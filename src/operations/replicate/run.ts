@@ -12,11 +12,13 @@ import type { TribEvent } from '../../context/events.ts';
 import { note, unchanged, warning } from '../../context/events.ts';
 import type { ZonedOptions } from '../../context/options.ts';
 import { advice, commandLine } from '../../core/advice.ts';
+import { TribError } from '../../core/errors.ts';
 import { nothingLeftOf, runRequest } from '../../engine/requests/run-request.ts';
 import { type Start, successorOf, takeUpEarlier } from '../../engine/requests/take-up.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
-import { refTo } from '../../plan/steps/step-kind.ts';
+import { barredBy } from '../../plan/hold-followers.ts';
+import { idsOf, refTo } from '../../plan/steps/step-kind.ts';
 import { planOrExplain } from '../../survey/explain-node.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
 import { planReplicate } from './plan.ts';
@@ -73,7 +75,8 @@ function asksToSpread(options: ZonedOptions): options is SpreadReplicasOptions {
 }
 
 async function* spread(start: Start, context: Context & ZonedOptions): AsyncGenerator<TribEvent, void> {
-  const { projected: topology, earlier } = start;
+  const { earlier } = start;
+  const topology = withoutBars(start);
   requireZones(topology.nodes, context.zones);
   yield* zoneWarnings(topology.nodes, context.zones).map(warning);
   const plan = planSpreadReplicas(topology);
@@ -89,15 +92,25 @@ async function* spread(start: Start, context: Context & ZonedOptions): AsyncGene
     );
   if (plan.steps.length === 0 && earlier === undefined)
     return yield* unchanged('replicate', 'No replica has a better master.', context.elapsedMs());
-  const remarks = (after: Topology) => spreadWarnings(withZones(after, context.zones));
+  const remarks = (after: Topology) => requireSpread(withZones(after, context.zones));
   yield* runRequest({ ...start, plan, remarks }, context);
 }
 
-function spreadWarnings(after: Topology): TribEvent[] {
+/** The replicas that the earlier run has barred from elections may still move, because that setting is not the operator's. */
+function withoutBars({ projected, earlier }: Start): Topology {
+  const barred = idsOf(barredBy(earlier?.saved, projected));
+  const nodes = projected.nodes.map((node) =>
+    barred.includes(node.id) ? { ...node, flags: node.flags.filter((flag) => flag !== 'nofailover') } : node,
+  );
+  return barred.length === 0 ? projected : { ...projected, nodes };
+}
+
+/** Has nothing to remark if the replicas are spread. Throws a TribError ("failed") otherwise. */
+function requireSpread(after: Topology): TribEvent[] {
   if (!canSpread(after) || spreadingMoves(after).length === 0) return [];
-  return [
-    warning(
-      `The replicas are not spread yet: a node has failed or returned meanwhile, or the servers have moved a replica themselves. See ${advice`trib replicate ${seedsOf(after)} --spread --dry-run`}`,
-    ),
-  ];
+  throw new TribError(
+    'failed',
+    'The replicas are not spread yet: a node has failed or returned meanwhile, or the servers have moved a replica themselves.',
+    { reason: 'request-unmet', hint: `Run it again: ${advice`trib replicate ${seedsOf(after)} --spread`}` },
+  );
 }

@@ -8,6 +8,7 @@ import {
   blockingFindings,
   downtimeOf,
   lastingKeys,
+  needsPassword,
   refuseRisks,
   whyUnsteady,
 } from '../../cluster/checks/restart-risks.ts';
@@ -43,6 +44,7 @@ export function planRestart(topology: Topology, accepted: AcceptedRisks): PlainP
       keys: lastingKeys(node),
       handsOver: replaced.includes(node),
       downtime: downtimeOf(topology, node) !== undefined,
+      ...(needsPassword(node) && { hadPassword: true }),
     }),
   );
   const failBacks = replaced.map(

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { boolean, string } from '@oclif/core/flags';
-import { clusterOf, databaseNamedBy } from '../../cli/access/seeds.ts';
+import { clusterOf, databaseNamedBy, namesDatabaseZero } from '../../cli/access/seeds.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { withWorkingLine } from '../../cli/endings/other-database.ts';
 import { nameOfFile, readNamedFile } from '../../cli/files/named-file.ts';
@@ -87,6 +87,7 @@ export class Restore extends TribCommand {
       standalone: flags.standalone,
       replace: flags.replace,
       ...selection,
+      namesZero: namesDatabaseZero(cluster, nodes),
       ranges,
       functions: flags.functions,
       partial: flags.partial,

@@ -22,8 +22,10 @@ import { isSeries, rulesInValue } from '../../protocol/modules/time-series.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { clockWarnings } from '../../transfer/clock-warnings.ts';
+import type { TypedUrls } from '../../transfer/live/slash-zero.ts';
 import { clocksOf } from '../../transfer/server-clock.ts';
 import { Holdable } from './holdable.ts';
+import { settleZero } from './other-databases.ts';
 import { planRestore } from './plan.ts';
 
 export interface RestoreOptions extends TargetOptions, Selection {
@@ -45,7 +47,7 @@ const progressEveryMs = 100;
  * Ends with a "finished" event. Throws a TribError: "usage", "failed" for a damaged file or, at the end, a value that the cluster rejects,
  * "unsafe" before any change, or at the end if keys exist with other values.
  */
-export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void> {
+export function restore(options: RestoreOptions & TypedUrls): AsyncGenerator<TribEvent, void> {
   return withContext(withStandalone(options, options.standalone), async function* (context) {
     const { partial = false } = options;
     const wanted = options.ranges && validSlots(options.ranges);
@@ -78,10 +80,10 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
     if (ranges !== undefined) choice.refuseEmptySlots(ranges, options.dir);
     choice.refuseEmpty();
     holdable?.refuse();
+    yield* await settleZero(files, choice.otherDatabases, context);
     if (functions) holdable?.checkFunctions(files.flatMap((file) => file.functions));
     const { selection, hasPatterns } = choice.scope;
-    const isChosen =
-      hasPatterns || (selection.fromDb ?? selection.toDb) !== undefined || ranges !== undefined;
+    const isChosen = hasPatterns || (selection.fromDb ?? selection.toDb ?? ranges) !== undefined;
     const plan = planRestore(topology, {
       files,
       rules: rules.map((rule) => ({ ...rule, db: choice.scope.onTarget(rule.db) })),

@@ -40,7 +40,8 @@ import { nodesInPlan } from '../../plan/assess.ts';
 import { describeBarred } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { applyPlan, clustersOfPlan, refuseOtherDatabase } from '../apply/command.ts';
+import { applyPlan, clustersOfPlan } from '../apply/command.ts';
+import { refuseOtherDatabase } from '../apply/other-database.ts';
 import { besideTheirClusters, jobsBeside, ofCluster } from './candidates.ts';
 
 export class Resume extends TribCommand {

@@ -21,6 +21,7 @@ import {
 } from '../../cli/usage/stray-words.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import { commandLine } from '../../core/advice.ts';
+import { targetDatabase } from '../../transfer/live/slash-zero.ts';
 import { output } from './lines.ts';
 import { releaseSource, sync } from './run.ts';
 
@@ -95,12 +96,9 @@ export class Sync extends TribCommand {
     const reword = (error: unknown) => withWorkingLine(error, { command: 'sync', typed }, session);
     const runner = new Runner(session, flags.release ? { output } : { output, flags, question, reword });
     if (flags.release) return runner.run(releaseSource({ ...runner.options, ...given, stateDir }));
-    // A /0 without --from-db or --only-db0 chooses no database of the target. It may only be part of an
-    // application's URL, so it must not decide where a sync back puts its keys.
-    const named = databaseNamedBy(cluster, words);
-    const isBareZero = named === 0 && flags['from-db'] === undefined && !flags['only-db0'];
+    const chosen = { fromDb: flags['from-db'], onlyDb0: flags['only-db0'] };
     const request = {
-      ...{ ...given, ...scopeOf(flags, isBareZero ? undefined : named) },
+      ...{ ...given, ...scopeOf(flags, targetDatabase(databaseNamedBy(cluster, words), chosen)) },
       namesZero: namesDatabaseZero(cluster, words, flags.from),
       until: flags.cutover ? 'cutover' : flags.once ? 'caught-up' : 'stopped',
       standalone: flags.standalone,

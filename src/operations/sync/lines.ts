@@ -59,11 +59,7 @@ function resultLines(result: EventOf<'synced'>, session: Session): string[] {
   const { written, deleted, unfollowed, cutover } = result;
   const ok = (text: string): string => marked('done', text, session);
   const counts = `${counted(written, 'key')} copied, ${deleted} deleted`;
-  if (unfollowed)
-    return [
-      ok(`The scan of the source has ended: ${counts}.`),
-      'The copy may lack what clients wrote during this run. If any did, stop them and run it again.',
-    ];
+  if (unfollowed) return [ok(`The scan of the source has ended: ${counts}.`)];
   if (cutover === null) return [ok(`The target has caught up: ${counts}.`)];
   const { stoppedMs, release = 'trib sync --from HOST:PORT --release' } = cutover;
   return [

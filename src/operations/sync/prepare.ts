@@ -15,7 +15,7 @@ import { lacksPermission, versionOf } from '../../protocol/text/server-replies.t
 import { lackingDatabases, targetWithDatabases } from '../../survey/databases.ts';
 import { type Admission, admit, continuing, isSourceLocked } from '../../sync/admit.ts';
 import { Checkpoint } from '../../sync/checkpoint.ts';
-import { planCutover } from '../../sync/cutover-checks.ts';
+import { checkExpiries, planCutover, type Retry } from '../../sync/cutover-checks.ts';
 import { filledWithZero, missedWayBack, sourceDbOf, wayBackBesideZero } from '../../sync/databases.ts';
 import type { Ends, SourceAddress } from '../../sync/ends.ts';
 import { inspect } from '../../sync/inspect.ts';
@@ -67,11 +67,9 @@ export async function planSync(
   const { start, saved } = await admitPlanned(step, ends, context);
   if (start === 'complete') return step;
   for await (const message of warningsOf(step, ends)) warn(message);
-  if (step.until === 'cutover') {
-    const node = step.source[0] as Address;
-    for (const message of await planCutover(ends, (read) => retryUnavailable(context, node, read)))
-      warn(message);
-  }
+  const retry: Retry = (read) => retryUnavailable(context, step.source[0] as Address, read);
+  if (step.until === 'caught-up') await checkExpiries(ends, retry);
+  if (step.until === 'cutover') for (const message of await planCutover(ends, retry)) warn(message);
   if (saved?.usage) warnOfUsage(saved.usage, 'During earlier runs', context.emit);
   if (options.dryRun && step.readsStream) await watchUsage(ends, options.watchMs ?? defaultWatchMs, context);
   return step;

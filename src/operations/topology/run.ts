@@ -18,7 +18,7 @@ import type { Start } from '../../engine/requests/take-up.ts';
 import { hasMovedPart, takeUpEarlier } from '../../engine/requests/take-up.ts';
 import { waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { withContext } from '../../engine/with-context.ts';
-import { defaultMoveOptions, type MoveOptions, nameOfRef, type Plan } from '../../plan/plan.ts';
+import { defaultMoveOptions, type MoveOptions, nameOfRef, type Plan, refTo } from '../../plan/plan.ts';
 import type { Comparison } from '../../plan/reports.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { needsNewId } from '../../plan/steps/release.ts';
@@ -153,7 +153,10 @@ async function* change(
     yield* compare(layout, after);
     return after.cluster;
   }
-  yield* runRequest({ projected: cluster, earlier, plan, surveyAfter }, context);
+  const listedIds = [...found.ids.values()];
+  const members = cluster.nodes.filter(({ id }) => listedIds.includes(id)).map(refTo);
+  const wanted = { operation: 'topology', members } as const;
+  yield* runRequest({ projected: cluster, earlier, plan, request: wanted, surveyAfter }, context);
 }
 
 /**

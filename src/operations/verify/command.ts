@@ -21,7 +21,7 @@ export class Verify extends TribCommand {
   static override group = { name: 'data', position: 5 } as const;
   static override summary = 'Compare the data of a cluster with another cluster, a server or a backup.';
   static override description =
-    'Compares all keys in both directions, by value and not by encoding: types, values, times to live of keys and fields, stream groups and functions. It changes nothing. If something differs, it is named and the exit code is 1.\n\nA key that differs is read again, since a sync may be about to copy it. Keys that keep changing on both sides are named in a warning.';
+    'Compares all keys in both directions, by value and not by encoding: types, values, times to live of keys and fields, stream groups and functions. It changes nothing. If something differs, it is named and the exit code is 1.\n\nA key that differs is read again, since a sync may be about to copy it. The exit code is also 1 if keys keep changing on both sides, or if the patterns match none.';
   static override usage = 'verify HOST:PORT --from HOST:PORT|DIR';
   static override examples = [
     '<%= config.bin %> verify 127.0.0.1:7000 --from 127.0.0.1:6379',
@@ -39,7 +39,7 @@ export class Verify extends TribCommand {
       max: 3_600_000,
     }),
     'ttl-tolerance': milliseconds({
-      summary: 'How far the expiries of a key may be apart, as after MIGRATE; 0 by default.',
+      summary: 'How far the expiries of a key may be apart, as after MIGRATE; 1s by default.',
       min: 0,
       max: 3_600_000,
     }),

@@ -2,7 +2,12 @@
 
 import { compareTexts } from '../../core/compare-texts.ts';
 import type { DataDifference, Verification } from '../../plan/reports.ts';
-import { type Copy, type CopyDifference, differenceBetween } from '../../transfer/copy-difference.ts';
+import {
+  type Copy,
+  type CopyDifference,
+  differenceBetween,
+  transferToleranceMs,
+} from '../../transfer/copy-difference.ts';
 
 const maxNames = 10_000;
 
@@ -13,6 +18,8 @@ export class Findings {
   readonly #unnamed = { differences: 0, changing: 0, uncompared: 0 };
   readonly #ttlToleranceMs: number;
   keys = 0;
+  /** True if either side has keys, whether or not they are compared. */
+  hasKeys = false;
   strayKeys = 0;
   expiredKeys = 0;
   evictedOnSource = 0;
@@ -21,7 +28,7 @@ export class Findings {
    */
   readonly extraKeys = new Set<boolean | undefined>();
 
-  constructor(ttlToleranceMs: number) {
+  constructor(ttlToleranceMs = transferToleranceMs) {
     this.#ttlToleranceMs = ttlToleranceMs;
   }
 

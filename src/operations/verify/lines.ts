@@ -10,7 +10,7 @@ import { keyLines } from '../../transfer/keys-differ.ts';
 
 const maxShown = 100;
 const ttlHint =
-  'A reshard, an import or a replica of Redis 6 shifts expiries by some milliseconds. To accept that, use --ttl-tolerance 1s.';
+  'A reshard or an import shifts expiries by the difference between two clocks. To accept that, raise --ttl-tolerance.';
 
 const texts: Record<DataDifference['kind'], string> = {
   missing: 'missing on the target',
@@ -34,20 +34,21 @@ export const output: Output = {
 function resultLines(event: EventOf<'verified'>, session: Session): string[] {
   const { keys, differenceCount, differences, changingCount, changing, expiredKeys } = event;
   const undecided = `${counted(changingCount, 'key')} kept changing on both sides, and can be compared only while writes are stopped:`;
-  const lines = changingCount === 0 ? [] : [marked('warning', undecided, session), ...keyLines(changing)];
+  const lines = changingCount === 0 ? [] : [marked('error', undecided, session), ...keyLines(changing)];
   if (expiredKeys !== undefined) {
     const expired = `Not compared: ${counted(expiredKeys, 'key')} of the backup, expired by the clock of the target.`;
     lines.push(marked('warning', expired, session));
   }
   if (event.uncomparedCount !== undefined) {
     const heading = `Not compared: ${counted(event.uncomparedCount, 'key')} whose bytes differ, in a format that trib cannot read. The values may differ or be equal:`;
-    lines.push(
-      marked('warning', heading, session),
-      ...keyLines(event.uncompared ?? [], event.uncomparedCount),
-    );
+    lines.push(marked('error', heading, session), ...keyLines(event.uncompared ?? [], event.uncomparedCount));
   }
   if (event.comparedWith !== undefined) lines.push(describeSource(event.comparedWith));
   const compared = counted(keys, 'key');
+  if (event.unmatched !== undefined) lines.push(marked('error', event.unmatched, session));
+  const undecidedCount = changingCount + (event.uncomparedCount ?? 0);
+  if (differenceCount === 0 && event.unmatched !== undefined) return lines;
+  if (differenceCount === 0 && undecidedCount > 0) return [...lines, 'The other keys are equal.'];
   if (differenceCount === 0) return [...lines, marked('done', `No difference in ${compared}.`, session)];
   const more = differenceCount - maxShown;
   return [

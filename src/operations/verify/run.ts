@@ -49,20 +49,20 @@ export interface VerifyOptions extends TargetOptions, Selection, Pick<SourceAddr
   readonly functions?: boolean;
   /** How long a key may differ from a live source before it is reported. */
   readonly maxLagMs?: number | undefined;
-  /** How far the expiries of a key may be apart; default 0. */
+  /** How far the expiries of a key may be apart; default 1000. */
   readonly ttlToleranceMs?: number | undefined;
 }
 
 const defaultMaxLagMs = 2000;
 const libraryPauseMs = 200;
 
-/** Ends with a "verified" and a "finished" event, which is not `ok` if something differs. Throws a TribError. */
+/** Ends with a "verified" and a "finished" event, which is not `ok` if something differs or could not be compared. Throws a TribError. */
 export function verify(options: VerifyOptions & TypedUrls): AsyncGenerator<TribEvent, void> {
   return withContext(withStandalone(options, options.standalone), async function* (context) {
     const { source, seeds } = options;
     context.pace?.start({ ...defaultMoveOptions, maxLoadPercent: options.maxLoadPercent });
     const scope = new Scope(options);
-    const findings = new Findings(options.ttlToleranceMs ?? 0);
+    const findings = new Findings(options.ttlToleranceMs);
     let comparedWith: ComparedWith;
     try {
       if ('dir' in source) comparedWith = await withBackup(source.dir, findings, context);
@@ -88,10 +88,11 @@ export function verify(options: VerifyOptions & TypedUrls): AsyncGenerator<TribE
       [exclude ?? []].flat().length === 0
         ? `No key matches ${patterns.join(' or ')}`
         : `There are no ${scope.describe()}`;
-    if (findings.keys === 0 && (patterns.length > 0 || scope.hasPatterns))
-      yield warning(`${reason}, so none was compared.`);
-    yield { type: 'verified', ...result, comparedWith };
-    yield finishedWithoutMoves('verify', result.differenceCount === 0, context.elapsedMs());
+    const isUnmatched = findings.keys + findings.expiredKeys === 0 && findings.hasKeys && scope.hasPatterns;
+    const unmatched = isUnmatched && { unmatched: `${reason}, so none was compared.` };
+    yield { type: 'verified', ...result, comparedWith, ...unmatched };
+    const open = result.differenceCount + result.changingCount + (result.uncomparedCount ?? 0);
+    yield finishedWithoutMoves('verify', open === 0 && !isUnmatched, context.elapsedMs());
   });
 }
 
@@ -116,6 +117,7 @@ async function withSource(
   const { maxLagMs = defaultMaxLagMs, functions = true } = context;
   const reading = new Reading([ends.target, ends.source], ends.scope, context);
   warnOf([emptyDatabase(context.fromDb, ends.source.realDatabases, 'the source') ?? []].flat(), context);
+  findings.hasKeys = ends.source.realDatabases.length + ends.target.realDatabases.length > 0;
   const [from, to] = [ends.source.clocks, ends.target.clocks];
   warnOf(
     [...clocksBetween(from, to), ...clockWarnings(from, 'the source'), ...clockWarnings(to, 'the target')],
@@ -186,6 +188,7 @@ async function withBackup(
       check: (key, file) => void choice.take(key, file),
     });
     await choice.refuseOtherDatabases(ends.target.shards.map((shard) => ends.target.pool.at(shard)));
+    findings.hasKeys = choice.hasKeys || ends.target.realDatabases.length > 0;
     warnOf([choice.emptyDatabase ?? []].flat(), context);
     warnOf(clockWarnings(ends.target.clocks, 'the target'), context);
     const reading = new Reading([ends.target], ends.scope, context);

@@ -95,7 +95,7 @@ function hasRole({ masterId, slotCount }: ClusterNode): boolean {
   return masterId !== undefined || slotCount > 0;
 }
 
-function absentMembers(nodes: readonly NodeRef[], { after }: EndedRun): Unmet[] {
+export function absentMembers(nodes: readonly NodeRef[], { before, after }: EndedRun): Unmet[] {
   const seeds = seedsOf(after);
   return nodes.flatMap((node) => {
     const [name, member] = [nameOfRef(node), nodeById(after, node.id)];
@@ -106,7 +106,11 @@ function absentMembers(nodes: readonly NodeRef[], { after }: EndedRun): Unmet[] 
     // A refusal counts as an answer, because it comes from a node that is loading its copy or is busy.
     if (member.view !== undefined || member.refusal !== undefined) return [];
     const how = `Start it again. To see what that needs: ${advice`trib check ${seeds}`}`;
-    return { what: `${name} has joined the cluster, but no longer answers.`, how };
+    const isOld = nodeById(before, node.id) !== undefined;
+    return {
+      what: `${name} ${isOld ? 'does not answer' : 'has joined the cluster, but no longer answers'}.`,
+      how,
+    };
   });
 }
 

@@ -26,6 +26,8 @@ export interface Requests {
     readonly masterId: string | undefined;
   };
   readonly 'replace-node': { readonly oldId: string; readonly node: NodeRef };
+  /** The nodes of the file that were members before the run. The plan has the others. */
+  readonly topology: { readonly members: readonly NodeRef[] };
   readonly replicate: { readonly node: NodeRef; readonly master: NodeRef };
   readonly failover:
     | { readonly replica: NodeRef }

@@ -5,6 +5,7 @@
 
 import type { PlanOperation } from '../plan.ts';
 import {
+  absentMembers,
   unchangedMembers,
   unchangedRoles,
   unmetOfAddNode,
@@ -29,6 +30,7 @@ const ofRequests: { readonly [Operation in keyof Requests]: Check<Requests[Opera
   'replace-node': unmetOfReplaceNode,
   replicate: unmetOfReplicate,
   failover: unmetOfFailover,
+  topology: ({ members }, run) => [...slotsAndMembers(run), ...absentMembers(members, run)],
 };
 
 /**

@@ -2,6 +2,7 @@
  * Plans the steps of a rolling restart. They find their node by ID and decide by its present role, since addresses and
  * roles change while they run. How a node is restarted is never part of a plan.
  */
+import * as v from 'valibot';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/model/topology.ts';
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys, keepsKeysAndRoles, nodeIfBlank } from './traits.ts';
@@ -17,6 +18,8 @@ export interface Restart {
   readonly handsOver: boolean;
   /** The operator has accepted that clients of its shard get errors meanwhile. */
   readonly downtime: boolean;
+  /** It refused clients without a password when the plan was made. */
+  readonly hadPassword?: boolean;
 }
 
 /** Makes a node the master of its shard again. */
@@ -36,6 +39,7 @@ export const restartKind: StepKind<Restart> = {
     keys: count,
     handsOver: flag,
     downtime: flag,
+    hadPassword: v.optional(flag),
   }),
   describe: ({ node, handsOver, downtime }) =>
     `restart ${nameOfRef(node)}${handsOver ? ' after a replica has taken over' : ''}${downtime ? ', with downtime' : ''}`,

@@ -4,6 +4,7 @@
  */
 
 import type { ByteReader, ByteWriter } from '../../core/bytes.ts';
+import { timeAsInt64 } from '../../core/int64.ts';
 import { hashOf } from './hashes.ts';
 import { readLength, writeLength } from './lengths.ts';
 import { ListpackReader } from './listpack.ts';
@@ -61,16 +62,19 @@ export function readValkeyHash(reader: ByteReader): RdbHash {
   return fields.finish(false);
 }
 
+/** Redis accepts no later expiry of a field than this, in the year 4199. Valkey accepts any. */
+export const latestFieldExpiryMs = 2 ** 46 - 1;
+
 /** Writes type 24. */
 export function writeExpiringHash(writer: ByteWriter, hash: RdbHash, compress: boolean): void {
   const expiries = hash.expiries ?? new Map<string, number>();
-  let earliestMs = Number.POSITIVE_INFINITY;
+  let earliestMs = latestFieldExpiryMs;
   for (const timeMs of expiries.values()) earliestMs = Math.min(earliestMs, timeMs);
   writer.i64le(BigInt(expiries.size === 0 ? 0 : earliestMs));
   writeLength(writer, hash.size);
   for (const [field, value] of hash.entries) {
     const timeMs = expiries.get(field);
-    writeLength(writer, timeMs === undefined ? 0 : timeMs - earliestMs + 1);
+    writeLength(writer, timeMs === undefined ? 0 : Math.min(timeMs, latestFieldExpiryMs) - earliestMs + 1);
     writeString(writer, field, compress);
     writeString(writer, value, compress);
   }
@@ -82,7 +86,7 @@ export function writeValkeyHash(writer: ByteWriter, hash: RdbHash, compress: boo
   for (const [field, value] of hash.entries) {
     writeString(writer, field, compress);
     writeString(writer, value, compress);
-    writer.i64le(BigInt(hash.expiries?.get(field) ?? NO_EXPIRY));
+    writer.i64le(timeAsInt64(hash.expiries?.get(field) ?? NO_EXPIRY));
   }
 }
 

@@ -2,10 +2,12 @@
  * Reduces a value to 32 bits that do not depend on its encoding, on the server that wrote it, or on reads. They reveal
  * accidental changes only. Pure.
  */
+
 import { BytesError } from '../../core/bytes.ts';
 import { isSeries } from '../modules/time-series.ts';
 import { contentOf } from '../modules/values.ts';
 import { idText } from '../text/stream-id.ts';
+import { latestFieldExpiryMs } from './expiring-hashes.ts';
 import { withoutCachedCount } from './hyperloglog.ts';
 import { MODULE_VALUE, rdbTypes, STRING } from './objects.ts';
 import { bytesOf, decodeObject, isDecoded, type RawObject } from './raw-object.ts';
@@ -89,7 +91,7 @@ function ofHash({ entries, expiries }: RdbHash): Fingerprint {
     const hash = hashOfText(value, hashOfText(field));
     const expireAtMs = expiries?.get(field);
     if (expireAtMs === undefined) lasting = (lasting + hash) | 0;
-    else expiring = (expiring + hashOfText(String(expireAtMs), hash)) | 0;
+    else expiring = (expiring + hashOfText(String(Math.min(expireAtMs, latestFieldExpiryMs)), hash)) | 0;
     changesAtMs = Math.min(changesAtMs, expireAtMs ?? never);
   }
   return { whole: (lasting + expiring) >>> 0, part: lasting >>> 0, changesAtMs };

@@ -2,7 +2,9 @@
  * Converts values to a format that the target server can read: unchanged if possible, otherwise decoded and encoded
  * again. `version` is the RDB version that the server's RESTORE accepts; 80 and above are Valkey's.
  */
+
 import { BytesError, ByteWriter } from '../../core/bytes.ts';
+import { withoutEmptyNodes } from './empty-nodes.ts';
 import { writeExpiringHash, writeValkeyHash } from './expiring-hashes.ts';
 import { writePlainHash } from './hashes.ts';
 import { writeLength } from './lengths.ts';
@@ -32,6 +34,8 @@ const DECIMAL_SORTED_SET = 3;
 const FIRST_WITH_BINARY_SCORES = 8;
 const FIRST_WITH_FIELD_EXPIRY = 12;
 
+const REDIS_8_8_VERSION = 14;
+
 /** The target server does not support the values that the message names, such as "streams". */
 export class UnsupportedType extends BytesError {
   override readonly name = 'UnsupportedType';
@@ -58,7 +62,8 @@ export function objectFor(version: number, object: RawObject, nowMs: number): Ra
     );
   }
   // A server may reject a hash with expired fields, so these are always decoded and filtered.
-  if (!isExpiringHash(object.type) && readsType(version, object.type)) return object;
+  if (!isExpiringHash(object.type) && readsType(version, object.type))
+    return version === REDIS_8_8_VERSION ? withoutEmptyNodes(object) : object;
   if (object.type === ARRAY) throw new UnsupportedType('arrays', 'Redis 8.8 or newer');
   const value = withoutExpired(decodeObject(object), nowMs);
   return value === undefined ? undefined : encodeFor(version, value, nowMs);

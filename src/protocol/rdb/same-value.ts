@@ -1,5 +1,7 @@
 /** Compares decoded values, regardless of the encodings from which they were read. */
+
 import { compareIds, idText } from '../text/stream-id.ts';
+import { latestFieldExpiryMs } from './expiring-hashes.ts';
 import type { RdbCollection, RdbHash, RdbStream, RdbStreamGroup, RdbValue } from './values.ts';
 import type { RdbVectorSet } from './vector-sets.ts';
 
@@ -37,7 +39,9 @@ function fieldsOf({ entries, expiries }: RdbHash, nowMs: number): string[] {
   for (const [field, value] of entries) {
     const expireAtMs = expiries?.get(field);
     if (expireAtMs === undefined || expireAtMs > nowMs)
-      fields.push(`${field.length}:${field}${expireAtMs ?? ''}:${value}`);
+      fields.push(
+        `${field.length}:${field}${expireAtMs === undefined ? '' : Math.min(expireAtMs, latestFieldExpiryMs)}:${value}`,
+      );
   }
   return fields.sort();
 }

@@ -49,6 +49,14 @@ export function keyspaceSection(databases: readonly DatabaseKeys[]): string {
   return `# Keyspace\r\n${lines.join('')}`;
 }
 
+/** The addresses of the replicas that a master lists. One without a port is no server. */
+export function infoReplicas(fields: InfoFields): { host: string; port: number }[] {
+  return [...fields].flatMap(([field, value]) => {
+    const [, host, port] = (/^slave\d+$/.test(field) && /^ip=([^,]+),port=([1-9]\d*)/.exec(value)) || [];
+    return host === undefined ? [] : { host, port: Number(port) };
+  });
+}
+
 /** Returns the number of keys in all databases. */
 export function infoKeyCount(fields: InfoFields): number {
   return infoDatabases(fields).reduce((sum, { keys }) => sum + keys, 0);

@@ -128,6 +128,8 @@ export type Bug =
    * and 8.8, and Valkey 8.1.1.
    */
   | 'keeps-shard-id'
+  /** The slow log shows the password of MIGRATE (redis#8859). Observed on Redis 6.0. */
+  | 'logs-migrate-password'
   /** A node executes MSETEX for a slot that it does not own, instead of redirecting it. Observed on Valkey 9.1.2. */
   | 'never-redirects-msetex'
   /**
@@ -173,7 +175,11 @@ interface Release {
 
 const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Release[]]>> = {
   redis: [
-    { since: [2, 6], rdb: 6, bugs: ['hands-over-only-writes', 'keeps-foreign-offset'] },
+    {
+      since: [2, 6],
+      rdb: 6,
+      bugs: ['hands-over-only-writes', 'keeps-foreign-offset', 'logs-migrate-password'],
+    },
     { since: [3, 2], rdb: 7 },
     { since: [4, 0], rdb: 8 },
     { since: [5, 0], rdb: 9 },
@@ -190,7 +196,12 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       tested: true,
       adds: ['announces-taken-slots', 'pauses-writes'],
       bugs: ['keeps-former-pause', 'stays-paused-after-failover'],
-      fixes: { 'hands-over-only-writes': 0, 'keeps-former-pause': 6, 'stays-paused-after-failover': 8 },
+      fixes: {
+        'hands-over-only-writes': 0,
+        'keeps-former-pause': 6,
+        'logs-migrate-password': 4,
+        'stays-paused-after-failover': 8,
+      },
     },
     {
       since: [7, 0],

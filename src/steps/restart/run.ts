@@ -30,6 +30,8 @@ import { Interrupted, messageOf, TribError } from '../../core/errors.ts';
 import { orWithFlag } from '../../core/hint.ts';
 import { type Restart, restartedNode } from '../../plan/steps/restart.ts';
 import { nameOfServer } from '../../protocol/text/server-replies.ts';
+import { askInfo } from '../../survey/removals.ts';
+import { type Farewell, lastLook, refuseLoss, refuseOpenNode } from './losses.ts';
 import { type Observer, observing } from './observer.ts';
 import { handOver, whyUnfit } from './roles.ts';
 import { save } from './save.ts';
@@ -40,11 +42,15 @@ const maxHandOvers = 3;
 export function restart(step: Restart, context: StepContext): Promise<Outcome> {
   return observing(step.node, context, async (observer) => {
     await untilEarlierOrdersEnd(step, observer);
+    const isLone =
+      restartedNode(step, observer.topology) === undefined && isLoneMaster(observer.topology, observer.node);
+    const earlier = isLone ? await askInfo(context.pool.at(observer.node)) : undefined;
     if (restartedNode(step, observer.topology) !== undefined || !(await prepare(step, observer))) {
-      await untilReady(step, step.keys, observer);
+      await untilReady(step, { keys: step.keys, isEarlier: true }, observer);
       return 'already';
     }
     const { topology: before, node } = observer;
+    const farewell = isLone ? await lastLook(earlier, observer) : undefined;
     await order(step, observer);
     if (!(await untilRestarted(step, observer))) {
       observer.context.pendingRestarts?.remove(node.id);
@@ -60,7 +66,7 @@ export function restart(step: Restart, context: StepContext): Promise<Outcome> {
         },
       );
     }
-    await untilReady(step, lastingKeys(node), observer);
+    await untilReady(step, { keys: lastingKeys(node), farewell, isEarlier: false }, observer);
     noteOtherSettings(node, observer);
     await observer.until((topology) => {
       refuseOtherRestarts(before, observer);
@@ -179,10 +185,19 @@ function refuseNewIdentity({ topology, name, node }: Observer): void {
   );
 }
 
-async function untilReady(step: Restart, keysBefore: number, observer: Observer): Promise<void> {
+interface Before {
+  /** Those without a time to live. */
+  readonly keys: number;
+  readonly farewell?: Farewell | undefined;
+  /** An earlier run has restarted the node. */
+  readonly isEarlier: boolean;
+}
+
+async function untilReady(step: Restart, before: Before, observer: Observer): Promise<void> {
   await observer.until(
     (topology) => {
       const { node, name } = observer;
+      refuseOpenNode(step, observer, before.isEarlier);
       return isUp(node) ? observer.whyBehind(node) : `${name} ${describeState(topology, node)}`;
     },
     'A node was restarted, but is not ready',
@@ -200,7 +215,7 @@ async function untilReady(step: Restart, keysBefore: number, observer: Observer)
     });
   // A master that was promoted after its start has the data of its predecessor.
   if (observer.node.slotCount > 0 && (step.downtime || view?.replication.former === undefined))
-    refuseLoss(keysBefore, observer);
+    await refuseLoss(before.keys, before.farewell, observer);
 }
 
 /** trib cannot tell a setting that was never saved from an edit of the file. */
@@ -210,23 +225,6 @@ function noteOtherSettings(before: ClusterNode, { node, name, context }: Observe
     return old && present && old !== present ? `${setting} ${present} instead of ${old}` : [];
   });
   if (changes.length > 0) context.emit(note(`${name} has started with ${changes.join('; ')}.`));
-}
-
-/** Clients may have deleted some keys since they were counted, but hardly most of them. */
-function refuseLoss(keysBefore: number, observer: Observer): void {
-  const keys = lastingKeys(observer.node);
-  if (keys >= keysBefore) return;
-  const message = `${observer.name} had ${counted(keysBefore, 'key')} without a time to live before its restart, and has ${keys} now.`;
-  if (keys <= keysBefore / 2 && observer.context.allowDataLoss !== true)
-    throw new TribError('failed', message, {
-      reason: 'keys-lost',
-      node: observer.name,
-      hint: orWithFlag(
-        'No further node was restarted. Check that it starts with its own files, and copy them before it saves again. To continue without the keys, add --allow-data-loss.',
-        '--allow-data-loss',
-      ),
-    });
-  observer.warn(message);
 }
 
 /** A command that restarts every server of a host would also hit masters that have not handed over. */

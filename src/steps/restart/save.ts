@@ -2,10 +2,12 @@
 
 import { ReplyError } from '../../client/command.ts';
 import { DataWait } from '../../context/data-wait/wait.ts';
+import { warningIfAccepted } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { orWithFlag, withFlag } from '../../core/hint.ts';
 import { savingWork } from '../../protocol/text/data-work.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
+import { hasOtherChild } from '../../protocol/text/server-replies.ts';
 import type { Observer } from './observer.ts';
 
 /** A master without replicas may get no time to save when it ends. Throws a TribError if the save fails. */
@@ -27,14 +29,20 @@ export async function save(observer: Observer): Promise<void> {
   };
   await untilIdle();
   const [reply] = await client.pipeline([['BGSAVE']]);
-  if (reply instanceof ReplyError)
-    observer.warn(`${name} refused BGSAVE (${reply.code}), so it keeps only what it saves by itself.`);
-  const status = (await untilIdle()).get('rdb_last_bgsave_status');
-  if (status !== 'err' || observer.context.allowDataLoss === true) return;
-  throw new TribError('unsafe', `${name} cannot save its data, so it was not restarted.`, {
+  const info = await untilIdle();
+  // A save that the server has begun by itself meanwhile is as good, and an append only file needs none.
+  const isRefused =
+    reply instanceof ReplyError && !hasOtherChild(reply.message) && info.get('aof_enabled') !== '1';
+  const refusal = isRefused && node.view?.keyCount !== 0 ? `refuses BGSAVE (${reply.code})` : undefined;
+  const fault = info.get('rdb_last_bgsave_status') === 'err' ? 'cannot save its data' : refusal;
+  if (fault === undefined) return;
+  const remedy = fault === refusal ? 'Allow BGSAVE there' : 'See its log and its disk';
+  const error = new TribError('unsafe', `${name} ${fault}, so a restart can lose its latest keys.`, {
+    reason: 'data-at-risk',
     hint: orWithFlag(
-      'See its log and its disk. To restart it anyway, add --allow-data-loss.',
+      `It was not restarted. ${remedy}. To restart it anyway, add --allow-data-loss.`,
       '--allow-data-loss',
     ),
   });
+  context.emit(warningIfAccepted(context.allowDataLoss, error));
 }

@@ -14,6 +14,8 @@ import { rewriteConfig } from './settings.ts';
 
 /** A Sentinel reads the priorities of replicas every ten seconds. */
 const priorityTimeoutMs = 25_000;
+/** The Sentinels do not show the priority of an unannounced replica, so trib waits until they must have read it. */
+const unseenMs = 12_000;
 const priorityName = 'replica-priority';
 
 interface Rivals {
@@ -21,12 +23,14 @@ interface Rivals {
   readonly name: string;
   readonly candidates: readonly Server[];
   readonly sentinel: Peer;
+  /** The candidates that the Sentinel does not list. */
+  readonly unannounced: readonly Server[];
 }
 
 /** Adds the servers whose priority it changes to `changed`. Returns false if the operator interrupts. Throws a TribError. */
 export async function prefer(
   chosen: Server,
-  { name, candidates, sentinel }: Rivals,
+  { name, candidates, sentinel, unannounced }: Rivals,
   changed: Server[],
   context: StepContext,
 ): Promise<boolean> {
@@ -39,13 +43,16 @@ export async function prefer(
   }
   const example = `the Sentinels read the new priority of ${nameOf(chosen)} within ten seconds`;
   stillWaiting(context, example);
+  const readAtMs = clock.monotonicMs() + (unannounced.some((one) => changes.has(one)) ? unseenMs : 0);
   const isPreferred = async (): Promise<boolean> => {
+    if (clock.monotonicMs() < readAtMs) return false;
     const listed = parseInstances(
       await pool.at(sentinel).callOrFail(['SENTINEL', 'SLAVES', name], { repeatable: true }),
     );
     const priorities = new Map(
       listed.map((one) => [formatAddress(instanceAddress(one)), instanceNumber(one, 'slave-priority')]),
     );
+    for (const one of unannounced) priorities.set(nameOf(one), changes.get(one) ?? priorityOf(one));
     const own = priorities.get(nameOf(chosen));
     if (own === undefined)
       throw new TribError(

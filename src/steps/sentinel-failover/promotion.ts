@@ -6,14 +6,12 @@
 
 import type { Peer } from '../../client/peer.ts';
 import type { Context, StepContext } from '../../context/context.ts';
-import { warning } from '../../context/events.ts';
+import { warningIfAccepted } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { cutOf } from '../../protocol/text/history.ts';
-import { hasTrait } from '../../protocol/text/releases.ts';
-import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
 import { askServer } from '../../survey/sentinels.ts';
 import { catchUpMs } from '../../survey/write-states.ts';
@@ -35,7 +33,7 @@ export interface PromotionRequest {
 }
 
 /**
- * Returns the new master. Throws a TribError, also if writes were lost; warns if that is unknown. Writes continue if
+ * Returns the new master. Throws a TribError, also if writes may be lost, except with `force`. Writes continue if
  * nothing was promoted, and nothing can be any more.
  */
 export async function promote(
@@ -45,15 +43,13 @@ export async function promote(
 ): Promise<Address> {
   const { master } = watched;
   const { pool, emit } = context;
-  // A pause of all commands would stop the Sentinels too.
-  const pauses = !force && master.view !== undefined && hasTrait(versionFrom(master.view), 'pauses-writes');
-  const pause = pauses ? new WritePause(pool.at(master), context) : undefined;
+  const pause = force ? undefined : new WritePause(pool.at(master), context);
   await pause?.begin();
   let lastOffset: number | undefined;
   let successor: Server;
   let wasPaused: boolean;
   try {
-    if (pauses) lastOffset = await untilCaughtUp(master, contenders, context);
+    if (!force) lastOffset = await untilCaughtUp(master, contenders, context);
     pause?.prolong();
     const order = new FailoverOrder(watched, sentinels, context);
     await order.give(force);
@@ -72,14 +68,11 @@ export async function promote(
   if (master.view === undefined) return successor.address;
 
   const doubt = `Writes to ${nameOf(master)} during the failover may be lost`;
-  if (force) emit(warning(`${doubt}: --force does not pause them.`));
-  else if (!pauses) emit(warning(`${doubt}: pausing them takes Redis 6.2.`));
-  else if (!wasPaused)
-    throw new TribError(
-      'failed',
-      `${nameOf(successor)} was promoted. ${doubt}: their pause ended before the failover did.`,
-      { reason: 'keys-in-doubt' },
-    );
+  const message = force
+    ? `${doubt}: --force does not pause them.`
+    : `${nameOf(successor)} was promoted. ${doubt}: their pause ended before the failover did.`;
+  if (!wasPaused)
+    emit(warningIfAccepted(force, new TribError('failed', message, { reason: 'keys-in-doubt' })));
   if (lastOffset !== undefined && !contenders.includes(successor))
     await refuseGap(successor, lastOffset, context);
   return successor.address;
@@ -95,12 +88,8 @@ async function demote(master: Server, successor: Server, force: boolean, context
     if (!(cause instanceof TribError)) throw cause;
     await disconnectClients(client, context);
     const message = `${nameOf(successor)} was promoted, but ${nameOf(master)} is still a master. Writes that it accepts until the Sentinels make it a replica are lost. ${cause.message}`;
-    if (!force)
-      throw new TribError('failed', message, {
-        cause,
-        hint: `To end that at once, run REPLICAOF ${host} ${port} on it.`,
-      });
-    context.emit(warning(message));
+    const hint = `To end that at once, run REPLICAOF ${host} ${port} on it.`;
+    context.emit(warningIfAccepted(force, new TribError('failed', message, { cause, hint })));
     return false;
   }
   return true;

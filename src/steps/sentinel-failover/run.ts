@@ -56,7 +56,13 @@ export async function sentinelFailover(
   let isPromoted = false;
   try {
     await kept.protect();
-    if (chosen !== undefined && !(await prefer(chosen, { name, candidates, sentinel }, reordered, context))) {
+    const unannounced = candidates.filter(({ address }) =>
+      first.view.replicas.some((one) => one.isUnannounced && sameAddress(one.address, address)),
+    );
+    if (
+      chosen !== undefined &&
+      !(await prefer(chosen, { name, candidates, sentinel, unannounced }, reordered, context))
+    ) {
       emit(note('Nothing was promoted.'));
       return step;
     }

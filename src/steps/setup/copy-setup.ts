@@ -5,6 +5,7 @@ import { type Setup, settingOf } from '../../cluster/settings/setup.ts';
 import type { Context } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
+import { unavoidable } from '../../core/unavoidable.ts';
 import type { CopySetup } from '../../plan/steps/copy-setup.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { canRewrite, whyNoRewrite } from '../../protocol/text/server-bugs.ts';
@@ -41,7 +42,10 @@ export async function copySetup(step: CopySetup, context: Context): Promise<'don
   if (unsaved !== undefined)
     context.emit(
       warning(
-        `Add the copied users and settings to the configuration of ${name}, or it forgets them at a restart. ${unsaved}`,
+        unavoidable(
+          'unsaved-setup',
+          `Add the copied users and settings to the configuration of ${name}, or it forgets them at a restart. ${unsaved}`,
+        ),
       ),
     );
   return 'done';

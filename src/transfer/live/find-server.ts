@@ -11,7 +11,7 @@ import type { TribError } from '../../core/errors.ts';
 import { orWithFlag } from '../../core/hint.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { replicationIdsOf } from '../../protocol/text/history.ts';
-import { type InfoFields, infoKeyCount, infoNumber } from '../../protocol/text/info.ts';
+import { type InfoFields, infoKeyCount, infoNumber, infoReplicas } from '../../protocol/text/info.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { type FoundServer, findServer, notTogether } from '../../survey/addresses.ts';
 import { findListedServer, refuseOtherGroups, surveySentinel } from '../../survey/sentinels.ts';
@@ -149,10 +149,7 @@ function aboutMasterOf(replica: Address): (error: unknown) => never {
 
 /** The replicas that a master lists. If all on one port are among the `given` servers, these have the addresses. */
 function replicasOf(master: InfoFields, given: readonly FoundServer[]): Peer[] {
-  const listed = [...master].flatMap(([field, value]) => {
-    const [, host, port] = (/^slave\d+$/.test(field) && /^ip=([^,]+),port=([1-9]\d*)/.exec(value)) || [];
-    return host === undefined ? [] : [{ host, port: Number(port) }];
-  });
+  const listed = infoReplicas(master);
   const own = [...new Map(given.map((one) => [one.id, one])).values()].filter(
     ({ info }) => info.get('master_link_status') === 'up',
   );

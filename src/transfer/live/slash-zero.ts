@@ -1,5 +1,5 @@
 /**
- * Decides what a URL that ends in /0 means for a sync or an import. Applications mean database 0 by it, but
+ * Decides what a URL that ends in /0 means for a copy of keys. Applications mean database 0 by it, but
  * scripts rely on it to copy all databases. So it means all of them unless that could destroy keys. Pure.
  */
 
@@ -11,7 +11,7 @@ import type { Selection } from '../../core/selection.ts';
 import type { OtherLine } from './other-line.ts';
 import { nameDatabases, withOtherLine } from './other-line.ts';
 
-/** What only the command line gives to an operation. */
+/** What an operation learns from the URLs that the command line or the library has parsed. */
 export interface TypedUrls {
   /** A URL of the source or the target names database 0. */
   readonly namesZero?: boolean | undefined;
@@ -41,6 +41,17 @@ export type ZeroVerdict =
 /** True if a URL names database 0, and nothing else in the request says which databases are meant. */
 export function isZeroOpen({ namesZero, fromDb, onlyDb0, toDb }: Selection & TypedUrls): boolean {
   return namesZero === true && fromDb === undefined && !onlyDb0 && !toDb;
+}
+
+/**
+ * The database of the target, if a URL names `named`. A /0 without a database of the source chooses none. It may only be
+ * part of an application's URL, so it must not decide where a sync back puts its keys.
+ */
+export function targetDatabase(
+  named: number | undefined,
+  { fromDb, onlyDb0 }: Selection,
+): number | undefined {
+  return named === 0 && fromDb === undefined && !onlyDb0 ? undefined : named;
 }
 
 export function judgeZero(databases: OtherDatabases): ZeroVerdict {

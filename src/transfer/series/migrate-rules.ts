@@ -1,10 +1,12 @@
 /** Carries compaction rules beside MIGRATE: reads them before a batch leaves, and creates them when their series have arrived. */
+
 import { ifFailed, isTemporary, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import type { RulesInTransit } from '../../context/rules-in-transit.ts';
 import { TribError } from '../../core/errors.ts';
+import { unavoidable } from '../../core/unavoidable.ts';
 import { crossesSlots } from '../../protocol/modules/compaction.ts';
 import { SERIES_TYPE } from '../../protocol/modules/known.ts';
 import type { MigrateEnds } from '../migrate/migrate.ts';
@@ -56,7 +58,10 @@ async function readRules(
     return series;
   } catch (error) {
     if (!(error instanceof TribError) || isTemporary(error)) throw error;
-    if (!transit.isBlind) emit(warning(`Time series may lose their compaction rules: ${error.message}`));
+    if (!transit.isBlind)
+      emit(
+        warning(unavoidable('module-data', `Time series may lose their compaction rules: ${error.message}`)),
+      );
     transit.isBlind = true;
     return [];
   }

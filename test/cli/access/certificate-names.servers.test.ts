@@ -1,10 +1,12 @@
 /**
- * The name in a certificate: --verify-name, and the warning without it. The certificates have no IP address.
+ * The name in a certificate: when trib verifies it, and which names fit. The certificates have no IP address.
  */
+import { X509Certificate } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createSecureContext } from 'node:tls';
+import { createSecureContext, type DetailedPeerCertificate, rootCertificates } from 'node:tls';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { isOfPublicAuthority } from '../../../src/client/tls.ts';
 import { check } from '../../../src/index.ts';
 import { startCluster, type TestCluster } from '../../../src/testing/index.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
@@ -50,17 +52,18 @@ afterAll(async () => {
 
 it('refuses another name before it sends the password', async () => {
   const before = await logins();
-  expectFailure(await run('check', byIp, '--verify-name'), 4, `${wrongName} (localhost).`);
+  expectFailure(await run('check', byIp), 4, `${wrongName} (localhost).`);
+  expectFailure(await run('check', byIp, '--cacert', authority.cert, '--verify-name'), 4, wrongName);
   expectFailure(
-    await run('sync', `${target.nodes[0]?.address}`, '--from', byIp, '--from-verify-name', '--once'),
+    await run('sync', `${target.nodes[0]?.address}`, '--from', byIp, '--once'),
     4,
-    '--from-sni',
+    /--from-sni.*--no-from-verify-name/,
   );
   const config = tempDir();
   mkdirSync(join(config, 'trib'));
   writeFileSync(
     join(config, 'trib/profiles.yaml'),
-    `profiles:\n  prod:\n    addresses: ['${byIp}']\n    verify-name: true\n`,
+    `profiles:\n  prod:\n    addresses: ['${byIp}']\n  lax:\n    addresses: ['${byIp}']\n    verify-name: false\n`,
   );
   expectFailure(await trib(['check', '@prod'], { env: { ...env, XDG_CONFIG_HOME: config } }), 4, wrongName);
   const context = createSecureContext({ ca: readFileSync(authority.cert) });
@@ -68,6 +71,11 @@ it('refuses another name before it sends the password', async () => {
   const credentials = { username: undefined, password: 'secret' };
   await expectRejection(eventsOf(check({ seeds: byIp, tls, credentials })), 'auth', wrongName);
   expect(await logins()).toBe(before);
+  expect(await trib(['check', '@lax'], { env: { ...env, XDG_CONFIG_HOME: config } })).toMatchObject({
+    code: 0,
+  });
+  // A context with the operator's own authority is like --cacert.
+  await eventsOf(check({ seeds: byIp, tls: { ...tls, verifyName: undefined }, credentials }));
 });
 
 it('accepts for all nodes the name that was given, and that of --sni', async () => {
@@ -76,11 +84,15 @@ it('accepts for all nodes the name that was given, and that of --sni', async () 
   await cleanly(run('verify', `${target.nodes[0]?.address}`, '--from', byName, '--from-verify-name'));
 });
 
-it('warns once without the flag', async () => {
-  const ofCluster = await run('check', byIp);
-  expect([ofCluster.code, ofCluster.stderr.match(/--verify-name.*--sni/g)?.length]).toEqual([0, 1]);
-  const ofSource = await run('verify', `${target.nodes[0]?.address}`, '--from', byIp);
-  expect([ofSource.code, ofSource.stderr.match(/--from-verify-name.*--from-sni/g)?.length]).toEqual([0, 1]);
+it('accepts any name with --no-verify-name', async () => {
+  await cleanly(run('check', byIp, '--no-verify-name'));
+  await cleanly(run('verify', `${target.nodes[0]?.address}`, '--from', byIp, '--no-from-verify-name'));
+});
+
+it('recognizes a public authority, whose certificates the library checks by default', () => {
+  const chainTo = (pem: string) => ({ raw: new X509Certificate(pem).raw }) as DetailedPeerCertificate;
+  const roots = [rootCertificates[0] ?? '', readFileSync(authority.cert, 'utf8')];
+  expect(roots.map((pem) => isOfPublicAuthority(chainTo(pem)))).toEqual([true, false]);
 });
 
 it('is silent for a name that fits, an authority of the operator, and --insecure', async () => {

@@ -19,7 +19,7 @@ it('says that values whose DUMP depends on the server were not compared', needs(
 
   expect(await scene.verify()).toMatchObject({ keys: 2, differences: [], uncompared: ['a', '{a}:total'] });
   const verified = await trib(['verify', ...scene.words]);
-  expect(verified).toMatchObject({ code: 0, stdout: expect.stringContaining('Not compared: 2 keys') });
+  expect(verified).toMatchObject({ code: 1, stdout: expect.stringContaining('Not compared: 2 keys') });
 
   await scene.from.call('SAVE');
   const [, dir] = (await scene.from.call('CONFIG', 'GET', 'dir')) as Buffer[];

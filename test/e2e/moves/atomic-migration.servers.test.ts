@@ -67,7 +67,7 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
   };
   const reshard = (from: string, to: string, slots: number, by = 'atomic'): string[] => {
     const ends = ['--from', from, '--to', to, '--slots', String(slots)];
-    return ['reshard', live.seed, ...ends, '--engine', by, '--yes', '--events'];
+    return ['reshard', live.seed, ...ends, '--engine', by, '--no-durable', '--yes', '--events'];
   };
   /** While the migration is held, the source sends everything but keeps the slots. */
   const hold = (port: number, held: boolean): Promise<string> =>

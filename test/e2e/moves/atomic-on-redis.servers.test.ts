@@ -23,7 +23,7 @@ describeOn(['redis-8.8'], (engine) => {
   const slowDown = (msPerKey: number) => everywhere('CONFIG', 'SET', 'rdb-key-save-delay', msPerKey * 1000);
   const move = (from: TestNode | 'all', to: TestNode, way: string): string[] => [
     ...['reshard', a.address, '--from', from === 'all' ? from : from.id, '--to', to.id],
-    ...['--slots', '4', '--engine', way, '--yes'],
+    ...['--slots', '4', '--engine', way, '--no-durable', '--yes'],
   ];
   const hasTask = async (node: TestNode, state: string): Promise<boolean> =>
     String(await node.call('CLUSTER', 'MIGRATION', 'STATUS', 'ALL')).includes(`,state,${state},`);

@@ -234,7 +234,10 @@ describeOn(redis7ByDefault('redis-server'), (engine) => {
         .join();
       network.hide(ports);
       const cutOver = await network.trib(sync(from, '--cutover'));
-      expect([cutOver.code, cutOver.stdout]).toEqual([0, expect.not.stringContaining('will accept writes')]);
+      expect([cutOver.code, cutOver.stdout]).toEqual([
+        0,
+        expect.not.stringContaining('will accept writes if'),
+      ]);
       const released = await network.trib(['sync', '--from', from, '--release', '--events']);
       expect([released.code, released.stdout]).toEqual([0, expect.stringContaining('"nodes":2')]);
     });

@@ -20,8 +20,18 @@ it('The image refuses two passwords, with which it would never be healthy', () =
   });
 });
 
-it('The image names the variables of other images that it ignores', () => {
-  expect(serve({ REDIS_PASSWORD: 'one', MASTERS: 'none' }).stderr).toContain(
-    'ignores REDIS_PASSWORD. Use REDISCLI_AUTH.',
-  );
+it('The image takes REDIS_PASSWORD for the password of its nodes', () => {
+  expect(serve({ REDIS_PASSWORD: 'one' }, '--requirepass', 'other').stderr).toContain('different passwords');
+  expect(serve({ REDIS_PASSWORD: 'one', REDISCLI_AUTH: 'other' }).stderr).toContain('REDIS_PASSWORD differs');
+});
+
+it.each([
+  ['REDIS_TLS_ENABLED', 'yes', true],
+  ['VALKEY_PASSWORD_FILE', '/run/secrets/password', true],
+  ['REDIS_ARGS', '--requirepass one', true],
+  ['REDIS_TLS_ENABLED', 'no', false],
+  ['REDIS_ARGS', '--maxmemory 1gb', false],
+])('The image exits for %s=%s, which asks for protection: %s', (name, value, exits) => {
+  // A wrong number of masters ends the image if the variable does not.
+  expect(serve({ [name]: value, MASTERS: 'none' }).stderr.includes(`does not read ${name}`)).toBe(exits);
 });

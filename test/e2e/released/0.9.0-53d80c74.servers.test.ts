@@ -207,10 +207,12 @@ it('a reshard is refused until resume has reported a doubt; a plan file keeps it
   expect(plan.options).toMatchObject({ maxPauseMs: 5, isPauseFixed: true, failOnDoubt: true });
 });
 
-it('a plan with --fail-on-doubt fails if a client deletes moved keys, and keeps its fields', async () => {
+it('a plan with --fail-on-doubt fails if moved keys vanish, and keeps its fields', async () => {
   const { copy, keysOf, env } = await startWithTags('bar', 'foo');
   const { code, stdout } = await moveWith(['apply', join(copy, 'plan.json')], env, async () => {
     expect(await ask(1, 'DEL', ...keysOf('bar'))).toBe('100');
+    // Without their statistics, the deletions explain nothing.
+    await ask(1, 'CONFIG', 'RESETSTAT');
   });
   const { account, error } = JSON.parse(stdout);
   expect([account?.doubt, code, error?.reason], stdout).toEqual([expect.any(String), 1, 'keys-in-doubt']);

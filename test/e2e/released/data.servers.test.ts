@@ -32,7 +32,11 @@ describe('files from version 0.1.0', () => {
     expect(await digest(...ports.slice(0, 3))).toBe(clusterData);
     expect(await textAt(ports[0] ?? 0, 'FCALL', 'f', 0, 'hello')).toBe('hello');
     const plans = copyOf('0.1.0-7ac29d1/plans');
-    await using beside = await startAlone(1, { engine: 'bundled' });
+    await using beside = await startAlone(1, {
+      engine: 'bundled',
+      processes: true,
+      directives: [['appendonly', 'yes']],
+    });
     await using single = await startStandalone('bundled');
     for (const plan of readdirSync(plans)) {
       const file = join(plans, plan);

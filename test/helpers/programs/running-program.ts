@@ -24,7 +24,10 @@ export function startTrib(args: readonly string[], options: RunOptions = {}): Ru
     const program = startProgram(process.execPath, [tribScript, ...args], options);
     return Object.assign(program, { ended: program.ended.then((ran) => withParsedAdvice(args, ran)) });
   }
-  const { owner, exited, kill } = startSimulated(world, args, options);
+  const { owner, exited, kill } = startSimulated(world, args, {
+    ...options,
+    input: options.input?.toString(),
+  });
   return {
     pid: owner.process.pid,
     get stdout() {

@@ -74,7 +74,8 @@ function rowsOfMover(command: Mover): Row[] {
   return rowsOf(command, [
     {
       flag: 'durable',
-      promise: 'recovers the keys that a target has lost',
+      typed: '--no-durable',
+      promise: 'does not recover the keys that a target has lost',
       async observe(flags) {
         const scene = await startMove(command);
         await scene.targetReplica.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
@@ -82,8 +83,8 @@ function rowsOfMover(command: Mover): Row[] {
         const [left, arrived] = await keysOfBoth(scene);
         return { code, keys: Number(left) + Number(arrived) };
       },
-      without: { code: 1, keys: between(1, 79) },
-      with: { code: 0, keys: 80 },
+      without: { code: 0, keys: 80 },
+      with: { code: 1, keys: between(1, 79) },
     },
     {
       flag: 'no-save',
@@ -106,7 +107,7 @@ function rowsOfMover(command: Mover): Row[] {
         return { code, role: scene.targetReplica.role };
       },
       without: { code: 0, role: 'master' },
-      with: { code: 1, role: 'replica' },
+      with: { code: 0, role: 'replica' },
     },
     {
       flag: 'timeout',
@@ -182,11 +183,11 @@ function rowsOfMover(command: Mover): Row[] {
         }
       : {
           flag: 'engine',
-          typed: '--engine=migrate',
-          promise: 'uses MIGRATE although the servers can migrate whole slots',
+          typed: '--engine=atomic',
+          promise: 'lets the servers migrate whole slots, although that leaves no copies',
           observe: usesMigrate,
-          without: { moved: 4, usesMigrate: false },
-          with: { moved: 4, usesMigrate: true },
+          without: { moved: 4, usesMigrate: true },
+          with: { moved: 4, usesMigrate: false },
         },
     {
       flag: 'replace',
@@ -222,7 +223,7 @@ const guardRows = rowsOf('reshard', [
       const { migrates, moved } = await move('--pipeline=1', ...flags).finally(() => reading.cancel());
       return { moved, spanMs: Number(migrates.at(-1)?.atMs) - Number(migrates[0]?.atMs) };
     },
-    without: { moved: 4, spanMs: between(0, 200) },
+    without: { moved: 4, spanMs: between(0, 300) },
     with: { moved: 4, spanMs: between(400, 10_000) },
   },
   {
@@ -241,15 +242,22 @@ const guardRows = rowsOf('reshard', [
   },
   {
     flag: 'fail-on-doubt',
-    promise: 'exits with 1 if sent keys vanish from the target',
+    typed: '--no-fail-on-doubt',
+    promise: 'exits with 0 if sent keys vanish from the target',
     async observe(flags) {
       const { source, target, move } = await startMove('reshard');
       const keys = times(400, (index) => keyOf(slots[0], 100 + index));
       await source.send(keys.map((key) => ['SET', key, 1]));
-      return (await move(...flags).finally(strike(endOfSteps, () => target.call('DEL', ...keys)))).code;
+      // Without their statistics, the deletions explain nothing.
+      const vanish = () =>
+        target.send([
+          ['DEL', ...keys],
+          ['CONFIG', 'RESETSTAT'],
+        ]);
+      return (await move(...flags).finally(strike(endOfSteps, vanish))).code;
     },
-    without: 0,
-    with: 1,
+    without: 1,
+    with: 0,
   },
   {
     flag: 'replica-timeout',

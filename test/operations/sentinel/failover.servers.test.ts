@@ -199,9 +199,9 @@ describeOn(['redis-server'], (engine) => {
 });
 
 describeOn(['redis-6'], (engine) => {
-  it('warns if the master cannot pause writes', async () => {
+  it('warns with --force that the master cannot pause writes', async () => {
     await using group = await startGroup({ servers: [engine, engine], sentinels: [engine, engine, engine] });
-    const { code, stdout } = await trib(['failover', group.at(group.sentinels[0])]);
+    const { code, stdout } = await trib(['failover', group.at(group.sentinels[0]), '--force']);
     expect([code, group.normalise(stdout)]).toEqual([
       0,
       expect.stringContaining('[WARNING] Writes to master during the failover may be lost'),

@@ -1,5 +1,5 @@
 /** A command is stopped, the cluster changes, and the same command is given again. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { startServer } from '../../../src/testing/index.ts';
@@ -40,7 +40,9 @@ async function withFourthShard(spares = 2) {
   await trib('reshard', seed, '--range=0-299', '--to', leaving.address);
   await cluster.untilQuiet();
   const promote = async (): Promise<void> => {
-    expect((await trib('failover', seed, heir.address)).code).toBe(0);
+    // trib refuses a failover beside the open slots of a killed run.
+    await heir.call('CLUSTER', 'FAILOVER');
+    while (heir.role !== 'master') await world().sleep(100);
     await cluster.untilQuiet();
   };
   const countKeys = async (): Promise<number> => {
@@ -121,6 +123,20 @@ describe.each(['SIGINT', 'SIGKILL'] as const)('After %s and a failover of the na
     expect([slotsOf(heir), await countKeys(), cluster.whyNotWhole]).toEqual([0, 80, undefined]);
   });
 });
+
+it.each([['drain'], ['del-node', '--drain']])(
+  'A repeated %s advises resume while the successor of its dead master has the slots',
+  async (command, ...flags) => {
+    const { seed, leaving, heir, midway } = await withFourthShard();
+    const line = [command, seed, leaving.address, ...flags, ...slowly];
+    await stop(line, midway, 'SIGINT');
+    leaving.cutPower();
+    while (heir.role !== 'master') await world().sleep(1000);
+    expect(await trib(...line)).toMatchObject({ code: 5, text: expect.stringContaining('trib resume') });
+    const { text } = await trib('resume', seed);
+    expect(slotsOf(heir), text).toBe(0);
+  },
+);
 
 it('A repeated rebalance does not refill the successor of a dead master', async () => {
   const { seed, leaving, heir, midway } = await withFourthShard();
@@ -304,13 +320,21 @@ describe('A request that somebody undoes before its run ends', () => {
     expect([advised.code, follows(other, source)], advised.text).toEqual([0, true]);
   });
 
-  it('keeps its exit code, with a warning, if no node answers at the end', async () => {
+  it('exits with 3 if no node answers at the end', async () => {
     const { cluster, replica, third } = await startScene(0);
     const struck = strike(endOfSteps, () => Promise.all(cluster.all.map((node) => node.crash())));
-    const { code, json, text } = await trib('del-node', third.address, replica.address).finally(struck);
-    expect([code, json.notes?.at(-1).message], text).toEqual([
-      0,
-      expect.stringContaining('could not compare'),
-    ]);
+    const { code, text } = await trib('del-node', third.address, replica.address).finally(struck);
+    expect([code, text]).toEqual([3, expect.stringContaining('cannot check the result')]);
+  });
+
+  it('fails for apply if a member of its file dies', async () => {
+    const { cluster, replica, source } = await startScene(0);
+    const file = join(world().dir, 'cluster.yaml');
+    const lineOf = (node: Server) =>
+      `  - { address: "${node.address}"${node === source ? ', weight: 0.9' : ''} }\n`;
+    writeFileSync(file, `replicas: 1\nnodes:\n${cluster.members.map(lineOf).join('')}`);
+    const struck = strike(endOfSteps, () => replica.crash());
+    const { code, text } = await trib('apply', file).finally(struck);
+    expect([code, text]).toEqual([1, expect.stringContaining(`${replica.address} does not answer`)]);
   });
 });

@@ -10,7 +10,7 @@ import { simulated } from '../world/vitest.ts';
 import { currentWorld, type World } from '../world/world.ts';
 import { crowdReplicas } from './jobs.ts';
 
-describe('replicate --spread with uneven numbers', () => {
+describe.each(['REPLICATE', 'yes'])('replicate --spread with uneven numbers, and a kill at %s', (word) => {
   simulated();
 
   it('asks, continues after a kill, and then changes nothing', async () => {
@@ -35,12 +35,13 @@ describe('replicate --spread with uneven numbers', () => {
     const { node } = plan.steps.find(({ kind }: { kind: string }) => kind === 'replicate');
     const mover = cluster.all.find(({ id }) => id === node.id) as Server;
     const run = spread('--yes');
-    const struck = strike(atRequest(mover, 'REPLICATE'), () => run.kill('SIGKILL'));
+    const struck = strike(atRequest(mover, word), () => run.kill('SIGKILL'));
     await run.exited;
     await struck();
     expect(await spread('--yes').exited).toMatchObject({ code: 0 });
     expect([counts(), mover.report?.linkUp]).toEqual([[1, 2, 2], true]);
-    expect(String(await mover.call('CLUSTER', 'NODES'))).not.toContain('nofailover');
+    for (const one of cluster.all)
+      expect(String(await one.call('CLUSTER', 'NODES'))).not.toMatch(/myself\S*nofailover/);
 
     const events = [];
     for await (const event of replicate({ seeds, spread: true })) events.push(event);

@@ -347,3 +347,19 @@ slowDescribe('del-node --drain with targets that refuse BGSAVE', () => {
     expect(code).toBe(0);
   });
 });
+
+slowIt('One resume puts the keys back on both targets of a drain', async () => {
+  const { cluster, source, target, third, disturb, runAt } = await start();
+  for (let index = 0; index < 80; index++) await source.call('SET', keyOf(5457 + (index % 4), index), index);
+  await cluster.save();
+  for (const node of [target, third]) {
+    await deny(node, 'bgsave');
+    await cluster.replicasOf(node)[0]?.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+  }
+  const drained = await disturb(['del-node', source.address, '--drain', '--with-replicas']);
+  expect(drained).toEqual({ code: 1, text: expect.stringContaining('was not removed') });
+  for (const node of [target, third]) await node.crash();
+  for (const node of [target, third]) await node.boot();
+  const { text } = await runAt(third, 'resume', '--yes', '--no-save');
+  expect([await target.call('DBSIZE'), await third.call('DBSIZE')], text).toEqual([80, 80]);
+});

@@ -144,7 +144,11 @@ export const commandScene: Scene = {
     'trib top 127.0.0.1:7000': withMasters,
     'trib verify 127.0.0.1:7000 --from 127.0.0.1:6379': {
       fresh: masters,
-      before: [createCluster(masters), 'trib sync 127.0.0.1:7000 --from 127.0.0.1:6379 --once --yes'],
+      before: [
+        createCluster(masters),
+        'redis-cli -p 6379 set user:1 name',
+        'trib sync 127.0.0.1:7000 --from 127.0.0.1:6379 --once --yes',
+      ],
     },
     'trib verify 127.0.0.1:7000 --from backups/today': {
       before: ['rm -r backups/today', 'trib backup 127.0.0.1:7000 backups/today'],

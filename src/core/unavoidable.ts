@@ -1,0 +1,24 @@
+/**
+ * The risks to data and passwords of which trib only warns, because it can neither know the outcome nor prevent it. Any
+ * other such risk needs a flag: see `refusedUnless` and `warningIfAccepted`. docs/safety.md has each sentence once.
+ */
+
+export const unavoidableRisks = {
+  'unsaved-target':
+    'A target that trib may not save has the moved keys only in memory until its next snapshot.',
+  'no-room': 'A key for whose copy there is no room is unprotected until its target has saved it.',
+  'returning-keys': 'After a failure, a key that was deleted can return.',
+  'expiry-crash': 'Redis 7.0.0 to 7.0.4 can crash if a client reads an expired key while its slot moves.',
+  'evicting-cache': 'A cache that was already evicting keys goes on evicting them.',
+  'kept-file': 'A removed node keeps the keys in a file that is shared, or that it refuses to write.',
+  'unsaved-setup':
+    'A new node without a configuration file forgets the copied password and persistence at a restart.',
+  'module-data':
+    'Data that a server or module keeps beside the keys, such as compaction rules, can be left behind.',
+  'import-password': 'The source of an import sends the keys itself, so it gets the password of the cluster.',
+} as const;
+
+/** Marks the message of a warning with the reason why it is no refusal. */
+export function unavoidable(_risk: keyof typeof unavoidableRisks, message: string): string {
+  return message;
+}

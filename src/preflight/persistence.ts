@@ -1,0 +1,50 @@
+/** Keeps keys from moving out of the files of a cluster to a new master that has no persistence. Pure. */
+
+import { nodeById } from '../cluster/model/topology.ts';
+import { asAlternative, withFlag } from '../core/hint.ts';
+import { hasAppendOnlyFile } from '../protocol/text/info.ts';
+import type { Facts, Flow } from './facts.ts';
+import { setupFor } from './newcomers.ts';
+import { isCache } from './protection.ts';
+import { type Objection, type Rule, refusedUnless } from './rule.ts';
+
+export const persistenceRule: Rule = {
+  name: 'persistence',
+  reason: 'data-at-risk',
+  judge(facts) {
+    const byTarget = new Map(
+      facts.flows.filter((flow) => leavesFiles(flow, facts)).map((flow) => [flow.target.id, flow]),
+    );
+    return [...byTarget.values()].map((flow) => objectionTo(flow, facts));
+  },
+};
+
+function isJoining({ target }: Flow, { newcomers = [] }: Facts): boolean {
+  return newcomers.some(({ setup }) => setup.node.id === target.id);
+}
+
+/** A master that has slots already shows that the operator does without persistence there. */
+function leavesFiles(flow: Flow, facts: Facts): boolean {
+  const { way, step, source, target } = flow;
+  if (source === undefined || isCache(source) || !(step.kind === 'move-slots' || way === 'take-over'))
+    return false;
+  const saves = hasAppendOnlyFile(source.info) || Boolean(source.settings?.get('save'));
+  const isNew =
+    !nodeById(facts.topology, target.id)?.slotCount && setupFor(target.id, facts.plan) === undefined;
+  return saves && isNew && !hasAppendOnlyFile(target.info) && target.settings?.get('save') === '';
+}
+
+function objectionTo(flow: Flow, facts: Facts): Objection {
+  const { source, target } = flow;
+  const remedy = isJoining(flow, facts)
+    ? withFlag('To copy the settings of the cluster, add --copy-setup.', '--copy-setup')
+    : `Give it the settings save and appendonly of ${source?.name} first.`;
+  return refusedUnless(
+    facts.options.allowDataLoss,
+    `${target.name} has no persistence, unlike ${source?.name}, so a restart would lose the keys that it gets.`,
+    [
+      remedy,
+      asAlternative(withFlag('To do without persistence there, add --allow-data-loss.', '--allow-data-loss')),
+    ],
+  );
+}

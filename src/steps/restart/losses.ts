@@ -1,0 +1,119 @@
+/** Checks that a node has returned from its restart with its password and its keys. */
+
+import { lastingKeys, needsPassword } from '../../cluster/checks/restart-risks.ts';
+import { seedsOf } from '../../cluster/remedies/remedy.ts';
+import { warningIfAccepted } from '../../context/events.ts';
+import { advice } from '../../core/advice.ts';
+import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
+import { orWithFlag } from '../../core/hint.ts';
+import type { Restart } from '../../plan/steps/restart.ts';
+import { type InfoFields, infoKeyCount, infoNumber, infoVolatileKeys } from '../../protocol/text/info.ts';
+import { askInfo, askWrites, type Counters, countersOf, mayHaveSetExpiry } from '../../survey/removals.ts';
+import type { Observer } from './observer.ts';
+
+/** Clients may have removed this many keys in the moment before the shutdown, of which no statistics remain. */
+const unseenRemovals = 10;
+/** Keys with a longer average time to live cannot mostly expire between the last look and the shutdown. */
+const longTtlMs = 60_000;
+
+/** What a master had just before its restart. */
+export interface Farewell {
+  readonly info: InfoFields;
+  /** How many of its keys without a time to live clients may still have removed, or given one. */
+  readonly excused: number;
+}
+
+/**
+ * No command shows whether a password is in the files of a node, so only its restart does. Throws a TribError ("failed")
+ * if it is open now. `isEarlier`: an earlier run has restarted it, and the operator may since have opened all nodes.
+ */
+export function refuseOpenNode({ hadPassword }: Restart, observer: Observer, isEarlier: boolean): void {
+  const { node, name, topology } = observer;
+  if (!hadPassword || needsPassword(node) !== false) return;
+  if (isEarlier && !topology.nodes.some(needsPassword)) return;
+  throw new TribError('failed', `${name} has returned without its password, so anybody can use it now.`, {
+    reason: 'data-at-risk',
+    node: name,
+    hint: `No further node was restarted. This reads the password from the terminal or a pipe, and saves it on all nodes: ${advice`trib config set ${seedsOf(topology)} requirepass --rewrite --yes`}`,
+  });
+}
+
+/** `earlier`: its INFO with the statistics of commands from before its save. Undefined if the node does not tell. */
+export async function lastLook(
+  earlier: InfoFields | undefined,
+  observer: Observer,
+): Promise<Farewell | undefined> {
+  const info = await askInfo(observer.context.pool.at(observer.node));
+  if (earlier === undefined || info === undefined) return undefined;
+  const excused = (await mayHaveRemoved(countersOf(earlier), earlier, info, observer))
+    ? Number.POSITIVE_INFINITY
+    : unseenRemovals * Number(await mayHaveRemoved({}, undefined, info, observer));
+  return { info, excused };
+}
+
+/** Without `earlier`, it judges the time since the start of the server. Expiry does not count. */
+async function mayHaveRemoved(
+  before: Counters,
+  earlier: InfoFields | undefined,
+  info: InfoFields,
+  { context, node }: Observer,
+): Promise<boolean> {
+  const expired = { expired_keys: countersOf(info)['expired_keys'] ?? 0 };
+  const writes = await askWrites(context.pool.at(node), { ...before, ...expired }, info);
+  const start = earlier ?? new Map([...info].filter(([field]) => !field.startsWith('cmdstat_')));
+  return writes.mayHaveRemoved || (infoVolatileKeys(info) > 0 && mayHaveSetExpiry(start, info));
+}
+
+/**
+ * Throws a TribError ("failed") if keys are missing that neither clients nor expiry explain. Clients that delete keys
+ * explain less than half of them. `keysBefore`: those without a time to live.
+ */
+export async function refuseLoss(
+  keysBefore: number,
+  farewell: Farewell | undefined,
+  observer: Observer,
+): Promise<void> {
+  const { node, name, context } = observer;
+  const info = farewell && (await askInfo(context.pool.at(node)));
+  const had = farewell === undefined ? keysBefore : lastingIn(farewell.info);
+  const has = info === undefined ? lastingKeys(node) : lastingIn(info);
+  let isLost = has < had && has <= had / 2;
+  let message = `${name} had ${counted(had, 'key')} without a time to live before its restart, and has ${has} now.`;
+  if (farewell !== undefined && info !== undefined && !isLost) {
+    isLost = had - has > farewell.excused && !(await mayHaveRemoved({}, undefined, info, observer));
+    if (!isLost && lacksExpiringKeys(farewell.info, info)) {
+      isLost = true;
+      message = `${name} had ${counted(infoKeyCount(farewell.info), 'key')} before its restart, and has loaded only ${loadedIn(info)}.`;
+    }
+  }
+  if (!isLost) return;
+  const loss = new TribError('failed', message, {
+    reason: 'keys-lost',
+    node: name,
+    hint: orWithFlag(
+      'No further node was restarted. Check that it starts with its own files, and copy them before it saves again. To continue without the keys, add --allow-data-loss.',
+      '--allow-data-loss',
+    ),
+  });
+  context.emit(warningIfAccepted(context.allowDataLoss, loss));
+}
+
+function lastingIn(info: InfoFields): number {
+  return infoKeyCount(info) - infoVolatileKeys(info, 0);
+}
+
+/** The keys in the RDB file that a server has loaded, expired ones too. NaN before Redis 7.0. */
+function loadedIn(info: InfoFields): number {
+  const count = (field: string): number => infoNumber(info, `rdb_last_load_keys_${field}`) ?? Number.NaN;
+  return count('loaded') + count('expired');
+}
+
+/** The count of loaded keys does not include those of an append only file. */
+function lacksExpiringKeys(before: InfoFields, now: InfoFields): boolean {
+  const ttlMs = Number(/\bavg_ttl=(\d+)/.exec(before.get('db0') ?? '')?.[1]);
+  const half = infoKeyCount(before) / 2;
+  return (
+    now.get('aof_enabled') === '0' && ttlMs > longTtlMs && loadedIn(now) < half && infoKeyCount(now) < half
+  );
+}
