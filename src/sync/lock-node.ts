@@ -1,6 +1,6 @@
 /** Reads, sets and removes the lock of a cutover on one node, also in its configuration file. */
 
-import { type Command, ConnectionLost } from '../client/command.ts';
+import { type Command, ConnectionLost, ifFailed } from '../client/command.ts';
 import type { NodeClient, RequestOptions } from '../client/node-client.ts';
 import { changesToRelease, isLocked, lockSettings } from '../cluster/settings/write-lock.ts';
 import { untilAppendOnlyFile } from '../context/append-only-file.ts';
@@ -15,6 +15,7 @@ import { type InfoFields, infoCalls, parseInfo } from '../protocol/text/info.ts'
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
 import { configGets } from '../survey/ask-settings.ts';
+import { mayAddPassword, wouldAddPassword } from './file-password.ts';
 
 export const lockOptions = { timeoutMs: 1000 };
 export const unpause = ['CLIENT', 'UNPAUSE'];
@@ -101,7 +102,9 @@ export class Release {
       context,
     );
     const saving = stale.map(async ([client, { file, changes }]) => {
-      const reason = await tryRewrite(client, () => untilAppendOnlyFile(client, uninterruptible(context)));
+      const reason = (await mayAddPassword(client, file ?? '').catch(ifFailed(true)))
+        ? wouldAddPassword
+        : await tryRewrite(client, () => untilAppendOnlyFile(client, uninterruptible(context)));
       const message = `${formatAddress(client.address)} may refuse writes again after a restart, because its configuration file could not be rewritten. If ${file} has a min-replicas-to-write of a million or more, set ${changes} there.`;
       if (reason !== undefined) context.emit(warning(`${message} ${reason}`));
     });

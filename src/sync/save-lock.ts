@@ -1,18 +1,15 @@
 /** Makes the lock of a cutover outlast a restart, on the nodes whose configuration file can be rewritten safely. */
 
-import { readFile } from 'node:fs/promises';
 import { asFailure } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { untilAppendOnlyFile } from '../context/append-only-file.ts';
 import { type Context, uninterruptible } from '../context/context.ts';
 import { note, warning } from '../context/events.ts';
 import { tryRewrite } from '../context/rewrite-config.ts';
-import { ifSystemError } from '../core/expected-errors.ts';
 import { shortList } from '../core/short-list.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { infoCalls } from '../protocol/text/info.ts';
-import { askSettings } from '../survey/ask-settings.ts';
 import { askRewriteRisk } from '../survey/rewrite-risk.ts';
+import { mayAddPassword, wouldAddPassword } from './file-password.ts';
 import { lockOptions } from './lock-node.ts';
 
 const noFile = 'There is no configuration file to save the lock in.';
@@ -39,21 +36,7 @@ async function whyUnsaved(client: NodeClient, context: Context): Promise<string 
   if ((await askRewriteRisk(client)) !== undefined)
     return `trib has not saved the lock, because CONFIG REWRITE can repeat loadmodule and user lines. ${byHand}`;
   if (await mayAddPassword(client, file))
-    return `trib has not saved the lock, because CONFIG REWRITE would write a password to the file that may not be in it yet. ${byHand}`;
+    return `trib has not saved the lock, because ${wouldAddPassword} ${byHand}`;
   const reason = await tryRewrite(client, () => untilAppendOnlyFile(client, uninterruptible(context)));
   return reason && `The lock could not be saved: ${reason}`;
-}
-
-/**
- * No command shows where a password came from. The file has it if the server has rewritten that before, or if trib runs
- * on its machine and finds it there.
- */
-async function mayAddPassword(client: NodeClient, file: string): Promise<boolean> {
-  const passwords = [...((await askSettings(client, ['requirepass', 'masterauth']))?.values() ?? [])].filter(
-    Boolean,
-  );
-  if (passwords.length === 0 || infoCalls(await client.info('commandstats')).has('config|rewrite'))
-    return false;
-  const text = await readFile(file, 'utf8').catch(ifSystemError(''));
-  return !passwords.every((password) => text.includes(password));
 }

@@ -107,7 +107,8 @@ export class CopyBudget {
     const { id } = attempt.target;
     if (noSave === true || !isWorthIt || this.#unsavingIds.has(id)) return 'skipped';
     try {
-      return await saveTarget(target, context, undefined, context.evidence.mayHaveLastCopy(attempt.target));
+      const keepsSnapshot = context.evidence.mayHaveLastCopy(attempt.target);
+      return await saveTarget(target, context, undefined, { keepsSnapshot });
     } catch (error) {
       if (!(error instanceof NotSaved)) throw error;
       // The save at the end of the run reports the cause.

@@ -90,13 +90,13 @@ export class Disk {
 
 /**
  * Writes a snapshot if the target has save points and no append only file, or waits until that file is complete and synced.
- * `keepsSnapshot`: the present one must not be overwritten. Throws a NotSaved or another TribError.
+ * `keepsSnapshot`: the present one must not be overwritten. `erasesFiles`: the files of the source are about to go. Throws a NotSaved or another TribError.
  */
 export function saveTarget(
   target: NodeClient,
   context: StepContext,
   disk = new Disk(),
-  keepsSnapshot = false,
+  { keepsSnapshot = false, erasesFiles = false } = {},
 ): Promise<Saving> {
   const write = async (command: 'BGSAVE' | 'BGREWRITEAOF'): Promise<Saving> =>
     (await disk.write(() => writeFile(target, command, context))) ? 'saved' : 'interrupted';
@@ -106,8 +106,12 @@ export function saveTarget(
       askSettings(target, saveSettings),
     ]);
     if (context.signal.aborted && infoNumber(info, 'rdb_changes_since_last_save') === 0) return 'saved';
+    // A server that hides its save points but has saved before has an RDB file anyway, which a snapshot only updates.
+    const hasFile = erasesFiles && settings === undefined && Boolean(infoNumber(info, 'rdb_saves'));
     if (!hasAppendOnlyFile(info))
-      return needsSnapshot(target, settings, keepsSnapshot) ? write('BGSAVE') : 'keeps no files';
+      return (hasFile && !keepsSnapshot) || needsSnapshot(target, settings, keepsSnapshot)
+        ? write('BGSAVE')
+        : 'keeps no files';
     const isDurable = context.moveOptions.durable === true;
     const policy = fsyncPolicyOf(settings);
     if (isDurable && policy === 'no') {

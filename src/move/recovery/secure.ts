@@ -269,7 +269,7 @@ async function save(
       pool.at(node),
       { ...context, signal: isUnapproved ? AbortSignal.abort() : signal },
       disk,
-      context.evidence.mayHaveLastCopy(node),
+      { keepsSnapshot: context.evidence.mayHaveLastCopy(node), erasesFiles },
     );
     if (saving !== 'interrupted') return saving;
     emit(

@@ -1,7 +1,9 @@
 /** Risks to passwords and data that only real servers, or their files, show. */
+
 import { cpSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { expectDone } from '../../helpers/programs/run.ts';
 import { needs, on } from '../../helpers/servers/engines.ts';
@@ -125,6 +127,16 @@ it('A cutover writes no password to a file that lacks it', needs('redis-7.4'), a
     code: 0,
     text: expect.stringContaining('accept writes again after a restart'),
   });
+  // Without its statistics, the file may have the lock, so the release would rewrite it.
+  using admin = await RawConnection.open(port ?? 0);
+  await admin.pipeline([
+    ['AUTH', 'Tr0ub4dor'],
+    ['CONFIG', 'RESETSTAT'],
+  ]);
+  const released = await run(`sync --from ${group.at(port)} --release`, {
+    env: { TRIB_FROM_AUTH: 'Tr0ub4dor' },
+  });
+  expect(released).toEqual({ code: 0, text: expect.stringContaining('would write a password') });
   expect(readFileSync(file, 'utf8')).not.toContain('Tr0ub4dor');
 });
 

@@ -363,3 +363,12 @@ slowIt('One resume puts the keys back on both targets of a drain', async () => {
   const { text } = await runAt(third, 'resume', '--yes', '--no-save');
   expect([await target.call('DBSIZE'), await third.call('DBSIZE')], text).toEqual([80, 80]);
 });
+
+slowIt('A drain has targets save that deny CONFIG, if they have an RDB file', async () => {
+  const { cluster, source, target, third, disturb } = await start();
+  for (const node of cluster.all) await deny(node, 'config');
+  const saves = async () => (await callsOf(target, 'bgsave')) + (await callsOf(third, 'bgsave'));
+  const before = await saves();
+  const { code, text } = await disturb(['del-node', source.address, '--drain']);
+  expect([code, (await saves()) > before], text).toEqual([0, true]);
+});
