@@ -345,7 +345,7 @@ export function note(message: string): TribEvent {
   return { type: 'note', severity: 'note', message };
 }
 
-/** Only for availability and speed. A risk to data or a password needs `warningIfAccepted`, or must be `unavoidable`. */
+/** Do not use this for a risk to data or a password, unless it is `unavoidable`: see `warningIfAccepted`. */
 export function warning(message: string): TribEvent {
   return { type: 'note', severity: 'warning', message };
 }

@@ -9,6 +9,9 @@ export type Int64 = number | bigint;
 export const INT64_MAX = 9223372036854775807n;
 export const INT64_MIN = -9223372036854775808n;
 
+/** A server's clock plus a longer time to live can overflow. The margin covers any difference between two clocks. */
+export const LONGEST_SAFE_TTL_MS = 9.2233e18;
+
 /** An integer of up to 15 digits is always safe. */
 const SAFE_DIGITS = 15;
 const MAX_DIGITS = 19;

@@ -206,8 +206,10 @@ export function checkNames(options: object, shape: object): void {
       'usage',
       `Unknown moveOptions: ${ofMove.join(', ')}. Use ${Object.keys(moveOptions).join(', ')}.`,
     );
+  // An operation that chooses no keys may share its object of options with one that does.
+  const choosesKeys = narrowing.some((name) => name in shape && name !== 'database');
   const ignored = narrowing.find((name) => members.get(name) && !(name in shape));
-  if (ignored !== undefined && narrowing.some((name) => name in shape && name !== 'database'))
+  if (choosesKeys && ignored !== undefined)
     throw new TribError('usage', `This operation cannot choose its keys with "${ignored}". Leave it out.`);
 }
 

@@ -1,10 +1,15 @@
 /** Keeps a rewrite of its configuration file from adding the password of a source to that file. Only reads. */
 
-import { readFile } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import type { NodeClient } from '../client/node-client.ts';
 import { ifSystemError } from '../core/expected-errors.ts';
+import { splitArgs } from '../protocol/resp/split-args.ts';
+import { isSecretSetting } from '../protocol/text/directives.ts';
 import { infoCalls } from '../protocol/text/info.ts';
-import { askSettings } from '../survey/ask-settings.ts';
+import { configGets, settingsOf } from '../survey/ask-settings.ts';
+
+const secretSettings = ['requirepass', 'masterauth', 'tls-key-file-pass', 'tls-client-key-file-pass'];
+const maxFileBytes = 2 ** 20;
 
 export const wouldAddPassword =
   'CONFIG REWRITE would write a password to the file that may not be in it yet.';
@@ -14,11 +19,20 @@ export const wouldAddPassword =
  * before, or if trib runs on its machine and finds it there.
  */
 export async function mayAddPassword(client: NodeClient, file: string): Promise<boolean> {
-  const passwords = [...((await askSettings(client, ['requirepass', 'masterauth']))?.values() ?? [])].filter(
-    Boolean,
-  );
-  if (passwords.length === 0 || infoCalls(await client.info('commandstats')).has('config|rewrite'))
-    return false;
-  const text = await readFile(file, 'utf8').catch(ifSystemError(''));
-  return !passwords.every((password) => text.includes(password));
+  const replies = await client.pipeline(configGets(secretSettings), { repeatable: true });
+  const passwords = [...(settingsOf(replies, 'latin1')?.values() ?? [])].filter(Boolean);
+  if (passwords.length === 0) return false;
+  if ((infoCalls(await client.info('commandstats')).get('config|rewrite') ?? 0) > 0) return false;
+  const saved = await secretsIn(file).catch(ifSystemError<string[]>([]));
+  return !passwords.every((password) => saved.includes(password));
+}
+
+/** The server has named the path, so on this machine it can be anything, such as a device that never ends. */
+async function secretsIn(file: string): Promise<string[]> {
+  const stats = await stat(file);
+  if (!stats.isFile() || stats.size > maxFileBytes) return [];
+  return (await readFile(file, 'latin1')).split('\n').flatMap((line) => {
+    const [name = '', value = ''] = splitArgs(line) ?? [];
+    return !name.startsWith('#') && isSecretSetting(name) ? value : [];
+  });
 }

@@ -134,6 +134,16 @@ it('MIGRATE, verify and sync say that they leave out the protection from evictio
   expectOutput(await trib(['sync', other.seed, '--from', a.address, '--dry-run']), 0, 'protects 2 keys');
 });
 
+it('MIGRATE needs --allow-eviction if the target could evict protected keys', async () => {
+  const { a, b } = await start();
+  await textAt(b.proxy.port, 'CONFIG', 'SET', 'maxmemory', '1gb', 'maxmemory-policy', 'allkeys-lru');
+  const move = ['reshard', a.address, '--range', '0', '--to', b.address, '--dry-run', '--engine', 'migrate'];
+  expectOutput(await trib(move), 0, /^(?!.*from eviction)/s);
+  a.proxy.blessedKeys = 2;
+  expectFailure(await trib(move), 5, /protects 2 keys.*--allow-eviction/s);
+  expectOutput(await trib([...move, '--allow-eviction']), 0, 'protects 2 keys');
+});
+
 it('keys and locate show a type that trib does not know', async () => {
   const { a } = await start();
   await textAt(a.proxy.port, 'SET', 'new:type{b}', 'value');

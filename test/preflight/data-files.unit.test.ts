@@ -53,15 +53,20 @@ async function start(setUp: SetUp, appendonlyOfSpare = 'yes') {
   return { topology: { ...cluster, nodes }, master, spare, received };
 }
 
-async function objections(step: Step, topology: Topology, options: OperationOptions) {
+async function objections(
+  step: Step,
+  topology: Topology,
+  options: OperationOptions,
+  operation: 'create' | 'replicate' = 'replicate',
+) {
   const { seed } = topology;
-  const plan: Plan = {
+  const plan = {
     version: PLAN_VERSION,
-    operation: 'replicate',
+    operation,
     seed,
     options: defaultMoveOptions,
     steps: [step],
-  };
+  } as Plan;
   const dataFiles = await askDataFiles(plan, topology, { pool: testPool(), ...options });
   const facts: Partial<Facts> = { plan, topology, options, dataFiles };
   return dataFilesRule.judge(facts as Facts) ?? [];
@@ -141,6 +146,21 @@ describe.each<[string, 'separate' | 'unknown' | 'shared', SetUp, OperationOption
     expect(ofAof).toMatchObject(files === 'separate' ? [] : [left]);
     expect(received.includes('BGREWRITEAOF')).toBe(files === 'separate');
   });
+});
+
+const snapshots = { appendonly: 'no', save: '3600 1' };
+
+it.each<[string, string[], SetUp]>([
+  ['one append only file', ['refused'], oneFolder],
+  ['one RDB file', ['refused'], () => snapshots],
+  ['one RDB file on loopback', ['warning'], () => ({ ...snapshots, ip: '127.0.0.1' })],
+  ['one RDB file that none loads', ['warning'], (n) => ({ save: '3600 1', appendfilename: `${n}.aof` })],
+  ['equal paths in containers', [], () => ({ ...snapshots, pid: '1' })],
+  ['a folder for each', [], (n) => ({ ...snapshots, dir: `/data/${n}` })],
+])('create judges masters with %s: %j', async (_, outcomes, setUp) => {
+  const { topology } = await start(setUp);
+  const meet: Step = { kind: 'meet', nodes: topology.nodes.map(refTo) };
+  expect((await objections(meet, topology, {}, 'create')).map(({ outcome }) => outcome)).toEqual(outcomes);
 });
 
 it('allowDataLoss turns the refusal of a replica into a warning', async () => {

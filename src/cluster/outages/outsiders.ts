@@ -44,7 +44,7 @@ export function outdatedFileRemedy(topology: Topology, node: ClusterNode): Remed
   const name = nameOfNode(node);
   return inspect(
     `If ${name} is that master, stop it, move only its nodes.conf away, and start it again. Then bring it back with its keys`,
-    commandLine`trib fix ${`${seedsOf(topology)},${name}`}`,
+    commandLine`trib fix ${seedsOf(topology, [node])}`,
   );
 }
 

@@ -105,7 +105,7 @@ function withoutBars({ projected, earlier }: Start): Topology {
   return barred.length === 0 ? projected : { ...projected, nodes };
 }
 
-/** Has nothing to remark if the replicas are spread. Throws a TribError ("failed") otherwise. */
+/** Throws a TribError ("failed") unless the replicas are spread. It has no remarks. */
 function requireSpread(after: Topology): TribEvent[] {
   if (!canSpread(after) || spreadingMoves(after).length === 0) return [];
   throw new TribError(

@@ -1,5 +1,5 @@
 /**
- * Moves the latest possible expiry a day ahead, before MIGRATE sends the key. Some libraries use that time for "never".
+ * Makes the latest possible expiry a day earlier, before MIGRATE sends the key. Some libraries use that time for "never".
  * MIGRATE sends the remaining time, and the sum with the target's clock overflows: the target then replies OK and drops
  * the key, or crashes (redis#15756).
  */
@@ -9,6 +9,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeKey } from '../../core/escape.ts';
+import { INT64_MAX, LONGEST_SAFE_TTL_MS } from '../../core/int64.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoVolatileKeys } from '../../protocol/text/info.ts';
 import { crashesAtExpiry } from '../../protocol/text/server-bugs.ts';
@@ -16,9 +17,7 @@ import { isRedirection, versionOf } from '../../protocol/text/server-replies.ts'
 import { keyQuestion } from '../../survey/key-samples.ts';
 
 const dayMs = 86_400_000n;
-const safeExpiry = String(2n ** 63n - 1n - dayMs);
-/** Only a longer time to live can overflow. The margin covers any difference between two clocks. */
-const suspectTtlMs = 9.2233e18;
+const safeExpiry = String(INT64_MAX - dayMs);
 
 export class LatestExpiries {
   readonly #asking: readonly Command[];
@@ -46,7 +45,8 @@ export class LatestExpiries {
     if (replies.some(isBarred)) this.#asks = false;
     for (const [index, name] of names.entries()) {
       const ttl = replies[(index + 1) * question.length - 1];
-      if (typeof ttl === 'number' && ttl > suspectTtlMs) await this.#set(source, Buffer.from(name, 'latin1'));
+      if (typeof ttl === 'number' && ttl > LONGEST_SAFE_TTL_MS)
+        await this.#set(source, Buffer.from(name, 'latin1'));
     }
   }
 

@@ -4,7 +4,7 @@
  */
 
 import type { EncodedCommands } from '../../client/command.ts';
-import { timeAsText } from '../../core/int64.ts';
+import { LONGEST_SAFE_TTL_MS, timeAsText } from '../../core/int64.ts';
 import { objectFor } from '../../protocol/rdb/older-formats.ts';
 import { payloadBytes, writePayload } from '../../protocol/rdb/raw-object.ts';
 import { ARRAY, BULK, endLine, writeBulk, writeHeader } from '../../protocol/resp/write-request.ts';
@@ -107,7 +107,9 @@ export function encodeEntries(
 function ttlOf(expireAtMs: number, isAbsolute: boolean, nowMs: () => number): string {
   if (expireAtMs === -1) return '0';
   // The server adds its clock to a remaining time, which must not overflow.
-  return timeAsText(isAbsolute ? expireAtMs : Math.max(1, Math.min(expireAtMs, 9.2233e18) - nowMs()));
+  return timeAsText(
+    isAbsolute ? expireAtMs : Math.max(1, Math.min(expireAtMs, LONGEST_SAFE_TTL_MS) - nowMs()),
+  );
 }
 
 /** Arguments of RESTORE for the expiry and the usage of a key. */

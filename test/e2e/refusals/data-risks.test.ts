@@ -1,7 +1,9 @@
 /** Without a flag, no command loses keys that trib knows to be at risk, or calls an incomplete result a success. */
+
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { deleteKeys, importKeys, restart, restore, sync, verify } from '../../../src/index.ts';
+import { apply, deleteKeys, importKeys, restart, restore, sync, verify } from '../../../src/index.ts';
+import type { Plan } from '../../../src/plan/plan.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { eventsOf } from '../../helpers/programs/events-of.ts';
 import { clusterOf, run, serverOf } from './risks.shared.ts';
@@ -53,6 +55,18 @@ describe('The library', () => {
     await nodes[0].call('SET', 'admin', 1);
     await expect(eventsOf(deleteKeys({ seeds: seed, match: '*', ...option }))).rejects.toThrow(message);
     expect(await nodes[0].call('DBSIZE')).toBe(1);
+  });
+
+  it('does not apply a deletion in all databases to a URL that names one', async () => {
+    const { nodes, seed } = await clusterOf();
+    await nodes[0].call('SET', 'admin', 1);
+    const events = await eventsOf(deleteKeys({ seeds: seed, match: '*', dryRun: true }));
+    const [plan] = events.flatMap((event) => (event.type === 'planned' ? event.plan : []));
+    const applied = (seeds: string) => eventsOf(apply({ plan: plan as Plan, seeds }));
+    await expect(applied(`redis://${seed}/2`)).rejects.toThrow('the URL names database 2');
+    expect(await nodes[0].call('DBSIZE')).toBe(1);
+    await applied(`redis://${seed}`);
+    expect(await nodes[0].call('DBSIZE')).toBe(0);
   });
 });
 

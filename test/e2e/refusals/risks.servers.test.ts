@@ -1,10 +1,12 @@
 /** Risks to passwords and data that only real servers, or their files, show. */
 
-import { cpSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { restart } from '../../../src/index.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
+import { eventsOf } from '../../helpers/programs/events-of.ts';
 import { expectDone } from '../../helpers/programs/run.ts';
 import { needs, on } from '../../helpers/servers/engines.ts';
 import { startGroup } from '../../helpers/servers/live-group.ts';
@@ -104,6 +106,8 @@ it(
       return group.call(port, 'SET', 'late', '1').catch(String);
     };
     await group.call(port, 'SET', 'a', '1');
+    const planned = await run(`sync ${seed} --from ${group.at(port)} --cutover --dry-run`);
+    expect(planned.text).toContain('CONFIG REWRITE');
     expect(await run(`sync ${seed} --from ${group.at(port)} --cutover --yes`)).toEqual({
       code: 0,
       text: expect.not.stringContaining('after a restart'),
@@ -150,6 +154,9 @@ it('check reports a server that was started from a copy of a running node', need
   const { code, text } = await run(`check ${a},${copy}`);
   expect([code, text]).toEqual([1, expect.stringMatching(/same node ID.*Stop the copies/s)]);
   expect(text).not.toContain('trib fix');
+  await servers.kill(2);
+  await expectDone('wait', a, '--for', 'ok,converged');
+  expect(await run(`check ${a},${b}`)).toMatchObject({ code: 0 });
 });
 
 it('check names a master that has returned with an outdated nodes.conf', needs('redis-7.4'), async () => {
@@ -173,7 +180,37 @@ it('check names a master that has returned with an outdated nodes.conf', needs('
     expect.stringMatching(/may have its keys.*move only its nodes.conf away/s),
   ]);
   expect(text).not.toContain('No node that answers has a copy');
+
+  await servers.kill(1);
+  rmSync(join(servers.dirOf(1), 'nodes.conf'));
+  await servers.restart(1, 'redis-7.4');
+  expect(text).toContain(`trib fix ${a},${b}\n`);
+  expect(await run(`fix ${a},${b} --yes`)).toMatchObject({ code: 0 });
+  await expectDone('wait', a);
+  expect(await textAt(b, 'GET', 'a')).toBe('value');
 });
+
+it.each([
+  [true, 'has loaded only 0'],
+  [false, 'done'],
+])(
+  'restart judges a master whose keys all expire later; its file is lost: %s',
+  needs('redis-7.4'),
+  async (isLost, ending) => {
+    await using servers = await startServers(['redis-7.4'], { directives: [['save', '3600 1']] });
+    const [seed = ''] = servers.addresses;
+    await expectDone('create', seed, '--allow-few-masters', '--yes');
+    for (let index = 0; index < 20; index++) await textAt(seed, 'SET', `session:${index}`, '1', 'EX', '3600');
+    await until(async () => /avg_ttl=[1-9]/.test(await textAt(seed, 'INFO', 'keyspace')), 'an average TTL');
+    const restartNode = async (): Promise<void> => {
+      await servers.kill(0);
+      if (isLost) rmSync(join(servers.dirOf(0), 'dump.rdb'));
+      await servers.restart(0, 'redis-7.4');
+    };
+    const events = eventsOf(restart({ seeds: seed, allowDowntime: true, restartNode }));
+    expect(await events.then(() => 'done', String)).toContain(ending);
+  },
+);
 
 it.each([
   ['valkey-9', 'valkey-9'],

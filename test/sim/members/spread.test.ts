@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { replicate } from '../../../src/library/operations.ts';
 import { nodeFlag } from '../../../src/protocol/bus/wire.ts';
-import { atRequest, strike } from '../moves/strikes.ts';
+import { atRequest, endOfSteps, strike } from '../moves/strikes.ts';
 import { Cluster } from '../servers/cluster.ts';
 import type { Server } from '../servers/server.ts';
 import { startTrib } from '../world/trib.ts';
@@ -50,6 +50,38 @@ describe.each(['REPLICATE', 'yes'])('replicate --spread with uneven numbers, and
     for (const one of cluster.all) await one.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
     const { stdout, stderr } = await spread().exited;
     expect(stdout + stderr).toContain('[WARNING] No replica replaces');
+  });
+});
+
+describe('replicate --spread beside another tool', () => {
+  simulated();
+
+  it('fails if the replicas are crowded again at its end, and its advice spreads them', async () => {
+    const world = currentWorld() as World;
+    await using cluster = await Cluster.start(world, {
+      count: 8,
+      version: 'redis-7.0',
+      nodeTimeoutMs: 2000,
+      hasAof: false,
+      databases: 1,
+    });
+    await cluster.form(6);
+    await crowdReplicas({ world, cluster });
+    const [{ address: seeds }, crowded] = cluster.all as [Server, Server];
+    const before = new Map(cluster.owners.map((master) => [master, cluster.replicasOf(master)]));
+    const struck = strike(endOfSteps, () => {
+      const grown = cluster.owners.find((one) => one !== crowded && cluster.replicasOf(one).length === 2);
+      return before.get(grown as Server)?.[0]?.call('CLUSTER', 'REPLICATE', crowded.id);
+    });
+    const { code, stderr } = await startTrib(world, ['replicate', seeds, '--spread', '--yes']).exited;
+    await struck();
+    expect([code, stderr]).toEqual([
+      1,
+      expect.stringMatching(/not spread yet.*trib replicate \S+ --spread/s),
+    ]);
+    await cluster.untilQuiet();
+    expect((await startTrib(world, ['replicate', seeds, '--spread', '--yes']).exited).code).toBe(0);
+    expect(cluster.owners.map((master) => cluster.replicasOf(master).length).sort()).toEqual([1, 2, 2]);
   });
 });
 
