@@ -53,3 +53,8 @@ export function sumOf<T>(items: Iterable<T>, numberOf: (item: T) => number = Num
   for (const item of items) sum += numberOf(item);
   return sum;
 }
+
+/** Like `lists.flat()`, which V8 runs many times slower. */
+export function joined<T>(lists: readonly (readonly T[])[]): T[] {
+  return ([] as T[]).concat(...lists);
+}

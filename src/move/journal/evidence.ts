@@ -10,10 +10,10 @@ import type { NodeRef } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { isSameRun } from '../../protocol/text/history.ts';
-import type { BatchRecord } from './batches.ts';
+import type { StoredBatches } from './batch-records.ts';
 import type { EvidenceFolder, LeftEvidence } from './folder.ts';
 import { MasterNotes } from './master-notes.ts';
-import { RecordFile, type RecordStore, RecordsInMemory } from './record-file.ts';
+import { RecordFile, RecordsInMemory } from './record-file.ts';
 import {
   attemptsIn,
   type Batch,
@@ -42,7 +42,7 @@ export class Evidence extends MasterNotes {
   /** The same file after a failed write, if it has to stay. */
   #brokenFile: RecordFile<EvidenceRecord> | undefined;
   readonly #ownIds = new Set<string>();
-  readonly #stores = new Map<string, RecordStore<BatchRecord>>();
+  readonly #stores = new Map<string, StoredBatches>();
   readonly #seen = new Map<string, LeftEvidence['seen']>();
   /** The files that were taken over, until this one has their records. */
   #leftPaths: string[] = [];
@@ -140,7 +140,7 @@ export class Evidence extends MasterNotes {
     this.#addBesideAttempts({ type: 'hand-over-ended', id });
   }
 
-  batchesOf(attempt: MoveAttempt): RecordStore<BatchRecord> {
+  batchesOf(attempt: MoveAttempt): StoredBatches {
     return getOrAdd(this.#stores, attempt.id, () => {
       if (!this.hasAttempt(attempt.id)) this.#begin(attempt);
       const path = this.#file && this.folder?.pathOfBatches(attempt);

@@ -18,7 +18,7 @@ const savingBudgetBytes = 2 ** 30;
 const memoryBudgetBytes = 2 ** 25;
 /** A folder with less free space counts as full. */
 const leastFreeBytes = 2 ** 21;
-/** The journal has each batch as one string, and V8 limits the length of those. */
+/** trib has a key in its memory several times while it copies it. */
 const largestCopyBytes = 2 ** 28;
 
 type BudgetContext = StepContext & { readonly evidence: Evidence };

@@ -3,34 +3,42 @@
 import type { Command, Reply } from '../../client/command.ts';
 import { keyQuestion } from '../../survey/key-samples.ts';
 import { transferToleranceMs } from '../../transfer/copy-difference.ts';
-import type { KeyCopy } from '../journal/batches.ts';
+import { copyOf, type KeyCopy } from '../journal/batch-records.ts';
 
 /** `usesScript`: see `keyQuestion`. */
 export function copyQuestions(keys: readonly Buffer[], withValues: boolean, usesScript = false): Command[] {
-  const commands = withValues ? (['PTTL', 'DUMP'] as const) : (['PTTL'] as const);
-  return commands.flatMap((command) => keys.map((key) => keyQuestion(command, key, usesScript)));
+  const questions = keys.map((key) => keyQuestion('PTTL', key, usesScript));
+  return withValues ? questions.concat(keys.map((key) => keyQuestion('DUMP', key, usesScript))) : questions;
 }
 
-/** Reads the replies to `copyQuestions`. `earlier`: the copies whose values were not asked again. */
+/** Reads the replies to `copyQuestions`. `earlier`: the copies of the same `keys`, if their values were not asked again. */
 export function copiesIn(
   keys: readonly Buffer[],
   replies: readonly Reply[],
   nowMs: number,
   earlier?: readonly KeyCopy[],
 ): KeyCopy[] {
-  const known = new Map(earlier?.map(([key, payload]) => [key, payload]));
+  const known = earlier && new Map(earlier.map(({ name, copy }) => [name, copy.payload]));
   const copies: KeyCopy[] = [];
-  for (const [index, key] of keys.entries()) {
-    const [name, ttl, dump] = [key.toString('base64'), replies[index], replies[keys.length + index]];
-    const payload = Buffer.isBuffer(dump) ? dump.toString('base64') : known.get(name);
-    if (typeof ttl === 'number' && ttl !== -2 && payload !== undefined)
-      copies.push([name, payload, ttl < 0 ? 0 : nowMs + ttl]);
+  for (let index = 0; index < keys.length; index++) {
+    const name = keys[index] as Buffer;
+    const ttl = replies[index];
+    const payload = known === undefined ? replies[keys.length + index] : known.get(name);
+    if (typeof ttl === 'number' && ttl !== -2 && payload instanceof Uint8Array)
+      copies.push(copyOf(name, payload, ttl < 0 ? 0 : nowMs + ttl));
   }
   return copies;
 }
 
+/** Both readings must be of the same list of keys. */
 export function areAlike(copies: readonly KeyCopy[], others: readonly KeyCopy[]): boolean {
-  const isAlike = ([, payload, expireAtMs]: KeyCopy, index: number): boolean =>
-    payload === others[index]?.[1] && Math.abs(expireAtMs - others[index][2]) <= transferToleranceMs;
+  const isAlike = ({ name, copy }: KeyCopy, index: number): boolean => {
+    const other = others[index] as KeyCopy;
+    return (
+      name === other.name &&
+      copy.payload.equals(other.copy.payload) &&
+      Math.abs(copy.expireAtMs - other.copy.expireAtMs) <= transferToleranceMs
+    );
+  };
   return copies.length === others.length && copies.every(isAlike);
 }

@@ -207,12 +207,12 @@ describe('A target that restarts from its snapshot', () => {
     const { append } = RecordFile.prototype;
     let records = 0;
     const full = vi.spyOn(RecordFile.prototype, 'append').mockImplementation(function (
-      this: RecordFile<unknown>,
-      record,
+      this: RecordFile<object>,
+      ...record
     ) {
       if (this.path.endsWith('.copies') && ++records > 6)
         throw Object.assign(new Error('no space left'), { code: 'ENOSPC', errno: -28, syscall: 'write' });
-      append.call(this, record);
+      append.call(this, ...record);
     });
     onTestFinished(() => full.mockRestore());
     const { code, text } = await scene.move([], 7, () => loseKeys(scene));
