@@ -329,9 +329,14 @@ export class Runner {
       if (event.doubt !== undefined) this.#doubts.push(...paragraphsOf(event.doubt));
       return this.#session.isTerminal ? [] : accountNotes(event);
     }
-    if (this.#hasGivenWay || this.#pace.throttle.slowedOn.length === 0) return [event];
+    if (this.#hasGivenWay) return [event];
+    const { throttle, limits } = this.#pace;
+    // A light load costs little time, so the progress line must not blame it for a slow run.
+    if (throttle.slowedOn.length === 0) return event.type === 'giving-way' ? [] : [event];
     this.#hasGivenWay = true;
-    return [note(givingWay(this.#pace, this.#progress)), event];
+    const { maxLoadPercent } = limits;
+    const throttled = { type: 'giving-way', nodes: throttle.givesWayOn, maxLoadPercent } as const;
+    return [note(givingWay(this.#pace, this.#progress)), throttled, event];
   }
 
   #paceNotes({ steps }: Plan): TribEvent[] {
