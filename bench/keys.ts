@@ -44,7 +44,7 @@ export async function keysRows(): Promise<Row[]> {
   ];
 }
 
-async function fill(cluster: TestCluster): Promise<void> {
+export async function fill(cluster: TestCluster): Promise<void> {
   for (let first = 0; first < million; first += batch)
     await callEach(cluster, namesFrom(first), (key) => ['SET', key, key.repeat(3)]);
 }

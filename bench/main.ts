@@ -7,6 +7,7 @@ import { atomicRows, largeAtomicRow } from './atomic.ts';
 import { clientPauseRows } from './client-pause.ts';
 import { compareWith, parts } from './compare.ts';
 import { durableRows } from './durable.ts';
+import { jobRows } from './jobs.ts';
 import { keysRows } from './keys.ts';
 import { largeMasterRows } from './large-master.ts';
 import { printHead, printRows, type Row } from './measure.ts';
@@ -42,6 +43,7 @@ const groups: Readonly<Record<string, () => Promise<Row[]>>> = {
   thousand: thousandNodeRows,
   sync: syncRows,
   keys: keysRows,
+  jobs: jobRows,
   node: nodeSpeed,
   rdb: rdbRows,
   testing: testingRows,

@@ -12,6 +12,8 @@ import { RdbError } from '../protocol/rdb/errors.ts';
 
 /** The keys of a larger chunk would outlive a collection of the young generation, which makes it slow. */
 const chunkBytes = 64 * 1024;
+/** Each read wakes another thread, so it fetches several chunks. */
+const readBytes = 8 * chunkBytes;
 
 /** The formats that trib does not unpack, by the first bytes of a file. */
 const otherFormats: Readonly<Record<string, RegExp>> = {
@@ -66,12 +68,12 @@ export async function* contentsOfFile(
   onBytes: (bytes: number) => void = () => {},
 ): AsyncGenerator<Buffer, void> {
   const isPacked = await isGzipped(file);
-  const stored = createReadStream(file, { highWaterMark: chunkBytes });
+  const stored = createReadStream(file, { highWaterMark: readBytes });
   // The iteration reports the errors of the pipeline.
   const stream = isPacked ? pipeline(stored, createGunzip({ chunkSize: chunkBytes }), () => {}) : stored;
   try {
-    for await (const chunk of stream) {
-      yield chunk;
+    for await (const bytes of stream) {
+      for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
       onBytes(stored.bytesRead);
     }
   } catch (error) {

@@ -1,15 +1,14 @@
 /** Remembers keys by eight bytes each, since their names may not fit into memory. Pure. */
 import { Crc64 } from '../protocol/rdb/crc64.ts';
-import { idOfKey } from '../transfer/live/scope.ts';
 import type { KeyName } from '../transfer/write/entries.ts';
 
 export class KeyChecksums {
-  #checksums: BigUint64Array;
+  #checksums: Float64Array;
   #isSorted = true;
   #size = 0;
 
   constructor(expectedKeys = 1024) {
-    this.#checksums = new BigUint64Array(Math.max(1, expectedKeys));
+    this.#checksums = new Float64Array(Math.max(1, expectedKeys));
   }
 
   get size(): number {
@@ -20,13 +19,13 @@ export class KeyChecksums {
     this.#add(checksumOf(name));
   }
 
-  /** Two names have the same checksum with a chance of 1 in 2^64. */
+  /** Two names have the same checksum with a chance of 1 in 2^53. */
   has(name: KeyName): boolean {
     const [sorted, value] = [this.#sorted(), checksumOf(name)];
     let first = 0;
     for (let end = sorted.length; first < end; ) {
       const middle = (first + end) >>> 1;
-      if ((sorted[middle] as bigint) < value) first = middle + 1;
+      if ((sorted[middle] as number) < value) first = middle + 1;
       else end = middle;
     }
     return sorted[first] === value;
@@ -36,13 +35,13 @@ export class KeyChecksums {
   repeated(limit: number): KeyChecksums {
     const [sorted, repeated] = [this.#sorted(), new KeyChecksums(limit)];
     for (let at = 1; at < sorted.length && repeated.size < limit; at++)
-      if (sorted[at] === sorted[at - 1]) repeated.#add(sorted[at] as bigint);
+      if (sorted[at] === sorted[at - 1]) repeated.#add(sorted[at] as number);
     return repeated;
   }
 
-  #add(checksum: bigint): void {
+  #add(checksum: number): void {
     if (this.#size === this.#checksums.length) {
-      const larger = new BigUint64Array(2 * this.#size);
+      const larger = new Float64Array(2 * this.#size);
       larger.set(this.#checksums);
       this.#checksums = larger;
     }
@@ -50,7 +49,7 @@ export class KeyChecksums {
     this.#isSorted = false;
   }
 
-  #sorted(): BigUint64Array {
+  #sorted(): Float64Array {
     const used = this.#checksums.subarray(0, this.#size);
     if (!this.#isSorted) used.sort();
     this.#isSorted = true;
@@ -58,7 +57,14 @@ export class KeyChecksums {
   }
 }
 
-function checksumOf(name: KeyName): bigint {
-  const { high, low } = new Crc64().update(Buffer.from(idOfKey(name), 'latin1'));
-  return (BigInt(high) << 32n) | BigInt(low);
+/** Most names fit into this buffer, which saves creating one for each. */
+const shortName = Buffer.alloc(256);
+
+/** Returns the 53 bits that a number holds exactly, because a BigInt is many times slower. */
+function checksumOf({ db, key }: KeyName): number {
+  const bytes = key.length + 4 <= shortName.length ? shortName : Buffer.allocUnsafe(key.length + 4);
+  // The CRC ignores leading zeros, so the first byte must not be one for database 0.
+  const end = bytes.writeInt32LE(~db) + bytes.latin1Write(key, 4);
+  const { high, low } = new Crc64().update(bytes, 0, end);
+  return (high >>> 11) * 2 ** 32 + low;
 }

@@ -44,6 +44,8 @@ export interface Context extends OperationOptions {
   readonly observer: Observer;
   /** Time since the operation began. */
   readonly elapsedMs: () => number;
+  /** The monotonic time at which this process has counted the keys that its plan deletes. */
+  readonly keysCountedMs?: number;
 }
 
 /** Only a running plan has this, so no key moves without guards. */

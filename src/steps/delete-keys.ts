@@ -15,6 +15,8 @@ import { accepted } from '../transfer/live/read-keys.ts';
 import { retryOn } from '../transfer/live/retry-unavailable.ts';
 import type { KeyName } from '../transfer/write/entries.ts';
 
+const countLastsMs = 1000;
+
 /** Throws a TribError ("unsafe") if far more keys match than the plan says, and Interrupted. */
 export async function deleteKeys(step: DeleteKeys, context: StepContext): Promise<Outcome> {
   const data = await openClusterOf(step.nodes, context);
@@ -34,6 +36,8 @@ class Deletion {
   readonly #data: DataSet;
   readonly #context: StepContext;
   #matching = 0;
+  /** The keys that are being deleted on all masters. They count towards the limit. */
+  #underWay = 0;
   deleted = 0;
   /** False if replies were lost, or a new master may have brought keys back. */
   isExact = true;
@@ -70,8 +74,13 @@ class Deletion {
     }
   }
 
-  /** The plan may be old. */
+  /** The plan may be old, so the keys are counted again unless this process has just done that. */
   async #count(): Promise<void> {
+    const { clock, keysCountedMs = Number.NEGATIVE_INFINITY } = this.#context;
+    if (clock.monotonicMs() - keysCountedMs < countLastsMs) {
+      this.#matching = this.#step.keys;
+      return;
+    }
     const scan = new KeyScan(this.#data, this.#step, this.#context);
     for await (const keys of scan.batches(({ length }) => length)) {
       this.#matching += keys;
@@ -86,16 +95,25 @@ class Deletion {
       ...this.#context,
       emit: (event) => event.type !== 'progress' && emit(event),
     });
-    for await (const names of scan.batches((all) => all)) {
-      while (names.length > 0) {
-        const room = maxDeleted(this.#step) - this.deleted;
+    let hasFailed = false;
+    const deleteBatch = async (names: KeyName[]): Promise<void> => {
+      while (names.length > 0 && !hasFailed) {
+        const room = maxDeleted(this.#step) - this.deleted - this.#underWay;
         if (room <= 0) throw this.#tooMany();
         const some = names.splice(0, Math.min(room, pace?.portionKeys ?? room));
+        this.#underWay += some.length;
         await pace?.pass(some.length, signal);
         // A key may have changed while it waited for its turn.
         await retryOn([this.#data], this.#context, async () => this.#unlink(await scan.stillPassing(some)));
+        this.#underWay -= some.length;
       }
-    }
+    };
+    await scan.workOn((names) =>
+      deleteBatch(names).catch((error: unknown) => {
+        hasFailed = true;
+        throw error;
+      }),
+    );
   }
 
   async #unlink(names: readonly KeyName[]): Promise<void> {

@@ -50,7 +50,8 @@ export function deleteKeys(options: DeleteKeysOptions): AsyncGenerator<TribEvent
       const state = `There are no ${describeFilter(filter)}${master ? ' on that master' : ''}.`;
       return yield* unchanged('delete-keys', state, context.elapsedMs());
     }
-    yield yield* runPlan(plainPlan('delete-keys', topology.seed, [step], moveOptions), topology, context);
+    const plan = plainPlan('delete-keys', topology.seed, [step], moveOptions);
+    yield yield* runPlan(plan, topology, { ...context, keysCountedMs: context.clock.monotonicMs() });
   });
 }
 

@@ -62,6 +62,16 @@ export class KeyScan {
     return this.#pages(async (page) => read(await this.#lasting(namesOf(page))));
   }
 
+  /** Calls `work` once for each batch of keys, for several masters at once. If it throws, no other call is running. */
+  async workOn(work: (names: KeyName[]) => Promise<void>): Promise<void> {
+    async function* working(batches: AsyncGenerator<KeyName[], void>): AsyncGenerator<void, void> {
+      for await (const names of batches) yield await work(names);
+    }
+    const read = (page: Page): Promise<KeyName[]> => this.#lasting(namesOf(page));
+    const lanes = this.#listers.map((lister) => working(this.#pagesOf(lister, read)));
+    for await (const _ of interleave(lanes));
+  }
+
   /** Like `batches`, for callers that send nothing for each key. `takesLines`: plain names of database 0 may come as text. */
   names(takesLines: boolean): AsyncGenerator<KeyName[] | Lines, void> {
     if (this.#filter.noTtl) return this.batches((names) => names);

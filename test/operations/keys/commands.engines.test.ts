@@ -3,11 +3,12 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { systemClock } from '../../../src/core/clock.ts';
+import { delay, systemClock } from '../../../src/core/clock.ts';
 import { deleteKeys } from '../../../src/index.ts';
 import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
 import type { TestCluster } from '../../../src/testing/index.ts';
 import { Pace } from '../../../src/throttle/pace.ts';
+import { runToEnd } from '../../engine/scene.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { expectFailure, type RunOptions, signalled, trib, tribScript } from '../../helpers/programs/run.ts';
 import { byDefault, describeOn } from '../../helpers/servers/engines.ts';
@@ -208,6 +209,32 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     await set(numbered('key:', 13));
     expect(await trib(['apply', file, '--yes'])).toMatchObject({ code: 5 });
     expect(await size()).toBe(13);
+  });
+
+  it('counts again only if the plan has waited, and then deletes nothing if far more keys match', async () => {
+    const scansOf = async (approve: () => Promise<boolean>) => {
+      await set(['key:0']);
+      await Promise.all(cluster.masters.map((node) => node.call('CONFIG', 'RESETSTAT')));
+      const { error } = await runToEnd(deleteKeys({ seeds: seed, match: 'key:*', approve }));
+      const statistics = await Promise.all(cluster.masters.map((node) => node.call('INFO', 'commandstats')));
+      return { error, scans: Number(/cmdstat_scan:calls=(\d+)/.exec(String(statistics))?.[1]) };
+    };
+    const waiting = (names: string[]) => async () => {
+      await Promise.all([set(names), delay(systemClock, 1001)]);
+      return true;
+    };
+    if (engine === 'bundled') expect(await scansOf(async () => true)).toEqual({ scans: 2 });
+    expect(await scansOf(waiting([]))).toEqual({ scans: 3 });
+    const { error } = await scansOf(waiting(numbered('key:', 13)));
+    expect([error, await size()]).toMatchObject([{ code: 'unsafe' }, 13]);
+  });
+
+  it('deletes no more than the limit of a fresh plan, although it works on all masters at once', async () => {
+    await set(['key:0']);
+    const approve = () => set(numbered('key:', 100)).then(() => true);
+    const { error } = await runToEnd(deleteKeys({ seeds: seed, match: 'key:*', approve }));
+    expect(error).toMatchObject({ code: 'unsafe' });
+    expect(await size()).toBeGreaterThanOrEqual(100 - 12);
   });
 
   it('spares a key that has got a time to live while it waited for its turn', async () => {
